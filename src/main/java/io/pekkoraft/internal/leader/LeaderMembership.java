@@ -245,6 +245,10 @@ public final class LeaderMembership {
    */
   private Verdict verdict(PeerId newVoter, CatchUpMonitor monitor) {
     var hasAnswered = replicator.rounds().answeredBy(newVoter) >= requiredRound;
+    if (replicator.snapshots().isWaitingForDisk(newVoter)
+        && replicator.recentlyHeard().contains(newVoter)) {
+      monitor.keepWaiting(leaderContact.clock().now());
+    }
     return monitor.check(
         hasAnswered ? replicator.match(newVoter) : LogIndex.ZERO,
         replicator.snapshots().progress(newVoter),

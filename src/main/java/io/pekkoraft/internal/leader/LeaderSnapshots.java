@@ -19,6 +19,7 @@ import io.pekkoraft.internal.snapshot.SnapshotSender;
 import io.pekkoraft.internal.snapshot.SnapshotSender.ChunkRange;
 import io.pekkoraft.internal.snapshot.SnapshotTransfer;
 import io.pekkoraft.internal.storage.SnapshotReader;
+import java.time.Duration;
 import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -197,6 +198,27 @@ public final class LeaderSnapshots {
    */
   double progress(PeerId follower) {
     return senders.containsKey(follower) ? senders.get(follower).progress() : 0;
+  }
+
+  /**
+   * Whether a transfer waits for work that shows no progress, and takes long for a large state:
+   * this leader prepares or reads the snapshot, or the follower loads it.
+   */
+  boolean isWaitingForDisk(PeerId follower) {
+    var sender = senders.get(follower);
+    return sender != null
+        && (pendingReads.getOrDefault(sender.transfer(), 0) > 0 || sender.progress() == 1);
+  }
+
+  /**
+   * How long a follower has not answered its transfer, for example for lack of disk space. An open
+   * copy keeps the deleted data of all groups on this node's disk, so it must not wait forever.
+   */
+  Duration unansweredFor(PeerId follower) {
+    var sender = senders.get(follower);
+    return sender == null
+        ? Duration.ZERO
+        : context.settings().heartbeatInterval().multipliedBy(sender.ticksWithoutReply());
   }
 
   /**

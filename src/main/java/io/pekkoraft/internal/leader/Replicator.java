@@ -448,7 +448,8 @@ public final class Replicator {
     followers.forEach(
         (follower, progress) -> {
           if (leaderContact.clock().now() - lastHeardAt.get(follower)
-              > MAX_CATCH_UP_SILENCE.toNanos()) {
+                  > MAX_CATCH_UP_SILENCE.toNanos()
+              || snapshots.unansweredFor(follower).compareTo(MAX_CATCH_UP_SILENCE) > 0) {
             endCatchUp(follower);
             if (progress.isAwaitingSnapshot()) {
               progress.probe();

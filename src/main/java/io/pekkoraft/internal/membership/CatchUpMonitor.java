@@ -81,6 +81,11 @@ public final class CatchUpMonitor {
         : Verdict.NOT_YET;
   }
 
+  /** Records progress that neither the log nor the received part of a snapshot shows. */
+  public void keepWaiting(long now) {
+    lastProgressNanos = now;
+  }
+
   private boolean isRoundFast(long now) {
     return now - roundStartNanos <= limits.roundNanos();
   }

@@ -26,7 +26,7 @@ public final class SnapshotSender {
   /** See {@link SnapshotChunk#round}. */
   private long round;
 
-  private int ticksWithoutReply;
+  private long ticksWithoutReply;
 
   /** Which bytes of the snapshot a chunk carries; a chunk of size 0 is a probe. */
   public record ChunkRange(SnapshotTransfer transfer, long round, long offset, int size) {}
@@ -59,6 +59,10 @@ public final class SnapshotSender {
   /** Whether the follower has installed the snapshot. */
   public boolean isInstalled() {
     return state == State.INSTALLED;
+  }
+
+  public long ticksWithoutReply() {
+    return ticksWithoutReply;
   }
 
   /** The fraction of the content that the follower has written, from 0 to 1. */
@@ -145,8 +149,7 @@ public final class SnapshotSender {
    */
   public void tick() {
     ticksWithoutReply++;
-    if (ticksWithoutReply >= limits.resendAfterHeartbeats() && !isInstalled()) {
-      ticksWithoutReply = 0;
+    if (ticksWithoutReply % limits.resendAfterHeartbeats() == 0 && !isInstalled()) {
       round++;
       state = State.PROBE;
     }

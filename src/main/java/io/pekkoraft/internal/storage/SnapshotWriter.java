@@ -289,6 +289,8 @@ public final class SnapshotWriter extends AbstractBehavior<SnapshotWriter.Comman
       return this; // Receiving has failed before, and the peer was notified.
     }
     try {
+      // Other copies and writes may have taken the space that loading this copy needs.
+      diskState.ifPresent(disk -> requireSpace(disk, append.offset()));
       receiving.get().append(append.offset(), append.content());
       peer.tell(new Appended(append.attempt(), receiving.get().nextOffset()));
     } catch (RuntimeException e) {

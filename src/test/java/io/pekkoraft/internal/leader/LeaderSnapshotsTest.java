@@ -25,6 +25,7 @@ import static io.pekkoraft.internal.role.SnapshotDsl.state;
 import static io.pekkoraft.internal.role.SnapshotDsl.transfer;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.pekkoraft.ClientMessage;
 import io.pekkoraft.Configuration;
 import io.pekkoraft.Incarnation;
 import io.pekkoraft.LogIndex;
@@ -46,11 +47,14 @@ import io.pekkoraft.internal.protocol.SnapshotProgress.Taken;
 import io.pekkoraft.internal.role.PeerUnderTest;
 import io.pekkoraft.internal.snapshot.SnapshotAck.Decision;
 import io.pekkoraft.internal.snapshot.SnapshotChunk;
+import io.pekkoraft.internal.storage.SnapshotReader;
 import io.pekkoraft.internal.storage.SnapshotReader.Read;
 import io.pekkoraft.internal.storage.SnapshotWriter.Take;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import org.apache.pekko.actor.testkit.typed.javadsl.TestInbox;
+import org.apache.pekko.pattern.StatusReply;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Test;
@@ -67,6 +71,44 @@ class LeaderSnapshotsTest {
 
   private static List<SnapshotChunk> chunksSentToP2(PeerUnderTest leader) {
     return leader.sentTo(P2, InstallSnapshot.class).stream().map(InstallSnapshot::chunk).toList();
+  }
+
+  @Test
+  @DisplayName(
+      "a new voter may take longer than catch-up-timeout to load its snapshot, while it answers")
+  void slowLoading() {
+    var leader = leader(SETTINGS);
+    var p4 = PeerId.of("p4");
+    var change = TestInbox.<StatusReply<VersionedConfiguration>>create();
+    leader.receives(
+        new ClientMessage.ChangeMembership(
+            leader.status().configuration().change().add(p4), change.getRef()));
+    var emptyLog = rejected(p4, 6, at(term(0), index(0)));
+    var allWritten = reply(SNAPSHOT.length(), Decision.ACCEPTED).ack();
+    leader.receives(emptyLog);
+    leader.receives(new InstallSnapshotReply(p4, Term.of(2), allWritten, incarnationOf(p4)));
+
+    leader.heartbeatsFor(Duration.ofSeconds(15), accepted(P3, 6), emptyLog);
+    assertThat(change.getAllReceived()).isEmpty();
+
+    leader.heartbeatsFor(Duration.ofSeconds(15), accepted(P3, 6));
+    assertThat(change.receiveMessage().isError()).isTrue();
+  }
+
+  @Test
+  @DisplayName("a transfer that a running follower does not accept for 5 minutes is ended")
+  void neverAccepted() {
+    var leader = leaderWithEmptyFollower();
+
+    leader.heartbeatsFor(
+        Duration.ofSeconds(302), accepted(P3, 6), rejected(P2, 5, at(term(0), index(0))));
+
+    assertThat(leader.drainSnapshotReads(SnapshotReader.KeepOpen.class))
+        .contains(new SnapshotReader.KeepOpen(List.of()));
+    assertThat(chunksSentToP2(leader))
+        .last()
+        .extracting(SnapshotChunk::transfer)
+        .isEqualTo(transfer(2));
   }
 
   @Nested

@@ -34,7 +34,9 @@ class StoreSimulationTest {
   }
 
   @Test
-  @DisplayName("a follower that has missed discarded entries gets a copy, and restarts from it")
+  @DisplayName(
+      "a follower that has missed discarded entries gets a copy once it has space, and restarts"
+          + " from it")
   void copy() {
     StoreStories.run(
         1,
@@ -45,7 +47,11 @@ class StoreSimulationTest {
           cluster.crash(follower);
           cluster.runFor(Duration.ofSeconds(3));
           story.write(100);
+          cluster.disk(follower).nearlyFill(Duration.ofSeconds(3));
           cluster.start(follower);
+          cluster.runFor(Duration.ofSeconds(2));
+          assertThat(story.replica(follower).whenStored(31)).isNotDone();
+          cluster.await("the copy", story.replica(follower).whenStored(130)::isDone);
           cluster.awaitAgreement();
           cluster.restart(follower);
         });
