@@ -96,6 +96,7 @@ class ArchitectureTest {
     "io.pekkoraft.internal.files",
     "io.pekkoraft.internal.journal",
     "io.pekkoraft.internal.runtime",
+    "io.pekkoraft.internal.placement..",
     "io.pekkoraft.internal.sharding..",
     "io.pekkoraft.internal.store..",
     "io.pekkoraft.internal.transport..",
@@ -361,7 +362,7 @@ class ArchitectureTest {
               "io.pekkoraft.internal.files",
               "io.pekkoraft.internal.journal",
               "io.pekkoraft.internal.runtime",
-              "io.pekkoraft.internal.sharding.placement",
+              "io.pekkoraft.internal.placement.node",
               "io.pekkoraft.internal.snapshot.file",
               "io.pekkoraft.internal.store..",
               "io.pekkoraft.tls")
@@ -384,13 +385,10 @@ class ArchitectureTest {
                           || call.getTarget().getFullName().startsWith("java.io.File.mkdir")))
           .because("DataDirectory creates directories that only their owner can access");
 
-  static final ArchRule ONLY_PLACEMENT_AND_DOWNING_USE_THE_CLUSTER =
+  static final ArchRule ONLY_ONE_PACKAGE_USES_THE_CLUSTER =
       noClasses()
           .that()
-          .resideOutsideOfPackages(
-              "io.pekkoraft.demo",
-              "io.pekkoraft.internal.sharding.downing",
-              "io.pekkoraft.internal.sharding.placement")
+          .resideOutsideOfPackages("io.pekkoraft.demo", "io.pekkoraft.internal.placement.cluster")
           .should()
           .dependOnClassesThat()
           .resideInAPackage("org.apache.pekko.cluster..")
@@ -427,11 +425,15 @@ class ArchitectureTest {
               "io.pekkoraft.demo",
               "io.pekkoraft.http",
               "io.pekkoraft.internal.entity",
+              "io.pekkoraft.internal.placement..",
               "io.pekkoraft.internal.sharding..",
               "io.pekkoraft.sharding..")
           .should()
           .dependOnClassesThat()
-          .resideInAnyPackage("io.pekkoraft.internal.sharding..", "io.pekkoraft.sharding..")
+          .resideInAnyPackage(
+              "io.pekkoraft.internal.placement..",
+              "io.pekkoraft.internal.sharding..",
+              "io.pekkoraft.sharding..")
           .because("the dependencies of entities are optional");
 
   static final ArchRule NOTHING_DEPENDS_ON_HTTP_DASHBOARD_DEMO_AND_CLI =

@@ -149,7 +149,7 @@ public final class NodeProcess {
             System.err.println(
                 "Node "
                     + arguments.id()
-                    + " was unreachable and was removed from the cluster. This process ends."
+                    + " was removed from the cluster. This process ends."
                     + " Restart it with the same arguments; it continues with the data in its data"
                     + " directory.");
           }

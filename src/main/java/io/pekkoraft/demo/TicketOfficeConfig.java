@@ -24,7 +24,7 @@ final class TicketOfficeConfig {
     var replicas = Math.min(seeds.size(), ConfigFactory.load().getInt(REPLICAS));
     return arguments
         .plainJdbcUrl()
-        .map(jdbcUrl -> cluster.withFallback(database(jdbcUrl)))
+        .map(jdbcUrl -> cluster.withFallback(plainShows(jdbcUrl)))
         .orElse(cluster)
         .withFallback(ConfigFactory.parseMap(Map.of(REPLICAS, replicas)))
         .withFallback(ConfigFactory.parseResources("ticket-office-node.conf"));
@@ -45,9 +45,16 @@ final class TicketOfficeConfig {
             nodeName));
   }
 
-  /** The setting that connects {@link PlainTicketOffice} to its database. */
-  static Config database(String jdbcUrl) {
+  /**
+   * The settings of {@link PlainTicketOffice}: its database, and Pekko's split brain resolver,
+   * because Cluster Sharding restarts the entities of a failed node only after the node was downed.
+   */
+  static Config plainShows(String jdbcUrl) {
     return ConfigFactory.parseMap(
-        Map.of("pekko-persistence-jdbc.shared-databases.slick.db.url", jdbcUrl));
+        Map.of(
+            "pekko-persistence-jdbc.shared-databases.slick.db.url",
+            jdbcUrl,
+            "pekko.cluster.downing-provider-class",
+            "org.apache.pekko.cluster.sbr.SplitBrainResolverProvider"));
   }
 }

@@ -77,7 +77,7 @@ final class TicketOfficeNodes {
 
   private static Config sharedConfig(Config config, String jdbcUrl) {
     return ConfigFactory.defaultOverrides()
-        .withFallback(TicketOfficeConfig.database(jdbcUrl))
+        .withFallback(TicketOfficeConfig.plainShows(jdbcUrl))
         .withFallback(ConfigFactory.parseResources("ticket-office-demo.conf"))
         .withFallback(config);
   }

@@ -75,7 +75,7 @@ class TicketOfficeNodesTest {
       cluster.awaitLine("n1", ":" + cluster.port("n3") + "\\D.* removed, previous status \\[Down");
       requireSaleStatus(cluster, "n1", "/shows/hamlet/seats/A2?customer=ann", 200);
       cluster.signal("n3", "CONT");
-      cluster.awaitLine("n3", "n3 was unreachable and was removed from the cluster");
+      cluster.awaitLine("n3", "n3 was removed from the cluster");
       assertThat(cluster.awaitExit("n3")).isEqualTo(EXIT_CODE_DOWNED);
       cluster.start("n3", arguments);
       cluster.awaitStarted("n3");

@@ -2,7 +2,7 @@ package io.pekkoraft.internal.sharding;
 
 import io.pekkoraft.PeerId;
 import io.pekkoraft.RaftException.CommandRefused;
-import io.pekkoraft.internal.sharding.placement.Placement;
+import io.pekkoraft.internal.placement.Placement;
 import io.pekkoraft.internal.transport.node.RaftNode;
 import io.pekkoraft.internal.transport.request.NodeService;
 import java.time.Duration;

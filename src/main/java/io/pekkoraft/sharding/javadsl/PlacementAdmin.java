@@ -1,6 +1,6 @@
 package io.pekkoraft.sharding.javadsl;
 
-import io.pekkoraft.internal.sharding.placement.PlacementOperations;
+import io.pekkoraft.internal.placement.PlacementOperations;
 import io.pekkoraft.sharding.PlacementStatus;
 import java.util.Objects;
 import java.util.concurrent.CompletionStage;

@@ -1,8 +1,8 @@
 package io.pekkoraft.sharding.javadsl;
 
+import io.pekkoraft.internal.placement.LocalPlacement;
+import io.pekkoraft.internal.placement.Placement;
 import io.pekkoraft.internal.sharding.EntityGroups;
-import io.pekkoraft.internal.sharding.placement.LocalPlacement;
-import io.pekkoraft.internal.sharding.placement.Placement;
 import io.pekkoraft.internal.util.OptionalDependency;
 import io.pekkoraft.internal.util.PrintableText;
 import io.pekkoraft.javadsl.RaftGroup;

@@ -55,12 +55,6 @@ final class ClusterNodes implements AutoCloseable {
           gossip-interval = 200ms
           leader-actions-interval = 200ms
           periodic-tasks-initial-delay = 200ms
-          sharding.retry-interval = 200ms
-          distributed-data { gossip-interval = 200ms, notify-subscribers-interval = 100ms }
-          sharding.distributed-data {
-            gossip-interval = 200ms
-            notify-subscribers-interval = 100ms
-          }
         }
       }
       pekko-raft {
@@ -106,6 +100,16 @@ final class ClusterNodes implements AutoCloseable {
         .orElseThrow();
   }
 
+  /** Gives n1, n2 and n3 new addresses, and configures them as the seed nodes. */
+  void configureSeedNodes() {
+    var seeds = new ArrayList<String>();
+    for (var id : List.of("n1", "n2", "n3")) {
+      addresses.put(id, new Address("pekko", "shards", "127.0.0.1", FreePorts.next()));
+      seeds.add("\"" + addresses.get(id) + "\"");
+    }
+    configure("pekko.cluster.seed-nodes = " + seeds);
+  }
+
   void startThree() {
     List.of("n1", "n2", "n3").forEach(this::start);
   }
@@ -130,7 +134,9 @@ final class ClusterNodes implements AutoCloseable {
         ActorSystem.<Void>create(Behaviors.empty(), "shards", config(id, roles, port, data));
     systems.put(id, system);
     addresses.put(id, RaftNode.get(system).address());
-    Cluster.get(system).manager().tell(new JoinSeedNodes(List.of(seed(id))));
+    if (system.settings().config().getStringList("pekko.cluster.seed-nodes").isEmpty()) {
+      Cluster.get(system).manager().tell(new JoinSeedNodes(List.of(seed(id))));
+    }
     return system;
   }
 

@@ -1,218 +1,115 @@
 package io.pekkoraft.internal.sharding;
 
 import static io.pekkoraft.Futures.await;
-import static io.pekkoraft.Futures.awaitValue;
+import static io.pekkoraft.Futures.awaitUntil;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.pekkoraft.ConnectedNodes;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
-import org.apache.pekko.cluster.MemberStatus;
+import java.util.stream.Stream;
 import org.apache.pekko.cluster.typed.Cluster;
-import org.apache.pekko.remote.RARP;
-import org.apache.pekko.remote.transport.ThrottlerTransportAdapter;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests that nodes can join or rejoin the cluster while other nodes are unreachable. */
+/** Tests restarts with the real Pekko Cluster, of which the simulator has only a model. */
 class JoiningOverNodesTest {
-  private static final String SETTINGS =
-      """
-      pekko-raft.sharding { groups = 4, down-unreachable-after = 500ms }
-      pekko.remote.artery.advanced.test-mode = on
-      """
-          + ConnectedNodes.OVER_ARTERY; // Artery's test mode lets the test cut all connections.
-
-  /** The name of Pekko's throttle mode that drops all messages. */
-  private static final String DISCONNECTED = "Blackhole$";
-
-  /** The name of Pekko's throttle mode that delivers all messages. */
-  private static final String CONNECTED = "Unthrottled$";
+  private static final List<String> SEEDS = List.of("n1", "n2", "n3");
 
   @TempDir private Path directory;
+  private ClusterNodes nodes;
 
-  private ClusterNodes startThree() throws Exception {
-    return startThree(SETTINGS);
-  }
-
-  private ClusterNodes startThree(String settings) throws Exception {
-    var nodes = new ClusterNodes(directory, settings);
+  @BeforeEach
+  void startThree() throws Exception {
+    nodes = new ClusterNodes(directory, "pekko-raft.sharding.groups = 2");
+    nodes.configureSeedNodes();
     nodes.startThree();
     nodes.initAll();
-    return nodes;
+    nodes.depositInEachAccount("n1", 1);
   }
 
-  @Test
-  @DisplayName(
-      "two crashed nodes can rejoin one at a time, the first while the second is still unreachable")
-  void rejoins() throws Exception {
-    try (var nodes = startThree()) {
-      nodes.depositInEachAccount("n1", 1);
-      nodes.kill("n3");
-      nodes.kill("n2");
+  @AfterEach
+  void stopAll() {
+    nodes.close();
+  }
 
-      nodes.start("n2");
-      await(nodes.init("n2"));
-      nodes.depositInEachAccount("n1", 2);
-      nodes.depositInEachAccount("n2", 3);
-
-      nodes.start("n3");
-      await(nodes.init("n3"));
-      nodes.depositInEachAccount("n3", 4);
-      nodes.kill("n1"); // n2 and n3 are a majority.
-      nodes.depositInEachAccount("n3", 5);
+  private void killSeeds() throws Exception {
+    for (var id : SEEDS) {
+      nodes.kill(id);
     }
   }
 
-  @Test
-  @DisplayName("a restarted node starts its peers even if the oldest node has crashed meanwhile")
-  void startsPeersAfterCoordinatorCrash() throws Exception {
-    try (var nodes = startThree()) {
-      nodes.depositInEachAccount("n1", 1);
-      nodes.kill("n3");
-      nodes.start("n3");
-      nodes.awaitUp("n3");
-      nodes.kill("n1"); // n1 ran the shard coordinator.
-      await(nodes.init("n3"));
-      nodes.depositInEachAccount("n3", 2);
+  private void awaitOneCluster(String... ids) throws Exception {
+    var all = Stream.of(ids).map(id -> Cluster.get(nodes.system(id))).toList();
+    for (var id : ids) {
+      nodes.awaitUp(id);
     }
-  }
-
-  @Test
-  @Timeout(180)
-  @DisplayName(
-      "a restarted node starts its peers while another node is unreachable and is not downed")
-  void startsPeersWithMajority() throws Exception {
-    try (var nodes = startThree(SETTINGS + "\npekko-raft.sharding.down-unreachable-after = 1h")) {
-      nodes.depositInEachAccount("n1", 1);
-      nodes.kill("n3");
-      nodes.start("n3");
-      nodes.awaitUp("n3");
-      nodes.kill("n2"); // The shard coordinator on n1 has to continue with two of three members.
-      await(nodes.init("n3"));
-      nodes.depositInEachAccount("n3", 2);
-    }
-  }
-
-  @Test
-  @Timeout(180)
-  @DisplayName("a restarted node starts its peers without waiting for the down-removal-margin")
-  void startsPeersWithinRemovalMargin() throws Exception {
-    try (var nodes = startThree(SETTINGS + "\npekko.cluster.down-removal-margin = 1h")) {
-      nodes.depositInEachAccount("n1", 1);
-      setNetwork(nodes, "n3", DISCONNECTED); // A crashed node can't report that its actors stop.
-      nodes.kill("n3");
-      nodes.start("n3");
-      await(nodes.init("n3"));
-      nodes.kill("n2");
-      nodes.depositInEachAccount("n3", 2);
-    }
-  }
-
-  @Test
-  @DisplayName("a node with the disk of a crashed node can join under another address")
-  void joinsUnderAnotherAddress() throws Exception {
-    try (var nodes = startThree()) {
-      nodes.depositInEachAccount("n1", 1);
-      nodes.kill("n3");
-      awaitUnreachableCount(nodes, "n1", 1); // Only one node may use a disk at a time.
-      nodes.start("elsewhere", directory.resolve("n3"));
-      await(nodes.init("elsewhere"));
-      assertThat(nodes.address("elsewhere")).isNotEqualTo(nodes.address("n3"));
-      nodes.depositInEachAccount("elsewhere", 2);
-      nodes.kill("n1");
-      nodes.depositInEachAccount("elsewhere", 3);
-    }
-  }
-
-  @Test
-  @DisplayName("a node with an empty disk can join while the node that it replaces is unreachable")
-  void joinsWithEmptyDisk() throws Exception {
-    try (var nodes = startThree()) {
-      nodes.kill("n3");
-      nodes.start("empty");
-      await(nodes.init("empty"));
-      nodes.depositInEachAccount("empty", 1);
+    for (var cluster : all) {
+      awaitUntil(
+          () ->
+              all.stream()
+                  .allMatch(other -> cluster.state().members().contains(other.selfMember())));
     }
   }
 
   @Test
   @DisplayName(
-      "a disconnected node is downed when another node waits to join, and can rejoin after a"
-          + " restart")
-  void downedForJoiningNode() throws Exception {
-    try (var nodes = startThree()) {
-      nodes.depositInEachAccount("n1", 1);
-      setNetwork(nodes, "n3", DISCONNECTED);
-      nodes.kill("n2");
-      nodes.start("n2");
-      await(nodes.init("n2"));
-      nodes.depositInEachAccount("n2", 2);
+      "two of three nodes serve and form a cluster without the first seed node, which joins later")
+  void withoutFirstSeed() throws Exception {
+    killSeeds();
 
-      setNetwork(nodes, "n3", CONNECTED);
-      await(nodes.system("n3").getWhenTerminated());
-      nodes.kill("n3");
-      nodes.start("n3");
-      await(nodes.init("n3"));
-      nodes.depositInEachAccount("n3", 3);
-    }
+    nodes.start("n2");
+    nodes.start("n3");
+    nodes.initAll();
+    nodes.depositInEachAccount("n3", 2);
+    awaitOneCluster("n2", "n3");
+
+    nodes.start("n1");
+    awaitOneCluster("n1", "n2", "n3");
   }
 
   @Test
   @DisplayName(
-      "a disconnected node is not downed if no node waits to join, and continues after"
-          + " reconnection")
-  void notDownedWithoutJoiningNode() throws Exception {
-    try (var nodes = startThree()) {
-      setNetwork(nodes, "n3", DISCONNECTED);
-      awaitUnreachableCount(nodes, "n1", 1);
-      nodes.depositInEachAccount("n1", 1);
-      // Keeps n3 disconnected for longer than down-unreachable-after.
-      var begin = System.nanoTime();
-      while (System.nanoTime() - begin < Duration.ofSeconds(3).toNanos()) {
-        nodes.deposit("n1", "e0");
-      }
+      "restarted seed nodes rejoin the remaining node, even if the application waits for that"
+          + " before it calls init")
+  void seedsRestart() throws Exception {
+    nodes.start("n4");
+    nodes.initAll();
+    nodes.awaitUp("n4");
+    killSeeds();
 
-      setNetwork(nodes, "n3", CONNECTED);
-      awaitUnreachableCount(nodes, "n1", 0);
-      nodes.depositInEachAccount("n3", 2);
-      assertThat(nodes.system("n3").getWhenTerminated().toCompletableFuture()).isNotDone();
-      assertThat(Cluster.get(nodes.system("n1")).state().getMembers())
-          .hasSize(3)
-          .allMatch(member -> member.status() == MemberStatus.up());
-    }
+    List.of("n3", "n2", "n1").forEach(nodes::start);
+
+    awaitOneCluster("n1", "n2", "n3", "n4");
+    nodes.initAll();
+    nodes.depositInEachAccount("n4", 2);
   }
 
-  private static void awaitUnreachableCount(ClusterNodes nodes, String node, int count)
-      throws Exception {
-    var cluster = Cluster.get(nodes.system(node));
-    awaitValue(() -> cluster.state().getUnreachable(), unreachable -> unreachable.size() == count);
+  @Test
+  @DisplayName("a restarted node serves although an unreachable member keeps it out of the cluster")
+  void servesWithoutMembership() throws Exception {
+    nodes.kill("n3");
+    nodes.kill("n2");
+
+    nodes.start("n2");
+    await(nodes.init("n2"));
+
+    nodes.depositInEachAccount("n2", 2);
+    assertThat(Cluster.get(nodes.system("n2")).state().getMembers()).isEmpty();
   }
 
-  /** Cuts or restores the network between a node and all others. */
-  @SuppressWarnings("deprecation") // The commands to the transport are in a deprecated API.
-  private static void setNetwork(ClusterNodes nodes, String node, String mode) throws Exception {
-    var transport = ((RARP) RARP.get(nodes.system(node))).provider().transport();
-    var adapterClassName = ThrottlerTransportAdapter.class.getName();
-    var direction =
-        (ThrottlerTransportAdapter.Direction) scalaObject(adapterClassName + "$Direction$Both$");
-    var throttle =
-        (ThrottlerTransportAdapter.ThrottleMode) scalaObject(adapterClassName + "$" + mode);
-    for (var other : List.of("n1", "n2", "n3")) {
-      if (!other.equals(node)) {
-        transport.managementCommand(
-            new ThrottlerTransportAdapter.SetThrottle(nodes.address(other), direction, throttle));
-      }
-    }
-  }
+  @Test
+  @DisplayName("all nodes may return with new addresses")
+  void newAddresses() throws Exception {
+    killSeeds();
 
-  /**
-   * Looks up a nested Scala {@code object} by reflection, because Java source can't refer to it.
-   */
-  private static Object scalaObject(String name) throws ReflectiveOperationException {
-    return Class.forName(name).getField("MODULE$").get(null);
+    nodes.configureSeedNodes();
+    nodes.startThree();
+    nodes.initAll();
+
+    nodes.depositInEachAccount("n2", 2);
+    awaitOneCluster("n1", "n2", "n3");
   }
 }

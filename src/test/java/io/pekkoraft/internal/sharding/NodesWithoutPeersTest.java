@@ -99,8 +99,8 @@ class NodesWithoutPeersTest {
   @DisplayName(
       "a node without a store can join and send commands while another node is unreachable")
   void joinsWhileOneIsUnreachable() throws Exception {
-    var noDowning = FOUR_GROUPS + ", pekko-raft.sharding.down-unreachable-after = 1h";
-    try (var nodes = new ClusterNodes(directory, noDowning)) {
+
+    try (var nodes = new ClusterNodes(directory, FOUR_GROUPS)) {
       nodes.startThree();
       nodes.initAll();
       nodes.kill("n3");
@@ -112,20 +112,19 @@ class NodesWithoutPeersTest {
   }
 
   @Test
-  @DisplayName("a node with a new store sends commands before it is up and before init completes")
+  @DisplayName("a node with a new store sends commands before it is up")
   void newStoreSendsBeforeItIsUp() throws Exception {
-    var noDowning = FOUR_GROUPS + ", pekko-raft.sharding.down-unreachable-after = 1h";
-    try (var nodes = new ClusterNodes(directory, noDowning)) {
+
+    try (var nodes = new ClusterNodes(directory, FOUR_GROUPS)) {
       nodes.startThree();
       nodes.initAll();
       nodes.kill("n3"); // No node becomes up while a member is unreachable.
       var added = nodes.start("n4");
-      var init = nodes.init("n4");
+      await(nodes.init("n4"));
 
       depositInEachGroup(nodes, "n4", 1);
 
       assertThat(Cluster.get(added).selfMember().status()).isNotEqualTo(MemberStatus.up());
-      assertThat(init).isNotDone();
     }
   }
 

@@ -38,8 +38,7 @@ class PlacementOverNodesTest {
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
   private static final int GROUPS = 8;
   private static final int TOTAL_REPLICAS = GROUPS * 3; // Each group has three replicas.
-  private static final String SETTINGS =
-      "pekko-raft.sharding { groups = 8, lost-after = 2s," + " down-unreachable-after = 500ms }";
+  private static final String SETTINGS = "pekko-raft.sharding { groups = 8, lost-after = 2s }";
 
   private static final String ONE_NODE = "pekko-raft.sharding { groups = 2, replicas = 1 }";
 

@@ -126,10 +126,12 @@ final class InboundMessageHandler {
 
   /**
    * The address of a sender that no {@code PeerLocator} lists, such as a node with a client but no
-   * peers. Empty unless newcomers are accepted and the message is a ping or a request.
+   * peers. Empty unless this node or the requested service accepts newcomers, and the message is a
+   * ping or a request.
    */
   private Optional<Address> newcomerAddress(NodeMessage message) {
-    return acceptNewcomers && (message instanceof Ping || message instanceof NodeRequest)
+    return inboundRequests.acceptsNewcomer(message)
+            || acceptNewcomers && (message instanceof Ping || message instanceof NodeRequest)
         ? Optional.of(addressOf(message))
         : Optional.empty();
   }

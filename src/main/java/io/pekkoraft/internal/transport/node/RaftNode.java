@@ -258,6 +258,11 @@ public final class RaftNode implements Extension {
     return address;
   }
 
+  /** The uid of this node, which changes with each start. */
+  public long uid() {
+    return nodeTransport.uid();
+  }
+
   /** Sets the receiver of messages from other nodes. */
   public void serve(LocalPeers peers) {
     localPeers = peers;

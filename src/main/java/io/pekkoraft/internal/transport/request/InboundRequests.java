@@ -10,6 +10,7 @@ import io.pekkoraft.RaftException.Overloaded;
 import io.pekkoraft.RaftException.ResultLost;
 import io.pekkoraft.internal.transport.LocalPeers;
 import io.pekkoraft.internal.transport.NodeCounters.DropCounters;
+import io.pekkoraft.internal.transport.NodeMessage;
 import io.pekkoraft.internal.transport.NodeMessage.ClientRequest;
 import io.pekkoraft.internal.transport.NodeMessage.NodeRequest;
 import io.pekkoraft.internal.transport.NodeMessage.Reply;
@@ -91,6 +92,14 @@ public final class InboundRequests {
 
   public void serve(String name, NodeService service) {
     services.put(name, service);
+  }
+
+  /** Whether the message is a request to a service that unknown nodes may call. */
+  public boolean acceptsNewcomer(NodeMessage message) {
+    return message instanceof ServiceRequest request
+        && Optional.ofNullable(services.get(request.service()))
+            .filter(NodeService::acceptsNewcomers)
+            .isPresent();
   }
 
   public boolean hasRequestsInFlight() {

@@ -21,4 +21,9 @@ public interface NodeService {
    *     not run on this node
    */
   Optional<CompletionStage<StatusReply<byte[]>>> call(byte[] content, Duration timeout);
+
+  /** Whether nodes with unknown addresses may call this service, which then checks them itself. */
+  default boolean acceptsNewcomers() {
+    return false;
+  }
 }

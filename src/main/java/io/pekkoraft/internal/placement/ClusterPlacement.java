@@ -1,0 +1,232 @@
+package io.pekkoraft.internal.placement;
+
+import com.typesafe.config.Config;
+import io.pekkoraft.PeerId;
+import io.pekkoraft.health.ReadinessProblem;
+import io.pekkoraft.internal.placement.cluster.PekkoCluster;
+import io.pekkoraft.internal.placement.cluster.SeedNodes;
+import io.pekkoraft.internal.placement.driver.GroupClients;
+import io.pekkoraft.internal.placement.driver.PlacementStateMachine;
+import io.pekkoraft.internal.placement.gossip.NodeReport;
+import io.pekkoraft.internal.placement.node.OwnStore;
+import io.pekkoraft.internal.placement.node.PlacementActor;
+import io.pekkoraft.internal.placement.node.PlacementSettings;
+import io.pekkoraft.internal.placement.node.PlacementView;
+import io.pekkoraft.internal.placement.node.StoreDirectory;
+import io.pekkoraft.internal.placement.node.StoreFiles;
+import io.pekkoraft.internal.placement.plan.PlacementTable;
+import io.pekkoraft.internal.runtime.PeerFactory;
+import io.pekkoraft.internal.transport.node.RaftNode;
+import io.pekkoraft.internal.util.RaftDispatchers;
+import io.pekkoraft.javadsl.RaftGroup;
+import java.util.List;
+import java.util.Optional;
+import java.util.TreeSet;
+import java.util.concurrent.CompletionStage;
+import java.util.stream.IntStream;
+import org.apache.pekko.Done;
+import org.apache.pekko.actor.Address;
+import org.apache.pekko.actor.typed.ActorSystem;
+
+/**
+ * Distributes the entity groups over the stores of a Pekko Cluster. Each node runs the peers that
+ * the placement table assigns to its store.
+ */
+public final class ClusterPlacement implements Placement {
+  private final ActorSystem<?> system;
+  private final RaftNode node;
+  private final PlacementSettings settings;
+  private final PlacementView placementView = new PlacementView();
+  private final Placement.Setup entities;
+  private final GroupClients groups;
+  private final PekkoCluster cluster;
+
+  /** Empty on a node without a store. */
+  private final Optional<OwnStore> ownStore;
+
+  private volatile Optional<PlacementOperations> operations = Optional.empty();
+
+  /**
+   * @throws IllegalArgumentException when a setting is invalid
+   * @throws java.io.UncheckedIOException when the store's directory can't be read or written
+   * @throws IllegalStateException when a file in that directory is damaged
+   */
+  public ClusterPlacement(ActorSystem<?> system, Placement.Setup entities) {
+    this(
+        system,
+        entities,
+        checkedCluster(system, entities),
+        storeDirectory(system).map(StoreFiles::in));
+  }
+
+  /** For simulations. */
+  public ClusterPlacement(
+      ActorSystem<?> system,
+      Placement.Setup entities,
+      PekkoCluster cluster,
+      Optional<StoreDirectory> directory) {
+    this.system = system;
+    this.entities = entities;
+    this.cluster = cluster;
+    this.node = RaftNode.get(system);
+    node.requireSupported(entities.raft());
+    this.settings = PlacementSettings.create(configOf(system), node.address());
+    this.groups = new GroupClients(system, placementView, entities.raft());
+    if (directory.isPresent()) {
+      PeerFactory.validateAndOpenJournal(
+          system, PlacementTable.GROUP, new PlacementStateMachine(), entities.raft());
+    }
+    this.ownStore =
+        directory.map(
+            files -> new OwnStore(system, files, placementView, groups, entities.machine()));
+  }
+
+  private static Config configOf(ActorSystem<?> system) {
+    return system.settings().config().getConfig("pekko-raft");
+  }
+
+  private static PekkoCluster checkedCluster(ActorSystem<?> system, Placement.Setup entities) {
+    SeedNodes.requireOtherSeedNode(system, entities.replicas());
+    return PekkoCluster.of(system, configOf(system).getString("sharding.role"));
+  }
+
+  /** Empty on a node without a store. */
+  private static Optional<String> storeDirectory(ActorSystem<?> system) {
+    var role = configOf(system).getString("sharding.role");
+    return role.isEmpty()
+            || system.settings().config().getStringList("pekko.cluster.roles").contains(role)
+        ? Optional.of(PlacementSettings.directoryOf(configOf(system)))
+        : Optional.empty();
+  }
+
+  /** Whether this node has a store that has saved a placement table. Starts nothing. */
+  public static boolean hasSavedTable(ActorSystem<?> system) {
+    return storeDirectory(system).filter(StoreFiles::hasTable).isPresent();
+  }
+
+  @Override
+  public List<RaftGroup> start() {
+    var clients =
+        IntStream.range(0, entities.groups())
+            .mapToObj(Placement::groupName)
+            .map(groups::of)
+            .toList();
+    groups.of(PlacementTable.GROUP); // Tells the transport where the peers of this group are.
+    var actor =
+        system.systemActorOf(
+            PlacementActor.create(
+                new PlacementActor.Setup(
+                    settings,
+                    entities.groups(),
+                    entities.replicas(),
+                    placementView,
+                    ownStore,
+                    groups,
+                    cluster)),
+            "raft-placement",
+            RaftDispatchers.BLOCKING);
+    operations = Optional.of(new PlacementOperations(system, placementView, groups, actor));
+    return clients;
+  }
+
+  @Override
+  public CompletionStage<Done> placed() {
+    return placementView.placed();
+  }
+
+  @Override
+  public CompletionStage<Done> opened() {
+    return placementView.opened();
+  }
+
+  @Override
+  public CompletionStage<Throwable> refused() {
+    return placementView.refused();
+  }
+
+  @Override
+  public List<PeerId> peers(int group) {
+    return List.copyOf(placementView.peers(Placement.groupName(group)));
+  }
+
+  @Override
+  public Optional<Address> nodeOf(PeerId peer) {
+    // Another process at the same address may have another store.
+    return placementView
+        .ownerOf(peer)
+        .filter(owner -> !node.hasEnded(owner.address(), owner.uid()))
+        .map(NodeReport::address);
+  }
+
+  @Override
+  public Optional<PlacementOperations> operations() {
+    return operations;
+  }
+
+  @Override
+  public List<ReadinessProblem> problems() {
+    return placementView
+        .problem()
+        .or(this::notFormedProblem)
+        .or(this::unreachableGroupProblem)
+        .map(List::of)
+        .orElseGet(this::notStartedProblems);
+  }
+
+  /** The placement group needs all of its founders to form. */
+  private Optional<ReadinessProblem> notFormedProblem() {
+    return placementView
+        .table()
+        .filter(table -> table.version() == 0)
+        .map(
+            first ->
+                first.groups().get(PlacementTable.GROUP).stream()
+                    .map(store -> first.stores().get(store).node())
+                    .toList())
+        .map(
+            founders ->
+                ReadinessProblem.external(
+                    "The entity groups get their peers when these nodes have started for the first"
+                        + " time: "
+                        + founders
+                        + ". If one of them has lost its disk meanwhile, and no entity was ever"
+                        + " used, stop all nodes and start them with empty data directories."));
+  }
+
+  private List<ReadinessProblem> notStartedProblems() {
+    var missing = new TreeSet<>(placementView.ownGroups());
+    ownStore.map(OwnStore::runningGroups).ifPresent(missing::removeAll);
+    return placementView.ownStore().map(PlacementTable::peerOn).stream()
+        .flatMap(
+            self ->
+                missing.stream()
+                    .filter(group -> !placementView.isMoving(group, self))
+                    .map(group -> ReadinessProblem.local(group + "/" + self + " has not started.")))
+        .toList();
+  }
+
+  /**
+   * Reports a group whose quorum this node can't reach. Checked only on a node without peers,
+   * because peers report a missing quorum themselves.
+   */
+  private Optional<ReadinessProblem> unreachableGroupProblem() {
+    return placementView.ownGroups().isEmpty()
+        ? IntStream.range(0, entities.groups())
+            .filter(group -> !isQuorumReachable(group))
+            .mapToObj(
+                group ->
+                    ReadinessProblem.external(
+                        "This node can't reach a quorum of the peers of group "
+                            + Placement.groupName(group)
+                            + "."))
+            .findFirst()
+        : Optional.empty();
+  }
+
+  private boolean isQuorumReachable(int group) {
+    var peers = peers(group);
+    var reachable =
+        peers.stream().filter(peer -> nodeOf(peer).flatMap(node::uidOf).isPresent()).count();
+    return 2 * reachable > peers.size();
+  }
+}

@@ -1,0 +1,130 @@
+package io.pekkoraft.internal.placement;
+
+import io.pekkoraft.PeerId;
+import io.pekkoraft.RaftSettings;
+import io.pekkoraft.StateMachine;
+import io.pekkoraft.health.ReadinessProblem;
+import io.pekkoraft.internal.placement.driver.PlacementStateMachine;
+import io.pekkoraft.internal.placement.node.StoreFiles;
+import io.pekkoraft.internal.placement.plan.PlacementRules;
+import io.pekkoraft.internal.placement.plan.PlacementTable;
+import io.pekkoraft.internal.runtime.PeerStorage;
+import io.pekkoraft.javadsl.RaftGroup;
+import io.pekkoraft.sharding.GroupCountMismatchException;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Supplier;
+import java.util.stream.IntStream;
+import org.apache.pekko.Done;
+import org.apache.pekko.actor.Address;
+import org.apache.pekko.actor.typed.ActorSystem;
+
+/**
+ * Runs all peers of the entity groups in this actor system. The placement group only stores the
+ * number of groups.
+ */
+public final class LocalPlacement implements Placement {
+  private final ActorSystem<?> system;
+  private final Placement.Setup setup;
+  private final List<PeerId> peers;
+  private final CompletableFuture<Done> placed = new CompletableFuture<>();
+  private final CompletableFuture<Throwable> refused = new CompletableFuture<>();
+
+  public LocalPlacement(ActorSystem<?> system, Placement.Setup setup) {
+    this.system = system;
+    this.setup = setup;
+    this.peers = IntStream.rangeClosed(1, setup.replicas()).mapToObj(LocalPlacement::peer).toList();
+  }
+
+  private static PeerId peer(int number) {
+    return PeerId.of("r" + number);
+  }
+
+  /**
+   * Checks that the embedded journal has no groups that an earlier version created for an entity
+   * type. Their entities would appear to be empty.
+   *
+   * @throws IllegalStateException if it has such groups
+   */
+  public static void requireNoGroupsOfType(ActorSystem<?> system, String type) {
+    var group = type + "-0";
+    if (!Placement.isClusterNode(system)
+        && !group.equals(Placement.groupName(0))
+        && PeerStorage.usesEmbeddedJournal(RaftSettings.create(system))
+        && PeerStorage.hasJournalOf(system, group, peer(1))) {
+      throw StoreFiles.earlierFormat("The journal of group " + group);
+    }
+  }
+
+  @Override
+  public List<RaftGroup> start() {
+    var placementGroup = spawn(PlacementTable.GROUP, PlacementStateMachine::new);
+    var groups =
+        IntStream.range(0, setup.groups())
+            .mapToObj(number -> spawn(Placement.groupName(number), setup.machine()))
+            .toList();
+    StartupRequest.untilAnswered(
+            system, () -> placementGroup.propose(new PlacementStateMachine.Replace(firstTable())))
+        .whenComplete(this::checkGroupCount);
+    return groups;
+  }
+
+  private RaftGroup spawn(String name, Supplier<? extends StateMachine<?>> machine) {
+    return RaftGroup.spawn(system, name, Set.copyOf(peers), machine, setup.raft());
+  }
+
+  private PlacementTable firstTable() {
+    return PlacementRules.firstTable("local", List.of(), setup.groups(), 0).withVersion(1);
+  }
+
+  private void checkGroupCount(PlacementTable stored, Throwable failure) {
+    if (failure != null) {
+      refused.complete(failure);
+    } else if (stored.entityGroupCount() != setup.groups()) {
+      refused.complete(new GroupCountMismatchException(stored.entityGroupCount(), setup.groups()));
+    } else {
+      placed.complete(Done.done());
+    }
+  }
+
+  @Override
+  public CompletionStage<Done> placed() {
+    return placed;
+  }
+
+  @Override
+  public CompletionStage<Done> opened() {
+    return placed;
+  }
+
+  @Override
+  public CompletionStage<Throwable> refused() {
+    return refused;
+  }
+
+  @Override
+  public List<PeerId> peers(int group) {
+    return peers;
+  }
+
+  @Override
+  public Optional<Address> nodeOf(PeerId peer) {
+    return Optional.empty();
+  }
+
+  @Override
+  public List<ReadinessProblem> problems() {
+    return placed.isDone()
+        ? List.of()
+        : List.of(
+            ReadinessProblem.local("Group " + PlacementTable.GROUP + " has not answered yet."));
+  }
+
+  @Override
+  public Optional<PlacementOperations> operations() {
+    return Optional.empty();
+  }
+}

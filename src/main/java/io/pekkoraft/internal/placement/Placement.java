@@ -1,0 +1,73 @@
+package io.pekkoraft.internal.placement;
+
+import io.pekkoraft.PeerId;
+import io.pekkoraft.RaftSettings;
+import io.pekkoraft.StateMachine;
+import io.pekkoraft.health.ReadinessProblem;
+import io.pekkoraft.internal.placement.plan.PlacementTable;
+import io.pekkoraft.javadsl.RaftGroup;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Supplier;
+import org.apache.pekko.Done;
+import org.apache.pekko.actor.Address;
+import org.apache.pekko.actor.typed.ActorSystem;
+
+/**
+ * Runs the peers of the entity groups, and tells where they are. Thread-safe. Callbacks on the
+ * futures must not block.
+ */
+public interface Placement {
+  /** The name of an entity group is this prefix followed by the group's number. */
+  String GROUP_PREFIX = PlacementTable.ENTITY_GROUP_PREFIX;
+
+  /**
+   * The entity groups that this node is configured for.
+   *
+   * @param groups the number of groups
+   * @param replicas the number of peers of each group
+   * @param machine creates the state machine of a peer
+   */
+  record Setup(
+      int groups, int replicas, Supplier<? extends StateMachine<?>> machine, RaftSettings raft) {}
+
+  /** Whether the actor system is a node of a Pekko Cluster. */
+  static boolean isClusterNode(ActorSystem<?> system) {
+    return system.settings().config().getString("pekko.actor.provider").contains("cluster");
+  }
+
+  static String groupName(int number) {
+    return GROUP_PREFIX + number;
+  }
+
+  /** Starts the peers of this node, and returns the groups by their numbers. Call it once. */
+  List<RaftGroup> start();
+
+  /**
+   * Completes when this node may send commands: it knows the peers, and is configured for the
+   * stored number of groups.
+   */
+  CompletionStage<Done> placed();
+
+  /** Completes when the groups are placed, and this node has opened its store, if it has one. */
+  CompletionStage<Done> opened();
+
+  /** Completes with the reason if this node must not use the groups until it is restarted. */
+  CompletionStage<Throwable> refused();
+
+  /** The peers of a group; empty while they are unknown. */
+  List<PeerId> peers(int group);
+
+  /** The node of a peer; empty while it is unknown, and without a cluster. */
+  Optional<Address> nodeOf(PeerId peer);
+
+  /** Why this node is not ready, apart from the problems that its peers report. */
+  List<ReadinessProblem> problems();
+
+  /**
+   * The operations with which an operator inspects and changes the placement; empty without a
+   * cluster.
+   */
+  Optional<PlacementOperations> operations();
+}

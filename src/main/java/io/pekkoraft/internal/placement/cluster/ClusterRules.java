@@ -1,0 +1,101 @@
+package io.pekkoraft.internal.placement.cluster;
+
+import io.pekkoraft.internal.placement.gossip.NodeDirectory;
+import io.pekkoraft.internal.placement.gossip.NodeReport;
+import io.pekkoraft.internal.placement.plan.PlacementTable;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Objects;
+import java.util.stream.Stream;
+import org.apache.pekko.actor.Address;
+
+/**
+ * Pure rules that bring the nodes of a placement table into one Pekko Cluster.
+ *
+ * @param seeds the configured seed nodes
+ */
+record ClusterRules(NodeDirectory directory, PlacementTable table, List<Address> seeds) {
+  private static final Comparator<NodeReport> BY_ADDRESS =
+      Comparator.comparing(NodeReport::address, Address.addressOrdering());
+
+  private Stream<NodeReport> joined() {
+    return directory.sharingTable().stream().filter(NodeReport::hasJoined);
+  }
+
+  /** The nodes that count a node as a member of their cluster. */
+  private List<NodeReport> clusterOf(NodeReport node) {
+    return joined().filter(other -> other.hasMember(node)).toList();
+  }
+
+  /**
+   * The nodes of the cluster that all should be in: the largest one with a seed node, because
+   * restarted nodes join through the seed nodes. Empty if no node has joined a cluster.
+   */
+  List<NodeReport> mainCluster() {
+    return joined()
+        .map(this::clusterOf)
+        .max(
+            Comparator.comparing(this::hasSeed)
+                .thenComparingInt(List::size)
+                .thenComparing(nodes -> Collections.min(nodes, BY_ADDRESS), BY_ADDRESS.reversed()))
+        .orElse(List.of());
+  }
+
+  private boolean hasSeed(List<NodeReport> nodes) {
+    return nodes.stream().map(NodeReport::address).anyMatch(seeds::contains);
+  }
+
+  /**
+   * Whether this node should form a cluster: no node has one, and a majority of the stores chooses
+   * this node. Each store chooses the lowest store id that it reaches.
+   */
+  boolean isFounder() {
+    var expected = table.expectedStoreIds();
+    var votes =
+        expected.stream()
+            .map(directory.present()::get)
+            .filter(Objects::nonNull)
+            .flatMap(
+                node -> node.presentStores().keySet().stream().filter(expected::contains).limit(1))
+            .filter(directory.self()::hasStore)
+            .count();
+    return joined().findAny().isEmpty() && 2 * votes > expected.size();
+  }
+
+  /** The nodes in other clusters than the main one. Pekko can't merge clusters. */
+  List<NodeReport> strays() {
+    var main = mainCluster();
+    return joined()
+        .filter(node -> main.stream().noneMatch(member -> member.hasMember(node)))
+        .sorted(BY_ADDRESS)
+        .toList();
+  }
+
+  /**
+   * Whether this node should shut down to leave a second cluster. Nodes with a store do so one at a
+   * time and only while all stores are present, so that groups of three keep their quorum.
+   */
+  boolean mustLeave() {
+    var self = directory.self();
+    var strays = strays();
+    return strays.contains(self)
+        && directory.areAllPresent(table)
+        && (!self.open()
+            || strays.stream().filter(NodeReport::open).limit(1).anyMatch(self::equals));
+  }
+
+  /**
+   * Whether the node at an address certainly holds no replica: this node does not reach it, and
+   * each store with replicas is present elsewhere.
+   */
+  boolean holdsNoReplicas(Address address) {
+    var present = directory.present();
+    return directory.nodeAt(address).isEmpty()
+        && table.stores().entrySet().stream()
+            .allMatch(
+                store ->
+                    present.containsKey(store.getValue().id())
+                        || table.groupsOn(store.getKey()).isEmpty());
+  }
+}

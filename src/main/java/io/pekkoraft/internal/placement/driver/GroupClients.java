@@ -1,0 +1,73 @@
+package io.pekkoraft.internal.placement.driver;
+
+import com.typesafe.config.ConfigFactory;
+import io.pekkoraft.RaftSettings;
+import io.pekkoraft.RaftStatus;
+import io.pekkoraft.VersionedConfiguration;
+import io.pekkoraft.internal.placement.plan.PlacementTable;
+import io.pekkoraft.internal.runtime.GroupPeers;
+import io.pekkoraft.internal.runtime.PeerRegistry;
+import io.pekkoraft.internal.transport.PeerLocator;
+import io.pekkoraft.javadsl.RaftGroup;
+import java.util.Collection;
+import java.util.Optional;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentMap;
+import org.apache.pekko.actor.typed.ActorSystem;
+
+/** This node's clients for the groups of the placement. Thread-safe. */
+public final class GroupClients {
+  private final ActorSystem<?> system;
+  private final PeerLocator locator;
+  private final RaftSettings entitySettings;
+  private final RaftSettings placementSettings;
+  private final ConcurrentMap<String, RaftGroup> groups = new ConcurrentHashMap<>();
+
+  public GroupClients(ActorSystem<?> system, PeerLocator locator, RaftSettings entitySettings) {
+    this.system = system;
+    this.locator = locator;
+    this.entitySettings = entitySettings;
+    this.placementSettings =
+        RaftSettings.create(
+            ConfigFactory.parseString("quiescence.after = off")
+                .withFallback(system.settings().config().getConfig("pekko-raft")));
+  }
+
+  /**
+   * The settings of a group's peers and clients. The placement group never becomes quiescent: the
+   * driver runs with that group's leader, so if the leader stopped, no request would wake the
+   * group.
+   */
+  public RaftSettings settingsOf(String group) {
+    return group.equals(PlacementTable.GROUP) ? placementSettings : entitySettings;
+  }
+
+  public RaftGroup of(String group) {
+    return groups.computeIfAbsent(group, name -> newClient(name, settingsOf(name)));
+  }
+
+  private RaftGroup newClient(String group, RaftSettings settings) {
+    PeerRegistry.get(system).useLocator(group, locator);
+    return RaftGroup.located(system, group, settings);
+  }
+
+  /**
+   * The configuration of a group, if it is committed. An uncommitted configuration may still be
+   * undone when the leader fails.
+   *
+   * @return empty while the group has no leader or is changing its members
+   */
+  public CompletionStage<Optional<VersionedConfiguration>> committedConfiguration(String group) {
+    return of(group).admin().status().thenApply(all -> committedConfiguration(all.values()));
+  }
+
+  /** Like {@link #committedConfiguration(String)}, from the statuses of the group's peers. */
+  public static Optional<VersionedConfiguration> committedConfiguration(
+      Collection<RaftStatus> statuses) {
+    return GroupPeers.leaderAmong(statuses)
+        .filter(leader -> leader.commitIndex().isAtLeast(leader.configuration().version()))
+        .map(RaftStatus::configuration)
+        .filter(versioned -> !versioned.configuration().isJoint());
+  }
+}

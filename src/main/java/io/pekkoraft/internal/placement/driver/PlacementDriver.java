@@ -1,0 +1,344 @@
+package io.pekkoraft.internal.placement.driver;
+
+import io.pekkoraft.internal.placement.driver.ThrottledLog.Topic;
+import io.pekkoraft.internal.placement.plan.LeaderPlanner;
+import io.pekkoraft.internal.placement.plan.LeaderPlanner.Transfer;
+import io.pekkoraft.internal.placement.plan.PlacementRules;
+import io.pekkoraft.internal.placement.plan.PlacementRules.Observation;
+import io.pekkoraft.internal.placement.plan.PlacementTable;
+import io.pekkoraft.internal.placement.plan.PlacementTable.Move;
+import io.pekkoraft.internal.util.Ask;
+import io.pekkoraft.internal.util.Causes;
+import io.pekkoraft.internal.util.Stopwatches;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.apache.pekko.actor.typed.Behavior;
+import org.apache.pekko.actor.typed.javadsl.AbstractBehavior;
+import org.apache.pekko.actor.typed.javadsl.ActorContext;
+import org.apache.pekko.actor.typed.javadsl.Behaviors;
+import org.apache.pekko.actor.typed.javadsl.Receive;
+import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Decides which replicas and leaders move. The driver runs on the node that leads the placement
+ * group. All state that has to survive a leader change is in the {@link PlacementTable}, so a new
+ * driver continues where the last one stopped.
+ */
+public final class PlacementDriver extends AbstractBehavior<PlacementDriver.Message> {
+  private static final Duration TICK_INTERVAL = Duration.ofMillis(500);
+
+  /** How long a store is present before it gets leaders, so that its node has finished starting. */
+  private static final Duration WARM_UP = Duration.ofSeconds(3);
+
+  /** How long a leadership transfer overrides the leader that the reports name. */
+  private static final Duration REPORT_DELAY = Duration.ofSeconds(2);
+
+  private final Setup setup;
+  private final PlacementGroup placement;
+
+  private final Stopwatches<Integer> presence = new Stopwatches<>();
+
+  /** The successors of recent leadership transfers by group, which reports may not show yet. */
+  private final Map<String, RecentTransfer> recentTransfers = new HashMap<>();
+
+  /** Whether {@link #plan} has run since the last tick. */
+  private boolean hasPlannedThisTick;
+
+  /** The placement table; empty until it has been read from its group. */
+  private Optional<PlacementTable> table = Optional.empty();
+
+  /** Whether the table is being read or stored. */
+  private boolean isAwaitingTable;
+
+  /** Why the table could not be read or stored the last time. */
+  private Optional<Throwable> tableFailure = Optional.empty();
+
+  private final ThrottledLog throttledLog;
+
+  /** The moves that have a step in progress. */
+  private final Set<Move> runningMoves = new HashSet<>();
+
+  /**
+   * The moves that have ended but are still in the table. The next planning round removes them, so
+   * that the table changes at most once per round.
+   */
+  private final Map<Move, ReplicaMove.StepResult> endedMoves = new HashMap<>();
+
+  /** The groups that have a leadership transfer in progress. */
+  private final Set<String> transferring = new HashSet<>();
+
+  /**
+   * @param ownTable the table of this node, which becomes the first table of the placement group
+   * @param observation returns the current state of the cluster
+   * @param onTable receives the stored table, to pass it to all nodes
+   */
+  public record Setup(
+      PlacementRules rules,
+      GroupClients groups,
+      PlacementTable ownTable,
+      Supplier<Observation> observation,
+      Consumer<PlacementTable> onTable) {}
+
+  private record RecentTransfer(int successor, long endedAtNanos) {}
+
+  public sealed interface Message {}
+
+  private record Tick() implements Message {}
+
+  /**
+   * @param table the table that the group has now; empty when it could not be read or stored
+   * @param failure the reason if {@code table} is empty
+   */
+  private record TableResult(Optional<PlacementTable> table, Optional<Throwable> failure)
+      implements Message {}
+
+  /**
+   * @param result the result of the step; null if it failed
+   * @param failure why the step failed; null if it succeeded. A failed step is retried
+   */
+  private record MoveStepEnded(
+      Move move, ReplicaMove.@Nullable StepResult result, @Nullable Throwable failure)
+      implements Message {}
+
+  private record TransferEnded(Transfer transfer, boolean hasSucceeded) implements Message {}
+
+  private PlacementDriver(
+      ActorContext<Message> context, TimerScheduler<Message> timers, Setup setup) {
+    super(context);
+    context.setLoggerName(PlacementDriver.class);
+    this.setup = setup;
+    this.placement = new PlacementGroup(setup.groups());
+    this.throttledLog =
+        new ThrottledLog(
+            TICK_INTERVAL, (level, message) -> context.getLog().atLevel(level).log("{}", message));
+
+    timers.startTimerWithFixedDelay(new Tick(), Duration.ZERO, TICK_INTERVAL);
+  }
+
+  public static Behavior<Message> create(Setup setup) {
+    return Behaviors.setup(
+        context -> Behaviors.withTimers(timers -> new PlacementDriver(context, timers, setup)));
+  }
+
+  @Override
+  public Receive<Message> createReceive() {
+    return newReceiveBuilder()
+        .onMessage(Tick.class, tick -> onTick())
+        .onMessage(TableResult.class, this::onTableResult)
+        .onMessage(MoveStepEnded.class, this::onMoveStepEnded)
+        .onMessage(TransferEnded.class, this::onTransferEnded)
+        .build();
+  }
+
+  /**
+   * Continues the moves and reads the table, which an operator may have changed. A planning round
+   * follows when the table has been read.
+   */
+  private Behavior<Message> onTick() {
+    throttledLog.warnIfLasting(
+        Topic.TABLE,
+        tableFailure.map(
+            reason ->
+                "The placement driver can't read or update the placement table in group "
+                    + PlacementTable.GROUP
+                    + ", so it starts no new moves of replicas. The driver keeps trying. If nodes"
+                    + " are down, start them. Cause: "
+                    + reason));
+
+    table.ifPresent(known -> known.moves().forEach(this::continueMove));
+    hasPlannedThisTick = false;
+    if (!isAwaitingTable) {
+      awaitTable(
+          placement
+              .read()
+              .thenCompose(
+                  stored ->
+                      stored
+                          .map(CompletableFuture::completedStage)
+                          .orElseGet(this::storeFirstTable)));
+    }
+    return this;
+  }
+
+  private CompletionStage<PlacementTable> storeFirstTable() {
+    return placement.store(setup.ownTable().withVersion(1));
+  }
+
+  private void awaitTable(CompletionStage<PlacementTable> stored) {
+    isAwaitingTable = true;
+    getContext()
+        .pipeToSelf(
+            stored,
+            (next, failure) ->
+                new TableResult(
+                    Optional.ofNullable(next),
+                    Optional.ofNullable(failure).map(Causes::unwrapped)));
+  }
+
+  /** After a failure, the table is read again with the next tick. */
+  private Behavior<Message> onTableResult(TableResult result) {
+    isAwaitingTable = false;
+    tableFailure = result.failure();
+    if (result.table().isEmpty()) {
+      return this;
+    }
+    var next = result.table().get();
+    setup.onTable().accept(next);
+
+    if (!table.equals(result.table())) {
+      logStoreChanges(next);
+
+      table = result.table();
+      endedMoves.keySet().retainAll(next.moves());
+    }
+    if (!hasPlannedThisTick) {
+      hasPlannedThisTick = true;
+      plan();
+    }
+    return this;
+  }
+
+  /**
+   * Runs a planning round: stores the next table if anything has to change, and schedules
+   * leadership transfers.
+   */
+  private void plan() {
+
+    var current = withoutEndedMoves(table.get());
+    var next = setup.rules().next(current, setup.observation().get());
+    var newMoves = next.moves().stream().filter(move -> !current.moves().contains(move)).toList();
+    for (var move : newMoves) {
+      // A cancelled move may be planned again before it has left the table.
+      endedMoves.remove(move);
+    }
+    if (!next.equals(table.get())) {
+      awaitTable(placement.store(next.withVersion(current.version() + 1)));
+    }
+    if (!next.paused() && newMoves.isEmpty()) {
+      leaderPlanner().next(LeaderPlanner.MAX_TRANSFERS_PER_ROUND).forEach(this::transfer);
+    }
+  }
+
+  private PlacementTable withoutEndedMoves(PlacementTable current) {
+    var next = current;
+    for (var ended : endedMoves.entrySet()) {
+      next =
+          ended.getValue() == ReplicaMove.StepResult.COMPLETED
+              ? next.withCompleted(ended.getKey())
+              : next.withCancelled(ended.getKey());
+    }
+    return next;
+  }
+
+  private void logStoreChanges(PlacementTable next) {
+    var before = table.map(PlacementTable::stores).orElseGet(TreeMap::new);
+    next.stores()
+        .forEach(
+            (number, store) -> {
+              if (!store.equals(before.get(number))) {
+                getContext()
+                    .getLog()
+                    .info(
+                        "Store {} on node {} has the state {} in the placement table",
+                        number,
+                        store.node(),
+                        store.state());
+              }
+            });
+  }
+
+  // Moves.
+
+  private void continueMove(Move move) {
+    if (!endedMoves.containsKey(move) && runningMoves.add(move)) {
+      var target = table.get().stores().get(move.to());
+      var isTargetLost = target == null || target.state().isLost();
+      var successors = leaderPlanner().successorsFor(move);
+      getContext()
+          .pipeToSelf(
+              new ReplicaMove(setup.groups(), move, isTargetLost, successors).step(),
+              (result, failure) -> new MoveStepEnded(move, result, failure));
+    }
+  }
+
+  private Behavior<Message> onMoveStepEnded(MoveStepEnded ended) {
+    var move = ended.move();
+    runningMoves.remove(move);
+    if (ended.failure() != null) {
+      getContext()
+          .getLog()
+          .debug(
+              "A step in moving a replica of group {} from store {} to store {} has failed and will"
+                  + " be retried. Cause: {}",
+              move.group(),
+              move.from(),
+              move.to(),
+              Causes.unwrapped(ended.failure()).toString());
+    } else if (table.orElseThrow().moves().contains(move)) {
+      if (ended.result() == ReplicaMove.StepResult.CONTINUE) {
+        continueMove(move);
+      } else if (ended.result() != ReplicaMove.StepResult.WAIT) {
+        endedMoves.put(move, ended.result());
+      }
+    }
+    return this;
+  }
+
+  // Leaders.
+
+  private long nanoTime() {
+    return Ask.in(getContext().getSystem()).nanoTime();
+  }
+
+  private LeaderPlanner leaderPlanner() {
+    var now = nanoTime();
+    var current = withoutEndedMoves(table.get());
+    var observation = setup.observation().get();
+    var leaders = new TreeMap<>(observation.leaders());
+    recentTransfers
+        .values()
+        .removeIf(recent -> now - recent.endedAtNanos() > REPORT_DELAY.toNanos());
+    recentTransfers.forEach((group, recent) -> leaders.put(group, recent.successor()));
+    return new LeaderPlanner(
+        current,
+        presence.heldFor(WARM_UP, PlacementRules.storeNumbers(current, observation.stores()), now),
+        leaders);
+  }
+
+  private void transfer(Transfer transfer) {
+    if (transferring.add(transfer.group())) {
+      var successor = PlacementTable.peerOn(transfer.to());
+      var admin = setup.groups().of(transfer.group()).admin();
+      getContext()
+          .pipeToSelf(
+              admin
+                  .status(successor)
+                  .thenCompose(
+                      status ->
+                          status.filter(known -> known.isVoter() && known.hasCaughtUp()).isPresent()
+                              ? admin.transferLeadership(successor).thenApply(leader -> true)
+                              : CompletableFuture.completedStage(false)),
+              (hasTransferred, failure) ->
+                  new TransferEnded(transfer, Boolean.TRUE.equals(hasTransferred)));
+    }
+  }
+
+  private Behavior<Message> onTransferEnded(TransferEnded ended) {
+    transferring.remove(ended.transfer().group());
+    if (ended.hasSucceeded()) {
+      recentTransfers.put(
+          ended.transfer().group(), new RecentTransfer(ended.transfer().to(), nanoTime()));
+    }
+    return this;
+  }
+}

@@ -1,0 +1,83 @@
+package io.pekkoraft.internal.placement.gossip;
+
+import io.pekkoraft.internal.placement.plan.PlacementTable;
+import io.pekkoraft.internal.placement.plan.PlacementTable.Store;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.SortedSet;
+import org.apache.pekko.actor.Address;
+
+/**
+ * What a node tells the other nodes about itself.
+ *
+ * @param uid identifies the node's process, as in the transport
+ * @param store the node's store; empty if the node has none, or must not use it
+ * @param open whether the store has passed the {@link StoreCheck}, so that its replicas run
+ * @param table the node's placement table
+ * @param ledGroups the groups that the node's replicas lead
+ * @param presentStores the addresses of the open stores that the node reaches, including its own,
+ *     by store id
+ * @param membership the node's place in a Pekko Cluster
+ */
+public record NodeReport(
+    Address address,
+    long uid,
+    Optional<Store> store,
+    boolean open,
+    TableSummary table,
+    SortedSet<String> ledGroups,
+    SortedMap<String, Address> presentStores,
+    ClusterMembership membership) {
+  /**
+   * Identifies a placement table.
+   *
+   * @param expectedStores the number of its stores that are not lost
+   */
+  public record TableSummary(String id, long version, int expectedStores) {
+    public static final TableSummary NONE = new TableSummary("", -1, 0);
+
+    public static TableSummary of(PlacementTable table) {
+      return new TableSummary(table.id(), table.version(), table.expectedStoreIds().size());
+    }
+
+    public boolean hasSameId(TableSummary other) {
+      return !equals(NONE) && id.equals(other.id);
+    }
+
+    /**
+     * Whether the tables belong to different clusters. A table of version 0 does not count: no
+     * group has stored it yet, so it can still be replaced.
+     */
+    public boolean isForeignTo(TableSummary other) {
+      return version > 0 && other.version > 0 && !id.equals(other.id);
+    }
+
+    public boolean supersedes(TableSummary other) {
+      return version > other.version && !isForeignTo(other);
+    }
+  }
+
+  /**
+   * @param self the node's uid in Pekko Cluster
+   * @param members the uids of the members that the node knows; empty until it has joined
+   */
+  public record ClusterMembership(long self, SortedSet<Long> members) {}
+
+  /** Whether this node counts {@code other} as a member of its Pekko Cluster. */
+  public boolean hasMember(NodeReport other) {
+    return membership.members().contains(other.membership.self());
+  }
+
+  public boolean hasJoined() {
+    return hasMember(this);
+  }
+
+  public boolean hasStore(String id) {
+    return store.filter(known -> known.id().equals(id)).isPresent();
+  }
+
+  /** The node's store, if it is open. */
+  public Optional<Store> openStore() {
+    return store.filter(known -> open);
+  }
+}

@@ -1,0 +1,43 @@
+package io.pekkoraft.internal.placement.gossip;
+
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+
+/**
+ * Accepts one process for each store: messages to and from the store's replicas use only that
+ * process. A copy of the store can't take its place while it is reachable. An address counts only
+ * after a report from it, because another node may have taken over a saved address. Not
+ * thread-safe.
+ */
+public final class StoreOwners {
+  private final Map<String, NodeReport> owners = new TreeMap<>();
+
+  /**
+   * Returns the owner of each store by the store's id. An owner may be unreachable.
+   *
+   * @param known see {@link NodeGossip#known}
+   */
+  public Map<String, NodeReport> update(NodeDirectory directory, List<NodeReport> known) {
+    var reached = directory.sharingTable();
+    var all = new NodeDirectory(directory.self(), known).sharingTable();
+    var next = new TreeMap<String, NodeReport>();
+    Stream.of(
+            reached.stream().filter(this::isOwner),
+            reached.stream(),
+            all.stream().filter(this::isOwner))
+        .flatMap(nodes -> nodes)
+        .forEach(node -> node.openStore().ifPresent(store -> next.putIfAbsent(store.id(), node)));
+    owners.clear();
+    owners.putAll(next);
+    return next;
+  }
+
+  private boolean isOwner(NodeReport node) {
+    return node.store()
+        .map(store -> owners.get(store.id()))
+        .filter(owner -> owner.uid() == node.uid())
+        .isPresent();
+  }
+}

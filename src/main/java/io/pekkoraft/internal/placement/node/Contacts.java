@@ -1,0 +1,43 @@
+package io.pekkoraft.internal.placement.node;
+
+import io.pekkoraft.internal.placement.cluster.PekkoCluster.ClusterMember;
+import io.pekkoraft.internal.placement.gossip.NodeDirectory;
+import io.pekkoraft.internal.placement.gossip.NodeReport;
+import io.pekkoraft.internal.placement.plan.PlacementTable;
+import java.util.List;
+import java.util.Optional;
+import java.util.SortedSet;
+import java.util.TreeSet;
+import org.apache.pekko.actor.Address;
+import org.apache.pekko.actor.AddressFromURIString;
+
+/** Lists the addresses at which a node looks for other nodes. */
+final class Contacts {
+  private Contacts() {}
+
+  /**
+   * The saved addresses of the missing stores, the members of the Pekko Cluster that may have a
+   * store, the nodes that have reported, and the stores that they reach. So one known address is
+   * enough to find all nodes.
+   *
+   * @param known the last reports of the other nodes
+   */
+  static SortedSet<Address> of(
+      NodeDirectory directory,
+      List<NodeReport> known,
+      Optional<PlacementTable> table,
+      List<ClusterMember> members) {
+    var contacts = new TreeSet<>(Address.addressOrdering());
+    var present = directory.present();
+    table.stream()
+        .flatMap(current -> current.stores().values().stream())
+        .filter(store -> !present.containsKey(store.id()) || directory.self().hasStore(store.id()))
+        .forEach(store -> contacts.add(AddressFromURIString.parse(store.address())));
+    members.stream()
+        .filter(ClusterMember::mayHaveStore)
+        .forEach(member -> contacts.add(member.address()));
+    known.forEach(node -> contacts.add(node.address()));
+    directory.sharingTable().forEach(node -> contacts.addAll(node.presentStores().values()));
+    return contacts;
+  }
+}

@@ -1,0 +1,80 @@
+package io.pekkoraft.internal.placement.node;
+
+import io.pekkoraft.internal.util.RaftDispatchers;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Supplier;
+import org.apache.pekko.Done;
+import org.apache.pekko.actor.typed.ActorRef;
+import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.actor.typed.Behavior;
+import org.apache.pekko.actor.typed.javadsl.Behaviors;
+
+/** Starts and stops the replicas on this node's store, at most one for each group. Thread-safe. */
+final class LocalReplicas {
+  private final ActorSystem<?> system;
+  private final Map<String, Running> running = new TreeMap<>();
+
+  /** Makes the names of the actors unique: a stopped actor's name is not available at once. */
+  private int starts;
+
+  private record Running(int store, ActorRef<Stop> host, CompletableFuture<Done> stopped) {}
+
+  private record Stop() {}
+
+  LocalReplicas(ActorSystem<?> system) {
+    this.system = system;
+  }
+
+  synchronized Set<String> runningGroups() {
+    running.values().removeIf(replica -> replica.stopped().isDone());
+    return new TreeSet<>(running.keySet());
+  }
+
+  /** Starts the replica of a group, unless one is running. */
+  synchronized void start(int store, String group, Supplier<Behavior<Void>> peer) {
+    if (!running.containsKey(group) || running.get(group).stopped().isDone()) {
+      var stopped = new CompletableFuture<Done>();
+      var host =
+          system.systemActorOf(
+              host(peer.get(), stopped),
+              "raft-replica-" + group + "-" + ++starts,
+              RaftDispatchers.PEERS);
+      running.put(group, new Running(store, host, stopped));
+    }
+  }
+
+  private static Behavior<Stop> host(Behavior<Void> peer, CompletableFuture<Done> stopped) {
+    return Behaviors.setup(
+        context -> {
+          context.spawn(peer, "peer", RaftDispatchers.PEERS);
+          return Behaviors.receiveMessage(
+              stop -> Behaviors.stopped(() -> stopped.complete(Done.done())));
+        });
+  }
+
+  /** Stops the replica of a group, if it runs under this store number. */
+  synchronized CompletionStage<Done> stop(int store, String group) {
+    var replica = running.get(group);
+    if (replica == null || replica.store() != store || replica.stopped().isDone()) {
+      return CompletableFuture.completedStage(Done.done());
+    }
+    replica.host().tell(new Stop());
+    return replica.stopped();
+  }
+
+  /** Stops all replicas, except those that run under the given store number. */
+  synchronized void stopAllExcept(Optional<Integer> store) {
+    running.forEach(
+        (group, replica) -> {
+          if (!store.equals(Optional.of(replica.store()))) {
+            stop(replica.store(), group);
+          }
+        });
+  }
+}

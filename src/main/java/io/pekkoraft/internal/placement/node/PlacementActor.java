@@ -1,0 +1,437 @@
+package io.pekkoraft.internal.placement.node;
+
+import io.pekkoraft.RaftEvent.PeerFailed;
+import io.pekkoraft.RaftEvent.RoleChanged;
+import io.pekkoraft.RaftStatus;
+import io.pekkoraft.health.ReadinessProblem;
+import io.pekkoraft.internal.placement.cluster.ClusterJoiner;
+import io.pekkoraft.internal.placement.cluster.FirstTable;
+import io.pekkoraft.internal.placement.cluster.PekkoCluster;
+import io.pekkoraft.internal.placement.cluster.PekkoCluster.ClusterMember;
+import io.pekkoraft.internal.placement.driver.GroupClients;
+import io.pekkoraft.internal.placement.driver.PlacementDriver;
+import io.pekkoraft.internal.placement.driver.ThrottledLog;
+import io.pekkoraft.internal.placement.driver.ThrottledLog.Topic;
+import io.pekkoraft.internal.placement.gossip.ClusterObserver;
+import io.pekkoraft.internal.placement.gossip.NodeDirectory;
+import io.pekkoraft.internal.placement.gossip.NodeGossip;
+import io.pekkoraft.internal.placement.gossip.NodeReport;
+import io.pekkoraft.internal.placement.gossip.NodeReport.ClusterMembership;
+import io.pekkoraft.internal.placement.gossip.NodeReport.TableSummary;
+import io.pekkoraft.internal.placement.gossip.StoreCheck;
+import io.pekkoraft.internal.placement.gossip.StoreCheck.Decision;
+import io.pekkoraft.internal.placement.gossip.StoreOwners;
+import io.pekkoraft.internal.placement.plan.PlacementRules;
+import io.pekkoraft.internal.placement.plan.PlacementTable;
+import io.pekkoraft.internal.placement.plan.PlacementTable.Store;
+import io.pekkoraft.internal.placement.plan.PlacementTable.StoreState;
+import io.pekkoraft.internal.transport.node.RaftNode;
+import io.pekkoraft.internal.util.Ask;
+import io.pekkoraft.internal.util.RaftDispatchers;
+import io.pekkoraft.sharding.GroupCountMismatchException;
+import java.io.UncheckedIOException;
+import java.time.Duration;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
+import org.apache.pekko.Done;
+import org.apache.pekko.actor.Address;
+import org.apache.pekko.actor.CoordinatedShutdown;
+import org.apache.pekko.actor.typed.ActorRef;
+import org.apache.pekko.actor.typed.Behavior;
+import org.apache.pekko.actor.typed.SupervisorStrategy;
+import org.apache.pekko.actor.typed.eventstream.EventStream;
+import org.apache.pekko.actor.typed.javadsl.AbstractBehavior;
+import org.apache.pekko.actor.typed.javadsl.ActorContext;
+import org.apache.pekko.actor.typed.javadsl.Behaviors;
+import org.apache.pekko.actor.typed.javadsl.Receive;
+import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
+import org.slf4j.event.Level;
+
+/**
+ * Applies the placement table to this node. The node starts from the table that it has saved, and
+ * learns newer ones from the other nodes. While it leads the placement group, the actor also runs
+ * the {@link PlacementDriver}.
+ *
+ * <pre>
+ *   table is saved, received or created ─▶ store passes the StoreCheck ─▶ replicas run
+ * </pre>
+ */
+public final class PlacementActor extends AbstractBehavior<PlacementActor.Message> {
+  private static final Duration TICK_INTERVAL = Duration.ofMillis(250);
+
+  /** How long a node contacts the seed nodes even if it misses no store. */
+  private static final Duration SEED_SEARCH_TIME = Duration.ofSeconds(30);
+
+  /** How long a node without a store keeps a new table that no store has confirmed. */
+  private static final Duration CONFIRMATION_TIME = Duration.ofSeconds(3);
+
+  private final Setup setup;
+  private final PlacementView view;
+  private final RaftNode node;
+  private final ThrottledLog log;
+  private final NodeGossip gossip;
+  private final ClusterJoiner joiner;
+  private final ClusterObserver observer = new ClusterObserver();
+  private final StoreOwners owners = new StoreOwners();
+  private final SortedSet<String> ledGroups = new TreeSet<>();
+
+  private Optional<PlacementTable> table;
+  private long firstTableAtNanos;
+  private long latestTableAtNanos;
+  private boolean isOpen;
+  private NodeDirectory directory;
+  private SortedSet<Address> contacts;
+  private Optional<ActorRef<PlacementDriver.Message>> driver = Optional.empty();
+
+  /**
+   * @param groupCount the configured number of entity groups
+   * @param replicas the configured number of replicas of each group
+   * @param ownStore empty on a node that only sends commands
+   */
+  public record Setup(
+      PlacementSettings settings,
+      int groupCount,
+      int replicas,
+      PlacementView view,
+      Optional<OwnStore> ownStore,
+      GroupClients groups,
+      PekkoCluster cluster) {}
+
+  public sealed interface Message {}
+
+  /** A table from the placement group. The reply follows when the view shows it. */
+  public record TableStored(PlacementTable table, ActorRef<Done> replyTo) implements Message {}
+
+  private record Tick() implements Message {}
+
+  private record ReachabilityChanged() implements Message {}
+
+  private record GossipReceived(NodeGossip.Received received) implements Message {}
+
+  private record PeerRoleChanged(RoleChanged event) implements Message {}
+
+  private record PeerHasFailed(PeerFailed event) implements Message {}
+
+  private record DeletionEnded(OwnStore.DeletionResult result) implements Message {}
+
+  private PlacementActor(
+      ActorContext<Message> context, TimerScheduler<Message> timers, Setup setup) {
+    super(context);
+    context.setLoggerName(PlacementActor.class);
+    var self = context.getSelf();
+    this.setup = setup;
+    this.view = setup.view();
+    this.node = RaftNode.get(context.getSystem());
+    this.log =
+        new ThrottledLog(
+            TICK_INTERVAL, (level, message) -> context.getLog().atLevel(level).log("{}", message));
+    this.gossip =
+        new NodeGossip(context.getSystem(), received -> self.tell(new GossipReceived(received)));
+    this.joiner = new ClusterJoiner(setup.cluster(), setup.settings().lostAfter());
+    this.table = setup.ownStore().flatMap(OwnStore::savedTable);
+    this.firstTableAtNanos = nanoTime();
+    var events = context.getSystem().eventStream();
+    events.tell(
+        new EventStream.Subscribe<>(
+            RoleChanged.class, context.messageAdapter(RoleChanged.class, PeerRoleChanged::new)));
+    events.tell(
+        new EventStream.Subscribe<>(
+            PeerFailed.class, context.messageAdapter(PeerFailed.class, PeerHasFailed::new)));
+    node.subscribe(event -> self.tell(new ReachabilityChanged()));
+    timers.startTimerWithFixedDelay(new Tick(), Duration.ZERO, TICK_INTERVAL);
+    reconcile();
+  }
+
+  public static Behavior<Message> create(Setup setup) {
+    Behavior<Message> actor =
+        Behaviors.setup(
+            context -> Behaviors.withTimers(timers -> new PlacementActor(context, timers, setup)));
+    // An unreadable message of another node must not end the placement.
+    return Behaviors.supervise(actor).onFailure(SupervisorStrategy.resume());
+  }
+
+  @Override
+  public Receive<Message> createReceive() {
+    return newReceiveBuilder()
+        .onMessage(Tick.class, tick -> onTick())
+        .onMessage(ReachabilityChanged.class, changed -> reconcile())
+        .onMessage(GossipReceived.class, this::onGossip)
+        .onMessage(TableStored.class, this::onTableStored)
+        .onMessage(PeerRoleChanged.class, this::onPeerRoleChanged)
+        .onMessage(PeerHasFailed.class, failed -> setLeadership(failed.event().group(), false))
+        .onMessage(DeletionEnded.class, this::onDeletionEnded)
+        .build();
+  }
+
+  private long nanoTime() {
+    return Ask.in(getContext().getSystem()).nanoTime();
+  }
+
+  private Duration since(long nanos) {
+    return Duration.ofNanos(nanoTime() - nanos);
+  }
+
+  private boolean isRefused() {
+    return view.refused().isDone();
+  }
+
+  private Behavior<Message> onTick() {
+    log.tick();
+    reconcile();
+    gossip.send(contacts, nanoTime());
+    log.warnIfLasting(Topic.NOT_JOINED, joiner.tick(directory, table, nanoTime()));
+    if (isOpen) {
+      var self = getContext().getSelf();
+      var store = setup.ownStore().orElseThrow();
+      store.deleteRemovedPeers(result -> self.tell(new DeletionEnded(result)));
+      log.warnIfLasting(Topic.REMOVED_PEERS, store.deletionWarning());
+    }
+    return Behaviors.same();
+  }
+
+  private Behavior<Message> onGossip(GossipReceived message) {
+    var before = gossip.known();
+    var hasNewTable =
+        gossip
+            .receive(message.received(), view.clients(), nanoTime())
+            .filter(this::adopt)
+            .isPresent();
+    return hasNewTable || !before.equals(gossip.known()) ? reconcile() : Behaviors.same();
+  }
+
+  private Behavior<Message> onTableStored(TableStored message) {
+    if (adopt(message.table())) {
+      reconcile();
+      gossip.send(contacts, nanoTime());
+    }
+    message.replyTo().tell(Done.done());
+    return Behaviors.same();
+  }
+
+  /** Takes the steps that the table and the reports allow, and updates the view. */
+  private Behavior<Message> reconcile() {
+    var members = setup.cluster().members();
+    var memberAddresses = members.stream().map(ClusterMember::address).collect(Collectors.toSet());
+    var configured = new HashSet<>(memberAddresses);
+    configured.addAll(setup.cluster().seedNodes());
+    updateDirectory(members);
+    if (!isRefused()) {
+      checkStore(members, configured);
+      updateDirectory(members);
+    }
+    gossip.update(directory.self(), table);
+    updateContacts(members);
+    configured.addAll(contacts);
+    view.update(table, owners.update(directory, gossip.known()), gossip.known(), configured);
+    if (table.isPresent() && !isRefused()) {
+      view.setObservation(observer.observe(table.get(), directory, memberAddresses, nanoTime()));
+      applyTable(table.get());
+    }
+    return Behaviors.same();
+  }
+
+  private void updateDirectory(List<ClusterMember> members) {
+    var settings = setup.settings();
+    var store =
+        setup
+            .ownStore()
+            .filter(own -> !isRefused())
+            .map(
+                own ->
+                    new Store(
+                        own.id(),
+                        settings.nodeName(),
+                        settings.zone(),
+                        settings.capacity(),
+                        node.address().toString(),
+                        StoreState.UP));
+    var membership =
+        new ClusterMembership(
+            setup.cluster().selfUid(),
+            new TreeSet<>(members.stream().map(ClusterMember::uid).toList()));
+    var presentStores = new TreeMap<String, Address>();
+    directory =
+        new NodeDirectory(
+            new NodeReport(
+                node.address(),
+                node.uid(),
+                store,
+                isOpen,
+                summary(),
+                new TreeSet<>(ledGroups),
+                presentStores,
+                membership),
+            gossip.reached(nanoTime()));
+    directory.present().forEach((id, report) -> presentStores.put(id, report.address()));
+  }
+
+  private void updateContacts(List<ClusterMember> members) {
+    contacts = Contacts.of(directory, gossip.known(), table, members);
+    if (table.filter(directory::areAllPresent).isEmpty()
+        || since(firstTableAtNanos).compareTo(SEED_SEARCH_TIME) < 0) {
+      contacts.addAll(setup.cluster().seedNodes());
+    }
+    contacts.remove(node.address());
+  }
+
+  // The store.
+
+  private void checkStore(List<ClusterMember> members, Set<Address> configured) {
+    var decision =
+        setup.ownStore().isPresent()
+            ? StoreCheck.decide(directory, table, since(firstTableAtNanos), configured::contains)
+            : new Decision.Open();
+    if (decision instanceof Decision.Refuse refuse) {
+      refuse(new IllegalStateException(refuse.reason()));
+    } else if (table.isEmpty()) {
+      createFirstTable(new FirstTable(directory, members, setup.replicas()));
+    } else if (summary().version() > 0 && table.get().entityGroupCount() != setup.groupCount()) {
+      refuse(new GroupCountMismatchException(table.get().entityGroupCount(), setup.groupCount()));
+    } else if (decision instanceof Decision.Wait wait) {
+      reportWaiting(wait.reason());
+    } else {
+      isOpen = setup.ownStore().isPresent();
+    }
+  }
+
+  /** Stops the peers and the driver of this node, and prevents them from starting again. */
+  private void refuse(IllegalStateException reason) {
+    isOpen = false;
+    setup.ownStore().ifPresent(OwnStore::stopPeers);
+    setLeadership(PlacementTable.GROUP, false);
+    view.setProblem(Optional.of(ReadinessProblem.local(reason.getMessage())));
+    view.refused().complete(reason);
+    log.log(
+        Topic.STORE_STATE,
+        Level.ERROR,
+        "Node " + node.address() + " runs no peers until it is restarted. " + reason.getMessage());
+  }
+
+  private void reportWaiting(String reason) {
+    view.setProblem(Optional.of(ReadinessProblem.external(reason)));
+    log.log(Topic.STORE_STATE, Level.INFO, reason);
+  }
+
+  // The table.
+
+  private TableSummary summary() {
+    return table.map(TableSummary::of).orElse(TableSummary.NONE);
+  }
+
+  private void createFirstTable(FirstTable first) {
+    if (first.isDue()) {
+      var id = setup.ownStore().orElseThrow().id() + "-" + Long.toHexString(node.uid());
+      adopt(PlacementRules.firstTable(id, first.stores(), setup.groupCount(), setup.replicas()));
+    } else {
+      reportWaiting(first.describeWait());
+    }
+  }
+
+  /** Saves and uses a table, unless this node has a better one. Returns whether it has done so. */
+  private boolean adopt(PlacementTable next) {
+    if (isRefused() || !TableSummary.of(next).supersedes(summary()) && !isTableAbandoned()) {
+      return false;
+    }
+    try {
+      setup.ownStore().ifPresent(own -> own.save(next));
+    } catch (UncheckedIOException e) {
+      log.log(
+          Topic.STORE_STATE,
+          Level.ERROR,
+          "This node can't save version "
+              + next.version()
+              + " of the placement table, so it does not use this version yet. "
+              + e.getMessage());
+      return false;
+    }
+    latestTableAtNanos = nanoTime();
+    if (table.isEmpty()) {
+      firstTableAtNanos = latestTableAtNanos;
+    }
+    table = Optional.of(next);
+    return true;
+  }
+
+  /** A node without a store follows the stores when they were emptied or restored from a backup. */
+  private boolean isTableAbandoned() {
+    return setup.ownStore().isEmpty()
+        && since(latestTableAtNanos).compareTo(CONFIRMATION_TIME) > 0
+        && directory.present().values().stream()
+            .allMatch(other -> summary().supersedes(other.table()));
+  }
+
+  private void applyTable(PlacementTable current) {
+    var isStored = current.version() > 0;
+    if (isStored) {
+      view.placed().complete(Done.done());
+    }
+    if (isOpen) {
+      var store = setup.ownStore().orElseThrow();
+      var number = current.storeNumberOf(store.id());
+      view.setOwnStore(number);
+      if (number.isPresent() && !isShuttingDown()) {
+        store.startPeers(number.get(), nanoTime());
+      }
+    }
+    if (isOpen || setup.ownStore().isEmpty()) {
+      view.setProblem(Optional.empty());
+      if (isStored) {
+        view.opened().complete(Done.done());
+      }
+    }
+  }
+
+  private boolean isShuttingDown() {
+    return CoordinatedShutdown.get(getContext().getSystem()).getShutdownReason().isPresent();
+  }
+
+  // The replicas.
+
+  private Behavior<Message> onDeletionEnded(DeletionEnded ended) {
+    setup.ownStore().orElseThrow().deletionEnded(ended.result());
+    return Behaviors.same();
+  }
+
+  private Behavior<Message> onPeerRoleChanged(PeerRoleChanged message) {
+    var event = message.event();
+    if (event.leader().isPresent()) {
+      setup.ownStore().ifPresent(own -> own.leaderFound(event.group()));
+    }
+    return setLeadership(event.group(), isOpen && event.role() == RaftStatus.Role.LEADER);
+  }
+
+  private Behavior<Message> setLeadership(String group, boolean leads) {
+    if (leads && table.orElseThrow().groups().containsKey(group)) {
+      ledGroups.add(group);
+    } else {
+      ledGroups.remove(group);
+    }
+    if (group.equals(PlacementTable.GROUP)) {
+      driver.ifPresent(getContext()::stop);
+      driver = leads ? Optional.of(spawnDriver()) : Optional.empty();
+    }
+    return Behaviors.same();
+  }
+
+  private ActorRef<PlacementDriver.Message> spawnDriver() {
+    var self = getContext().getSelf();
+    ActorRef<Done> ignore = getContext().getSystem().ignoreRef();
+    var rules = new PlacementRules(setup.settings().lostAfter(), setup.settings().movesPerStore());
+    return getContext()
+        .spawnAnonymous(
+            PlacementDriver.create(
+                new PlacementDriver.Setup(
+                    rules,
+                    setup.groups(),
+                    table.orElseThrow(),
+                    view::observation,
+                    stored -> self.tell(new TableStored(stored, ignore)))),
+            RaftDispatchers.BLOCKING);
+  }
+}

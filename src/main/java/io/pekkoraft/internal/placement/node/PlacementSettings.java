@@ -1,0 +1,59 @@
+package io.pekkoraft.internal.placement.node;
+
+import com.typesafe.config.Config;
+import io.pekkoraft.internal.util.SettingsReader;
+import java.time.Duration;
+import org.apache.pekko.actor.Address;
+
+/**
+ * The settings of a node's store, and of the placement of replicas. {@code reference.conf}
+ * describes each of them under {@code pekko-raft.sharding}.
+ */
+public record PlacementSettings(
+    String nodeName, String zone, int capacity, Duration lostAfter, int movesPerStore) {
+  private static final int MAX_CAPACITY = 1_000_000;
+  private static final int MAX_MOVES_PER_STORE = 100;
+
+  public PlacementSettings {
+    requireInRange("capacity", capacity, MAX_CAPACITY);
+    requireInRange("moves-per-store", movesPerStore, MAX_MOVES_PER_STORE);
+    requirePositive("lost-after", lostAfter);
+  }
+
+  private static void requireInRange(String key, int value, int max) {
+    if (value < 1 || value > max) {
+      throw invalid(key, value + ": it must be from 1 to " + max + ".");
+    }
+  }
+
+  private static void requirePositive(String key, Duration value) {
+    if (value.isNegative() || value.isZero()) {
+      throw invalid(key, SettingsReader.text(value) + ": it must be positive.");
+    }
+  }
+
+  private static IllegalArgumentException invalid(String key, String valueAndRule) {
+    return new IllegalArgumentException("pekko-raft.sharding." + key + " = " + valueAndRule);
+  }
+
+  /**
+   * @param raft the section {@code pekko-raft}
+   * @param node the address of the node, which is its name if none is configured
+   * @throws IllegalArgumentException if a value is out of range; the message names the setting
+   */
+  public static PlacementSettings create(Config raft, Address node) {
+    var config = raft.getConfig("sharding");
+    var name = config.getString("node-name");
+    return new PlacementSettings(
+        name.isEmpty() ? node.getHost().get() + ":" + node.getPort().get() : name,
+        config.getString("zone"),
+        config.getInt("capacity"),
+        config.getDuration("lost-after"),
+        config.getInt("moves-per-store"));
+  }
+
+  /** The directory of the {@link StoreFiles}, by the section {@code pekko-raft}. */
+  public static String directoryOf(Config raft) {
+    return raft.getString("journal.dir") + "/sharding";
+  }
+}

@@ -1,0 +1,168 @@
+package io.pekkoraft.internal.placement.node;
+
+import io.pekkoraft.PeerId;
+import io.pekkoraft.health.ReadinessProblem;
+import io.pekkoraft.internal.placement.gossip.NodeReport;
+import io.pekkoraft.internal.placement.plan.PlacementRules.Observation;
+import io.pekkoraft.internal.placement.plan.PlacementTable;
+import io.pekkoraft.internal.transport.PeerLocator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedSet;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Collectors;
+import org.apache.pekko.Done;
+import org.apache.pekko.actor.Address;
+
+/**
+ * The placement as this node knows it. Only the {@link PlacementActor} changes the view; any thread
+ * may read it.
+ */
+public final class PlacementView implements PeerLocator {
+  private volatile State state = new State(Optional.empty(), Map.of(), Set.of(), Set.of());
+  private volatile Observation observation =
+      new Observation(List.of(), Map.of(), Set.of(), Map.of());
+  private volatile Optional<Integer> ownStore = Optional.empty();
+  private volatile Optional<ReadinessProblem> problem =
+      Optional.of(
+          ReadinessProblem.external("The placement of the entity groups is not known yet."));
+
+  private final CompletableFuture<Done> placed = new CompletableFuture<>();
+  private final CompletableFuture<Done> opened = new CompletableFuture<>();
+  private final CompletableFuture<Throwable> refused = new CompletableFuture<>();
+
+  private record State(
+      Optional<PlacementTable> table,
+      Map<PeerId, NodeReport> owners,
+      Set<Address> nodes,
+      Set<Address> contacts) {}
+
+  /**
+   * @param owners the process of each store, by the store's id
+   * @param known the other nodes that have reported
+   * @param contacts the nodes that may send requests
+   */
+  void update(
+      Optional<PlacementTable> table,
+      Map<String, NodeReport> owners,
+      List<NodeReport> known,
+      Set<Address> contacts) {
+    var byPeer = new HashMap<PeerId, NodeReport>();
+    owners.forEach(
+        (id, owner) ->
+            table
+                .flatMap(current -> current.storeNumberOf(id))
+                .ifPresent(number -> byPeer.put(PlacementTable.peerOn(number), owner)));
+    state =
+        new State(
+            table,
+            byPeer,
+            known.stream().map(NodeReport::address).collect(Collectors.toSet()),
+            contacts);
+  }
+
+  void setObservation(Observation latest) {
+    observation = latest;
+  }
+
+  /**
+   * @param number the number of this node's store; empty while the table does not contain it
+   */
+  void setOwnStore(Optional<Integer> number) {
+    ownStore = number;
+  }
+
+  /**
+   * @param newProblem why this node can't use the groups; empty when it can
+   */
+  void setProblem(Optional<ReadinessProblem> newProblem) {
+    problem = newProblem;
+  }
+
+  public Optional<ReadinessProblem> problem() {
+    return problem;
+  }
+
+  /** See {@code Placement.placed}. */
+  public CompletableFuture<Done> placed() {
+    return placed;
+  }
+
+  /** See {@code Placement.opened}. */
+  public CompletableFuture<Done> opened() {
+    return opened;
+  }
+
+  /** See {@code Placement.refused}. */
+  public CompletableFuture<Throwable> refused() {
+    return refused;
+  }
+
+  public Optional<Integer> ownStore() {
+    return ownStore;
+  }
+
+  public Optional<PlacementTable> table() {
+    return state.table();
+  }
+
+  public Observation observation() {
+    return observation;
+  }
+
+  /** The groups that have a peer on this node's store. */
+  public SortedSet<String> ownGroups() {
+    return ownStore
+        .flatMap(store -> table().map(current -> current.groupsOn(store)))
+        .orElseGet(TreeSet::new);
+  }
+
+  /** The process that runs a peer; empty while no node has reported its store. */
+  public Optional<NodeReport> ownerOf(PeerId peer) {
+    return Optional.ofNullable(state.owners().get(peer));
+  }
+
+  @Override
+  public Optional<Address> of(String group, PeerId peer) {
+    return ownerOf(peer).map(NodeReport::address);
+  }
+
+  @Override
+  public SortedSet<PeerId> peers(String group) {
+    var peers = new TreeSet<PeerId>();
+    table()
+        .ifPresent(
+            current ->
+                current.storesOf(group).forEach(store -> peers.add(PlacementTable.peerOn(store))));
+    return peers;
+  }
+
+  @Override
+  public boolean isMoving(String group, PeerId peer) {
+    return table()
+        .filter(
+            current ->
+                !peers(group).contains(peer)
+                    || current.moves().stream()
+                        .filter(move -> move.group().equals(group))
+                        .anyMatch(
+                            move ->
+                                PlacementTable.peerOn(move.from()).equals(peer)
+                                    || PlacementTable.peerOn(move.to()).equals(peer)))
+        .isPresent();
+  }
+
+  @Override
+  public Set<Address> nodes() {
+    return state.nodes();
+  }
+
+  @Override
+  public Set<Address> clients() {
+    return state.contacts();
+  }
+}

@@ -1,0 +1,4 @@
+package io.pekkoraft.internal.placement.plan;
+
+/** Marks the types that are serialized as JSON. */
+public interface JsonSerializable {}

@@ -1,0 +1,178 @@
+package io.pekkoraft.internal.placement.plan;
+
+import io.pekkoraft.internal.placement.plan.PlacementTable.Move;
+import io.pekkoraft.internal.placement.plan.PlacementTable.StoreState;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * Plans leadership transfers, so that the stores lead groups in proportion to their capacity.
+ * Leadership may move along a chain of stores, each of which shares a group with the next.
+ */
+public final class LeaderPlanner {
+  /**
+   * Limits leadership transfers, because each transfer briefly delays the commands of its group.
+   */
+  public static final int MAX_TRANSFERS_PER_ROUND = 4;
+
+  private final PlacementTable table;
+  private final Set<Integer> readyStores;
+
+  private final Map<String, Integer> leaders;
+
+  /** The groups whose leadership is not transferred, because a replica is moving. */
+  private final Set<String> excludedGroups;
+
+  /** The number of groups that each store leads; contains only the stores that can lead. */
+  private final Map<Integer, Integer> leaderCounts = new TreeMap<>();
+
+  public record Transfer(String group, int to) {}
+
+  /**
+   * @param readyStores the stores that have been present for long enough to lead
+   * @param leaders the store that leads each group; groups without a known leader are omitted
+   */
+  public LeaderPlanner(
+      PlacementTable table, Set<Integer> readyStores, Map<String, Integer> leaders) {
+    this.table = table;
+    this.readyStores = readyStores;
+    this.leaders = new TreeMap<>(leaders);
+    this.excludedGroups =
+        table.moves().stream().map(Move::group).collect(Collectors.toCollection(HashSet::new));
+    table.stores().keySet().stream()
+        .filter(this::canLead)
+        .forEach(store -> leaderCounts.put(store, 0));
+    leaders
+        .values()
+        .forEach(store -> leaderCounts.computeIfPresent(store, (same, count) -> count + 1));
+  }
+
+  /**
+   * The stores that should take over if the source of a move leads the move's group, the one with
+   * the fewest leaders first. With any other successor, leadership would soon be transferred again.
+   */
+  public List<Integer> successorsFor(Move move) {
+    return table.groups().get(move.group()).stream()
+        .filter(store -> store != move.from() && leaderCounts.containsKey(store))
+        .sorted(Comparator.comparing(this::load))
+        .toList();
+  }
+
+  private boolean canLead(int store) {
+    return readyStores.contains(store) && table.stores().get(store).state() == StoreState.UP;
+  }
+
+  /**
+   * Returns the transfers to make next; empty if none would improve the distribution.
+   *
+   * @param max the maximum number of transfers, unless the first chain of transfers is longer
+   */
+  public List<Transfer> next(int max) {
+    var transfers = new ArrayList<Transfer>();
+    for (var chain = nextChain(); !chain.isEmpty(); chain = nextChain()) {
+      if (transfers.size() + chain.size() > max && !transfers.isEmpty()) {
+        break;
+      }
+      for (var transfer : chain) {
+        leaderCounts.merge(leaders.get(transfer.group()), -1, Integer::sum);
+        leaderCounts.merge(transfer.to(), 1, Integer::sum);
+        leaders.put(transfer.group(), transfer.to());
+        transfers.add(transfer);
+      }
+    }
+    return transfers;
+  }
+
+  private Stream<Integer> storesByLoadDescending() {
+    return leaderCounts.keySet().stream().sorted(Comparator.comparing(this::load).reversed());
+  }
+
+  /**
+   * A chain of transfers after which the first store leads one group fewer, and the last store one
+   * group more.
+   */
+  private List<Transfer> nextChain() {
+    return storesByLoadDescending()
+        .map(this::chainFrom)
+        .flatMap(Optional::stream)
+        .findFirst()
+        .orElse(List.of());
+  }
+
+  /** The number of groups that a store leads, relative to its capacity. */
+  private double load(int store) {
+    return (double) leaderCounts.get(store) / capacity(store);
+  }
+
+  private int capacity(int store) {
+    return table.stores().get(store).capacity();
+  }
+
+  /**
+   * The shortest chain of transfers to a store whose load, with one more leader, is still below the
+   * current load of {@code from}.
+   */
+  private Optional<List<Transfer>> chainFrom(int from) {
+    var reachedBy = new HashMap<Integer, Transfer>();
+    var frontier = Set.of(from);
+    while (!frontier.isEmpty()) {
+      var to =
+          frontier.stream()
+              .filter(store -> exceedsLoadAfterAdding(from, store))
+              .min(Comparator.comparing(this::load));
+      if (to.isPresent()) {
+        return Optional.of(chain(from, to.get(), reachedBy));
+      }
+      frontier = successors(from, frontier, reachedBy);
+    }
+    return Optional.empty();
+  }
+
+  /** The stores to which {@code stores} can transfer leadership, except those reached before. */
+  private Set<Integer> successors(int from, Set<Integer> stores, Map<Integer, Transfer> reachedBy) {
+    var next = new TreeSet<Integer>();
+    leaders.forEach(
+        (group, leader) -> {
+          if (stores.contains(leader) && !excludedGroups.contains(group)) {
+            for (var other : table.groups().get(group)) {
+              if (other != from
+                  && leaderCounts.containsKey(other)
+                  && !reachedBy.containsKey(other)) {
+                reachedBy.put(other, new Transfer(group, other));
+                next.add(other);
+              }
+            }
+          }
+        });
+    return next;
+  }
+
+  /**
+   * Whether {@code from} leads more groups, relative to its capacity, than {@code to} would after
+   * gaining one more leader.
+   */
+  private boolean exceedsLoadAfterAdding(int from, int to) {
+    return (long) leaderCounts.get(from) * capacity(to)
+        > (leaderCounts.get(to) + 1L) * capacity(from);
+  }
+
+  private List<Transfer> chain(int from, int to, Map<Integer, Transfer> reachedBy) {
+    var chain = new ArrayList<Transfer>();
+    for (var store = to; store != from; ) {
+      var transfer = reachedBy.get(store);
+      chain.add(transfer);
+      store = leaders.get(transfer.group());
+    }
+    return chain;
+  }
+}

@@ -1,0 +1,225 @@
+package io.pekkoraft.internal.placement.cluster;
+
+import static io.pekkoraft.internal.placement.gossip.SampleNode.node;
+import static io.pekkoraft.internal.placement.plan.SamplePlacement.address;
+import static io.pekkoraft.internal.placement.plan.SamplePlacement.tableWithStores;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.pekkoraft.internal.placement.cluster.PekkoCluster.ClusterMember;
+import io.pekkoraft.internal.placement.gossip.NodeDirectory;
+import io.pekkoraft.internal.placement.plan.PlacementTable;
+import io.pekkoraft.internal.placement.plan.SamplePlacement;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.stream.IntStream;
+import org.apache.pekko.actor.Address;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Test;
+
+/** Nodes 1 to 3 are the seed nodes, and hold the replicas. */
+class ClusterJoinerTest {
+  private final RecordingCluster cluster = new RecordingCluster();
+  private final ClusterJoiner joiner = new ClusterJoiner(cluster, Duration.ofSeconds(20));
+  private Optional<PlacementTable> table =
+      Optional.of(
+          tableWithStores(3).withGroup(PlacementTable.GROUP, new TreeSet<>(Set.of(1, 2, 3))));
+  private long now;
+
+  private void runForAMinute(NodeDirectory directory) {
+    for (var second = 0; second < 60; second++) {
+      now += Duration.ofSeconds(1).toNanos();
+      joiner.tick(directory, table, now);
+    }
+  }
+
+  private static List<Address> nodes(int... numbers) {
+    return IntStream.of(numbers).mapToObj(SamplePlacement::address).toList();
+  }
+
+  @Test
+  @DisplayName("a restarted first seed node that is cut off forms no cluster")
+  void firstSeedAlone() {
+    runForAMinute(node(1).reaching(1).seeing());
+
+    assertThat(cluster.joins).containsOnly(nodes(2, 3));
+  }
+
+  @Test
+  @DisplayName("restarted seed nodes join the cluster of the other nodes instead of forming one")
+  void seedsRestart() {
+    runForAMinute(
+        node(1)
+            .reaching(1, 2, 3)
+            .seeing(
+                node(2).reaching(1, 2, 3),
+                node(3).reaching(1, 2, 3),
+                node(4).inCluster(4, 5),
+                node(5).inCluster(4, 5)));
+
+    assertThat(cluster.joins).containsOnly(nodes(4, 5));
+  }
+
+  @Test
+  @DisplayName("without the first seed node, exactly one node of a majority forms the cluster")
+  void firstSeedDead() {
+    runForAMinute(node(3).reaching(2, 3).seeing(node(2).reaching(2, 3)));
+    runForAMinute(node(2).reaching(2, 3).seeing(node(3).reaching(2, 3)));
+
+    assertThat(cluster.joins).contains(nodes(2)).doesNotContain(nodes(3));
+  }
+
+  @Test
+  @DisplayName("of two nodes that reach a majority but not each other, only one forms the cluster")
+  void partialPartition() {
+    var third = node(3).reaching(1, 2, 3);
+    runForAMinute(node(2).reaching(2, 3).seeing(third));
+    runForAMinute(node(1).reaching(1, 3).seeing(third));
+
+    assertThat(cluster.joins).contains(nodes(1)).doesNotContain(nodes(2));
+  }
+
+  @Test
+  @DisplayName("a new node contacts the seed nodes repeatedly, unless it is the first of them")
+  void newNode() {
+    table = Optional.empty();
+
+    runForAMinute(node(1).seeing());
+    assertThat(cluster.joins).isEmpty();
+    runForAMinute(node(2).seeing());
+    assertThat(cluster.joins).hasSizeGreaterThan(5).containsOnly(nodes(1, 2, 3));
+  }
+
+  @Test
+  @DisplayName("a broken link between two nodes downs neither")
+  void brokenLink() {
+    cluster.unreachable = nodes(2, 3);
+
+    runForAMinute(
+        node(1)
+            .inCluster(1, 2, 3)
+            .leading(PlacementTable.GROUP)
+            .seeing(node(2).inCluster(1, 2, 3), node(3).inCluster(1, 2, 3)));
+
+    assertThat(cluster.downed).isEmpty();
+    assertThat(cluster.isStopping).isFalse();
+  }
+
+  @Test
+  @DisplayName(
+      "a node with two newcomers does not down the nodes with the quorum, even if it still believes"
+          + " that it leads")
+  void minority() {
+    cluster.unreachable = nodes(1, 2);
+
+    runForAMinute(
+        node(3)
+            .inCluster(1, 2, 3, 4, 5)
+            .leading(PlacementTable.GROUP)
+            .seeing(node(4).inCluster(1, 2, 3, 4, 5), node(5).inCluster(1, 2, 3, 4, 5)));
+
+    assertThat(cluster.downed).isEmpty();
+  }
+
+  @Test
+  @DisplayName(
+      "the former address of a store is downed, unless the application has a downing provider")
+  void formerAddress() {
+    cluster.unreachable = nodes(3);
+    var directory =
+        node(1)
+            .inCluster(1, 2, 3)
+            .leading(PlacementTable.GROUP)
+            .seeing(node(2), node(9).withStore(3));
+
+    cluster.hasDowningProvider = true;
+    runForAMinute(directory);
+    assertThat(cluster.downed).isEmpty();
+    cluster.hasDowningProvider = false;
+    runForAMinute(directory);
+    assertThat(cluster.downed).containsOnly(address(3));
+  }
+
+  @Test
+  @DisplayName(
+      "of two clusters, the nodes of the smaller one shut down, one at a time and only while all"
+          + " stores are present")
+  void secondCluster() {
+    table = Optional.of(tableWithStores(5));
+    var n1 = node(1).inCluster(1, 2);
+    var n2 = node(2).inCluster(1, 2);
+    var n3 = node(3).inCluster(3, 4, 5);
+    var n4 = node(4).inCluster(3, 4, 5);
+    var n5 = node(5).inCluster(3, 4, 5);
+
+    runForAMinute(n3.seeing(n1, n2, n4, n5));
+    runForAMinute(n2.seeing(n1, n3, n4, n5));
+    runForAMinute(n1.seeing(n3, n4, n5));
+    assertThat(cluster.isStopping).isFalse();
+
+    runForAMinute(n1.seeing(n2, n3, n4, n5));
+    assertThat(cluster.isStopping).isTrue();
+  }
+
+  @Test
+  @DisplayName("a new member that one node does not know yet is not in a second cluster")
+  void slowGossip() {
+    runForAMinute(
+        node(3).inCluster(1, 2, 3).seeing(node(1).inCluster(1, 2), node(2).inCluster(1, 2, 3)));
+
+    assertThat(cluster.isStopping).isFalse();
+  }
+
+  private static final class RecordingCluster implements PekkoCluster {
+    private final List<List<Address>> joins = new ArrayList<>();
+    private final List<Address> downed = new ArrayList<>();
+    private List<Address> unreachable = List.of();
+    private boolean hasDowningProvider;
+    private boolean isStopping;
+
+    @Override
+    public long selfUid() {
+      return 0;
+    }
+
+    @Override
+    public List<ClusterMember> members() {
+      return unreachable.stream()
+          .map(address -> new ClusterMember(address, 0, true, false, true))
+          .toList();
+    }
+
+    @Override
+    public List<Address> seedNodes() {
+      return nodes(1, 2, 3);
+    }
+
+    @Override
+    public boolean hasDowningProvider() {
+      return hasDowningProvider;
+    }
+
+    @Override
+    public boolean isStopping() {
+      return isStopping;
+    }
+
+    @Override
+    public void join(List<Address> nodes) {
+      joins.add(nodes);
+    }
+
+    @Override
+    public void down(Address member) {
+      downed.add(member);
+    }
+
+    @Override
+    public void shutDown() {
+      isStopping = true;
+    }
+  }
+}

@@ -1,0 +1,70 @@
+package io.pekkoraft.internal.placement.gossip;
+
+import static io.pekkoraft.internal.placement.gossip.SampleNode.node;
+import static io.pekkoraft.internal.placement.plan.SamplePlacement.address;
+import static io.pekkoraft.internal.placement.plan.SamplePlacement.store;
+import static io.pekkoraft.internal.placement.plan.SamplePlacement.tableWithStores;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.pekkoraft.internal.placement.plan.PlacementRules.Observation;
+import io.pekkoraft.internal.placement.plan.PlacementTable;
+import io.pekkoraft.internal.placement.plan.PlacementTable.StoreState;
+import java.time.Duration;
+import java.util.Map;
+import java.util.Set;
+import org.apache.pekko.actor.Address;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Test;
+
+class ClusterObserverTest {
+  private static final Duration MINUTE = Duration.ofMinutes(1);
+
+  private final ClusterObserver observer = new ClusterObserver();
+  private PlacementTable table = tableWithStores(3);
+  private long now;
+
+  private Observation observeForAMinute(NodeDirectory directory, Address... members) {
+    observer.observe(table, directory, Set.of(members), now);
+    now += MINUTE.toNanos();
+    return observer.observe(table, directory, Set.of(members), now);
+  }
+
+  @Test
+  @DisplayName("a store is present while its node is reached, whatever Pekko Cluster says")
+  void away() {
+    var observation = observeForAMinute(node(1).seeing(node(2), node(3).foreign(3)));
+
+    assertThat(observation.stores()).containsExactly(store(1), store(2));
+    assertThat(observation.away()).isEqualTo(Map.of(3, MINUTE));
+  }
+
+  @Test
+  @DisplayName(
+      "the time that a store is away does not count without a majority, or while another node"
+          + " reaches it")
+  void timeStandsStill() {
+    assertThat(observeForAMinute(node(1).seeing()).away()).containsEntry(3, Duration.ZERO);
+    assertThat(observeForAMinute(node(1).seeing(node(2).reaching(3))).away())
+        .containsEntry(3, Duration.ZERO);
+  }
+
+  @Test
+  @DisplayName("a store that is away has departed only when its node has left the cluster")
+  void departed() {
+    var directory = node(1).seeing(node(2));
+
+    assertThat(observeForAMinute(directory, address(1), address(3)).departed()).isEmpty();
+    assertThat(observeForAMinute(directory, address(1)).departed()).containsExactly(3);
+  }
+
+  @Test
+  @DisplayName("a drained store has departed if its node has restarted since the drain")
+  void restarted() {
+    observeForAMinute(node(1).seeing(node(2), node(3)));
+    table = table.withStore(3, store -> store.withState(StoreState.DRAINING));
+
+    assertThat(observeForAMinute(node(1).seeing(node(2), node(3))).departed()).isEmpty();
+    assertThat(observeForAMinute(node(1).seeing(node(2), node(9).withStore(3))).departed())
+        .containsExactly(3);
+  }
+}

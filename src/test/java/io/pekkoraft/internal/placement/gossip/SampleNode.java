@@ -1,0 +1,96 @@
+package io.pekkoraft.internal.placement.gossip;
+
+import static io.pekkoraft.internal.placement.plan.SamplePlacement.address;
+import static io.pekkoraft.internal.placement.plan.SamplePlacement.store;
+
+import io.pekkoraft.internal.placement.gossip.NodeReport.ClusterMembership;
+import io.pekkoraft.internal.placement.gossip.NodeReport.TableSummary;
+import io.pekkoraft.internal.placement.plan.PlacementTable.Store;
+import io.pekkoraft.internal.placement.plan.PlacementTable.StoreState;
+import io.pekkoraft.internal.placement.plan.SamplePlacement;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.apache.pekko.actor.Address;
+
+/**
+ * Builds reports for tests. By default node 1 has opened store 1 of a table with three stores, and
+ * is in no Pekko Cluster.
+ */
+public final class SampleNode {
+  private final int number;
+  private int storeNumber;
+  private boolean isOpen = true;
+  private TableSummary table = new TableSummary(SamplePlacement.TABLE_ID, 1, 3);
+  private final SortedSet<String> ledGroups = new TreeSet<>();
+  private final SortedMap<String, Address> presentStores = new TreeMap<>();
+  private final SortedSet<Long> members = new TreeSet<>();
+
+  private SampleNode(int number) {
+    this.number = number;
+    this.storeNumber = number;
+  }
+
+  public static SampleNode node(int number) {
+    return new SampleNode(number);
+  }
+
+  public SampleNode withStore(int other) {
+    storeNumber = other;
+    return this;
+  }
+
+  public SampleNode closed() {
+    isOpen = false;
+    return this;
+  }
+
+  public SampleNode foreign(int stores) {
+    table = new TableSummary(SamplePlacement.OTHER_CLUSTER_TABLE_ID, 1, stores);
+    return this;
+  }
+
+  public SampleNode leading(String group) {
+    ledGroups.add(group);
+    return this;
+  }
+
+  public SampleNode reaching(int... stores) {
+    IntStream.of(stores).forEach(each -> presentStores.put(store(each).id(), address(each)));
+    return this;
+  }
+
+  public SampleNode inCluster(int... nodes) {
+    IntStream.of(nodes).asLongStream().forEach(members::add);
+    return this;
+  }
+
+  public NodeReport report() {
+    var store =
+        new Store(
+            store(storeNumber).id(),
+            "n" + number,
+            "",
+            100,
+            address(number).toString(),
+            StoreState.UP);
+    return new NodeReport(
+        address(number),
+        number,
+        Optional.of(store),
+        isOpen,
+        table,
+        ledGroups,
+        presentStores,
+        new ClusterMembership(number, members));
+  }
+
+  /** The directory of this node. */
+  public NodeDirectory seeing(SampleNode... others) {
+    return new NodeDirectory(report(), Stream.of(others).map(SampleNode::report).toList());
+  }
+}

@@ -1,0 +1,61 @@
+package io.pekkoraft.internal.placement.node;
+
+import static io.pekkoraft.internal.placement.gossip.SampleNode.node;
+import static io.pekkoraft.internal.placement.plan.SamplePlacement.address;
+import static io.pekkoraft.internal.placement.plan.SamplePlacement.store;
+import static io.pekkoraft.internal.placement.plan.SamplePlacement.tableWithStores;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.pekkoraft.PeerId;
+import io.pekkoraft.internal.placement.plan.PlacementTable;
+import io.pekkoraft.internal.placement.plan.PlacementTable.Move;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Test;
+
+class PlacementViewTest {
+  private static final PeerId S1 = PeerId.of("s1");
+  private static final PeerId S4 = PeerId.of("s4");
+
+  private final PlacementView view = new PlacementView();
+
+  private static PlacementTable table() {
+    return tableWithStores(4)
+        .withGroup("entities-0", new TreeSet<>(Set.of(1, 2, 3)))
+        .withGroup("entities-1", new TreeSet<>(Set.of(1, 2, 3)))
+        .withMoves(List.of(new Move("entities-0", 1, 4)));
+  }
+
+  @Test
+  @DisplayName("a peer is on the node that has opened its store")
+  void locates() {
+    view.update(Optional.of(table()), Map.of(store(1).id(), node(1).report()), List.of(), Set.of());
+    assertThat(view.of("entities-0", S1)).contains(address(1));
+    assertThat(view.of("entities-0", PeerId.of("s3"))).isEmpty();
+  }
+
+  @Test
+  @DisplayName("the peers of a group include the peer that a move adds")
+  void peers() {
+    view.update(Optional.of(table()), Map.of(store(1).id(), node(1).report()), List.of(), Set.of());
+    assertThat(view.peers("entities-0")).contains(S1, S4).hasSize(4);
+    assertThat(view.peers("entities-1")).doesNotContain(S4).hasSize(3);
+  }
+
+  @Test
+  @DisplayName(
+      "a peer counts as moving during a move to or from its store, and while it is not in the"
+          + " group")
+  void moving() {
+    view.update(Optional.of(table()), Map.of(store(1).id(), node(1).report()), List.of(), Set.of());
+    assertThat(view.isMoving("entities-0", S1)).isTrue();
+    assertThat(view.isMoving("entities-0", S4)).isTrue();
+    assertThat(view.isMoving("entities-0", PeerId.of("s2"))).isFalse();
+    assertThat(view.isMoving("entities-1", S1)).isFalse();
+    assertThat(view.isMoving("entities-1", S4)).as("s4 is not in the group entities-1").isTrue();
+  }
+}

@@ -1,0 +1,117 @@
+package io.pekkoraft.internal.placement.plan;
+
+import static io.pekkoraft.internal.placement.plan.SamplePlacement.tableWithStores;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.pekkoraft.internal.placement.plan.LeaderPlanner.Transfer;
+import io.pekkoraft.internal.placement.plan.PlacementTable.Move;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Test;
+
+class LeaderPlannerTest {
+  private static final int NO_LIMIT = 1000;
+  private static final Set<String> SEVEN_GROUPS =
+      Set.of(
+          "entities-0",
+          "entities-1",
+          "entities-2",
+          "entities-3",
+          "entities-4",
+          "entities-5",
+          "entities-6");
+
+  private static PlacementTable table(int stores, Map<String, Set<Integer>> groups) {
+    var table = tableWithStores(stores);
+    for (var group : groups.entrySet()) {
+      table = table.withGroup(group.getKey(), new TreeSet<>(group.getValue()));
+    }
+    return table;
+  }
+
+  /** A planner for {@link #SEVEN_GROUPS} on the stores 1 to 3, while store 1 leads all groups. */
+  private static LeaderPlanner plannerWithAllLeadersOnStore1(
+      Set<Integer> readyStores, Move... moves) {
+    var groups = new TreeMap<String, Set<Integer>>();
+    var leaders = new TreeMap<String, Integer>();
+    for (var group : SEVEN_GROUPS) {
+      groups.put(group, Set.of(1, 2, 3));
+      leaders.put(group, 1);
+    }
+    return new LeaderPlanner(table(3, groups).withMoves(List.of(moves)), readyStores, leaders);
+  }
+
+  /** Store 1 leads two groups and store 3 leads none, but the two have no group in common. */
+  private static LeaderPlanner plannerThatNeedsChain(Move... moves) {
+    var table =
+        table(
+                3,
+                Map.of(
+                    "a-0",
+                    Set.of(1, 2),
+                    "a-1",
+                    Set.of(1, 2),
+                    "a-2",
+                    Set.of(2, 3),
+                    "a-3",
+                    Set.of(2)))
+            .withMoves(List.of(moves));
+    return new LeaderPlanner(table, Set.of(1, 2, 3), Map.of("a-0", 1, "a-1", 1, "a-2", 2));
+  }
+
+  @Test
+  @DisplayName(
+      "the successors of a leader that moves are ready and not draining, and the one with the"
+          + " fewest leaders comes first")
+  void choosesSuccessorsForMove() {
+    var table =
+        table(6, Map.of("a-0", Set.of(1, 2, 3, 4, 5), "a-1", Set.of(3)))
+            .withStore(2, store -> store.withState(PlacementTable.StoreState.DRAINING));
+    var planner = new LeaderPlanner(table, Set.of(1, 2, 3, 4, 6), Map.of("a-0", 1, "a-1", 3));
+
+    assertThat(planner.successorsFor(new Move("a-0", 1, 6))).containsExactly(4, 3);
+  }
+
+  @Test
+  @DisplayName(
+      "a store that leads all groups transfers leadership until the leaders are evenly spread")
+  void spreadsLeadersEvenly() {
+    var transfers = plannerWithAllLeadersOnStore1(Set.of(1, 2, 3)).next(NO_LIMIT);
+
+    assertThat(transfers).as("store 1 keeps 3 of the 7 leaders").hasSize(4);
+    assertThat(transfers.stream().filter(transfer -> transfer.to() == 2)).hasSize(2);
+  }
+
+  @Test
+  @DisplayName("the planner returns no more leadership transfers than the limit allows")
+  void limitsTransfers() {
+    assertThat(plannerWithAllLeadersOnStore1(Set.of(1, 2, 3)).next(1)).hasSize(1);
+  }
+
+  @Test
+  @DisplayName("leadership is not transferred to a store that has not been present for long enough")
+  void skipsStoresThatAreNotReady() {
+    assertThat(plannerWithAllLeadersOnStore1(Set.of(1)).next(NO_LIMIT)).isEmpty();
+  }
+
+  @Test
+  @DisplayName("leaders are balanced through a third store if two stores have no group in common")
+  void balancesThroughThirdStore() {
+    assertThat(plannerThatNeedsChain().next(NO_LIMIT))
+        .hasSize(2)
+        .contains(new Transfer("a-2", 3))
+        .anyMatch(transfer -> transfer.to() == 2);
+  }
+
+  @Test
+  @DisplayName("a move that is stuck does not prevent transfers along a chain of stores")
+  void chainBesideStuckMove() {
+    var planner = plannerThatNeedsChain(new Move("a-3", 2, 3));
+
+    assertThat(planner.next(NO_LIMIT)).hasSize(2).contains(new Transfer("a-2", 3));
+  }
+}

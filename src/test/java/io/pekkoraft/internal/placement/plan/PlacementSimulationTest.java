@@ -1,0 +1,253 @@
+package io.pekkoraft.internal.placement.plan;
+
+import static io.pekkoraft.internal.placement.plan.SamplePlacement.TABLE_ID;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.pekkoraft.internal.placement.plan.PlacementRules.Observation;
+import io.pekkoraft.internal.placement.plan.PlacementTable.Move;
+import io.pekkoraft.internal.placement.plan.PlacementTable.Store;
+import io.pekkoraft.internal.placement.plan.PlacementTable.StoreState;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.SplittableRandom;
+import java.util.TreeMap;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Simulates the placement driver. Each step represents one second. */
+class PlacementSimulationTest {
+
+  private static final int GROUPS = 500;
+  private static final int REPLICAS = 3;
+  private static final int STEPS_PER_MOVE = 3;
+  private static final int LOST_AFTER_STEPS = 60;
+  private static final int MAX_STEPS = 300;
+  private static final int CONCURRENT_MOVES_PER_STORE = 2;
+
+  private final PlacementRules rules =
+      new PlacementRules(Duration.ofSeconds(LOST_AFTER_STEPS), CONCURRENT_MOVES_PER_STORE);
+
+  private SplittableRandom random;
+  private PlacementTable table;
+
+  /** The stores whose nodes are running, by id. */
+  private final Map<String, Store> runningStores = new TreeMap<>();
+
+  /** The step since which each store has been away, by id. */
+  private final Map<String, Integer> awaySince = new HashMap<>();
+
+  /** The first step in which each move can complete. */
+  private final Map<Move, Integer> completionSteps = new HashMap<>();
+
+  private int step;
+
+  /** The completed moves of entity groups. */
+  private int completedMoves;
+
+  private int storeCount;
+
+  private void addNodes(int count) {
+    for (var i = 0; i < count; i++) {
+      var storeId = "disk-" + ++storeCount;
+      runningStores.put(
+          storeId,
+          new Store(storeId, "n" + storeCount, "zone-" + storeCount % 3, 100, "", StoreState.UP));
+    }
+  }
+
+  private Store stopRandomNode() {
+    var storeId = List.copyOf(runningStores.keySet()).get(random.nextInt(runningStores.size()));
+    return runningStores.remove(storeId);
+  }
+
+  private void step() {
+    step++;
+    var away = new HashMap<Integer, Duration>();
+    table
+        .stores()
+        .forEach(
+            (number, store) -> {
+              if (runningStores.containsKey(store.id())) {
+                awaySince.remove(store.id());
+              } else {
+                var since = awaySince.computeIfAbsent(store.id(), first -> step);
+                away.put(number, Duration.ofSeconds(step - since));
+              }
+            });
+    table =
+        rules.next(table, new Observation(runningStores.values(), away, away.keySet(), leaders()));
+    for (var move : table.moves()) {
+      if (completionSteps.putIfAbsent(move, step + STEPS_PER_MOVE) == null) {
+        assertSafe(move);
+      }
+    }
+    for (var move : List.copyOf(completionSteps.keySet())) {
+      if (completionSteps.get(move) <= step) {
+        var target = table.stores().get(move.to());
+        if (runningStores.containsKey(target.id())) {
+          table = table.withCompleted(move);
+          completedMoves += isEntityGroup(move.group()) ? 1 : 0;
+          completionSteps.remove(move);
+        } else if (target.state().isLost()) {
+          table = table.withCancelled(move);
+          completionSteps.remove(move);
+        }
+      }
+    }
+    assertThat(table.groups().values()).allMatch(stores -> stores.size() == REPLICAS);
+  }
+
+  /** The first running store of a group leads it, if a quorum of the group's stores runs. */
+  private Map<String, Integer> leaders() {
+    return table.groups().entrySet().stream()
+        .filter(group -> 2 * count(group.getValue(), this::isRunning) > REPLICAS)
+        .collect(
+            Collectors.toMap(
+                Map.Entry::getKey,
+                group ->
+                    group.getValue().stream().filter(this::isRunning).findFirst().orElseThrow()));
+  }
+
+  /** A move begins only while all stores of the group run, except a lost one that it replaces. */
+  private void assertSafe(Move move) {
+    var required = new HashSet<>(table.groups().get(move.group()));
+    if (table.stores().get(move.from()).state().isLost()) {
+      required.remove(move.from());
+    }
+    assertThat(required).as("stores that must run during %s", move).allMatch(this::isRunning);
+  }
+
+  private boolean isRunning(int store) {
+    return runningStores.containsKey(table.stores().get(store).id());
+  }
+
+  /** There are as many zones as replicas of a group, so loads are compared within each zone. */
+  private boolean isBalanced() {
+    return table.moves().isEmpty()
+        && upStoresByZone().values().stream()
+            .map(
+                stores ->
+                    stores.stream()
+                        .mapToInt(store -> count(table.groupsOn(store), this::isEntityGroup))
+                        .summaryStatistics())
+            .allMatch(loads -> loads.getMax() - loads.getMin() <= 1)
+        && table.stores().keySet().stream()
+            .filter(store -> table.stores().get(store).state() != StoreState.UP)
+            .allMatch(store -> table.groupsOn(store).isEmpty());
+  }
+
+  private Map<String, List<Integer>> upStoresByZone() {
+    return table.stores().keySet().stream()
+        .filter(store -> table.stores().get(store).state() == StoreState.UP)
+        .collect(Collectors.groupingBy(store -> table.stores().get(store).zone()));
+  }
+
+  private void runUntilBalanced(String phase) {
+    var begin = step;
+    do {
+      step();
+      assertThat(step - begin).as("steps %s", phase).isLessThan(MAX_STEPS);
+    } while (!isBalanced());
+  }
+
+  /**
+   * The minimum number of moves to a balanced placement. If the replicas of a zone can't be divided
+   * evenly, the remainder stays on the zone's fullest stores.
+   */
+  private int necessaryMoves() {
+    var groups =
+        table.groups().entrySet().stream()
+            .filter(group -> isEntityGroup(group.getKey()))
+            .map(Map.Entry::getValue)
+            .toList();
+    var staying = 0;
+    for (var stores : upStoresByZone().values()) {
+      var loads =
+          stores.stream()
+              .map(store -> count(groups, group -> group.contains(store)))
+              .sorted(Comparator.reverseOrder())
+              .toList();
+      for (var i = 0; i < loads.size(); i++) {
+        var share = GROUPS / loads.size();
+        staying += Math.min(loads.get(i), i < GROUPS % loads.size() ? share + 1 : share);
+      }
+    }
+    return GROUPS * REPLICAS - staying;
+  }
+
+  /** False for the placement group, whose replicas do not count as load. */
+  private boolean isEntityGroup(String group) {
+    return !group.equals(PlacementTable.GROUP);
+  }
+
+  private static <T> int count(Collection<T> all, Predicate<T> filter) {
+    return (int) all.stream().filter(filter).count();
+  }
+
+  @ParameterizedTest
+  @DisplayName(
+      "after nodes join, restart, fail or drain, the stores are balanced again with at most 30 %"
+          + " more moves than necessary")
+  @ValueSource(longs = {1, 2})
+  void balances(long seed) {
+    random = new SplittableRandom(seed);
+    addNodes(20);
+    table =
+        PlacementRules.firstTable(TABLE_ID, List.copyOf(runningStores.values()), GROUPS, REPLICAS);
+    runUntilBalanced("after the first start");
+
+    completedMoves = 0;
+    addNodes(40);
+    runUntilBalancedWithFewMoves("after 40 nodes have joined");
+
+    var stopped = new ArrayList<Store>();
+    for (var round = 0; round < 10; round++) {
+      completedMoves = 0;
+      switch (random.nextInt(4)) {
+        case 0 -> addNodes(1 + random.nextInt(5));
+        case 1 -> {
+          // The node restarts before its store counts as lost.
+          var restarted = stopRandomNode();
+          for (var i = 0; i < LOST_AFTER_STEPS / 2; i++) {
+            step();
+          }
+          runningStores.put(restarted.id(), restarted);
+        }
+        case 2 -> {
+          // The node stays stopped until its store counts as lost.
+          stopped.add(stopRandomNode());
+          for (var i = 0; i <= LOST_AFTER_STEPS; i++) {
+            step();
+          }
+        }
+        default -> {
+          var up = List.copyOf(PlacementRules.storeNumbers(table, runningStores.values()));
+          var drained = up.get(random.nextInt(up.size()));
+          table = table.withStore(drained, store -> store.withState(StoreState.DRAINING));
+        }
+      }
+      runUntilBalancedWithFewMoves("in round " + round);
+    }
+    // The lost stores return with their data.
+    stopped.forEach(store -> runningStores.put(store.id(), store));
+    runUntilBalancedWithFewMoves("after lost stores have returned");
+  }
+
+  private void runUntilBalancedWithFewMoves(String phase) {
+    step(); // After this step, the table contains the new stores.
+    var necessary = necessaryMoves() + completedMoves;
+    runUntilBalanced(phase);
+    assertThat(completedMoves)
+        .as("moves %s, of which %d are necessary", phase, necessary)
+        .isLessThanOrEqualTo((int) (necessary * 1.3));
+  }
+}
