@@ -95,6 +95,7 @@ class ArchitectureTest {
     "io.pekkoraft.internal.events.client",
     "io.pekkoraft.internal.files",
     "io.pekkoraft.internal.journal",
+    "io.pekkoraft.internal.persistence",
     "io.pekkoraft.internal.runtime",
     "io.pekkoraft.internal.placement..",
     "io.pekkoraft.internal.sharding..",
@@ -292,6 +293,7 @@ class ArchitectureTest {
           .resideOutsideOfPackages(
               "io.pekkoraft.internal.journal",
               "io.pekkoraft.internal.pekko",
+              "io.pekkoraft.internal.persistence",
               "io.pekkoraft.internal.storage")
           .and()
           .doNotHaveFullyQualifiedName("io.pekkoraft.demo.PlainTicketOffice")
@@ -425,6 +427,7 @@ class ArchitectureTest {
               "io.pekkoraft.demo",
               "io.pekkoraft.http",
               "io.pekkoraft.internal.entity",
+              "io.pekkoraft.internal.persistence",
               "io.pekkoraft.internal.placement..",
               "io.pekkoraft.internal.sharding..",
               "io.pekkoraft.sharding..")
@@ -538,6 +541,10 @@ class ArchitectureTest {
           .and()
           .areDeclaredInClassesThat()
           .areNotAssignableTo(IVersionProvider.class)
+          .and()
+          .areDeclaredInClassesThat()
+          // Pekko prescribes these names.
+          .resideOutsideOfPackage("io.pekkoraft.internal.persistence")
           .and()
           .areDeclaredInClassesThat()
           .areNotAssignableTo(EntityContext.class) // It has the names of Pekko's methods.

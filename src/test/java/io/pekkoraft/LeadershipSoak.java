@@ -287,7 +287,7 @@ public final class LeadershipSoak {
         new ConnectedNodes(
             """
             pekko-raft.journal.dir = "%s"
-            pekko-raft.store.journal-plugin-id = "pekko-raft.journal"
+            pekko-raft.store.journal-plugin-id = "pekko-raft.local-journal"
             """
                 .formatted(data));
     var system = nodes.start(id, port(id.value()));

@@ -63,7 +63,7 @@ class WrongDirectoryTest {
     var settings =
         """
         pekko-raft {
-          store.journal-plugin-id = "pekko-raft.journal"
+          store.journal-plugin-id = "pekko-raft.local-journal"
           journal.dir = "%s"
           client.timeout = 20s
         }

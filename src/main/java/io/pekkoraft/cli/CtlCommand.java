@@ -45,6 +45,10 @@ import picocli.CommandLine.Spec;
       PlacementCommands.Placement.class,
       PlacementCommands.Drain.class,
       PlacementCommands.Undrain.class,
+      EntityCommands.Entities.class,
+      EntityCommands.Events.class,
+      EntityCommands.Delete.class,
+      EntityCommands.RemoveType.class,
       KeyValueCommands.Get.class,
       KeyValueCommands.Put.class,
       KeyValueCommands.Delete.class
@@ -83,7 +87,7 @@ final class CtlCommand implements Runnable {
       defaultValue = "${env:PEKKO_RAFT_ADMIN_TOKEN}",
       showDefaultValue = Visibility.NEVER,
       description =
-          "Admin token, for all changes except put and delete. Prefer the"
+          "Admin token, for entities, events and all changes except put and delete. Prefer the"
               + " variable PEKKO_RAFT_ADMIN_TOKEN, because other users can see the command line.")
   private String token;
 

@@ -72,7 +72,7 @@ final class OfflineJournal implements AutoCloseable {
     return Behaviors.setup(
         context -> {
           var store =
-              new RaftStore(persistenceId, "pekko-raft.journal", 0)
+              new RaftStore(persistenceId, "pekko-raft.local-journal", 0)
                   .factory(() -> JournalExtension.lastLoss(system))
                   .spawn(context, context.getSelf(), "pekko-raft.dispatcher");
           return Behaviors.receive(SelfMessage.class)

@@ -1,6 +1,7 @@
 package io.pekkoraft.demo;
 
 import io.pekkoraft.dashboard.Dashboard;
+import io.pekkoraft.http.EntitiesRoute;
 import io.pekkoraft.http.PlacementRoute;
 import io.pekkoraft.http.RaftHttp;
 import io.pekkoraft.http.RaftRoutes;
@@ -31,6 +32,7 @@ final class TicketOfficeAdmin {
     return Directives.concat(
         RaftRoutes.of(sharding.groups()),
         PlacementRoute.of(sharding),
+        EntitiesRoute.of(sharding),
         Dashboard.of(system, groupName, firstGroup, Set.of(), command -> Optional.empty()));
   }
 

@@ -8,9 +8,7 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.pekkoraft.PeerId;
 import java.io.IOException;
-import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.Base64;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -47,7 +45,9 @@ final class JsonBody {
    *     when it is larger than {@link #MAX_BYTES}
    */
   static JsonBody of(HttpRequest request, String... fields) {
-    var size = bytes(request).length;
+    // RaftHttp has read the body into memory.
+    var bytes = ((HttpEntity.Strict) request.entity()).getData().toArray();
+    var size = bytes.length;
     if (size > MAX_BYTES) {
       throw new ProblemException(
           StatusCodes.CONTENT_TOO_LARGE,
@@ -57,17 +57,7 @@ final class JsonBody {
               + size
               + ".");
     }
-    return ofAnySize(request, fields);
-  }
 
-  private static byte[] bytes(HttpRequest request) {
-    // RaftHttp has read the body into memory.
-    return ((HttpEntity.Strict) request.entity()).getData().toArray();
-  }
-
-  /** Like {@link #of}, but limited only by the server's maximum body size. */
-  static JsonBody ofAnySize(HttpRequest request, String... fields) {
-    var bytes = bytes(request);
     if (bytes.length == 0) {
       return new JsonBody(RaftJson.object());
     }
@@ -129,31 +119,13 @@ final class JsonBody {
     return value.textValue();
   }
 
-  /** The decoded bytes of a required base64 field. An empty string is allowed. */
-  byte[] base64(String field) {
-    return base64(field, object.path(field));
-  }
-
-  /** The decoded elements of a required list of base64 strings. An empty list is allowed. */
-  List<byte[]> base64List(String field) {
-    var list = object.path(field);
-    if (!list.isArray()) {
-      throw badRequest("\"" + field + "\" is missing, or is not a list.");
+  /** A string, which may be empty; nothing if the field is missing. */
+  Optional<String> optionalText(String field) {
+    var value = Optional.ofNullable(object.get(field));
+    if (value.isPresent() && !value.get().isTextual()) {
+      throw badRequest("\"" + field + "\" must be a string.");
     }
-    var all = new ArrayList<byte[]>();
-    list.forEach(value -> all.add(base64(field, value)));
-    return all;
-  }
-
-  private static byte[] base64(String field, JsonNode value) {
-    if (value.isTextual()) {
-      try {
-        return Base64.getDecoder().decode(value.textValue());
-      } catch (IllegalArgumentException e) {
-        // Reported below.
-      }
-    }
-    throw badRequest("\"" + field + "\" is missing, or is not base64.");
+    return value.map(JsonNode::textValue);
   }
 
   /** The value of a required integer field. */
@@ -163,18 +135,6 @@ final class JsonBody {
       throw badRequest("\"" + field + "\" is missing, or is not a 64-bit integer.");
     }
     return value.longValue();
-  }
-
-  /**
-   * The value of a required integer field that is sent as a string, because many JSON tools lose
-   * precision in numbers of more than 53 bits.
-   */
-  long numberFromText(String field) {
-    try {
-      return Long.parseLong(text(field));
-    } catch (NumberFormatException e) {
-      throw badRequest("\"" + field + "\" is not a 64-bit integer.");
-    }
   }
 
   private static PeerId peer(String field, JsonNode value) {

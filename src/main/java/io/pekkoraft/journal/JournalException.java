@@ -4,7 +4,7 @@ import org.apache.pekko.annotation.InternalApi;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An error of the journal {@code pekko-raft.journal}. New versions may add types: code that
+ * An error of the journal {@code pekko-raft.local-journal}. New versions may add types: code that
  * distinguishes the types needs a default branch.
  */
 public abstract sealed class JournalException extends RuntimeException {

@@ -1,6 +1,6 @@
 /**
  * The public part of the embedded journal: its errors and the interface for its metrics. The
- * journal is a Pekko Persistence plugin with the id {@code pekko-raft.journal}; {@code
+ * journal is a Pekko Persistence plugin with the id {@code pekko-raft.local-journal}; {@code
  * internal.journal} implements it.
  *
  * <p>May depend on the JDK and on Pekko's actors.

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.PeerId;
+import io.pekkoraft.http.EntitiesRoute;
 import io.pekkoraft.http.PlacementRoute;
 import io.pekkoraft.http.RaftRoutes;
 import io.pekkoraft.internal.runtime.FaultInjection;
@@ -38,6 +39,7 @@ class AdminTokenTest {
             KeyValueRoute.of(group),
             RaftRoutes.of(group, group.admin()::spawnPeer),
             PlacementRoute.of(null), // The token check precedes any use of the null arguments.
+            EntitiesRoute.of(null),
             new NodesRoute(null, null).route(),
             new PeersRoute(group.admin(), "kv", FaultInjection.get(kit.system())).route());
     http = HttpTestClient.serve(kit.system(), Directives.pathPrefix("orders", () -> routes));
@@ -61,6 +63,10 @@ class AdminTokenTest {
         "/raft/placement/undrain",
         "/raft/placement/pause",
         "/raft/placement/resume",
+        "/raft/entities/list",
+        "/raft/entities/events",
+        "/raft/entities/delete",
+        "/raft/entities/remove-type",
         "/demo/peers/p1/stop",
         "/demo/peers/p1/start",
         "/demo/peers/p1/restart",

@@ -75,20 +75,6 @@ class JsonBodyTest {
   }
 
   @Test
-  @DisplayName("a list of base64 strings is decoded, and may be empty")
-  void base64List() {
-    assertThat(body("{\"add\": []}").base64List("add")).isEmpty();
-    assertThat(body("{\"add\": [\"AA==\"]}").base64List("add")).containsExactly(new byte[1]);
-  }
-
-  @ParameterizedTest
-  @DisplayName("a field for a list of base64 strings is rejected if it is missing or not a list")
-  @ValueSource(strings = {"{}", "{\"add\": null}", "{\"add\": \"AA==\"}", "{\"add\": {}}"})
-  void requiredList(String text) {
-    assertRejected(() -> body(text).base64List("add"), 400);
-  }
-
-  @Test
   @DisplayName("a body above the size limit is rejected with 413")
   void tooLarge() {
     assertRejected(() -> body(" ".repeat(JsonBody.MAX_BYTES - 1) + "{}"), 413);

@@ -13,7 +13,8 @@ public interface EventGroup {
    * @param callback called once, with the result or the failure; it must not block. After {@link
    *     RaftException.OutcomeUnknown}, the request may have taken effect. After any other failure
    *     it has not: {@link SequenceConflict}, {@link RaftException.NotLeader}, {@link
-   *     RaftException.Overloaded} or {@link RaftException.CommandRefused}
+   *     RaftException.Overloaded}, {@link RaftException.CommandFailed} or {@link
+   *     RaftException.CommandRefused}
    */
   <R> void submit(EventRequest<R> request, BiConsumer<@Nullable R, @Nullable Throwable> callback);
 }

@@ -13,8 +13,9 @@ import scala.concurrent.Future;
 import scala.jdk.javaapi.CollectionConverters;
 
 /**
- * The journal plugin {@code pekko-raft.journal}. It converts between Pekko's {@link PersistentRepr}
- * and {@link StoredEvent}, and delegates reads and writes to the {@link EventStore}.
+ * The journal plugin {@code pekko-raft.local-journal}. It converts between Pekko's {@link
+ * PersistentRepr} and {@link StoredEvent}, and delegates reads and writes to the {@link
+ * EventStore}.
  */
 final class EmbeddedJournal extends AsyncWriteJournal {
   /** Actors with such persistence ids check {@link JournalExtension#lastLoss} themselves. */

@@ -55,7 +55,13 @@ public final class JournalExtension implements Extension {
     Config config = system.settings().config().getConfig("pekko-raft.journal");
     var executors =
         new JournalExecutors(
-            system.dispatchers().lookup(config.getString("plugin-dispatcher")),
+            system
+                .dispatchers()
+                .lookup(
+                    system
+                        .settings()
+                        .config()
+                        .getString("pekko-raft.local-journal.plugin-dispatcher")),
             writerThread(system),
             system.dispatchers().lookup("pekko-raft.blocking-dispatcher"));
     ReopeningEventStore openedStore = null;

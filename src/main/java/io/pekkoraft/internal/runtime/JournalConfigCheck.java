@@ -45,6 +45,11 @@ final class JournalConfigCheck implements Extension {
     if (checkedPluginIds.contains(pluginId)) {
       return;
     }
+    if (pluginId.equals("pekko-raft.persistence.journal")) {
+      throw new IllegalArgumentException(
+          "pekko-raft.store.journal-plugin-id names the replicated journal, which itself needs the"
+              + " peers' journal. Remove the setting, or name another plugin.");
+    }
     var defaults = config.getConfig("pekko.persistence.journal-plugin-fallback");
     var plugin =
         config.hasPath(pluginId) ? config.getConfig(pluginId).withFallback(defaults) : defaults;

@@ -26,6 +26,7 @@ import io.pekkoraft.internal.util.ExtensionKey;
 import io.pekkoraft.internal.util.InternalLimits;
 import io.pekkoraft.internal.util.MessageBatcher;
 import io.pekkoraft.internal.util.RaftDispatchers;
+import io.pekkoraft.internal.util.ShutdownPhases;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -102,7 +103,7 @@ public final class PeerRegistry implements Extension, LocalPeers {
     UndeliveredRequests.start(system);
     CoordinatedShutdown.get(system)
         .addTask(
-            CoordinatedShutdown.PhaseBeforeServiceUnbind(),
+            ShutdownPhases.of(system).transferLeadership(),
             "pekko-raft-transfer-leadership",
             () -> prepareToStop());
   }

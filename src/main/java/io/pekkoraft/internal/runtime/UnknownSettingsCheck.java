@@ -18,8 +18,8 @@ final class UnknownSettingsCheck {
   /** The sections whose keys {@code reference.conf} does not list. */
   private static final Pattern FREE_FORM =
       Pattern.compile(
-          "pekko-raft\\.([^.]*dispatcher|leadership\\.priorities|demo"
-              + "|journal\\.event-adapters|journal\\.event-adapter-bindings)\\.");
+          "pekko-raft\\.([^.]*dispatcher|leadership\\.priorities|demo|persistence"
+              + "|local-journal\\.event-adapters|local-journal\\.event-adapter-bindings)\\.");
 
   private UnknownSettingsCheck() {}
 
@@ -51,11 +51,11 @@ final class UnknownSettingsCheck {
   }
 
   /**
-   * Whether the key is under {@code pekko-raft.journal} and names a setting that Pekko defines for
-   * all journal plugins.
+   * Whether the key is under {@code pekko-raft.local-journal} and names a setting that Pekko
+   * defines for all journal plugins.
    */
   private static boolean isJournalPluginKey(String key, Config config) {
-    return key.startsWith(ROOT + ".journal.")
+    return key.startsWith(ROOT + ".local-journal.")
         && config
             .getObject("pekko.persistence.journal-plugin-fallback")
             .containsKey(ConfigUtil.splitPath(key).get(2));

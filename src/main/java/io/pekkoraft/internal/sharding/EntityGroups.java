@@ -6,6 +6,7 @@ import io.pekkoraft.health.Health;
 import io.pekkoraft.health.ReadinessProblem;
 import io.pekkoraft.internal.entity.EntityEnvironment;
 import io.pekkoraft.internal.events.EventGroup;
+import io.pekkoraft.internal.events.client.EventClient;
 import io.pekkoraft.internal.events.writer.EventWriters;
 import io.pekkoraft.internal.placement.ClusterPlacement;
 import io.pekkoraft.internal.placement.LocalPlacement;
@@ -61,6 +62,7 @@ public final class EntityGroups implements Extension {
   private final ActorRef<EntityRegion.Message> region;
   private final MessageBatcher<CommandDelivery> commands;
   private final ToldCommands toldCommands;
+  private final EventClient client;
   private final CompletableFuture<Done> ready = new CompletableFuture<>();
 
   private EntityGroups(ActorSystem<?> system) {
@@ -80,6 +82,7 @@ public final class EntityGroups implements Extension {
     var writers = EventWriters.start(system, names, raft, System::currentTimeMillis);
     this.region = spawnRegion(spawnProcessors(writers, settings));
     this.commands = EntityRegion.batcherFor(region);
+    this.client = new EventRouter(system, placement, writers);
     this.toldCommands = new ToldCommands(system);
     this.groups = placement.start();
     observeStart();
@@ -218,6 +221,11 @@ public final class EntityGroups implements Extension {
   /** The groups by their numbers. */
   public List<RaftGroup> groups() {
     return groups;
+  }
+
+  /** Sends requests to the event store, whichever node leads their group. */
+  public EventClient client() {
+    return client;
   }
 
   public Placement placement() {

@@ -20,6 +20,15 @@ public final class Slices {
    * slices, so that a query for a range of slices reads few groups.
    */
   public static int groupOf(String persistenceId, int groups) {
-    return sliceOf(persistenceId) * groups / COUNT;
+    return groupOfSlice(sliceOf(persistenceId), groups);
+  }
+
+  public static int groupOfSlice(int slice, int groups) {
+    return slice * groups / COUNT;
+  }
+
+  /** The lowest slice of a group; {@link #COUNT} if {@code group} equals {@code groups}. */
+  public static int firstSliceOf(int group, int groups) {
+    return (group * COUNT + groups - 1) / groups;
   }
 }

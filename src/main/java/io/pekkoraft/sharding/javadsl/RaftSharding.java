@@ -172,6 +172,18 @@ public class RaftSharding implements Extension {
   }
 
   /**
+   * The stored entities of a type, which need not be started. Starts this node's part of the entity
+   * groups if necessary, like {@link #init}.
+   *
+   * @param typeName the name of an {@link EntityTypeKey}, or the part of Pekko's persistence ids
+   *     before the {@code |}
+   * @throws IllegalArgumentException if the name is empty or contains {@code |}
+   */
+  public StoredEntities storedEntities(String typeName) {
+    return new StoredEntities(system, typeName);
+  }
+
+  /**
    * The name of an entity group, for monitoring and administration.
    *
    * @param number the number of the group, from 0

@@ -303,7 +303,7 @@ class EmbeddedJournalTest {
   private Config config() {
     return ConfigFactory.parseString(
             """
-            pekko.persistence.journal.plugin = "pekko-raft.journal"
+            pekko.persistence.journal.plugin = "pekko-raft.local-journal"
             pekko.loglevel = OFF
             pekko.stdout-loglevel = OFF
             """)

@@ -36,8 +36,8 @@ class UnknownSettingsCheckTest {
         "dispatcher.thread-pool-executor.fixed-pool-size = 4",
         "own-dispatcher.type = PinnedDispatcher",
         "leadership.priorities.p1 = 1",
-        "journal.recovery-event-timeout = 1m",
-        "journal.event-adapters.own = com.example.Adapter"
+        "local-journal.recovery-event-timeout = 1m",
+        "local-journal.event-adapters.own = com.example.Adapter"
       })
   void acceptsFreeFormSections(String setting) {
     assertThat(unknownKeys(configWith(setting))).isEmpty();

@@ -1,5 +1,6 @@
 package io.pekkoraft.internal.events.rules;
 
+import io.pekkoraft.RaftException.CommandFailed;
 import io.pekkoraft.RaftException.CommandRefused;
 import io.pekkoraft.internal.events.EventRequest;
 import io.pekkoraft.internal.events.EventRequest.Append;
@@ -23,6 +24,7 @@ import io.pekkoraft.internal.events.IdSummary;
 import io.pekkoraft.internal.events.Loaded;
 import io.pekkoraft.internal.events.SequenceConflict;
 import io.pekkoraft.internal.events.SnapshotRecord;
+import io.pekkoraft.internal.store.StoreException;
 import io.pekkoraft.internal.store.StoreView;
 import java.util.ArrayList;
 import java.util.List;
@@ -111,6 +113,12 @@ public final class Rules {
       return new Decided(result(list((ListIds) request, view)), Optional.empty());
     } catch (SequenceConflict | CommandRefused refusal) {
       return new Decided(refusal(refusal), Optional.empty());
+    } catch (StoreException diskFailure) {
+      throw diskFailure;
+    } catch (RuntimeException e) { // An unreadable record must not fail the requests of other ids.
+      return new Decided(
+          refusal(new CommandFailed("The event store can't read a record: " + e, e)),
+          Optional.empty());
     }
   }
 

@@ -13,6 +13,9 @@ import org.apache.pekko.Done;
 
 /** Saves, loads and deletes the durable state of one persistence id. */
 final class States {
+  /** Of the tombstone that the deletion of a whole entity writes. */
+  static final long ADMIN_WRITE_ID = 0;
+
   private States() {}
 
   /** The value of a state's key. A tombstone has no blob. */
@@ -67,7 +70,7 @@ final class States {
         && old.filter(stored -> stored.writeId() == state.writeId()).isPresent()) {
       return change -> Done.done();
     }
-    if (state.revision() < 1 || (old.isPresent() && state.revision() != head.revision() + 1)) {
+    if (state.revision() < 1 || (old.isPresent() && !follows(state, old.get()))) {
       throw new SequenceConflict(
           "Revision "
               + state.revision()
@@ -83,6 +86,21 @@ final class States {
       change.putHead(new Keys(persistenceId), head.existing().withRevision(state.revision()));
       return Done.done();
     };
+  }
+
+  /**
+   * A state may also take over the revision of a deletion from the same actor system. Pekko 1.7
+   * reuses that revision if the next command was stashed: see {@code
+   * findings/pekko-durable-state-reuses-revision.sh}.
+   */
+  private static boolean follows(StateRecord state, Stored old) {
+    var replacesOwnDeletion =
+        old.blob().isEmpty()
+            && state.payload().isPresent()
+            && old.writeId() != ADMIN_WRITE_ID
+            && old.writeId() >> Integer.SIZE == state.writeId() >> Integer.SIZE;
+    return state.revision() == old.revision() + 1
+        || (state.revision() == old.revision() && replacesOwnDeletion);
   }
 
   static StateRecord tombstone(long revision, long writeId) {

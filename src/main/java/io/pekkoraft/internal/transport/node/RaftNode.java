@@ -30,6 +30,7 @@ import io.pekkoraft.internal.transport.tcp.TcpSettings;
 import io.pekkoraft.internal.transport.tcp.TcpTransport;
 import io.pekkoraft.internal.util.ExtensionKey;
 import io.pekkoraft.internal.util.RaftDispatchers;
+import io.pekkoraft.internal.util.ShutdownPhases;
 import io.pekkoraft.tls.ArteryTls;
 import java.time.Duration;
 import java.util.Optional;
@@ -122,7 +123,9 @@ public final class RaftNode implements Extension {
     CoordinatedShutdown.get(system)
         .addTask(
             // The previous phase has already transferred leadership.
-            CoordinatedShutdown.PhaseServiceUnbind(), "pekko-raft-announce-leaving", this::leave);
+            ShutdownPhases.of(system).announceLeaving(),
+            "pekko-raft-announce-leaving",
+            this::leave);
     scheduler.scheduleWithFixedDelay(
         Duration.ZERO, settings.pingInterval(), nodeFailureDetector::tick, dispatcher);
     scheduler.scheduleWithFixedDelay(

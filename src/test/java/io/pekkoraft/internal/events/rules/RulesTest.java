@@ -10,6 +10,7 @@ import static io.pekkoraft.internal.events.TestEvents.state;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.pekkoraft.RaftException.CommandFailed;
 import io.pekkoraft.RaftException.CommandRefused;
 import io.pekkoraft.internal.events.EventPage;
 import io.pekkoraft.internal.events.EventRequest;
@@ -30,6 +31,7 @@ import io.pekkoraft.internal.events.EventRequest.SaveState;
 import io.pekkoraft.internal.events.SequenceConflict;
 import io.pekkoraft.internal.events.SnapshotCriteria;
 import io.pekkoraft.internal.events.StateRecord;
+import io.pekkoraft.internal.store.Mutations;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
@@ -215,6 +217,15 @@ class RulesTest {
   }
 
   @Test
+  @DisplayName("an unreadable record fails only its own request")
+  void unreadable() {
+    store.write(Mutations.builder().put(new Keys(ID).head(), new byte[1]).build());
+
+    assertThat(Rules.decideSome(List.of(new Load(ID), new Load("Cart|2")), store)).hasSize(2);
+    assertRefused(new Load(ID), CommandFailed.class, "can't read");
+  }
+
+  @Test
   @DisplayName("a purged entity leaves no key")
   void purge() {
     appendThousands();
@@ -241,6 +252,9 @@ class RulesTest {
     assertThat(store.execute(new LoadState(ID)))
         .contains(new StateRecord(3, 42, 8, Optional.empty(), "t"));
 
+    assertRefused(
+        new SaveState(ID, state(3, 1L << 32, 5)), SequenceConflict.class, "Another writer");
+    store.execute(new SaveState(ID, state(3, 9, 5)));
     store.execute(new SaveState(ID, state(4, 4, 100_000)));
     store.execute(new DeleteEntity(ID, 0));
     assertRefused(new SaveState(ID, state(5, 5, 5)), SequenceConflict.class, "deleted");

@@ -1,0 +1,48 @@
+package io.pekkoraft.internal.persistence;
+
+import io.pekkoraft.internal.events.EventPage;
+import io.pekkoraft.internal.events.EventRecord;
+import io.pekkoraft.internal.events.EventRequest.Replay;
+import io.pekkoraft.internal.events.SequenceConflict;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
+import java.util.function.Consumer;
+import java.util.function.Function;
+
+/**
+ * Replays events page by page. A replay is complete or it fails: Pekko would not notice missing
+ * events.
+ *
+ * @param executor runs {@code consumer}
+ */
+record PagedReplay(
+    Function<Replay, CompletionStage<EventPage>> read,
+    Executor executor,
+    Consumer<EventRecord> consumer) {
+
+  CompletionStage<Void> run(Replay range) {
+    return read.apply(range).thenComposeAsync(page -> deliver(range, page), executor);
+  }
+
+  private CompletionStage<Void> deliver(Replay range, EventPage page) {
+    page.events().forEach(consumer);
+    var left = range.max() - page.events().size();
+    if (!page.hasMore() || left == 0) {
+      return CompletableFuture.completedStage(null);
+    }
+    var rest = new Replay(range.persistenceId(), page.nextSequenceNr(), range.toSequenceNr(), left);
+    return read.apply(rest)
+        .thenComposeAsync(
+            next -> {
+              if (next.deletedTo() >= rest.fromSequenceNr() || next.events().isEmpty()) {
+                throw new SequenceConflict(
+                    "Events of "
+                        + rest.persistenceId()
+                        + " were deleted during their replay. Restart the actor.");
+              }
+              return deliver(rest, next);
+            },
+            executor);
+  }
+}

@@ -1,0 +1,117 @@
+package io.pekkoraft.internal.persistence;
+
+import io.pekkoraft.RaftException.CommandRefused;
+import io.pekkoraft.internal.events.EventRequest.DeleteState;
+import io.pekkoraft.internal.events.EventRequest.Describe;
+import io.pekkoraft.internal.events.EventRequest.LoadState;
+import io.pekkoraft.internal.events.EventRequest.SaveState;
+import io.pekkoraft.internal.events.SequenceConflict;
+import io.pekkoraft.internal.events.StateRecord;
+import io.pekkoraft.internal.util.Causes;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Supplier;
+import org.apache.pekko.Done;
+import org.apache.pekko.persistence.state.exception.DeleteRevisionException;
+import org.apache.pekko.persistence.state.javadsl.DurableStateUpdateStore;
+import org.apache.pekko.persistence.state.javadsl.GetObjectResult;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** The durable state store, with Pekko's Java interface. Thread-safe. */
+final class ReplicatedStateStore implements DurableStateUpdateStore<Object> {
+  private static final Logger LOG = LoggerFactory.getLogger(ReplicatedStateStore.class);
+
+  private final PluginStore store;
+  private final CallOrder order;
+  private final long writer = ThreadLocalRandom.current().nextInt();
+  private final AtomicInteger writes = new AtomicInteger();
+
+  ReplicatedStateStore(PluginStore store) {
+    this.store = store;
+    this.order = new CallOrder(store.executor());
+  }
+
+  /** A deleted state keeps its revision, from which its entity counts on. */
+  @Override
+  public CompletionStage<GetObjectResult<Object>> getObject(String persistenceId) {
+    return run(persistenceId, () -> store.ask(new LoadState(persistenceId)))
+        .thenApply(
+            state ->
+                new GetObjectResult<>(
+                    state.flatMap(StateRecord::payload).map(store.codec()::decode),
+                    state.map(StateRecord::revision).orElse(0L)));
+  }
+
+  @Override
+  public CompletionStage<Done> upsertObject(
+      String persistenceId, long revision, Object value, String tag) {
+    try {
+      var state =
+          new StateRecord(
+              revision,
+              0,
+              newWriteId(),
+              Optional.of(store.codec().encode(value)),
+              Objects.requireNonNullElse(tag, ""));
+      return run(persistenceId, () -> store.ask(new SaveState(persistenceId, state)));
+    } catch (CommandRefused notSerializable) {
+      return CompletableFuture.failedStage(notSerializable);
+    }
+  }
+
+  @Override
+  @Deprecated
+  public CompletionStage<Done> deleteObject(String persistenceId) {
+    return run(
+        persistenceId,
+        () ->
+            store
+                .ask(new Describe(persistenceId))
+                .thenCompose(
+                    id ->
+                        id.revision() == 0
+                            ? CompletableFuture.completedStage(Done.done())
+                            : delete(persistenceId, id.revision() + 1)));
+  }
+
+  /**
+   * @param revision the stored revision plus one, as {@code DurableStateBehavior} passes it
+   */
+  @Override
+  public CompletionStage<Done> deleteObject(String persistenceId, long revision) {
+    return run(persistenceId, () -> delete(persistenceId, revision));
+  }
+
+  private CompletionStage<Done> delete(String persistenceId, long revision) {
+    return store
+        .ask(new DeleteState(persistenceId, revision, newWriteId()))
+        .exceptionallyCompose(
+            failure -> {
+              var cause = Causes.unwrapped(failure);
+              // DurableStateBehavior ignores the result of a deletion.
+              LOG.error(
+                  "The deletion of the durable state of {} has failed: {}",
+                  persistenceId,
+                  cause.getMessage());
+              return CompletableFuture.failedStage(
+                  cause instanceof SequenceConflict
+                      ? new DeleteRevisionException(cause.getMessage())
+                      : cause);
+            });
+  }
+
+  private <R> CompletionStage<R> run(String persistenceId, Supplier<CompletionStage<R>> call) {
+    return order
+        .run(persistenceId, call)
+        .whenCompleteAsync((result, failure) -> {}, store.executor());
+  }
+
+  private long newWriteId() {
+    return writer << Integer.SIZE | Integer.toUnsignedLong(writes.incrementAndGet());
+  }
+}

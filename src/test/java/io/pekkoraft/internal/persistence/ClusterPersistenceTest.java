@@ -1,0 +1,160 @@
+package io.pekkoraft.internal.persistence;
+
+import static io.pekkoraft.Futures.await;
+import static io.pekkoraft.Futures.awaitValue;
+import static io.pekkoraft.internal.persistence.Notebook.write;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.pekkoraft.FreePorts;
+import io.pekkoraft.internal.events.EventRequest.LoadSnapshot;
+import io.pekkoraft.internal.events.EventRequest.SaveSnapshot;
+import io.pekkoraft.internal.events.SequenceConflict;
+import io.pekkoraft.internal.events.SnapshotCriteria;
+import io.pekkoraft.internal.events.TestEvents;
+import io.pekkoraft.internal.events.rules.Change;
+import io.pekkoraft.internal.transport.node.RaftNode;
+import io.pekkoraft.sharding.javadsl.RaftSharding;
+import java.nio.file.Path;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicLongArray;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.apache.pekko.Done;
+import org.apache.pekko.actor.CoordinatedShutdown;
+import org.apache.pekko.actor.typed.ActorRef;
+import org.apache.pekko.actor.typed.ActorSystem;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The plugins on three nodes with replicas and one without. */
+class ClusterPersistenceTest {
+  private static final int ENTITIES = 12;
+
+  private final Map<String, Integer> ports = new LinkedHashMap<>();
+  private final AtomicLongArray acknowledged = new AtomicLongArray(ENTITIES);
+  private volatile boolean isWriting = true;
+
+  private ActorSystem<Void> start(PersistenceSystems systems, String name, String role) {
+
+    return systems.start(
+        name,
+        """
+        include "pekko-raft-cluster"
+        pekko.remote.artery.canonical { hostname = 127.0.0.1, port = %s }
+        pekko.cluster { roles = [%s], seed-nodes = %s, jmx.enabled = off }
+        pekko.coordinated-shutdown.run-by-actor-system-terminate = off
+        pekko.coordinated-shutdown.phases.cluster-exiting.timeout = 60s
+        pekko-raft.sharding { role = store, node-name = %s }
+        pekko-raft.node.unreachable-after = 3s
+        pekko-raft.election-timeout { min = 1s, max = 2s }
+        """
+            .formatted(
+                port(name),
+                role,
+                Stream.of("n1", "n2")
+                    .map(seed -> "\"pekko://app@127.0.0.1:" + port(seed) + "\"")
+                    .toList(),
+                name));
+  }
+
+  private int port(String name) {
+    return ports.computeIfAbsent(name, absent -> FreePorts.next());
+  }
+
+  private static String id(int entity) {
+    return "Note|" + UUID.nameUUIDFromBytes(new byte[] {(byte) entity});
+  }
+
+  private CompletionStage<String> keepWriting(
+      ActorSystem<?> system, ActorRef<Notebook.Write> notebook, int entity) {
+    return write(system, notebook, "x")
+        .thenCompose(
+            text -> {
+              acknowledged.incrementAndGet(entity);
+              return isWriting
+                  ? keepWriting(system, notebook, entity)
+                  : CompletableFuture.completedStage(text);
+            });
+  }
+
+  private void awaitProgress() throws Exception {
+    for (var entity : IntStream.range(0, ENTITIES).toArray()) {
+      var before = acknowledged.get(entity);
+      awaitValue(() -> acknowledged.get(entity), count -> count > before + 1);
+    }
+  }
+
+  @Test
+  @DisplayName(
+      "elections, a leaving node and a killed node stop no entity, and each event is stored once")
+  void survives(@TempDir Path directory) throws Exception {
+    try (var systems = new PersistenceSystems(directory)) {
+      var stores = Stream.of("n1", "n2", "n3").map(name -> start(systems, name, "store")).toList();
+      var app = start(systems, "app", "app");
+      var writers =
+          IntStream.range(0, ENTITIES)
+              .mapToObj(entity -> keepWriting(app, Notebook.spawn(app, id(entity)), entity))
+              .toList();
+      awaitProgress();
+
+      // Shard regions and singletons stop up to this phase, and their actors may still persist.
+      var leaving = stores.get(2);
+      var peersStillServe = new CompletableFuture<Boolean>();
+      var lastWrite = new CompletableFuture<String>();
+      CoordinatedShutdown.get(leaving)
+          .addTask(
+              CoordinatedShutdown.PhaseClusterExiting(),
+              "persist",
+              () ->
+                  write(leaving, "Last|1", "bye")
+                      .thenApply(lastWrite::complete)
+                      .thenApply(
+                          written ->
+                              peersStillServe.complete(
+                                  RaftNode.get(app)
+                                      .uidOf(RaftNode.get(leaving).address())
+                                      .isPresent()))
+                      .thenApply(written -> Done.done()));
+      await(CoordinatedShutdown.get(leaving).runAll(CoordinatedShutdown.unknownReason()));
+      await(leaving.getWhenTerminated());
+      assertThat(lastWrite).isCompletedWithValue("bye");
+      assertThat(peersStillServe).isCompletedWithValue(true);
+      awaitProgress();
+
+      // The groups have no quorum until n3 is back.
+      var restarted = start(systems, "n3", "store");
+      PersistenceSystems.stop(stores.get(1));
+      awaitProgress();
+
+      isWriting = false;
+      for (var entity = 0; entity < ENTITIES; entity++) {
+        var text = await(writers.get(entity));
+        assertThat(await(write(restarted, id(entity)))).isEqualTo(text);
+      }
+      assertAdministrationThrough(app);
+    }
+  }
+
+  private static void assertAdministrationThrough(ActorSystem<?> node) throws Exception {
+    var store = PluginStore.get(node);
+    var snapshot = TestEvents.snapshot(1, Change.MAX_BLOB_BYTES);
+    await(store.ask(new SaveSnapshot(id(0), snapshot)));
+    assertThat(await(store.ask(new LoadSnapshot(id(0), SnapshotCriteria.ALL)))).contains(snapshot);
+    assertThatThrownBy(() -> await(store.ask(TestEvents.append(id(0), 1, 1))))
+        .hasCauseInstanceOf(SequenceConflict.class);
+
+    var notes = RaftSharding.get(node).storedEntities("Note");
+    var ids = await(notes.ids(Optional.empty(), 100));
+    assertThat(ids).hasSize(ENTITIES);
+    assertThat(await(notes.events(ids.get(0), 1, 2))).hasSize(2);
+    assertThat(await(notes.delete(ids.get(0)))).isTrue();
+    assertThat(await(notes.removeAll())).isEqualTo(ENTITIES - 1);
+  }
+}

@@ -1,0 +1,29 @@
+package io.pekkoraft.internal.persistence;
+
+import static io.pekkoraft.internal.events.TestEvents.append;
+import static io.pekkoraft.internal.events.TestEvents.failureOf;
+import static io.pekkoraft.internal.events.TestEvents.replay;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.pekkoraft.internal.events.EventRequest.DeleteEvents;
+import io.pekkoraft.internal.events.rules.InMemoryEventGroup;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Test;
+
+class PagedReplayTest {
+  @Test
+  @DisplayName("a replay fails if a deletion overtakes it between two pages")
+  void overtaken() {
+    var store = new InMemoryEventGroup(1 << 20, () -> 1);
+    store.execute(append("A|1", 1, 3000));
+    var pages =
+        new PagedReplay(
+            range -> CompletableFuture.completedStage(store.execute(range)),
+            Runnable::run,
+            event -> store.execute(new DeleteEvents("A|1", 2999)));
+
+    assertThat(failureOf(pages.run(replay("A|1", 1)).toCompletableFuture()))
+        .hasMessageContaining("deleted during their replay");
+  }
+}
