@@ -174,12 +174,12 @@ final class TicketOfficeNode {
   }
 
   /**
-   * Whether the peer has recovered and knows its leader. A peer that is not a member of its group
+   * Whether the peer has recovered and knows its leader. A peer that is not a voter of its group
    * needs no leader: it is being moved to or from this node.
    */
   private static boolean isServing(RaftStatus status) {
     return status.role() != RaftStatus.Role.RECOVERING
-        && (status.leader().isPresent() || !status.isMember());
+        && (status.leader().isPresent() || !status.isVoter());
   }
 
   /**

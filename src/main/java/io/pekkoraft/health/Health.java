@@ -86,19 +86,19 @@ public class Health implements Extension {
 
   /**
    * The reports of the peers of this node, except for replicas that are being moved to or from this
-   * node and are currently not members of their group.
+   * node and are currently not voters of their group.
    */
   private CompletionStage<List<LocalPeerStatus.PeerReport>> reportsOfCheckedPeers() {
     return LocalPeerStatus.ask(system, timeout)
         .thenApply(
             reports ->
                 reports.stream()
-                    .filter(report -> isMember(report) || !LocalPeerStatus.isMoving(system, report))
+                    .filter(report -> isVoter(report) || !LocalPeerStatus.isMoving(system, report))
                     .toList());
   }
 
-  private static boolean isMember(LocalPeerStatus.PeerReport report) {
-    return report.status().filter(RaftStatus::isMember).isPresent();
+  private static boolean isVoter(LocalPeerStatus.PeerReport report) {
+    return report.status().filter(RaftStatus::isVoter).isPresent();
   }
 
   private List<ReadinessProblem> nodeProblems(List<LocalPeerStatus.PeerReport> reports) {

@@ -13,6 +13,7 @@ import java.util.Collections;
 import java.util.Deque;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.concurrent.Executor;
@@ -31,7 +32,7 @@ public final class Disk {
 
   private final World world;
   private final PeerId peer;
-  private final Oracles oracles;
+  private final Optional<Oracles> oracles;
   private final SplittableRandom random;
   private final TreeMap<String, List<Record>> synced = new TreeMap<>();
   private final Deque<Write> cached = new ArrayDeque<>();
@@ -144,13 +145,16 @@ public final class Disk {
     }
   }
 
-  Disk(World world, PeerId peer, Oracles oracles) {
+  /**
+   * @param oracles empty for a disk with the journals of several groups
+   */
+  Disk(World world, PeerId peer, Optional<Oracles> oracles) {
     this.peer = peer;
     this.oracles = oracles;
     this.world = world;
     this.random = world.random();
     loseStateStore();
-    oracles.disks().watchSnapshots(peer, snapshots);
+    oracles.ifPresent(checks -> checks.disks().watchSnapshots(peer, snapshots));
   }
 
   void conditions(Conditions conditions) {
@@ -253,7 +257,7 @@ public final class Disk {
             Serializers.manifestFor(serializer, event),
             serializer.toBinary(event)));
     history.add(List.of(records.get(records.size() - 1)));
-    oracles.synced(peer, event);
+    oracles.ifPresent(checks -> checks.synced(peer, event));
   }
 
   PeerIdentity identity() {
@@ -323,13 +327,13 @@ public final class Disk {
         write.records().stream()
             .allMatch(record -> record.persistenceId().contains(Processes.GROUP));
     if (isObserved) {
-      oracles.writeSyncing(peer);
+      oracles.ifPresent(checks -> checks.writeSyncing(peer));
     }
     history.add(write.records());
     for (var record : write.records()) {
       synced.computeIfAbsent(record.persistenceId(), id -> new ArrayList<>()).add(record);
       if (isObserved) {
-        oracles.synced(peer, record.event());
+        oracles.ifPresent(checks -> checks.synced(peer, record.event()));
       }
     }
   }
@@ -409,7 +413,8 @@ public final class Disk {
     var remaining = history.stream().flatMap(List::stream).toList();
     synced.values().forEach(List::clear);
     remaining.forEach(record -> synced.get(record.persistenceId()).add(record));
-    oracles.endOfLogLost(peer, remaining.stream().map(Record::event).toList());
+    oracles.ifPresent(
+        checks -> checks.endOfLogLost(peer, remaining.stream().map(Record::event).toList()));
   }
 
   private static boolean isFormation(List<Record> write) {

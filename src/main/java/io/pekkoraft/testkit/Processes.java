@@ -86,7 +86,7 @@ final class Processes {
 
   /** Gives a peer an empty disk, which replaces any disk that the peer had. */
   void addEmptyDisk(PeerId id) {
-    disks.put(id, new Disk(world, id, oracles));
+    disks.put(id, new Disk(world, id, Optional.of(oracles)));
   }
 
   void start(PeerId id) {

@@ -92,9 +92,7 @@ public final class ClusterPlacement implements Placement {
 
   /** Empty on a node without a store. */
   private static Optional<String> storeDirectory(ActorSystem<?> system) {
-    var role = configOf(system).getString("sharding.role");
-    return role.isEmpty()
-            || system.settings().config().getStringList("pekko.cluster.roles").contains(role)
+    return Placement.hasStore(system)
         ? Optional.of(PlacementSettings.directoryOf(configOf(system)))
         : Optional.empty();
   }

@@ -37,6 +37,15 @@ public interface Placement {
     return system.settings().config().getString("pekko.actor.provider").contains("cluster");
   }
 
+  /** Whether this node holds replicas, instead of only sending commands. */
+  static boolean hasStore(ActorSystem<?> system) {
+    var config = system.settings().config();
+    var role = config.getString("pekko-raft.sharding.role");
+    return !isClusterNode(system)
+        || role.isEmpty()
+        || config.getStringList("pekko.cluster.roles").contains(role);
+  }
+
   static String groupName(int number) {
     return GROUP_PREFIX + number;
   }

@@ -25,6 +25,7 @@ import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -93,7 +94,7 @@ public final class LeaderRouter {
                 settings,
                 new DeferredTransport(),
                 registry::nanoTime,
-                new SplittableRandom()),
+                new SplittableRandom(ThreadLocalRandom.current().nextLong())),
             this::onPeerReply,
             this::scheduleTick);
   }

@@ -15,6 +15,7 @@ import io.pekkoraft.internal.storage.MemoryBudget;
 import io.pekkoraft.internal.storage.OnDiskStateMachine;
 import io.pekkoraft.internal.storage.RaftStore;
 import io.pekkoraft.internal.util.ApplicationCode;
+import io.pekkoraft.internal.util.Ask;
 import io.pekkoraft.internal.util.NameRule;
 import io.pekkoraft.internal.util.RaftDispatchers;
 import io.pekkoraft.journal.JournalException;
@@ -96,12 +97,16 @@ public final class PeerFactory {
       RaftSettings settings) {
     var network =
         FaultInjection.get(system).around(group, id, PeerRegistry.get(system).networkOf(group, id));
+    var simulated = SimulatedRuntime.of(system);
     var environment =
         new PeerEnvironment(
             MessageListeners.get(system).observeNetwork(group, id, network),
-            System::nanoTime,
-            new SplittableRandom(SEEDS.nextLong()),
-            PeerStorage.snapshotsOf(group, id, settings),
+            Ask.in(system)::nanoTime,
+            new SplittableRandom(
+                simulated.map(SimulatedRuntime::nextSeed).orElseGet(SEEDS::nextLong)),
+            simulated
+                .map(runtime -> runtime.snapshotsOf(group, id))
+                .orElseGet(() -> PeerStorage.snapshotsOf(group, id, settings)),
             event -> system.eventStream().tell(new EventStream.Publish<>(event)),
             MetricsExtension.createMetrics(system, group, id),
             PeerRegistry.get(system).failureDetectorOf(group),

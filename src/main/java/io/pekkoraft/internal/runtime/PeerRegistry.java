@@ -98,7 +98,9 @@ public final class PeerRegistry implements Extension, LocalPeers {
   private PeerRegistry(ActorSystem<?> system) {
     this.system = system;
     this.ask = Ask.in(system);
-    UnknownSettingsCheck.warnOfUnknownKeys(system.settings().config());
+    if (SimulatedRuntime.of(system).isEmpty()) { // The check would dominate each simulated boot.
+      UnknownSettingsCheck.warnOfUnknownKeys(system.settings().config());
+    }
     system.getWhenTerminated().thenRun(this::onTermination);
     UndeliveredRequests.start(system);
     CoordinatedShutdown.get(system)

@@ -138,7 +138,10 @@ public final class PeerStorage {
     return erased.thenApplyAsync(
         done -> {
           NodeStore.ifUsed(system).ifPresent(store -> store.erase(group, peer));
-          FileSnapshotStore.delete(snapshotDirectory(group, peer, settings));
+          SimulatedRuntime.of(system)
+              .ifPresentOrElse(
+                  runtime -> runtime.deleteSnapshots(group, peer),
+                  () -> FileSnapshotStore.delete(snapshotDirectory(group, peer, settings)));
           return done;
         },
         RaftDispatchers.blocking(system));

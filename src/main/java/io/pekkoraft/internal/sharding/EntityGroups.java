@@ -75,7 +75,7 @@ public final class EntityGroups implements Extension {
         Placement.isClusterNode(system)
             ? new ClusterPlacement(system, setup)
             : new LocalPlacement(system, setup);
-    if (hasStore(system)) {
+    if (Placement.hasStore(system)) {
       NodeStore.get(system).open();
     }
     var names = IntStream.range(0, settings.groups()).mapToObj(Placement::groupName).toList();
@@ -107,14 +107,6 @@ public final class EntityGroups implements Extension {
   /** The groups, if they were started. */
   public static Optional<EntityGroups> find(ActorSystem<?> system) {
     return system.hasExtension(ID) ? Optional.of(get(system)) : Optional.empty();
-  }
-
-  private static boolean hasStore(ActorSystem<?> system) {
-    var config = system.settings().config();
-    var role = config.getString("pekko-raft.sharding.role");
-    return !Placement.isClusterNode(system)
-        || role.isEmpty()
-        || config.getStringList("pekko.cluster.roles").contains(role);
   }
 
   private static RaftSettings raftSettings(ActorSystem<?> system) {

@@ -5,7 +5,7 @@
  *
  * <p>May depend on {@code internal.client}, {@code internal.entity}, {@code internal.events},
  * {@code internal.store}, {@code internal.runtime}, {@code internal.serialization}, {@code
- * internal.sharding.placement}, {@code internal.transport}, {@code internal.util}, {@code
+ * internal.placement}, {@code internal.transport}, {@code internal.util}, {@code
  * io.pekkoraft.javadsl} and {@code io.pekkoraft.sharding}.
  */
 package io.pekkoraft.internal.sharding;

@@ -154,9 +154,8 @@ public final class PeerAddresses {
                 .flatMap(all -> all));
   }
 
+  /** Not an immutable map, whose order differs between JVMs, so that simulations replay. */
   private static Map<String, Address> indexByString(Stream<Address> addresses) {
-    return addresses
-        .distinct()
-        .collect(Collectors.toUnmodifiableMap(Address::toString, node -> node));
+    return addresses.distinct().collect(Collectors.toMap(Address::toString, node -> node));
   }
 }

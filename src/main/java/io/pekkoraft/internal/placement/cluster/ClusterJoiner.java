@@ -148,10 +148,7 @@ public final class ClusterJoiner {
     cluster.join(nodes);
   }
 
-  /**
-   * An unreachable member would keep restarted nodes from rejoining forever. Only the node that
-   * leads the placement group downs it, so a minority never does.
-   */
+  /** An unreachable member would keep restarted nodes from rejoining forever. */
   private void downMembersWithoutReplicas(ClusterRules rules, long nowNanos) {
     var overdue =
         unreachable.heldFor(
@@ -161,8 +158,7 @@ public final class ClusterJoiner {
                 .map(ClusterMember::address)
                 .toList(),
             nowNanos);
-    if (cluster.hasDowningProvider()
-        || !rules.directory().self().ledGroups().contains(PlacementTable.GROUP)) {
+    if (cluster.hasDowningProvider()) {
       return;
     }
     for (var member : overdue) {

@@ -87,11 +87,17 @@ record ClusterRules(NodeDirectory directory, PlacementTable table, List<Address>
 
   /**
    * Whether the node at an address certainly holds no replica: this node does not reach it, and
-   * each store with replicas is present elsewhere.
+   * each store with replicas is present elsewhere, according to the table of the placement group's
+   * leader.
    */
   boolean holdsNoReplicas(Address address) {
     var present = directory.present();
     return directory.nodeAt(address).isEmpty()
+        && present.values().stream()
+            .anyMatch(
+                node ->
+                    node.ledGroups().contains(PlacementTable.GROUP)
+                        && node.table().version() == table.version())
         && table.stores().entrySet().stream()
             .allMatch(
                 store ->

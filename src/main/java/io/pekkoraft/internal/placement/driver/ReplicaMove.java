@@ -1,5 +1,6 @@
 package io.pekkoraft.internal.placement.driver;
 
+import io.pekkoraft.MembershipChange;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.RaftStatus;
 import io.pekkoraft.VersionedConfiguration;
@@ -12,10 +13,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /**
- * Moves a replica by one membership change of its group (§6): the new peer catches up, the voters
- * change through a joint configuration, and the old peer is removed. So the group never has fewer
- * replicas than before. Each step starts from the group's committed configuration, so another
- * driver can continue the move at any time.
+ * Moves a replica of a group: the new peer catches up as a learner, and then replaces the old peer
+ * through a joint configuration (§6). So the group never has fewer replicas than before. Each step
+ * starts from the group's committed configuration, so another driver can continue the move at any
+ * time.
  *
  * @param isTargetLost whether the target store is lost, so that its peer will not catch up
  * @param successors the stores that should take over if the old peer leads, the best one first
@@ -64,10 +65,18 @@ record ReplicaMove(GroupClients groups, Move move, boolean isTargetLost, List<In
       return resultOf(StepResult.COMPLETED);
     }
     if (!isTargetVoter && isTargetLost) {
-      return resultOf(StepResult.CANCELLED);
+      return configuration.contains(targetPeer())
+          ? change(committed.change().remove(targetPeer()), StepResult.CANCELLED)
+          : resultOf(StepResult.CANCELLED);
     }
     var target = statuses.get(targetPeer());
     if (target == null || target.role() == RaftStatus.Role.RECOVERING) {
+      return resultOf(StepResult.WAIT);
+    }
+    if (!configuration.contains(targetPeer())) {
+      return change(committed.change().addLearner(targetPeer()), StepResult.CONTINUE);
+    }
+    if (!target.lastApplied().isAtLeast(committed.version()) || !target.hasCaughtUp()) {
       return resultOf(StepResult.WAIT);
     }
     var source = statuses.get(sourcePeer());
@@ -75,7 +84,7 @@ record ReplicaMove(GroupClients groups, Move move, boolean isTargetLost, List<In
       // A leader that removes itself would leave the group without a leader until an election.
       return transferLeadership(statuses);
     }
-    return changeMembership(committed);
+    return replaceVoter(committed);
   }
 
   /** The leader chooses its successor if none of the {@link #successors} takes over. */
@@ -112,7 +121,7 @@ record ReplicaMove(GroupClients groups, Move move, boolean isTargetLost, List<In
     return CompletableFuture.completedStage(result);
   }
 
-  private CompletionStage<StepResult> changeMembership(VersionedConfiguration committed) {
+  private CompletionStage<StepResult> replaceVoter(VersionedConfiguration committed) {
     var change = committed.change();
     if (!committed.configuration().voters().contains(targetPeer())) {
       change = change.add(targetPeer());
@@ -120,6 +129,10 @@ record ReplicaMove(GroupClients groups, Move move, boolean isTargetLost, List<In
     if (committed.configuration().contains(sourcePeer())) {
       change = change.remove(sourcePeer());
     }
-    return admin().changeMembership(change).thenApply(changed -> StepResult.COMPLETED);
+    return change(change, StepResult.COMPLETED);
+  }
+
+  private CompletionStage<StepResult> change(MembershipChange change, StepResult result) {
+    return admin().changeMembership(change).thenApply(changed -> result);
   }
 }

@@ -28,6 +28,7 @@ import io.pekkoraft.internal.transport.request.NodeService;
 import io.pekkoraft.internal.transport.request.OutboundRequests;
 import io.pekkoraft.internal.transport.tcp.TcpSettings;
 import io.pekkoraft.internal.transport.tcp.TcpTransport;
+import io.pekkoraft.internal.util.Ask;
 import io.pekkoraft.internal.util.ExtensionKey;
 import io.pekkoraft.internal.util.RaftDispatchers;
 import io.pekkoraft.internal.util.ShutdownPhases;
@@ -41,9 +42,11 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 import org.apache.pekko.Done;
 import org.apache.pekko.actor.Address;
+import org.apache.pekko.actor.AddressFromURIString;
 import org.apache.pekko.actor.Cancellable;
 import org.apache.pekko.actor.CoordinatedShutdown;
 import org.apache.pekko.actor.ExtendedActorSystem;
+import org.apache.pekko.actor.setup.Setup;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.Extension;
 import org.apache.pekko.actor.typed.Scheduler;
@@ -89,20 +92,19 @@ public final class RaftNode implements Extension {
   private RaftNode(ActorSystem<?> system) {
     this.scheduler = system.scheduler();
     this.dispatcher = system.dispatchers().lookup(RaftDispatchers.PEERS);
+    this.settings = NodeSettings.of(system.settings().config());
     var classic = (ExtendedActorSystem) system.classicSystem();
-    this.address = reachableAddress(classic);
-    var config = system.settings().config();
-    ArteryTls.requireConfigured(config);
-    FrameLimits.ofArtery(config); // Throws if pekko-raft-node is not included.
-    this.settings = NodeSettings.of(config);
-    var format = new ClientMessageFormat(SerializationExtension.get(system));
-    var uid = new SplittableRandom().nextLong();
     this.nodeTransport =
-        TcpSettings.of(config)
-            .<NodeTransport>map(tcp -> new TcpTransport(classic, address, uid, tcp))
-            .orElseGet(() -> new ArteryTransport(classic, address, uid));
+        system
+            .settings()
+            .setup()
+            .get(SimulatedTransport.class)
+            .map(setup -> setup.transport)
+            .orElseGet(() -> newTransport(classic));
+    this.address = AddressFromURIString.parse(nodeTransport.self());
+    var format = new ClientMessageFormat(SerializationExtension.get(system));
     this.nodeFailureDetector =
-        new NodeFailureDetector(nodeTransport, peerAddresses, settings, System::nanoTime);
+        new NodeFailureDetector(nodeTransport, peerAddresses, settings, Ask.in(system)::nanoTime);
     this.outboundRequests =
         new OutboundRequests(this::scheduleOnce, nodeTransport, format, settings.maxPending());
     this.inboundRequests =
@@ -133,6 +135,26 @@ public final class RaftNode implements Extension {
         ANNOUNCEMENT_CLEANUP_INTERVAL,
         peerAddresses::forgetSilentPeers,
         dispatcher);
+  }
+
+  /** Replaces the connections of a node in a simulation. */
+  public static final class SimulatedTransport extends Setup {
+    private final NodeTransport transport;
+
+    public SimulatedTransport(NodeTransport transport) {
+      this.transport = transport;
+    }
+  }
+
+  private static NodeTransport newTransport(ExtendedActorSystem system) {
+    var address = reachableAddress(system);
+    var config = system.settings().config();
+    ArteryTls.requireConfigured(config);
+    FrameLimits.ofArtery(config); // Throws if pekko-raft-node is not included.
+    var uid = new SplittableRandom().nextLong();
+    return TcpSettings.of(config)
+        .<NodeTransport>map(tcp -> new TcpTransport(system, address, uid, tcp))
+        .orElseGet(() -> new ArteryTransport(system, address, uid));
   }
 
   private static Address reachableAddress(ExtendedActorSystem system) {

@@ -26,7 +26,9 @@ class ClusterJoinerTest {
   private final ClusterJoiner joiner = new ClusterJoiner(cluster, Duration.ofSeconds(20));
   private Optional<PlacementTable> table =
       Optional.of(
-          tableWithStores(3).withGroup(PlacementTable.GROUP, new TreeSet<>(Set.of(1, 2, 3))));
+          tableWithStores(3)
+              .withVersion(1)
+              .withGroup(PlacementTable.GROUP, new TreeSet<>(Set.of(1, 2, 3))));
   private long now;
 
   private void runForAMinute(NodeDirectory directory) {
@@ -132,8 +134,7 @@ class ClusterJoinerTest {
     var directory =
         node(1)
             .inCluster(1, 2, 3)
-            .leading(PlacementTable.GROUP)
-            .seeing(node(2), node(9).withStore(3));
+            .seeing(node(2).leading(PlacementTable.GROUP), node(9).withStore(3));
 
     cluster.hasDowningProvider = true;
     runForAMinute(directory);

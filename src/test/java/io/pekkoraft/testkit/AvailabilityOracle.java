@@ -1,0 +1,127 @@
+package io.pekkoraft.testkit;
+
+import io.pekkoraft.internal.placement.Placement;
+import io.pekkoraft.internal.placement.plan.PlacementTable;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.BitSet;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
+
+/**
+ * Increments the counter of each group through one host after the other. Requires that a group
+ * whose majority is up and connected answers within {@link #BOUND}, and that no acknowledged
+ * increment is lost.
+ */
+final class AvailabilityOracle {
+  /**
+   * Counts from the last fault or answer. It includes the 3 s that a node with a new address waits,
+   * and up to 3 s until a request uses a host that reaches the leader.
+   */
+  static final Duration BOUND = Duration.ofSeconds(8);
+
+  private static final Duration REQUEST_INTERVAL = Duration.ofMillis(500);
+
+  private final Hosts hosts;
+  private final long[] waitingSince = new long[Hosts.GROUPS];
+  private final List<TreeSet<Long>> acknowledged =
+      Stream.generate(() -> new TreeSet<>(Set.of(0L))).limit(Hosts.GROUPS).toList();
+  private int round;
+
+  AvailabilityOracle(Hosts hosts) {
+    this.hosts = hosts;
+  }
+
+  void restartClocks() {
+    Arrays.fill(waitingSince, hosts.world().now());
+  }
+
+  /** Begins to send requests. The groups must have formed, which needs all founders. */
+  void start() {
+    restartClocks();
+    nextRound();
+  }
+
+  private void nextRound() {
+    hosts.later(REQUEST_INTERVAL, this::nextRound);
+    round++;
+    var running = hosts.running();
+    for (var group = 0; group < Hosts.GROUPS; group++) {
+      check(group);
+      if (!running.isEmpty()) {
+        increment(running.get((round + group) % running.size()), group);
+      }
+    }
+  }
+
+  CompletableFuture<Void> increment(Host host, int group) {
+    var values = acknowledged.get(group);
+    long before = values.last();
+    return host.increment(group)
+        .thenAccept(
+            value -> {
+              waitingSince[group] = hosts.world().now();
+              if (value <= before || !values.add(value)) {
+                fail(
+                    group,
+                    "has lost an increment: it answered " + value + " twice, or after " + before);
+              }
+            });
+  }
+
+  private void check(int group) {
+    if (!hasConnectedMajority(Placement.groupName(group))) {
+      waitingSince[group] = hosts.world().now();
+    } else if (hosts.world().now() - waitingSince[group] > BOUND.toNanos()) {
+      fail(
+          group,
+          "has not answered for "
+              + BOUND.toSeconds()
+              + " s, although a majority is up and connected");
+    }
+  }
+
+  private void fail(int group, String problem) {
+    hosts.world().fail(new AssertionError(Placement.groupName(group) + " " + problem + "."));
+  }
+
+  /** During a move, the old and the new replicas both need a majority. */
+  private boolean hasConnectedMajority(String group) {
+    var before = hosts.table();
+    var after = before;
+    for (var move : before.moves()) {
+      after = after.withCompleted(move);
+    }
+    var replicas =
+        hosts.running().stream().filter(host -> hosts.groupsOn(host).contains(group)).toList();
+    for (var subset = 1L; subset < 1 << replicas.size(); subset++) {
+      var chosen = BitSet.valueOf(new long[] {subset}).stream().mapToObj(replicas::get).toList();
+      if (isMajority(chosen, before, group)
+          && isMajority(chosen, after, group)
+          && chosen.stream()
+              .allMatch(one -> chosen.stream().allMatch(other -> areConnected(one, other)))) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  private static boolean isMajority(List<Host> chosen, PlacementTable table, String group) {
+    var members = table.groups().get(group);
+    return 2
+            * chosen.stream()
+                .flatMap(host -> table.storeNumberOf(host.storeId()).stream())
+                .filter(members::contains)
+                .count()
+        > members.size();
+  }
+
+  private boolean areConnected(Host one, Host other) {
+    return one == other
+        || hosts.network().connects(one.process(), other.process())
+            && (one.knowsAddressOf(other) || other.knowsAddressOf(one));
+  }
+}

@@ -1,0 +1,278 @@
+package io.pekkoraft.testkit;
+
+import com.typesafe.config.Config;
+import com.typesafe.config.ConfigValueFactory;
+import io.pekkoraft.CborSerializable;
+import io.pekkoraft.Command;
+import io.pekkoraft.CommandHandler;
+import io.pekkoraft.Effect;
+import io.pekkoraft.PeerId;
+import io.pekkoraft.RaftEvent;
+import io.pekkoraft.RaftSettings;
+import io.pekkoraft.StateMachine;
+import io.pekkoraft.health.Health;
+import io.pekkoraft.health.HealthReport;
+import io.pekkoraft.internal.placement.ClusterPlacement;
+import io.pekkoraft.internal.placement.Placement;
+import io.pekkoraft.internal.placement.PlacementOperations;
+import io.pekkoraft.internal.placement.node.StoreDirectory;
+import io.pekkoraft.internal.placement.node.StoreDirectory.Saved;
+import io.pekkoraft.internal.placement.plan.PlacementTable;
+import io.pekkoraft.internal.runtime.SimulatedRuntime;
+import io.pekkoraft.internal.snapshot.SnapshotStore;
+import io.pekkoraft.internal.transport.PeerKey;
+import io.pekkoraft.internal.transport.node.RaftNode;
+import io.pekkoraft.internal.util.Ask;
+import io.pekkoraft.javadsl.RaftGroup;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.apache.pekko.actor.Address;
+import org.apache.pekko.actor.BootstrapSetup;
+import org.apache.pekko.actor.setup.ActorSystemSetup;
+import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.actor.typed.Behavior;
+import org.apache.pekko.actor.typed.Props;
+import org.apache.pekko.actor.typed.eventstream.EventStream;
+import org.apache.pekko.actor.typed.javadsl.Behaviors;
+import org.apache.pekko.serialization.jackson.JacksonObjectMapperProviderSetup;
+
+/**
+ * A simulated machine with a store. Its process runs the production placement, node and peers; the
+ * groups are counters.
+ */
+final class Host {
+  private static final JacksonObjectMapperProviderSetup MAPPERS =
+      JacksonObjectMapperProviderSetup.create(new SharedMappers());
+
+  private final Hosts hosts;
+  private final PeerId name;
+  private final Config config;
+  private Address address;
+  private Volume volume;
+  private Node process;
+  private int starts;
+  private PekkoClusterModel cluster;
+  private ClusterPlacement placement;
+  private List<RaftGroup> groups;
+
+  /** Replies with the new value of the counter. */
+  record Increment() implements Command<Long>, CborSerializable {}
+
+  private static final class Counter extends StateMachine<Long> {
+    @Override
+    public Long emptyState() {
+      return 0L;
+    }
+
+    @Override
+    public CommandHandler<Long> commandHandler() {
+      return newCommandHandlerBuilder()
+          .onCommand(
+              Increment.class,
+              (count, increment) -> Effect().persist(count + 1).thenReply(count + 1))
+          .build();
+    }
+  }
+
+  private final class Volume implements StoreDirectory {
+    private final String id = Integer.toHexString(hosts.random().nextInt());
+    private final Disk disk = new Disk(hosts.world(), name, Optional.empty());
+    private final Map<PeerKey, SnapshotStore> snapshots = new HashMap<>();
+    private Optional<Saved> saved = Optional.empty();
+
+    @Override
+    public String id() {
+      return id;
+    }
+
+    @Override
+    public Optional<Saved> saved() {
+      return saved;
+    }
+
+    @Override
+    public void save(Saved next) {
+      saved = Optional.of(next);
+      hosts.tableSaved(next.table());
+    }
+  }
+
+  Host(Hosts hosts, int number, Config settings) {
+    this.hosts = hosts;
+    this.name = PeerId.of("n" + number);
+    this.config =
+        settings.withValue(
+            "pekko-raft.sharding.node-name", ConfigValueFactory.fromAnyRef(name.value()));
+    this.address = new Address("pekko", "sim", name.value(), 1);
+    this.volume = new Volume();
+  }
+
+  void start() {
+    if (isRunning()) {
+      return;
+    }
+    hosts.disturb(this + " starts at " + address);
+    process = new Node(hosts.world(), name, ++starts, volume.disk);
+    cluster = new PekkoClusterModel(hosts, this);
+    var setup =
+        ActorSystemSetup.create(
+            BootstrapSetup.create(config).withClassloader(new NodeClassLoader()),
+            MAPPERS,
+            new RaftNode.SimulatedTransport(hosts.network().bind(process, address)),
+            new SimulatedRuntime(
+                hosts.world().random(),
+                volume.snapshots,
+                () -> new SimulatedSnapshots(() -> false)));
+    hosts
+        .world()
+        .boot(process, () -> startPlacement(ActorSystem.create(Behaviors.empty(), "sim", setup)));
+  }
+
+  private void startPlacement(ActorSystem<?> system) {
+    process.system(system);
+    Ask.in(system).simulate(process::nanoTime);
+    system
+        .eventStream()
+        .tell(
+            new EventStream.Subscribe<>(
+                RaftEvent.class,
+                system.systemActorOf(
+                    Behaviors.receiveMessage(this::onEvent), "events", Props.empty())));
+    placement =
+        new ClusterPlacement(
+            system,
+            new Placement.Setup(Hosts.GROUPS, 3, Counter::new, RaftSettings.create(system)),
+            cluster,
+            Optional.of(volume));
+    groups = placement.start();
+    placement.refused().thenAccept(hosts.world()::fail);
+  }
+
+  private Behavior<RaftEvent> onEvent(RaftEvent event) {
+    var text = this + " " + event.group() + "/" + event.peer() + " " + event.description();
+    hosts.record(text);
+    if (event instanceof RaftEvent.PeerFailed || event instanceof RaftEvent.StateDiverged) {
+      hosts.world().fail(new AssertionError(text));
+    }
+    return Behaviors.same();
+  }
+
+  void kill() {
+    if (isRunning()) {
+      hosts.disturb(this + " is killed");
+      process.kill();
+      volume.disk.kill();
+    }
+  }
+
+  void losePower() {
+    kill();
+    volume.disk.losePower();
+    hosts.network().powerOff(address);
+  }
+
+  /** Stops the host, which then starts with an empty disk. */
+  void loseDisk() {
+    losePower();
+    hosts.record(this + " loses its disk");
+    volume = new Volume();
+  }
+
+  /** Stops the host, which then starts at another address. */
+  void moveTo(Address next) {
+    losePower();
+    address = next;
+  }
+
+  void pause(Duration duration) {
+    var paused = process;
+    if (isRunning() && !paused.isPaused()) {
+      hosts.disturb(this + " is paused");
+      paused.pauseUntil(hosts.world().now() + duration.toNanos());
+      hosts.later(
+          duration,
+          () -> {
+            hosts.disturb(paused + " continues");
+            paused.resume();
+          });
+    }
+  }
+
+  /** Sends a request from this host. The result never completes if the process ends first. */
+  private <R> CompletableFuture<R> request(Supplier<CompletionStage<R>> send) {
+    return CompletableFuture.supplyAsync(send, process::execute).thenCompose(reply -> reply);
+  }
+
+  CompletableFuture<Long> increment(int group) {
+    return request(() -> groups.get(group).propose(new Increment()));
+  }
+
+  <R> CompletableFuture<R> operate(Function<PlacementOperations, CompletionStage<R>> operation) {
+    return request(() -> operation.apply(placement.operations().orElseThrow()));
+  }
+
+  CompletableFuture<HealthReport> health() {
+    return request(
+        () -> {
+          var health = Health.get(process.system());
+          health.require("entities", placement::problems);
+          return health.ready();
+        });
+  }
+
+  /** Whether this host's table or seed nodes have the address of another host. */
+  boolean knowsAddressOf(Host other) {
+    return cluster.seedNodes().contains(other.address)
+        || table()
+            .flatMap(table -> table.storeWithId(other.storeId()))
+            .filter(store -> store.address().equals(other.address.toString()))
+            .isPresent();
+  }
+
+  /** The replicas that were moved away, but are not deleted yet. */
+  Set<String> removedReplicas() {
+    return volume.saved.map(Saved::removed).orElseGet(TreeSet::new);
+  }
+
+  Optional<PlacementTable> table() {
+    return volume.saved.map(Saved::table);
+  }
+
+  boolean isRunning() {
+    return process != null && process.isAlive();
+  }
+
+  String storeId() {
+    return volume.id;
+  }
+
+  PeerId name() {
+    return name;
+  }
+
+  Address address() {
+    return address;
+  }
+
+  Node process() {
+    return process;
+  }
+
+  PekkoClusterModel cluster() {
+    return cluster;
+  }
+
+  @Override
+  public String toString() {
+    return name.value();
+  }
+}

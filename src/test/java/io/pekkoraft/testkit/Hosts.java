@@ -1,0 +1,216 @@
+package io.pekkoraft.testkit;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.typesafe.config.Config;
+import com.typesafe.config.ConfigFactory;
+import io.pekkoraft.health.HealthReport;
+import io.pekkoraft.internal.placement.PlacementOperations;
+import io.pekkoraft.internal.placement.plan.PlacementTable;
+import io.pekkoraft.sharding.PlacementStatus;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SplittableRandom;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import java.util.stream.IntStream;
+import org.apache.pekko.actor.Address;
+
+/** A simulated cluster of {@link Host}s. The first three are the seed nodes. */
+final class Hosts {
+  static final int GROUPS = 3;
+
+  private static final Config SETTINGS =
+      ConfigFactory.parseString(
+              "pekko-raft { quiescence.after = 250ms, sharding.lost-after = 20s, snapshots {"
+                  + " max-entries = 50, keep-size = 0 } }")
+          .withFallback(NodeConfig.COMPLETE);
+  private static final Duration SETTLE_TIMEOUT = Duration.ofMinutes(5);
+
+  private final Trace trace = new Trace(Integer.getInteger("sim.lines", 100));
+  private final World world;
+  private final SplittableRandom random;
+  private final HostNetwork network;
+  private final AvailabilityOracle oracle = new AvailabilityOracle(this);
+  private final List<Host> all = new ArrayList<>();
+  private PlacementTable table = PlacementTable.create("");
+
+  private Hosts(long seed) {
+    this.world = new World(seed, trace);
+    this.random = world.random();
+    this.network = new HostNetwork(world);
+  }
+
+  /**
+   * Runs a story on hosts that are not started yet. A failure names the seed and the last events.
+   */
+  static Hosts run(long seed, int count, Consumer<Hosts> story) {
+    var hosts = new Hosts(seed);
+    IntStream.range(0, count).forEach(i -> hosts.add());
+    try {
+      story.accept(hosts);
+      return hosts;
+    } catch (AssertionError | RuntimeException e) {
+      throw new AssertionError(
+          "Seed "
+              + seed
+              + ": "
+              + e.getMessage()
+              + hosts.trace.lastStepTimeLine()
+              + "\n"
+              + hosts.table
+              + "\n"
+              + String.join("\n", hosts.events()),
+          e);
+    }
+  }
+
+  Host add() {
+    all.add(new Host(this, all.size() + 1, SETTINGS));
+    return host(all.size());
+  }
+
+  /** Starts all hosts, waits for their groups, and begins to check their availability. */
+  void found() {
+    settle();
+    oracle.start();
+  }
+
+  /** Ends all faults, and requires that the hosts become ready, balanced, and one Pekko Cluster. */
+  void settle() {
+    disturb("all faults end");
+    network.heal();
+    all.forEach(Host::start);
+    var deadline = time().plus(SETTLE_TIMEOUT);
+    for (var problem = problem(); problem.isPresent(); problem = problem()) {
+      assertThat(time()).as(problem.get()).isLessThan(deadline);
+      runFor(Duration.ofSeconds(1));
+    }
+    all.forEach(this::requireAnswersThrough);
+  }
+
+  private Optional<String> problem() {
+    for (var host : all) {
+      var health = resultOf(host.health());
+      var status = resultOf(host.operate(PlacementOperations::status));
+      if (health.filter(HealthReport::isHealthy).isEmpty()) {
+        return Optional.of(host + " is not ready: " + health);
+      }
+      if (status.filter(PlacementStatus::balanced).isEmpty()) {
+        return Optional.of(host + " reports no balance: " + status);
+      }
+      if (!host.removedReplicas().isEmpty()) {
+        return Optional.of(host + " has not deleted " + host.removedReplicas());
+      }
+      if (!host.cluster().isInClusterWith(host(1).cluster())) {
+        return Optional.of(host + " is not in one Pekko Cluster with n1");
+      }
+    }
+    return Optional.empty();
+  }
+
+  /** Requires that each group answers a request from this host within the oracle's bound. */
+  void requireAnswersThrough(Host host) {
+    var deadline = time().plus(AvailabilityOracle.BOUND);
+    for (var group = 0; group < GROUPS; group++) {
+      while (resultOf(oracle.increment(host, group).thenApply(done -> true)).isEmpty()) {
+        assertThat(time()).as("group %d answers through %s", group, host).isLessThan(deadline);
+      }
+    }
+  }
+
+  /** Empty if the request fails, or takes more than a second. */
+  <R> Optional<R> resultOf(CompletableFuture<R> request) {
+    world.runUntil(request::isDone, time().plusSeconds(1).toNanos());
+    return Optional.ofNullable(request.exceptionally(failure -> null).getNow(null));
+  }
+
+  /** Cuts the links between these hosts and all others. */
+  void partition(List<Host> side) {
+    disturb(side + " are cut off");
+    all.stream()
+        .filter(other -> !side.contains(other))
+        .forEach(other -> side.forEach(host -> network.cut(host, other)));
+  }
+
+  void tableSaved(PlacementTable saved) {
+    if (saved.version() > table.version()) {
+      table = saved;
+      record("table " + saved.version() + ": " + saved.groups() + " " + saved.moves());
+    }
+  }
+
+  /** The newest table that any host has saved. */
+  PlacementTable table() {
+    return table;
+  }
+
+  Set<String> groupsOn(Host host) {
+    return table.storeNumberOf(host.storeId()).map(table::groupsOn).orElseGet(TreeSet::new);
+  }
+
+  /** Records a fault or its end, after which the groups get time to answer again. */
+  void disturb(String event) {
+    record("FAULT " + event);
+    oracle.restartClocks();
+  }
+
+  void record(String event) {
+    trace.record(world.now(), "", event);
+  }
+
+  List<String> events() {
+    return trace.lines();
+  }
+
+  void runFor(Duration duration) {
+    world.runUntil(() -> false, time().plus(duration).toNanos());
+  }
+
+  void later(Duration delay, Runnable action) {
+    world.after(delay.toNanos(), action);
+  }
+
+  Duration time() {
+    return Duration.ofNanos(world.now());
+  }
+
+  <T> T anyOf(List<T> choices) {
+    return choices.get(random.nextInt(choices.size()));
+  }
+
+  /**
+   * @param number from 1
+   */
+  Host host(int number) {
+    return all.get(number - 1);
+  }
+
+  List<Host> all() {
+    return List.copyOf(all);
+  }
+
+  List<Host> running() {
+    return all.stream().filter(Host::isRunning).toList();
+  }
+
+  List<Address> seeds() {
+    return all.stream().limit(3).map(Host::address).toList();
+  }
+
+  World world() {
+    return world;
+  }
+
+  SplittableRandom random() {
+    return random;
+  }
+
+  HostNetwork network() {
+    return network;
+  }
+}

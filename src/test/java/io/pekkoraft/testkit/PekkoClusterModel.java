@@ -1,0 +1,175 @@
+package io.pekkoraft.testkit;
+
+import io.pekkoraft.internal.placement.cluster.PekkoCluster;
+import io.pekkoraft.internal.placement.cluster.PekkoCluster.ClusterMember;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Stream;
+import org.apache.pekko.actor.Address;
+
+/**
+ * A model of Pekko Cluster without a downing provider, as one process sees it. The first seed node
+ * forms a cluster if no other one answers, clusters never merge, and members become up or are
+ * removed only while all members reach each other. Gossip takes no time.
+ */
+final class PekkoClusterModel implements PekkoCluster {
+  private static final Duration TICK_INTERVAL = Duration.ofMillis(500);
+  private static final Duration SEED_NODE_TIMEOUT = Duration.ofSeconds(20);
+
+  private final Hosts hosts;
+  private final Host host;
+  private final Node node;
+  private final Address address;
+  private final long uid;
+  private final List<Address> seeds;
+
+  /** The members, the oldest first. All members of a cluster share this list. */
+  private List<PekkoClusterModel> members = List.of();
+
+  private List<Address> joinTargets;
+  private long joiningSince;
+  private boolean isUp;
+  private boolean isDown;
+  private boolean isStopping;
+
+  PekkoClusterModel(Hosts hosts, Host host) {
+    this.hosts = hosts;
+    this.host = host;
+    this.node = host.process();
+    this.address = host.address();
+    this.uid = hosts.random().nextLong();
+    this.seeds = hosts.seeds();
+    // A saved table has the effect of RejoinExtension.
+    join(seeds.stream().filter(seed -> host.table().isEmpty() || !seed.equals(address)).toList());
+    hosts.later(TICK_INTERVAL, this::tick);
+  }
+
+  private boolean reaches(PekkoClusterModel other) {
+    return hosts.network().connects(node, other.node);
+  }
+
+  private Stream<PekkoClusterModel> active() {
+    return members.stream().filter(member -> !member.isDown);
+  }
+
+  private void tick() {
+    if (!node.isAlive()) {
+      return;
+    }
+    hosts.later(TICK_INTERVAL, this::tick);
+    if (members.isEmpty()) {
+      tryToJoin();
+    } else if (isDown && active().anyMatch(this::reaches)) {
+      shutDown();
+    } else if (!isDown && active().allMatch(one -> active().allMatch(one::reaches))) {
+      members.removeIf(member -> member.isDown);
+      members.forEach(member -> member.isUp = true);
+    }
+  }
+
+  private void tryToJoin() {
+    var answering =
+        hosts.running().stream()
+            .map(Host::cluster)
+            .filter(other -> joinTargets.contains(other.address) && reaches(other))
+            .toList();
+    var joined =
+        answering.stream().filter(other -> !other.members.isEmpty() && !other.isDown).toList();
+    if (!joined.isEmpty()) {
+      enter(hosts.anyOf(joined).members);
+    } else if (joinTargets.indexOf(address) == 0
+        && (answering.size() == joinTargets.size()
+            || hosts.world().now() - joiningSince > SEED_NODE_TIMEOUT.toNanos())) {
+      enter(new ArrayList<>());
+    }
+  }
+
+  /** A former process with this address is downed, and has to be removed first. */
+  private void enter(List<PekkoClusterModel> cluster) {
+    var former = cluster.stream().filter(member -> member.address.equals(address)).findAny();
+    if (former.isPresent()) {
+      former.get().isDown = true;
+    } else {
+      members = cluster;
+      cluster.add(this);
+      hosts.record(host + " joins " + active().map(member -> member.node).toList());
+    }
+  }
+
+  boolean isInClusterWith(PekkoClusterModel other) {
+    return !isDown && other.members.contains(this);
+  }
+
+  @Override
+  public long selfUid() {
+    return uid;
+  }
+
+  @Override
+  public List<ClusterMember> members() {
+    return active()
+        .map(
+            member ->
+                new ClusterMember(
+                    member.address,
+                    member.uid,
+                    member.isUp,
+                    active().filter(this::reaches).allMatch(member::reaches),
+                    true))
+        .toList();
+  }
+
+  @Override
+  public List<Address> seedNodes() {
+    return seeds;
+  }
+
+  @Override
+  public boolean hasDowningProvider() {
+    return false;
+  }
+
+  @Override
+  public boolean isStopping() {
+    return isStopping;
+  }
+
+  @Override
+  public void join(List<Address> nodes) {
+    joinTargets = nodes;
+    joiningSince = hosts.world().now();
+  }
+
+  @Override
+  public void down(Address target) {
+    for (var member : members) {
+      if (member.address.equals(target)) {
+        if (member.node.isAlive() && !hosts.groupsOn(member.host).isEmpty()) {
+          hosts
+              .world()
+              .fail(
+                  new AssertionError(
+                      host + " has downed " + member.host + ", which holds replicas."));
+        }
+        hosts.record(host + " downs " + member.node);
+        member.isDown = true;
+      }
+    }
+  }
+
+  /** A process supervisor restarts the node. */
+  @Override
+  public void shutDown() {
+    isStopping = true;
+    hosts.later(
+        Duration.ZERO,
+        () -> {
+          if (node.isAlive()) {
+            hosts.record(host + " shuts itself down");
+            host.kill();
+            host.start();
+          }
+        });
+  }
+}

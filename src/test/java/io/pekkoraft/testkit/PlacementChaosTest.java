@@ -1,0 +1,145 @@
+package io.pekkoraft.testkit;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
+
+/**
+ * Runs the placement in the simulator. The {@link AvailabilityOracle} watches each story. {@code
+ * -Dsim.placement-hours=20} runs random faults for that virtual time, from the seed {@code
+ * -Dsim.placement-seed}.
+ */
+class PlacementChaosTest {
+  private static final Duration HALF_A_MINUTE = Duration.ofSeconds(30);
+
+  private static List<Node> processes(Hosts hosts) {
+    return hosts.all().stream().map(Host::process).toList();
+  }
+
+  private static void settleWithoutRestart(Hosts hosts) {
+    var before = processes(hosts);
+    hosts.runFor(HALF_A_MINUTE);
+    hosts.settle();
+    assertThat(processes(hosts)).isEqualTo(before);
+  }
+
+  @Test
+  @DisplayName("a first seed node that restarts while it is cut off rejoins the others")
+  void firstSeedAlone() {
+    Hosts.run(
+        1,
+        3,
+        hosts -> {
+          hosts.found();
+          hosts.partition(List.of(hosts.host(1)));
+          hosts.host(1).kill();
+          hosts.host(1).start();
+
+          settleWithoutRestart(hosts);
+        });
+  }
+
+  @Test
+  @DisplayName("after a full stop, two of three nodes serve without the first seed node")
+  void firstSeedDead() {
+    Hosts.run(
+        1,
+        3,
+        hosts -> {
+          hosts.found();
+          hosts.all().forEach(Host::losePower);
+          hosts.host(3).start();
+          hosts.host(2).start();
+
+          hosts.requireAnswersThrough(hosts.host(3));
+          hosts.runFor(HALF_A_MINUTE);
+          assertThat(hosts.host(2).cluster().isInClusterWith(hosts.host(3).cluster())).isTrue();
+        });
+  }
+
+  @Test
+  @DisplayName("a broken link stops no node, even while another node restarts")
+  void oneLink() {
+    Hosts.run(
+        1,
+        5,
+        hosts -> {
+          hosts.found();
+          hosts.network().cut(hosts.host(2), hosts.host(3));
+          hosts.host(5).kill();
+          hosts.host(5).start();
+
+          settleWithoutRestart(hosts);
+        });
+  }
+
+  @Test
+  @DisplayName("a cut-off node with two empty newcomers does not stop the majority")
+  void minorityWithNewcomers() {
+    Hosts.run(
+        1,
+        3,
+        hosts -> {
+          hosts.found();
+          var minority = List.of(hosts.host(3), hosts.add(), hosts.add());
+          hosts.partition(minority);
+          minority.forEach(Host::start);
+
+          settleWithoutRestart(hosts);
+        });
+  }
+
+  @Test
+  @DisplayName("two Pekko Clusters become one when the partition between them ends")
+  void twoClusters() {
+    Hosts.run(
+        1,
+        3,
+        hosts -> {
+          hosts.found();
+          var majority = List.of(hosts.host(2), hosts.host(3));
+          hosts.partition(majority);
+          majority.forEach(Host::kill);
+          majority.forEach(Host::start);
+          hosts.runFor(HALF_A_MINUTE);
+          assertThat(hosts.host(2).cluster().members()).hasSize(2);
+
+          hosts.settle();
+        });
+  }
+
+  @Test
+  @DisplayName("a run with random faults passes, and its seed replays it")
+  void replays() {
+    var seed = Long.getLong("sim.placement-seed", 1);
+    assertThat(PlacementChaos.run(seed).events()).isEqualTo(PlacementChaos.run(seed).events());
+  }
+
+  @Test
+  @EnabledIfSystemProperty(named = "sim.placement-hours", matches = "\\d+")
+  @Timeout(value = 1, unit = TimeUnit.DAYS)
+  @DisplayName("under random faults, each group with a connected majority answers in time")
+  void longRun() {
+    var goal = Duration.ofHours(Long.getLong("sim.placement-hours"));
+    long first = Long.getLong("sim.placement-seed", 1);
+    var seed = first;
+    var time = Duration.ZERO;
+    while (time.compareTo(goal) < 0) {
+      time = time.plus(PlacementChaos.run(seed++).time());
+    }
+    System.out.println(
+        "Seeds "
+            + first
+            + " to "
+            + (seed - 1)
+            + " passed: "
+            + time.toMinutes()
+            + " virtual minutes.");
+  }
+}
