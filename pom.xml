@@ -28,6 +28,8 @@
     <netty.version>4.2.21.Final</netty.version>
     <pekko-http.version>1.3.0</pekko-http.version>
     <pekko-persistence-jdbc.version>1.1.1</pekko-persistence-jdbc.version>
+    <pekko-projection.version>1.0.0</pekko-projection.version>
+    <postgresql.version>42.7.13</postgresql.version>
     <jspecify.version>1.0.1</jspecify.version>
     <logback.version>1.5.18</logback.version>
     <pcollections.version>4.0.2</pcollections.version>
@@ -179,6 +181,11 @@
     </dependency>
     <dependency>
       <groupId>org.apache.pekko</groupId>
+      <artifactId>pekko-persistence-query_${scala.binary.version}</artifactId>
+      <optional>true</optional>
+    </dependency>
+    <dependency>
+      <groupId>org.apache.pekko</groupId>
       <artifactId>pekko-persistence-jdbc_${scala.binary.version}</artifactId>
       <version>${pekko-persistence-jdbc.version}</version>
       <optional>true</optional>
@@ -220,7 +227,20 @@
     </dependency>
     <dependency>
       <groupId>org.apache.pekko</groupId>
-      <artifactId>pekko-persistence-query_${scala.binary.version}</artifactId>
+      <artifactId>pekko-projection-eventsourced_${scala.binary.version}</artifactId>
+      <version>${pekko-projection.version}</version>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.apache.pekko</groupId>
+      <artifactId>pekko-projection-jdbc_${scala.binary.version}</artifactId>
+      <version>${pekko-projection.version}</version>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.postgresql</groupId>
+      <artifactId>postgresql</artifactId>
+      <version>${postgresql.version}</version>
       <scope>test</scope>
     </dependency>
     <dependency>
