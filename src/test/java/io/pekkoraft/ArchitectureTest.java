@@ -105,6 +105,7 @@ class ArchitectureTest {
     "io.pekkoraft.javadsl",
     "io.pekkoraft.journal",
     "io.pekkoraft.metrics",
+    "io.pekkoraft.persistence..",
     "io.pekkoraft.sharding..",
     "io.pekkoraft.tls"
   };
@@ -294,7 +295,8 @@ class ArchitectureTest {
               "io.pekkoraft.internal.journal",
               "io.pekkoraft.internal.pekko",
               "io.pekkoraft.internal.persistence",
-              "io.pekkoraft.internal.storage")
+              "io.pekkoraft.internal.storage",
+              "io.pekkoraft.persistence..")
           .and()
           .doNotHaveFullyQualifiedName("io.pekkoraft.demo.PlainTicketOffice")
           .should()

@@ -14,6 +14,15 @@ public sealed interface EventRequest<R> {
   /** The slice whose group serves the request. */
   int slice();
 
+  /** Whether the writer may hold the request: see {@link Fetch}. */
+  default boolean waits() {
+    return false;
+  }
+
+  default EventRequest<R> withoutWaiting() {
+    return this;
+  }
+
   /** A request that concerns one persistence id. */
   sealed interface IdRequest<R> extends EventRequest<R> {
     String persistenceId();
@@ -156,4 +165,27 @@ public sealed interface EventRequest<R> {
    */
   record ListIds(int slice, int lastSlice, String prefix, String after, int limit)
       implements EventRequest<List<IdSummary>> {}
+
+  /**
+   * Reads a page of a feed. Both bounds are inclusive offsets.
+   *
+   * @param slice any slice of the group
+   * @param seen the request fails with a {@link SequenceConflict} unless the group has assigned
+   *     this position
+   * @param waits whether the writer holds the request for a while if there is no entry yet. Such a
+   *     read returns committed entries, but is not linearizable, so that it does not wake the group
+   */
+  record Fetch(int slice, Feed feed, FeedPosition seen, long from, long to, boolean waits)
+      implements EventRequest<FeedPage> {
+    @Override
+    public Fetch withoutWaiting() {
+      return new Fetch(slice, feed, seen, from, to, false);
+    }
+
+    /** The request for the next page. */
+    public Fetch after(FeedPage page) {
+      return new Fetch(
+          slice, feed, page.readTo(), Math.max(from, page.readTo().offset() + 1), to, waits);
+    }
+  }
 }

@@ -2,6 +2,8 @@ package io.pekkoraft.internal.persistence;
 
 import io.pekkoraft.internal.entity.PayloadCodec;
 import io.pekkoraft.internal.events.EventRequest;
+import io.pekkoraft.internal.events.FeedPage;
+import io.pekkoraft.internal.events.Payload;
 import io.pekkoraft.internal.events.client.EventClient;
 import io.pekkoraft.internal.sharding.EntityGroups;
 import io.pekkoraft.internal.util.Causes;
@@ -60,6 +62,26 @@ public final class PluginStore implements Extension {
 
   public static PluginStore get(ClassicActorSystemProvider system) {
     return ID.apply(Adapter.toTyped(system.classicSystem()));
+  }
+
+  Feeds feeds() {
+    return new Feeds(client, timeout);
+  }
+
+  /** Deserializes a payload of an entry. A query reads many ids, so the error names the entry. */
+  Object decode(FeedPage.Entry entry, Payload payload) {
+    try {
+      return codec.decode(payload);
+    } catch (Exception e) { // Serializers also throw undeclared checked exceptions.
+      throw new IllegalStateException(
+          "Event or revision "
+              + entry.number()
+              + " of "
+              + entry.persistenceId()
+              + " can't be deserialized on this node: "
+              + e,
+          e);
+    }
   }
 
   public PayloadCodec codec() {

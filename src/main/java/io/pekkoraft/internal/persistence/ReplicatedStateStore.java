@@ -5,9 +5,14 @@ import io.pekkoraft.internal.events.EventRequest.DeleteState;
 import io.pekkoraft.internal.events.EventRequest.Describe;
 import io.pekkoraft.internal.events.EventRequest.LoadState;
 import io.pekkoraft.internal.events.EventRequest.SaveState;
+import io.pekkoraft.internal.events.Feed;
+import io.pekkoraft.internal.events.Feed.Kind;
 import io.pekkoraft.internal.events.SequenceConflict;
 import io.pekkoraft.internal.events.StateRecord;
+import io.pekkoraft.internal.persistence.Feeds.Mode;
 import io.pekkoraft.internal.util.Causes;
+import io.pekkoraft.internal.util.Slices;
+import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -16,22 +21,39 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 import org.apache.pekko.Done;
+import org.apache.pekko.NotUsed;
+import org.apache.pekko.japi.Pair;
+import org.apache.pekko.persistence.Persistence;
+import org.apache.pekko.persistence.query.DeletedDurableState;
+import org.apache.pekko.persistence.query.DurableStateChange;
+import org.apache.pekko.persistence.query.Offset;
+import org.apache.pekko.persistence.query.UpdatedDurableState;
+import org.apache.pekko.persistence.query.javadsl.DurableStateStorePagedPersistenceIdsQuery;
+import org.apache.pekko.persistence.query.javadsl.DurableStateStoreQuery;
+import org.apache.pekko.persistence.query.typed.javadsl.DurableStateStoreBySliceQuery;
 import org.apache.pekko.persistence.state.exception.DeleteRevisionException;
 import org.apache.pekko.persistence.state.javadsl.DurableStateUpdateStore;
 import org.apache.pekko.persistence.state.javadsl.GetObjectResult;
+import org.apache.pekko.stream.javadsl.Source;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** The durable state store, with Pekko's Java interface. Thread-safe. */
-final class ReplicatedStateStore implements DurableStateUpdateStore<Object> {
+final class ReplicatedStateStore
+    implements DurableStateUpdateStore<Object>,
+        DurableStateStoreQuery<Object>,
+        DurableStateStoreBySliceQuery<Object>,
+        DurableStateStorePagedPersistenceIdsQuery<Object> {
   private static final Logger LOG = LoggerFactory.getLogger(ReplicatedStateStore.class);
 
   private final PluginStore store;
+  private final Persistence persistence;
   private final CallOrder order;
   private final long writer = ThreadLocalRandom.current().nextInt();
   private final AtomicInteger writes = new AtomicInteger();
 
-  ReplicatedStateStore(PluginStore store) {
+  ReplicatedStateStore(PluginStore store, Persistence persistence) {
+    this.persistence = persistence;
     this.store = store;
     this.order = new CallOrder(store.executor());
   }
@@ -85,6 +107,65 @@ final class ReplicatedStateStore implements DurableStateUpdateStore<Object> {
   @Override
   public CompletionStage<Done> deleteObject(String persistenceId, long revision) {
     return run(persistenceId, () -> delete(persistenceId, revision));
+  }
+
+  @Override
+  public Source<DurableStateChange<Object>, NotUsed> changes(String tag, Offset offset) {
+    return changesOf(new Feed(Kind.STATES_BY_TAG, tag), offset, Mode.LIVE);
+  }
+
+  @Override
+  public Source<DurableStateChange<Object>, NotUsed> currentChanges(String tag, Offset offset) {
+    return changesOf(new Feed(Kind.STATES_BY_TAG, tag), offset, Mode.CURRENT);
+  }
+
+  @Override
+  public Source<DurableStateChange<Object>, NotUsed> changesBySlices(
+      String entityType, int minSlice, int maxSlice, Offset offset) {
+    return changesOf(
+        new Feed(Kind.STATES_BY_TYPE, entityType, minSlice, maxSlice), offset, Mode.LIVE);
+  }
+
+  @Override
+  public Source<DurableStateChange<Object>, NotUsed> currentChangesBySlices(
+      String entityType, int minSlice, int maxSlice, Offset offset) {
+    return changesOf(
+        new Feed(Kind.STATES_BY_TYPE, entityType, minSlice, maxSlice), offset, Mode.CURRENT);
+  }
+
+  @Override
+  public Source<String, NotUsed> currentPersistenceIds(Optional<String> afterId, long limit) {
+    return store.feeds().ids(id -> id.exists() && id.revision() > 0, afterId, limit);
+  }
+
+  @Override
+  public int sliceForPersistenceId(String persistenceId) {
+    return Slices.sliceOf(persistenceId);
+  }
+
+  @Override
+  public List<Pair<Integer, Integer>> sliceRanges(int numberOfRanges) {
+    return persistence.getSliceRanges(numberOfRanges);
+  }
+
+  private Source<DurableStateChange<Object>, NotUsed> changesOf(
+      Feed feed, Offset offset, Mode mode) {
+    return store
+        .feeds()
+        .read(feed, offset, mode, entry -> List.of(entry.payload()))
+        .map(
+            change -> {
+              var entry = change.entry();
+              return change.value().isEmpty()
+                  ? new DeletedDurableState<>(
+                      entry.persistenceId(), entry.number(), change.offset(), entry.timestamp())
+                  : new UpdatedDurableState<>(
+                      entry.persistenceId(),
+                      entry.number(),
+                      store.decode(entry, change.value().get()),
+                      change.offset(),
+                      entry.timestamp());
+            });
   }
 
   private CompletionStage<Done> delete(String persistenceId, long revision) {

@@ -153,7 +153,7 @@ public final class PeerRegistry implements Extension, LocalPeers {
   }
 
   /** The actor of a peer; empty if it does not run here or is about to be stopped. */
-  Optional<ActorRef<RaftMessage>> find(String group, PeerId peer) {
+  public Optional<ActorRef<RaftMessage>> find(String group, PeerId peer) {
     return Optional.ofNullable(peers.get(new PeerKey(group, peer)))
         .filter(LocalPeer::acceptsRequests)
         .map(local -> local.actor);

@@ -36,6 +36,7 @@ import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.Props;
 import org.apache.pekko.actor.typed.javadsl.Adapter;
 import org.apache.pekko.persistence.AbstractPersistentActor;
+import org.apache.pekko.persistence.Persistence;
 import org.apache.pekko.persistence.state.DurableStateStoreRegistry;
 import org.apache.pekko.persistence.state.exception.DeleteRevisionException;
 import org.apache.pekko.persistence.typed.EventAdapter;
@@ -246,7 +247,11 @@ class ReplicatedPersistenceTest {
     var store = PluginStore.get(system);
     await(store.ask(new SaveState("State|bad", TestEvents.state(1, 1, 5))));
 
-    assertThatThrownBy(() -> await(new ReplicatedStateStore(store).getObject("State|bad")))
+    assertThatThrownBy(
+            () ->
+                await(
+                    new ReplicatedStateStore(store, Persistence.get(system))
+                        .getObject("State|bad")))
         .isInstanceOf(ExecutionException.class);
   }
 

@@ -149,16 +149,19 @@ public final class GroupRequests {
 
   private <R> void send(Call<R> call, PeerId peer, long now) {
     leader.requestSent(now, PROBE_TIMEOUT);
-    inFlight++;
+    // A probe must be answered at once, and idle readers must not fill the window.
+    var request = leader.known().isEmpty() ? call.request.withoutWaiting() : call.request;
+    var slots = request.waits() ? 0 : 1;
+    inFlight += slots;
     bytesInFlight += call.bytes();
     var timeout = Duration.ofNanos(Math.min(call.nanosLeft(now), ATTEMPT_TIMEOUT.toNanos()));
     transport.send(
         peer,
-        call.request,
+        request,
         timeout,
         host.<R>asTask(
             (result, failure) -> {
-              inFlight--;
+              inFlight -= slots;
               bytesInFlight -= call.bytes();
               onReply(call, peer, result, failure);
               sendWaiting();

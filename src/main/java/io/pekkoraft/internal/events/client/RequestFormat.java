@@ -8,6 +8,7 @@ import io.pekkoraft.internal.events.EventRequest.DeleteEvents;
 import io.pekkoraft.internal.events.EventRequest.DeleteSnapshots;
 import io.pekkoraft.internal.events.EventRequest.DeleteState;
 import io.pekkoraft.internal.events.EventRequest.Describe;
+import io.pekkoraft.internal.events.EventRequest.Fetch;
 import io.pekkoraft.internal.events.EventRequest.IdRequest;
 import io.pekkoraft.internal.events.EventRequest.ListIds;
 import io.pekkoraft.internal.events.EventRequest.LoadSnapshot;
@@ -173,7 +174,12 @@ public final class RequestFormat {
                       .text(list.after())
                       .number(list.limit()),
               in -> new ListIds(in.integer(), in.integer(), in.text(), in.text(), in.integer()),
-              SUMMARY.list()));
+              SUMMARY.list()),
+          new Kind<>(
+              Fetch.class,
+              FeedFormat::writeFetch,
+              FeedFormat::readFetch,
+              new Format<>(FeedFormat::writePage, FeedFormat::readPage)));
 
   private RequestFormat() {}
 

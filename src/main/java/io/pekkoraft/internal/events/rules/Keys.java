@@ -20,6 +20,7 @@ import java.util.Arrays;
  * p slice blob index      a piece of a {@link Blob}
  * g slice id              the id has deleted keys that are still to be swept
  * index name offset       persistence id and sequence number: see {@link Index}
+ * l ~offset               the timeline that begins at the offset: see {@link Timelines}
  * n                       the last offset that the group has assigned
  * u                       the blob whose pieces are being written
  * </pre>
@@ -83,6 +84,10 @@ final class Keys {
         .put(bytes)
         .putLong(offset)
         .array();
+  }
+
+  static byte[] timeline(long firstOffset) {
+    return ByteBuffer.allocate(1 + Long.BYTES).put((byte) 'l').putLong(~firstOffset).array();
   }
 
   /** The persistence id in the key of a head or a sweep mark. */

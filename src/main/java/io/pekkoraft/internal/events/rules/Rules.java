@@ -10,6 +10,7 @@ import io.pekkoraft.internal.events.EventRequest.DeleteEvents;
 import io.pekkoraft.internal.events.EventRequest.DeleteSnapshots;
 import io.pekkoraft.internal.events.EventRequest.DeleteState;
 import io.pekkoraft.internal.events.EventRequest.Describe;
+import io.pekkoraft.internal.events.EventRequest.Fetch;
 import io.pekkoraft.internal.events.EventRequest.IdRequest;
 import io.pekkoraft.internal.events.EventRequest.ListIds;
 import io.pekkoraft.internal.events.EventRequest.Load;
@@ -109,6 +110,9 @@ public final class Rules {
         return new Decided(
             decideFromHead(ofId, head).orElseGet(() -> decide(ofId, head, view)),
             Optional.of(head));
+      }
+      if (request instanceof Fetch fetch) {
+        return new Decided(result(FeedScan.read(fetch, view)), Optional.empty());
       }
       return new Decided(result(list((ListIds) request, view)), Optional.empty());
     } catch (SequenceConflict | CommandRefused refusal) {

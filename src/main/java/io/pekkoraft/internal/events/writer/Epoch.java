@@ -7,12 +7,14 @@ import io.pekkoraft.RaftException.OutcomeUnknown;
 import io.pekkoraft.RaftException.Overloaded;
 import io.pekkoraft.internal.events.EventRequest.IdRequest;
 import io.pekkoraft.internal.events.EventRequest.Insertion;
+import io.pekkoraft.internal.events.FeedPage;
 import io.pekkoraft.internal.events.rules.Change;
 import io.pekkoraft.internal.events.rules.Decision;
 import io.pekkoraft.internal.events.rules.Handover;
 import io.pekkoraft.internal.events.rules.Head;
 import io.pekkoraft.internal.events.rules.Rules;
 import io.pekkoraft.internal.events.rules.Rules.Decided;
+import io.pekkoraft.internal.events.rules.Timelines;
 import io.pekkoraft.internal.store.Fence;
 import io.pekkoraft.internal.store.Mutations;
 import io.pekkoraft.internal.store.StoreCommand;
@@ -50,6 +52,8 @@ final class Epoch {
 
   private final Stage<Job> reads = new Stage<>();
   private final Stage<Answer> confirmations = new Stage<>();
+  private final HeldFetches fetches;
+  private final long inheritedOffset;
   private long lastOffset;
   private @Nullable RaftException endReason;
 
@@ -98,6 +102,8 @@ final class Epoch {
     this.host = host;
     this.jobs = jobs;
     this.pipeline = new BatchPipeline<>(claimed, maxBatchBytes);
+    this.fetches = new HeldFetches(host, jobs);
+    this.inheritedOffset = handover.lastOffset();
     this.lastOffset = handover.lastOffset();
     handover.cleanup().ifPresent(pipeline::addStep);
     handover.unswept().forEach(jobs::sweep);
@@ -116,6 +122,9 @@ final class Epoch {
   void advance() {
     while (jobs.hasReady()) {
       var job = jobs.takeReady();
+      if (job.request.waits()) {
+        fetches.watch(job);
+      }
       decideFromCache(job)
           .ifPresentOrElse(decision -> apply(job, decision), () -> reads.waiting.add(job));
     }
@@ -152,6 +161,7 @@ final class Epoch {
   }
 
   private void apply(Job job, Decision<?> decision) {
+    var isUnchanged = job.request.waits() && fetches.unwatch(job);
     var change = new Change(lastOffset, host.currentTimeMillis(), pipeline.maxStepBytes());
     Object result;
     List<Mutations> steps;
@@ -162,12 +172,22 @@ final class Epoch {
         requireDiskSpace();
       }
     } catch (RuntimeException refusal) {
+
       confirmations.waiting.add(new Answer(job, null, refusal));
       return;
     }
-    if (steps.isEmpty()) {
+    if (job.request.waits() && replica.isRunning()) {
+      if (isUnchanged) {
+        fetches.answerOrHold(job, (FeedPage) result);
+      } else {
+        jobs.end(job, result, null);
+      }
+    } else if (steps.isEmpty()) {
       confirmations.waiting.add(new Answer(job, result, null));
     } else {
+      if (lastOffset == inheritedOffset && change.lastOffset() > lastOffset) {
+        pipeline.addStep(Timelines.begin(lastOffset + 1, host.currentTimeMillis()));
+      }
       lastOffset = change.lastOffset();
       pipeline.add(new Write(job, result, change.head(), change.followUp()), steps, lastOffset);
     }
@@ -233,6 +253,7 @@ final class Epoch {
 
   private void committed(Write write) {
     cache(write.job(), write.head());
+    fetches.committed((IdRequest<?>) write.job().request, reads.waiting::add);
     if (write.followUp() == Change.FollowUp.REPEAT) {
       jobs.repeat(write.job());
       return;
@@ -251,6 +272,7 @@ final class Epoch {
       retry(pipeline.takeUnsent());
       confirmations.drain(answer -> jobs.retry(answer.job(), endReason));
       reads.drain(job -> jobs.retry(job, endReason));
+      fetches.drain(job -> jobs.retry(job, endReason));
     }
   }
 

@@ -73,6 +73,17 @@ public final class EventWriter implements EventGroup {
         });
   }
 
+  /** Ends the epoch. Held fetches do not touch the fence, and would not notice. Thread-safe. */
+  public void leadershipLost() {
+    host.execute(
+        () -> {
+          claim = null;
+          if (epoch != null) {
+            epoch.end(new NotLeader(Optional.empty()));
+          }
+        });
+  }
+
   private void advance() {
     isAdvanceQueued = false;
     if (replica == null) {

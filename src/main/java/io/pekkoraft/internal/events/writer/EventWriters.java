@@ -1,5 +1,6 @@
 package io.pekkoraft.internal.events.writer;
 
+import io.pekkoraft.PeerId;
 import io.pekkoraft.RaftEvent.RoleChanged;
 import io.pekkoraft.RaftSettings;
 import io.pekkoraft.RaftStatus;
@@ -34,13 +35,17 @@ public final class EventWriters {
       var host = new ActorHost(system, "raft-writer-" + group, wallClock);
       writers.put(group, new EventWriter(host, StoreStateMachine.maxBatchBytes(raft), timeout));
     }
+    var leaders = new LinkedHashMap<String, PeerId>(); // One JVM may run several peers of a group.
     Behavior<RoleChanged> listener =
         Behaviors.receiveMessage(
             change -> {
               var writer = writers.get(change.group());
               if (writer != null && change.role() == RaftStatus.Role.LEADER) {
+                leaders.put(change.group(), change.peer());
                 writer.leadershipGained(
                     new PeerReplica(system, change.group(), change.peer(), timeout));
+              } else if (leaders.remove(change.group(), change.peer())) {
+                writer.leadershipLost();
               }
               return Behaviors.same();
             });

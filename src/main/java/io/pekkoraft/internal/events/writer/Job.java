@@ -24,7 +24,11 @@ final class Job {
   <R> Job(EventRequest<R> request, BiConsumer<@Nullable R, @Nullable Throwable> callback) {
     this.request = request;
     this.callback = (BiConsumer<Object, Throwable>) callback;
+    // Idle readers must not fill the queue. Each has one fetch, which is held for a limited time.
     this.bytes =
-        OVERHEAD_BYTES + (request instanceof Insertion insertion ? insertion.payloadBytes() : 0);
+        request.waits()
+            ? 0
+            : OVERHEAD_BYTES
+                + (request instanceof Insertion insertion ? insertion.payloadBytes() : 0);
   }
 }

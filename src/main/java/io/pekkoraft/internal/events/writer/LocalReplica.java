@@ -24,4 +24,7 @@ public interface LocalReplica {
 
   /** Why no data should be added now; empty unless a disk is nearly full. */
   Optional<String> writeRefusal();
+
+  /** Whether the peer takes requests. A leader that stops reports no change of its role. */
+  boolean isRunning();
 }

@@ -85,4 +85,9 @@ final class PeerReplica implements LocalReplica {
   public Optional<String> writeRefusal() {
     return store.writeRefusal();
   }
+
+  @Override
+  public boolean isRunning() {
+    return registry.find(group, peer).isPresent();
+  }
 }

@@ -143,11 +143,11 @@ class EventWriterTest {
     one.submit(new SaveSnapshot("A|1", snapshot(0, 500_000)));
     group.decide();
     group.elect(two, 3);
-    assertThat(keyKinds(group.data)).isEqualTo("pppu");
+    assertThat(keyKinds(group.data)).isEqualTo("lpppu");
 
     group.settleWithTimers();
 
-    assertThat(keyKinds(group.data)).isEmpty();
+    assertThat(keyKinds(group.data)).isEqualTo("l");
   }
 
   @Test
@@ -168,7 +168,7 @@ class EventWriterTest {
 
     assertThat(loaded.snapshot()).isEmpty();
     assertThat(loaded.page().events()).hasSize(1);
-    assertThat(keyKinds(group.data)).isEqualTo("EITTehn");
+    assertThat(keyKinds(group.data)).isEqualTo("EITTehlln");
   }
 
   @Test

@@ -43,6 +43,12 @@ final class ScriptedGroup {
   final class Node implements LocalReplica {
     final EventWriter writer = new EventWriter(host, TestEvents.MAX_BATCH_BYTES, DOUBT_TIMEOUT);
     boolean isCutOff;
+    boolean isStopped;
+
+    @Override
+    public boolean isRunning() {
+      return !isStopped;
+    }
 
     <R> CompletableFuture<R> submit(EventRequest<R> request) {
       return TestEvents.submit(writer, request);

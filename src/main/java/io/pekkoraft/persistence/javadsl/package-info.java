@@ -1,0 +1,7 @@
+/**
+ * The read journal for Java. {@code internal.persistence} implements it. May depend on Pekko only.
+ */
+@NullMarked
+package io.pekkoraft.persistence.javadsl;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,7 @@
+/**
+ * The read journal for Scala. {@code internal.persistence} implements it. May depend on Pekko only.
+ */
+@NullMarked
+package io.pekkoraft.persistence.scaladsl;
+
+import org.jspecify.annotations.NullMarked;
