@@ -10,16 +10,16 @@ import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 
 /** Starts actor systems as the guide does: by configuration alone. */
-final class PersistenceSystems implements AutoCloseable {
+public final class PersistenceSystems implements AutoCloseable {
   private final Path directory;
   private final List<ActorSystem<Void>> systems = new ArrayList<>();
 
-  PersistenceSystems(Path directory) {
+  public PersistenceSystems(Path directory) {
     this.directory = directory;
   }
 
   /** Starts a system on the data directory with the given name. */
-  ActorSystem<Void> start(String name, String settings) {
+  public ActorSystem<Void> start(String name, String settings) {
     var config =
         ConfigFactory.parseString(
                 """
@@ -39,7 +39,7 @@ final class PersistenceSystems implements AutoCloseable {
     return system;
   }
 
-  static void stop(ActorSystem<?> system) {
+  public static void stop(ActorSystem<?> system) {
     system.terminate();
     system.getWhenTerminated().toCompletableFuture().orTimeout(2, TimeUnit.MINUTES).join();
   }

@@ -1,0 +1,120 @@
+package io.pekkoraft.guide;
+
+import static io.pekkoraft.Futures.await;
+import static io.pekkoraft.Futures.awaitValue;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.pekkoraft.FreePorts;
+import io.pekkoraft.Postgres;
+import io.pekkoraft.internal.persistence.PersistenceSystems;
+import io.pekkoraft.persistence.javadsl.RaftReadJournal;
+import io.pekkoraft.sharding.Entity;
+import io.pekkoraft.sharding.javadsl.RaftSharding;
+import java.nio.file.Path;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.actor.typed.Props;
+import org.apache.pekko.projection.ProjectionBehavior;
+import org.apache.pekko.projection.ProjectionId;
+import org.apache.pekko.projection.eventsourced.javadsl.EventSourcedProvider;
+import org.apache.pekko.projection.jdbc.javadsl.JdbcHandler;
+import org.apache.pekko.projection.jdbc.javadsl.JdbcProjection;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Runs the examples of projections.md, with the default of 16 groups and the stock offset table.
+ */
+class ProjectionsTest {
+  private static final int ACCOUNTS = 20;
+
+  private final int port = FreePorts.next();
+
+  private ActorSystem<Void> start(PersistenceSystems systems) {
+    var system =
+        systems.start(
+            "node",
+            """
+            include "pekko-raft-cluster"
+            pekko-raft.sharding { groups = 16, replicas = 1 }
+            pekko.remote.artery.canonical { hostname = 127.0.0.1, port = %1$s }
+            pekko.cluster { seed-nodes = ["pekko://app@127.0.0.1:%1$s"], jmx.enabled = off }
+            pekko.coordinated-shutdown.run-by-actor-system-terminate = off
+            pekko.projection.jdbc.dialect = postgres-dialect
+            pekko.projection.jdbc.blocking-jdbc-dispatcher.thread-pool-executor.fixed-pool-size = 4
+            """
+                .formatted(port));
+    RaftSharding.get(system).init(Entity.of(Account.KEY, context -> new Account()));
+    return system;
+  }
+
+  /** Counts events without a check of its own, under one offset for all groups. */
+  private static void startCounting(ActorSystem<?> system, String url) {
+    var projection =
+        JdbcProjection.exactlyOnce(
+            ProjectionId.of("count", "all"),
+            EventSourcedProvider.eventsBySlices(
+                system, RaftReadJournal.Identifier(), "Account", 0, 1023),
+            () -> Transaction.begin(url),
+            () ->
+                JdbcHandler.fromFunction(
+                    (transaction, envelope) -> {
+                      try (var statement = transaction.connection().createStatement()) {
+                        statement.execute("UPDATE seen SET events = events + 1");
+                      } catch (SQLException e) {
+                        throw new IllegalStateException(e);
+                      }
+                    }),
+            system);
+    system.systemActorOf(ProjectionBehavior.create(projection), "count", Props.empty());
+  }
+
+  @Test
+  @DisplayName(
+      "the read sides of replicated entities are exact, and continue from their offsets after a"
+          + " restart")
+  void exact(@TempDir Path directory) throws Exception {
+
+    try (var postgres = Postgres.start();
+        var systems = new PersistenceSystems(directory)) {
+      postgres.execute("CREATE TABLE balances (id text PRIMARY KEY, seq_nr bigint, cents bigint)");
+      postgres.execute("CREATE TABLE seen AS SELECT 0 AS events");
+      for (var round : List.of(1, 2)) {
+        var system = start(systems);
+        await(
+            JdbcProjection.createTablesIfNotExists(
+                () -> Transaction.begin(postgres.url()), system));
+        BalanceTable.start(system, postgres.url());
+        startCounting(system, postgres.url());
+        var total = new BankTotal(system);
+        total.follow().run(system);
+        total.follow().run(system); // A second instance must not count twice.
+
+        for (var account = 0; account < ACCOUNTS; account++) {
+          await(
+              RaftSharding.get(system)
+                  .entityRefFor(Account.KEY, "a" + account * 7919)
+                  .<Account.Balance>askWithStatus(
+                      replyTo -> new Account.Deposit(5, replyTo), Duration.ofSeconds(60)));
+        }
+
+        var events = round * ACCOUNTS;
+        var expected = Map.of("" + events, "" + 5 * events);
+        awaitValue(() -> await(total.cents()), cents -> cents == 5 * events);
+        awaitValue(
+            () -> postgres.pairs("SELECT events, (SELECT sum(cents) FROM balances) FROM seen"),
+            expected::equals);
+        PersistenceSystems.stop(system);
+      }
+      assertThat(
+              postgres.pairs(
+                  "SELECT projection_name, length(current_offset) FROM"
+                      + " pekko_projection_offset_store"))
+          .containsEntry("count", "248");
+    }
+  }
+}
