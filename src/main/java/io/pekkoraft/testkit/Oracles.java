@@ -256,6 +256,13 @@ final class Oracles {
       if (event instanceof StoreEvent.PeerCreated) {
         incarnations++;
       }
+      violations.require(
+          !(event instanceof StoreEvent.Completeness recorded)
+              || recorded.isComplete()
+              || disks.of(peer).isIncomplete(),
+          "a leader counts only entries that a follower has acknowledged to it: %s lacks such an"
+              + " entry, although it has lost nothing",
+          peer);
       logs.synced(peer, event);
       requireBoundedLog(peer);
     }

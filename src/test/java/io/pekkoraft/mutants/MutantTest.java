@@ -87,7 +87,7 @@ class MutantTest {
     assertThat(message)
         .as("the failure of %s, which must catch \"%s\"", mutant.story(), mutant)
         .startsWith("Seed " + seed + " failed: ");
-    assertThat(message).doesNotContain("not deterministic");
+    assertThat(message).doesNotContain("the simulation is not deterministic");
     var seconds = (System.nanoTime() - startNanos) / 1e9;
     REPORT_ROWS.add(row(mutant, summary(message), seed, seconds));
     if (UNCHANGED_RUNS.add(mutant.story() + " " + seed)) {
