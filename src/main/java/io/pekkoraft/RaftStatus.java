@@ -33,6 +33,8 @@ import org.apache.pekko.annotation.InternalApi;
  *     pekko-raft.leadership.disk-timeout}
  * @param dataLoss which data the peer has lost, and what its repair needs; empty if the peer has
  *     lost nothing or is repaired
+ * @param lastTerm the term of the entry at {@code lastIndex}
+ * @param incomplete whether {@code dataLoss} concerns the journal, so that the peer does not vote
  */
 public record RaftStatus(
     PeerId id,
@@ -53,7 +55,9 @@ public record RaftStatus(
     GroupId groupId,
     Optional<String> groupProblem,
     boolean diskStalled,
-    Optional<String> dataLoss) {
+    Optional<String> dataLoss,
+    Term lastTerm,
+    boolean incomplete) {
   @InternalApi
   public RaftStatus {}
 
@@ -120,7 +124,9 @@ public record RaftStatus(
         GroupId.NONE,
         Optional.empty(),
         false,
-        Optional.empty());
+        Optional.empty(),
+        Term.ZERO,
+        false);
   }
 
   public boolean isVoter() {
@@ -211,5 +217,13 @@ public record RaftStatus(
 
   public RaftStatus withDataLoss(Optional<String> dataLoss) {
     return with(this, "dataLoss", dataLoss);
+  }
+
+  public RaftStatus withLastTerm(Term lastTerm) {
+    return with(this, "lastTerm", lastTerm);
+  }
+
+  public RaftStatus withIncomplete(boolean incomplete) {
+    return with(this, "incomplete", incomplete);
   }
 }

@@ -41,6 +41,8 @@ class RaftStatusTest {
                 .withGroupId(GroupId.of(7))
                 .withGroupProblem(Optional.of("has a problem"))
                 .withDiskStalled(true)
+                .withLastTerm(Term.of(8))
+                .withIncomplete(true)
                 .withDataLoss(Optional.of("a snapshot")))
         .isEqualTo(
             new RaftStatus(
@@ -62,7 +64,9 @@ class RaftStatusTest {
                 GroupId.of(7),
                 Optional.of("has a problem"),
                 true,
-                Optional.of("a snapshot")))
+                Optional.of("a snapshot"),
+                Term.of(8),
+                true))
         .satisfies(status -> assertThat(status.withQuiescent(true).quiescent()).isTrue());
   }
 }

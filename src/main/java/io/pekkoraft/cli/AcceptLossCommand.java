@@ -2,6 +2,7 @@ package io.pekkoraft.cli;
 
 import io.pekkoraft.Term;
 import io.pekkoraft.cli.DataVerifier.Peer;
+import io.pekkoraft.internal.runtime.JournalEditor;
 import io.pekkoraft.internal.storage.StoreEvent;
 import io.pekkoraft.internal.store.kv.KeyValueStore;
 import java.nio.file.Files;
@@ -21,11 +22,6 @@ import picocli.CommandLine.Option;
           + " not have are lost. Without --yes it only prints what it would do."
     })
 final class AcceptLossCommand extends JournalCommand.DirectoryCommand {
-  /**
-   * Skips the terms that a peer may have forgotten, so that no new entry gets the index and the
-   * term of a lost one (§5.3).
-   */
-  private static final long SKIPPED_TERMS = 1_000_000;
 
   @Option(names = "--yes", description = "Makes the changes.")
   private boolean yes;
@@ -57,7 +53,8 @@ final class AcceptLossCommand extends JournalCommand.DirectoryCommand {
         offline.acceptLossOfActors();
       }
       for (var peer : peers) {
-        var term = Term.of(peer.recovered().orElseThrow().term().value() + SKIPPED_TERMS);
+        var term =
+            Term.of(peer.recovered().orElseThrow().term().value() + JournalEditor.SKIPPED_TERMS);
         offline.appendAsComplete(peer.name(), List.of(new StoreEvent.TermStarted(term)));
       }
     }
@@ -115,7 +112,8 @@ final class AcceptLossCommand extends JournalCommand.DirectoryCommand {
           "["
               + directory
               + "] has a state store, which may contain the lost writes and would then ignore new"
-              + " ones. Nothing was changed. Start the other nodes, or restore a backup.");
+              + " ones. Nothing was changed. Start the other nodes, or see `pekko-raft ctl recover"
+              + " --help`.");
     }
   }
 }

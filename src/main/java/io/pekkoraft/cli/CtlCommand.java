@@ -45,6 +45,8 @@ import picocli.CommandLine.Spec;
       PlacementCommands.Placement.class,
       PlacementCommands.Drain.class,
       PlacementCommands.Undrain.class,
+      PlacementCommands.DeclareLost.class,
+      RecoverCommand.class,
       EntityCommands.Entities.class,
       EntityCommands.Events.class,
       EntityCommands.Delete.class,

@@ -69,7 +69,7 @@ final class ForceNewGroupCommand extends JournalCommand.DirectoryCommand {
               + directory
               + "] belongs to a node with entities. A node has only some of their groups, so"
               + " starting again from it would destroy healthy groups. Nothing was changed. Recover"
-              + " a lost disk, or restore a backup.");
+              + " a lost disk, restore a backup, or use `pekko-raft ctl recover`.");
     }
   }
 

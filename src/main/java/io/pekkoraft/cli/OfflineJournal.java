@@ -4,24 +4,17 @@ import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.cli.DataVerifier.PeerName;
 import io.pekkoraft.internal.journal.JournalExtension;
-import io.pekkoraft.internal.protocol.SelfMessage;
-import io.pekkoraft.internal.protocol.SelfMessage.Recovered;
-import io.pekkoraft.internal.protocol.SelfMessage.StoreFailed;
-import io.pekkoraft.internal.protocol.SelfMessage.Stored;
+import io.pekkoraft.internal.runtime.JournalEditor;
 import io.pekkoraft.internal.storage.RaftStore;
 import io.pekkoraft.internal.storage.StoreEvent;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.apache.pekko.actor.typed.ActorSystem;
-import org.apache.pekko.actor.typed.Behavior;
-import org.apache.pekko.actor.typed.Props;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.slf4j.LoggerFactory;
 
@@ -31,7 +24,6 @@ final class OfflineJournal implements AutoCloseable {
 
   private final Path directory;
   private final ActorSystem<Void> system;
-  private int writers;
 
   OfflineJournal(Path directory) {
     this.directory = directory;
@@ -46,8 +38,13 @@ final class OfflineJournal implements AutoCloseable {
 
   /** Appends events to a peer's journal, after which the peer counts as complete. */
   void appendAsComplete(PeerName peer, List<StoreEvent> events) {
-    var stored = new CompletableFuture<Stored>();
-    system.systemActorOf(writer(peer, events, stored), "writer-" + ++writers, Props.empty());
+    var store =
+        new RaftStore(
+                RaftStore.persistenceId(peer.group(), PeerId.of(peer.peer())),
+                "pekko-raft.local-journal",
+                0)
+            .factory(() -> JournalExtension.lastLoss(system));
+    var stored = JournalEditor.edit(system, store, recovered -> events);
     try {
       stored.orTimeout(WRITE_TIMEOUT.toSeconds(), TimeUnit.SECONDS).join();
     } catch (CompletionException e) {
@@ -64,40 +61,6 @@ final class OfflineJournal implements AutoCloseable {
               + ". Check the permissions of its files and the free space of the disk, and repeat"
               + " the command.");
     }
-  }
-
-  private Behavior<SelfMessage> writer(
-      PeerName peer, List<StoreEvent> events, CompletableFuture<Stored> result) {
-    var persistenceId = RaftStore.persistenceId(peer.group(), PeerId.of(peer.peer()));
-    return Behaviors.setup(
-        context -> {
-          var store =
-              new RaftStore(persistenceId, "pekko-raft.local-journal", 0)
-                  .factory(() -> JournalExtension.lastLoss(system))
-                  .spawn(context, context.getSelf(), "pekko-raft.dispatcher");
-          return Behaviors.receive(SelfMessage.class)
-              .onMessage(
-                  Recovered.class,
-                  recovered -> {
-                    var all = new ArrayList<>(events);
-                    all.add(new StoreEvent.Completeness(true, recovered.journalLoss()));
-                    store.tell(new RaftStore.Write(1, all));
-                    return Behaviors.same();
-                  })
-              .onMessage(
-                  Stored.class,
-                  stored -> {
-                    result.complete(stored);
-                    return Behaviors.stopped();
-                  })
-              .onMessage(
-                  StoreFailed.class,
-                  failure -> {
-                    result.completeExceptionally(failure.cause());
-                    return Behaviors.stopped();
-                  })
-              .build();
-        });
   }
 
   /** See {@link JournalExtension#acceptLoss}. */

@@ -2,6 +2,7 @@ package io.pekkoraft.cli;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import io.pekkoraft.internal.placement.plan.PlacementTable;
 import java.time.Duration;
 import java.util.Set;
 import java.util.concurrent.Callable;
@@ -45,9 +46,13 @@ final class PlacementCommands {
     return placementOf(ctl.endpoints().get(PATH, response -> response.has(STORES)));
   }
 
-  private static JsonNode post(CtlCommand ctl, String action, JsonNode body) {
+  static JsonNode post(CtlCommand ctl, String action, JsonNode body) {
     return placementOf(
-        ctl.endpoints(TIMEOUT).post(PATH + "/" + action, body, response -> response.has(STORES)));
+        ctl.endpoints(TIMEOUT)
+            .post(
+                PATH + "/" + action,
+                body,
+                response -> response.has(STORES) || response.has("plan")));
   }
 
   private static JsonNode bodyWithNode(String name) {
@@ -85,6 +90,12 @@ final class PlacementCommands {
   }
 
   private static String summary(JsonNode placement) {
+    if (!placement.path("withoutQuorum").isEmpty()) {
+      return "Groups without a quorum: "
+          + placement.path("withoutQuorum").size()
+          + ". "
+          + RecoverCommand.ADVICE;
+    }
     if (placement.path("paused").asBoolean()) {
       return "Paused: no further replicas and leaders are moved. Continue with `ctl placement"
           + " resume`.";
@@ -116,7 +127,8 @@ final class PlacementCommands {
                 ? "No replica is being moved, because the placement is paused. Continue with `ctl"
                     + " placement resume`."
                 : "No replica is being moved. Too few other nodes may be running, or groups may"
-                    + " have no leader. `ctl explain` prints why a group has no leader.");
+                    + " have no leader. `ctl explain` prints why a group has no leader. The"
+                    + " replicas of a dead node move after `ctl declare-lost`.");
       }
       TimeUnit.MILLISECONDS.sleep(ProgressBar.INTERVAL_MILLIS);
       placement = poll(ctl);
@@ -260,6 +272,27 @@ final class PlacementCommands {
     @Override
     public Integer call() {
       var placement = post(ctl, "undrain", bodyWithNode(name));
+      return ctl.show(placement, () -> print(ctl, placement));
+    }
+  }
+
+  @Command(
+      name = "declare-lost",
+      description = "Recreates the replicas of a dead node on other nodes now. No write is lost.")
+  static final class DeclareLost extends CtlCommand.Subcommand {
+    @Parameters(paramLabel = "NODE", description = "Name of the node.")
+    private String name;
+
+    @Override
+    public Integer call() {
+      for (var group : fetchPlacement(ctl).path("withoutQuorum")) {
+        if (group.asText().equals(PlacementTable.GROUP)) {
+          throw new CommandException(
+              ExitCode.FAILED,
+              "The group that stores the placement has no quorum. " + RecoverCommand.ADVICE);
+        }
+      }
+      var placement = post(ctl, "declare-lost", bodyWithNode(name));
       return ctl.show(placement, () -> print(ctl, placement));
     }
   }

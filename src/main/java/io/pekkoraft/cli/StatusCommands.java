@@ -3,6 +3,7 @@ package io.pekkoraft.cli;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.pekkoraft.internal.placement.plan.PlacementTable;
 import io.pekkoraft.internal.util.PrintableText;
 import java.util.Locale;
 import java.util.concurrent.TimeUnit;
@@ -145,6 +146,13 @@ final class StatusCommands {
           report,
           () ->
               report.path("peers").forEach(peer -> ctl.println(peer.path("description").asText())));
+      var group = report.path("group").asText();
+      if (!ctl.isJson()
+          && !report.path("progressing").asBoolean()
+          && (group.startsWith(PlacementTable.ENTITY_GROUP_PREFIX)
+              || group.equals(PlacementTable.GROUP))) {
+        ctl.println(RecoverCommand.ADVICE);
+      }
       return report.path("progressing").asBoolean() ? ExitCode.OK : ExitCode.FAILED;
     }
   }

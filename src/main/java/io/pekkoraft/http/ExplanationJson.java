@@ -64,6 +64,7 @@ final class ExplanationJson {
     json.put(
         "progressing",
         explanations.values().stream().anyMatch(ExplanationJson::isProgressingLeader));
+    explanations.values().stream().findFirst().ifPresent(any -> json.put("group", any.group()));
     var peers = json.putObject("peers");
     explanations.forEach((id, explanation) -> peers.set(id.value(), json(explanation)));
     return json;

@@ -110,6 +110,17 @@ final class JsonBody {
     return peers;
   }
 
+  /** The strings of a required list field. */
+  SortedSet<String> texts(String field) {
+    var list = object.path(field);
+    var texts = new TreeSet<String>();
+    list.forEach(value -> texts.add(value.isTextual() ? value.textValue() : ""));
+    if (!list.isArray() || texts.contains("")) {
+      throw badRequest("\"" + field + "\" must be a list of names, as in [\"n4\"].");
+    }
+    return texts;
+  }
+
   /** The text of a required field, which must not be blank. */
   String text(String field) {
     var value = object.get(field);

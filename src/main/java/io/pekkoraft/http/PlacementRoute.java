@@ -3,6 +3,7 @@ package io.pekkoraft.http;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.pekkoraft.internal.util.Causes;
 import io.pekkoraft.sharding.PlacementStatus;
+import io.pekkoraft.sharding.RecoveryPlan;
 import io.pekkoraft.sharding.javadsl.PlacementAdmin;
 import io.pekkoraft.sharding.javadsl.RaftSharding;
 import java.util.Locale;
@@ -11,6 +12,7 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import org.apache.pekko.Done;
+import org.apache.pekko.http.javadsl.model.HttpRequest;
 import org.apache.pekko.http.javadsl.model.HttpResponse;
 import org.apache.pekko.http.javadsl.model.StatusCodes;
 import org.apache.pekko.http.javadsl.server.PathMatchers;
@@ -26,10 +28,13 @@ import org.apache.pekko.http.javadsl.server.Route;
  *   POST /raft/placement/undrain  {"node": NAME} lets the node have replicas again
  *   POST /raft/placement/pause    prevents new moves and leadership transfers
  *   POST /raft/placement/resume   ends the pause
+ *   POST /raft/placement/declare-lost   {"node": NAME} recreates the replicas of a dead node
+ *   POST /raft/placement/recovery-plan  {"lost": [NAME]} returns a plan, and changes nothing
+ *   POST /raft/placement/recover        {"lost": [NAME], "plan": ID} carries the plan out
  * </pre>
  *
- * <p>Every successful response contains the placement. The requested change may not be visible in
- * it yet.
+ * <p>Every other successful response contains the placement. The requested change may not be
+ * visible in it yet.
  */
 public final class PlacementRoute extends AdminDirectives {
   private final RaftSharding sharding;
@@ -57,6 +62,9 @@ public final class PlacementRoute extends AdminDirectives {
                                         admin -> CompletableFuture.completedStage(Done.done()))))),
                 nodeRoute("drain", PlacementAdmin::drain),
                 nodeRoute("undrain", PlacementAdmin::undrain),
+                nodeRoute("declare-lost", PlacementAdmin::declareLost),
+                requestRoute("recovery-plan", this::plan),
+                requestRoute("recover", this::recover),
                 clusterRoute("pause", PlacementAdmin::pause),
                 clusterRoute("resume", PlacementAdmin::resume)));
   }
@@ -65,18 +73,31 @@ public final class PlacementRoute extends AdminDirectives {
     CompletionStage<Done> run(PlacementAdmin admin, String node);
   }
 
-  private Route nodeRoute(String name, NodeAction action) {
+  private Route requestRoute(
+      String name, Function<HttpRequest, CompletionStage<HttpResponse>> handler) {
     return path(
         name,
         () ->
-            adminPost(
-                () ->
-                    extractRequest(
-                        request -> {
-                          var node = JsonBody.of(request, "node").text("node");
-                          return completeWithFuture(
-                              runAndReturnPlacement(admin -> action.run(admin, node)));
-                        })));
+            adminPost(() -> extractRequest(request -> completeWithFuture(handler.apply(request)))));
+  }
+
+  private Route nodeRoute(String name, NodeAction action) {
+    return requestRoute(
+        name,
+        request -> {
+          var node = JsonBody.of(request, "node").text("node");
+          return runAndReturnPlacement(admin -> action.run(admin, node));
+        });
+  }
+
+  private CompletionStage<HttpResponse> plan(HttpRequest request) {
+    var lost = JsonBody.of(request, "lost").texts("lost");
+    return run(admin -> admin.planRecovery(lost).thenApply(PlacementRoute::json));
+  }
+
+  private CompletionStage<HttpResponse> recover(HttpRequest request) {
+    var body = JsonBody.of(request, "lost", "plan");
+    return runAndReturnPlacement(admin -> admin.recover(body.texts("lost"), body.text("plan")));
   }
 
   private Route clusterRoute(String name, Function<PlacementAdmin, CompletionStage<Done>> action) {
@@ -85,13 +106,21 @@ public final class PlacementRoute extends AdminDirectives {
 
   private CompletionStage<HttpResponse> runAndReturnPlacement(
       Function<PlacementAdmin, CompletionStage<Done>> action) {
+    return run(
+        admin ->
+            action
+                .apply(admin)
+                .thenCompose(done -> admin.status())
+                .thenApply(PlacementRoute::json));
+  }
+
+  private CompletionStage<HttpResponse> run(
+      Function<PlacementAdmin, CompletionStage<ObjectNode>> action) {
     try {
-      var admin = sharding.placement();
       return action
-          .apply(admin)
-          .thenCompose(done -> admin.status())
+          .apply(sharding.placement())
           .handle(
-              (status, failure) -> {
+              (json, failure) -> {
                 var cause = Causes.unwrapped(failure);
                 if (cause instanceof IllegalArgumentException) {
                   throw new ProblemException(StatusCodes.UNPROCESSABLE_CONTENT, cause.getMessage());
@@ -100,7 +129,7 @@ public final class PlacementRoute extends AdminDirectives {
                 } else if (cause != null) {
                   throw new CompletionException(cause);
                 }
-                return RaftJson.ok(json(status));
+                return RaftJson.ok(json);
               });
     } catch (IllegalStateException e) {
       throw unavailable(e);
@@ -133,6 +162,27 @@ public final class PlacementRoute extends AdminDirectives {
           .put("to", move.to())
           .put("progress", Math.round(move.progress() * 100) / 100.0);
     }
+    placement.withoutQuorum().forEach(json.putArray("withoutQuorum")::add);
     return json.put("paused", placement.paused()).put("balanced", placement.balanced());
+  }
+
+  private static ObjectNode json(RecoveryPlan plan) {
+    var json = RaftJson.object().put("plan", plan.id());
+    plan.lostNodes().forEach(json.putArray("lost")::add);
+    var groups = json.putArray("groups");
+    for (var group : plan.groups()) {
+      var row =
+          groups
+              .addObject()
+              .put("group", group.name())
+              .put("node", group.node())
+              .put("damaged", group.damaged());
+      group
+          .last()
+          .ifPresent(
+              last ->
+                  row.put("lastIndex", last.index().value()).put("lastTerm", last.term().value()));
+    }
+    return json;
   }
 }

@@ -11,12 +11,19 @@ import java.util.Optional;
  * @param stores the stores of all nodes, sorted by the names of the nodes
  * @param moves the replicas that are being moved
  * @param balanced whether no further moves of replicas and no leadership transfers are needed
+ * @param withoutQuorum the groups that have no quorum on the nodes that answer
  */
 public record PlacementStatus(
-    long version, boolean paused, List<Store> stores, List<Move> moves, boolean balanced) {
+    long version,
+    boolean paused,
+    List<Store> stores,
+    List<Move> moves,
+    boolean balanced,
+    List<String> withoutQuorum) {
   public PlacementStatus {
     stores = List.copyOf(stores);
     moves = List.copyOf(moves);
+    withoutQuorum = List.copyOf(withoutQuorum);
   }
 
   /** The state of a store. */
@@ -29,7 +36,10 @@ public record PlacementStatus(
     DRAINED,
     /** The store's node does not answer. */
     AWAY,
-    /** The store's node has not answered for {@code pekko-raft.sharding.lost-after}. */
+    /**
+     * The store's node has not answered for {@code pekko-raft.sharding.lost-after}, or was declared
+     * lost.
+     */
     LOST
   }
 

@@ -4,17 +4,15 @@ import static io.pekkoraft.Futures.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.typesafe.config.ConfigFactory;
+import io.pekkoraft.CutJournal;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.RaftEvent;
 import io.pekkoraft.demo.IdempotentKeyValue;
 import io.pekkoraft.demo.KeyValue.Put;
 import io.pekkoraft.javadsl.RaftGroup;
-import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
@@ -62,18 +60,6 @@ class AcceptLossTest {
     }
   }
 
-  private void cutJournalAt(String key) throws IOException {
-    try (var files = Files.list(data)) {
-      for (var file : files.filter(path -> path.toString().endsWith(".segment")).toList()) {
-        var bytes = Files.readAllBytes(file);
-        var at = new String(bytes, StandardCharsets.ISO_8859_1).indexOf(key);
-        if (at >= 0) {
-          Files.write(file, Arrays.copyOf(bytes, at));
-        }
-      }
-    }
-  }
-
   private Shell.Outcome journal(String command, String... options) {
     return Shell.run(new String[] {"journal", command, data.toString()}, options);
   }
@@ -84,7 +70,7 @@ class AcceptLossTest {
   void soleVoter() throws Exception {
     startAndPut("lost-key");
     journal("accept-loss", "--yes").exits(ExitCode.FAILED);
-    cutJournalAt("lost-key");
+    CutJournal.at("lost-key", data);
     journal("accept-loss", "--yes").exits(ExitCode.DAMAGED);
     startAndAwaitReport();
 

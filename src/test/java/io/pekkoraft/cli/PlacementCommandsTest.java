@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
@@ -21,6 +22,32 @@ class PlacementCommandsTest {
     try (var server = StubServer.start(statuses::next, content)) {
       var drain = Shell.run("ctl", "-e", server.endpoint(), "drain", "n1");
       assertThat(drain.exits(ExitCode.UNKNOWN).err()).contains("progress is unknown", "status 503");
+    }
+  }
+
+  @Test
+  @DisplayName("recover prints its plan, and carries it out only with consent")
+  void recoverAsks() throws IOException {
+    var requests = new AtomicInteger();
+    var plan =
+        """
+        {"plan": "1", "groups": [{"group": "entities-0", "node": "n1", "lastIndex": 7, "lastTerm": 2},
+                                 {"group": "entities-1", "node": "n1"}]}
+        """;
+    try (var server =
+        StubServer.start(
+            () -> {
+              requests.incrementAndGet();
+              return 200;
+            },
+            plan)) {
+      var recover = new String[] {"ctl", "-e", server.endpoint(), "recover", "n2", "n3"};
+
+      assertThat(Shell.run(recover).exits(ExitCode.FAILED).out())
+          .contains("writes after index 7, term 2", "EVERYTHING");
+      assertThat(requests).hasValue(1);
+      Shell.run(recover, "--yes").exits(ExitCode.OK);
+      assertThat(requests).hasValue(3);
     }
   }
 }

@@ -15,10 +15,10 @@ import java.util.Arrays;
 import java.util.stream.Stream;
 
 /** Runs the command line in this process, without a terminal. */
-final class Shell {
+public final class Shell {
   private Shell() {}
 
-  static Outcome run(String... arguments) {
+  public static Outcome run(String... arguments) {
     var out = new ByteArrayOutputStream();
     return run(out, arguments).withOutput(out.toByteArray());
   }
@@ -40,17 +40,17 @@ final class Shell {
    * @param outBytes the standard output
    * @param err the standard error
    */
-  record Outcome(int exitCode, byte[] outBytes, String err) {
+  public record Outcome(int exitCode, byte[] outBytes, String err) {
     private Outcome withOutput(byte[] written) {
       return new Outcome(exitCode, written, err);
     }
 
-    String out() {
+    public String out() {
       return new String(outBytes, StandardCharsets.UTF_8);
     }
 
     /** Asserts that the command has ended with the {@code expected} exit code. */
-    Outcome exits(int expected) {
+    public Outcome exits(int expected) {
       assertThat(exitCode).describedAs("%s%n%s", out(), err).isEqualTo(expected);
       return this;
     }

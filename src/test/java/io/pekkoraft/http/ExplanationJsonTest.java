@@ -51,7 +51,7 @@ class ExplanationJsonTest {
             new ObjectMapper()
                 .readTree(
                     """
-                    {"progressing": false, "peers": {
+                    {"progressing": false, "group": "kv", "peers": {
                       "p1": {"role": "LEADER", "term": 3, "progressing": false,
                         "description": "p1 (LEADER) has no quorum: there has been no reply from p2\
                      for 700 ms; has a slow follower: p2 is 11 entries behind (PROBE)",

@@ -110,7 +110,36 @@ public final class PlacementOperations {
     var isBalanced =
         PlacementRules.isBalanced(table, leaderCounts.keySet(), leaders)
             && PlacementRules.areLeadersBalanced(table, leaders);
-    return new PlacementStatus(table.version(), table.paused(), stores, moves, isBalanced);
+    return new PlacementStatus(
+        table.version(),
+        table.paused(),
+        stores,
+        moves,
+        isBalanced,
+        withoutQuorum(table, observation));
+  }
+
+  private static List<String> withoutQuorum(
+      PlacementTable table, PlacementRules.Observation observation) {
+    var present = PlacementRules.storeNumbers(table, observation.stores());
+    return table.groups().keySet().stream()
+        .filter(
+            group -> {
+              // A recovered group has no voters on the stores that were given up.
+              var voters =
+                  table.groups().get(group).stream()
+                      .filter(
+                          store ->
+                              !table.recoveries().generations().containsKey(group)
+                                  || !table
+                                      .recoveries()
+                                      .abandoned()
+                                      .contains(table.stores().get(store).id()))
+                      .toList();
+              return !observation.leaders().containsKey(group)
+                  && 2 * voters.stream().filter(present::contains).count() <= voters.size();
+            })
+        .toList();
   }
 
   private static PlacementStatus.Store storeStatus(
@@ -137,7 +166,10 @@ public final class PlacementOperations {
       Store store, SortedSet<String> groups, Map<String, Integer> leaderCounts) {
     return switch (store.state()) {
       case LOST, LOST_WHILE_DRAINING -> State.LOST;
-      case DRAINING -> groups.isEmpty() ? State.DRAINED : State.DRAINING;
+      case DRAINING -> {
+        var draining = leaderCounts.containsKey(store.id()) ? State.DRAINING : State.AWAY;
+        yield groups.isEmpty() ? State.DRAINED : draining;
+      }
       case UP -> leaderCounts.containsKey(store.id()) ? State.UP : State.AWAY;
     };
   }
@@ -213,5 +245,9 @@ public final class PlacementOperations {
     return placementGroup
         .change(table -> table.withPaused(isPaused))
         .thenCompose(this::applyLocally);
+  }
+
+  public RecoveryOperations recovery() {
+    return new RecoveryOperations(placementView, groups, this::applyLocally);
   }
 }

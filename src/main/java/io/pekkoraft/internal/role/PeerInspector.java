@@ -39,7 +39,9 @@ record PeerInspector(Peer peer, PeerState state, RoleTransitions transitions, Ro
         state.groupId(),
         peer.otherGroupDetector().problem(),
         peer.diskStallDetector().isStalled(),
-        state.dataLoss().description());
+        state.dataLoss().description(),
+        log.last().term(),
+        state.dataLoss().isIncomplete());
   }
 
   /** The peer's details, with at most {@code maxEntries} entries from the end of its log. */

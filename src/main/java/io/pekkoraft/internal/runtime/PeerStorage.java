@@ -3,19 +3,23 @@ package io.pekkoraft.internal.runtime;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.RaftSettings;
 import io.pekkoraft.internal.journal.JournalExtension;
+import io.pekkoraft.internal.protocol.SelfMessage.Recovered;
 import io.pekkoraft.internal.snapshot.SnapshotStore;
 import io.pekkoraft.internal.snapshot.file.FileSnapshotStore;
 import io.pekkoraft.internal.snapshot.file.WriteThrottle;
 import io.pekkoraft.internal.storage.JournalEraser;
 import io.pekkoraft.internal.storage.RaftStore;
+import io.pekkoraft.internal.storage.StoreEvent;
 import io.pekkoraft.internal.store.NodeStore;
 import io.pekkoraft.internal.util.RaftDispatchers;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.SortedSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.apache.pekko.Done;
@@ -59,7 +63,8 @@ public final class PeerStorage {
    * Supplies the peer's snapshot store. The store is opened on first use, because opening it
    * blocks.
    */
-  static Supplier<SnapshotStore> snapshotsOf(String group, PeerId id, RaftSettings settings) {
+  public static Supplier<SnapshotStore> snapshotsOf(
+      String group, PeerId id, RaftSettings settings) {
     return new Supplier<>() {
       private SnapshotStore opened;
 
@@ -145,5 +150,16 @@ public final class PeerStorage {
           return done;
         },
         RaftDispatchers.blocking(system));
+  }
+
+  /** See {@link JournalEditor#edit}. */
+  public static CompletionStage<Recovered> edit(
+      ActorSystem<?> system,
+      String group,
+      PeerId peer,
+      RaftSettings settings,
+      Function<Recovered, List<StoreEvent>> edit) {
+    return JournalEditor.edit(
+        system, storeOf(group, peer, settings).factory(journalLoss(system, settings)), edit);
   }
 }

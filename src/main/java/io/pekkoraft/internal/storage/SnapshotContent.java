@@ -28,7 +28,7 @@ public final class SnapshotContent {
 
   private SnapshotContent() {}
 
-  static void write(CapturedState state, SnapshotFormat<Object> format, OutputStream out)
+  public static void write(CapturedState state, SnapshotFormat<Object> format, OutputStream out)
       throws IOException {
     var sessions = state.sessions();
     var data = new DataOutputStream(out);
@@ -40,7 +40,7 @@ public final class SnapshotContent {
     out.flush();
   }
 
-  static State read(SnapshotFormat<Object> format, InputStream in) throws IOException {
+  public static State read(SnapshotFormat<Object> format, InputStream in) throws IOException {
     var sessions = readSessions(in);
     return new State(format.read(in), sessions);
   }

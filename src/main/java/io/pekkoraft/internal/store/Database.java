@@ -2,6 +2,7 @@ package io.pekkoraft.internal.store;
 
 import static io.pekkoraft.internal.store.StoredReplica.CATALOG;
 
+import io.pekkoraft.GroupId;
 import io.pekkoraft.internal.store.kv.KeyValueStore;
 import java.io.IOException;
 import java.util.List;
@@ -217,6 +218,21 @@ final class Database {
           drop(store, before.range());
         });
     replica.stored(loaded.lastBatch());
+  }
+
+  synchronized Fence reassign(String name, GroupId group) {
+    writeQueued();
+    var before = stored(name);
+    if (before.lastBatch() > 0) {
+      var after = new StoredReplica(before.range(), group, before.fence());
+      run(
+          store ->
+              store.write(
+                  changes -> changes.put(CATALOG, StoredReplica.key(name), after.encode())));
+      catalog.put(name, after);
+      writes++;
+    }
+    return before.fence();
   }
 
   synchronized void erase(String name) {

@@ -21,6 +21,7 @@ public record Fence(long epoch, long lastBatch, long digest, List<Long> ended) {
   public static final Fence INITIAL = new Fence(0, 0, 0, List.of());
 
   private static final int REMEMBERED_EPOCHS = 8;
+  private static final long SKIPPED_EPOCHS = 1_000_000;
 
   /** Odd, so that a difference between two digests survives all later batches. */
   private static final long DIGEST_MULTIPLIER = 0x9E3779B97F4A7C15L;
@@ -44,6 +45,14 @@ public record Fence(long epoch, long lastBatch, long digest, List<Long> ended) {
   Fence claimed() {
     var ends = Stream.concat(Stream.of(lastBatch), ended.stream()).limit(REMEMBERED_EPOCHS);
     return new Fence(epoch + 1, lastBatch, digest, ends.toList());
+  }
+
+  /**
+   * Skips all epochs that writers of a lost group may have had, so that their outcomes stay
+   * unknown.
+   */
+  Fence inNewGroup() {
+    return new Fence(epoch + SKIPPED_EPOCHS, lastBatch, digest, List.of());
   }
 
   boolean accepts(Batch batch) {

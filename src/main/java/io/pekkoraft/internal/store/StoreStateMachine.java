@@ -2,6 +2,7 @@ package io.pekkoraft.internal.store;
 
 import io.pekkoraft.CommandHandler;
 import io.pekkoraft.Effect;
+import io.pekkoraft.GroupId;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.QueryHandler;
 import io.pekkoraft.RaftSettings;
@@ -49,6 +50,18 @@ public final class StoreStateMachine extends StateMachine<Fence> implements OnDi
   @Override
   public Optional<DiskState> diskState() {
     return Optional.of(data);
+  }
+
+  /**
+   * Durably hands the stored data over to a new group, even if it is newer than the applied
+   * entries. Blocks.
+   *
+   * @return the first state of that group
+   */
+  public Fence reassignTo(GroupId group) {
+    var stored = data.database().reassign(data.replica().name(), group);
+    data.database().flush();
+    return stored.inNewGroup();
   }
 
   @Override

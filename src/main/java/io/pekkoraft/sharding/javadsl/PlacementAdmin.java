@@ -2,7 +2,9 @@ package io.pekkoraft.sharding.javadsl;
 
 import io.pekkoraft.internal.placement.PlacementOperations;
 import io.pekkoraft.sharding.PlacementStatus;
+import io.pekkoraft.sharding.RecoveryPlan;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import org.apache.pekko.Done;
 
@@ -67,5 +69,44 @@ public final class PlacementAdmin {
   /** Resumes moving replicas and leaders after {@link #pause}. */
   public CompletionStage<Done> resume() {
     return operations.setPaused(false);
+  }
+
+  /**
+   * Recreates the replicas of a dead node on other nodes now, without waiting for {@code
+   * pekko-raft.sharding.lost-after}. No write is lost, and the node may still return.
+   *
+   * @return completes when the change is stored; fails with an {@link IllegalArgumentException} if
+   *     there is no such node, or it still answers
+   */
+  public CompletionStage<Done> declareLost(String node) {
+    return operations.recovery().declareLost(Objects.requireNonNull(node, "node must not be null"));
+  }
+
+  /**
+   * Finds the groups that have lost their quorum permanently, and the best remaining replica of
+   * each. Changes nothing, and needs no quorum.
+   *
+   * @param lostNodes the nodes whose data is gone permanently
+   * @return fails with an {@link IllegalArgumentException} unless {@code lostNodes} are exactly the
+   *     nodes that do not answer, and with an {@link IllegalStateException} while a remaining
+   *     replica of such a group does not answer
+   */
+  public CompletionStage<RecoveryPlan> planRecovery(Set<String> lostNodes) {
+    return operations.recovery().plan(Set.copyOf(lostNodes));
+  }
+
+  /**
+   * Carries out a plan of {@link #planRecovery}. <b>Acknowledged writes that the chosen replicas
+   * lack are lost.</b> The lost nodes must never run with their data directories again.
+   *
+   * @param planId the {@link RecoveryPlan#id} of the plan for {@code lostNodes}
+   * @return completes when the decision is stored, shortly before the groups serve again; fails
+   *     like {@link #planRecovery}, and with an {@link IllegalArgumentException} if the plan is
+   *     outdated
+   */
+  public CompletionStage<Done> recover(Set<String> lostNodes, String planId) {
+    return operations
+        .recovery()
+        .recover(Set.copyOf(lostNodes), Objects.requireNonNull(planId, "planId must not be null"));
   }
 }

@@ -50,6 +50,13 @@ public final class StoreCheck {
       Predicate<Address> isConfigured) {
     var self = directory.self();
     var store = self.store().orElseThrow();
+    if (table.filter(known -> known.recoveries().abandoned().contains(store.id())).isPresent()) {
+      return new Decision.Refuse(
+          "Store "
+              + store.id()
+              + " was given up by `pekko-raft ctl recover`. Keep a copy of its data directory,"
+              + " which may have lost writes, and start this node with an empty one.");
+    }
     var hasSearched = searched.compareTo(SEARCH_TIME) >= 0;
     for (var other : directory.others()) {
       if (hasSearched && isConfigured.test(other.address()) && prevailsOver(other, self)) {

@@ -49,6 +49,7 @@ public final class OwnStore {
   private final GroupClients groups;
   private final Supplier<? extends StateMachine<?>> machine;
   private final LocalReplicas replicas;
+  private final GenerationCheck generationCheck;
   private final StartThrottle startThrottle =
       new StartThrottle(MAX_PEERS_WITHOUT_LEADER, LEADER_TIMEOUT.toNanos());
 
@@ -73,6 +74,7 @@ public final class OwnStore {
     this.groups = groups;
     this.machine = machine;
     this.replicas = new LocalReplicas(system);
+    this.generationCheck = new GenerationCheck(system, groups, replicas);
   }
 
   String id() {
@@ -97,6 +99,8 @@ public final class OwnStore {
     var startable = new TreeSet<>(placementView.ownGroups());
     startable.removeIf(
         group -> deletions.containsKey(new RemovedPeer(group, store)) || !mayStart(group));
+    startable.removeAll(
+        generationCheck.advance(placementView.table().orElseThrow(), store, startable, nowNanos));
     var next = startThrottle.next(startable, nowNanos);
     for (var group : startThrottle.allStarted(startable) ? startable : next) {
       replicas.start(store, group, () -> createPeer(group, store));
@@ -124,7 +128,7 @@ public final class OwnStore {
   private Behavior<Void> createPeer(String group, int store) {
     var table = placementView.table().orElseThrow();
     var founders =
-        table.isJoining(group, store)
+        table.isJoining(group, store) || table.recoveries().generations().containsKey(group)
             ? Configuration.NONE
             : Configuration.of(
                 table.groups().get(group).stream().map(PlacementTable::peerOn).toList());

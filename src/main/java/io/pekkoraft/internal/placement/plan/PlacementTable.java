@@ -31,6 +31,7 @@ import java.util.stream.Stream;
  * @param groups the stores of each group, by the name of the group
  * @param moves the replicas that are being moved; the target store of a move is not in {@code
  *     groups} yet
+ * @param recoveries the results of loss-of-quorum recoveries
  */
 public record PlacementTable(
     String id,
@@ -39,7 +40,8 @@ public record PlacementTable(
     int highestStoreNumber,
     SortedMap<Integer, Store> stores,
     SortedMap<String, SortedSet<Integer>> groups,
-    List<Move> moves)
+    List<Move> moves,
+    Recoveries recoveries)
     implements JsonSerializable {
   /** The name of the placement group, which stores the table. */
   public static final String GROUP = "raft-placement";
@@ -74,7 +76,7 @@ public record PlacementTable(
     }
 
     /** The state after the store has been away for too long. */
-    StoreState whenLost() {
+    public StoreState whenLost() {
       return switch (this) {
         case UP, LOST -> LOST;
         case DRAINING, LOST_WHILE_DRAINING -> LOST_WHILE_DRAINING;
@@ -111,7 +113,8 @@ public record PlacementTable(
 
   /** An empty table with version 0. */
   public static PlacementTable create(String id) {
-    return new PlacementTable(id, 0, false, 0, new TreeMap<>(), new TreeMap<>(), List.of());
+    return new PlacementTable(
+        id, 0, false, 0, new TreeMap<>(), new TreeMap<>(), List.of(), Recoveries.NONE);
   }
 
   /** The id of the peers on a store, which is the same in all groups. */
@@ -189,22 +192,25 @@ public record PlacementTable(
       SortedMap<String, SortedSet<Integer>> newGroups,
       List<Move> newMoves) {
     return new PlacementTable(
-        id, version, paused, highestStoreNumber, newStores, newGroups, newMoves);
+        id, version, paused, highestStoreNumber, newStores, newGroups, newMoves, recoveries);
   }
 
   public PlacementTable withVersion(long next) {
-    return new PlacementTable(id, next, paused, highestStoreNumber, stores, groups, moves);
+    return new PlacementTable(
+        id, next, paused, highestStoreNumber, stores, groups, moves, recoveries);
   }
 
   public PlacementTable withPaused(boolean next) {
-    return new PlacementTable(id, version, next, highestStoreNumber, stores, groups, moves);
+    return new PlacementTable(
+        id, version, next, highestStoreNumber, stores, groups, moves, recoveries);
   }
 
   /** Adds a store under the next number. */
   public PlacementTable withNewStore(Store store) {
     var next = new TreeMap<>(stores);
     next.put(highestStoreNumber + 1, store);
-    return new PlacementTable(id, version, paused, highestStoreNumber + 1, next, groups, moves);
+    return new PlacementTable(
+        id, version, paused, highestStoreNumber + 1, next, groups, moves, recoveries);
   }
 
   public PlacementTable withStore(int number, UnaryOperator<Store> change) {
@@ -243,7 +249,9 @@ public record PlacementTable(
     var members = new TreeSet<>(groups.get(move.group()));
     members.remove(move.from());
     members.add(move.to());
-    return withCancelled(move).withGroup(move.group(), members);
+    return withCancelled(move)
+        .withGroup(move.group(), members)
+        .withRecoveries(recoveries.founded(move.group()));
   }
 
   /** Ends a move without effect: the group keeps its old peer. */
@@ -251,5 +259,9 @@ public record PlacementTable(
     var remaining = new ArrayList<>(moves);
     remaining.remove(move);
     return with(stores, groups, remaining);
+  }
+
+  PlacementTable withRecoveries(Recoveries next) {
+    return new PlacementTable(id, version, paused, highestStoreNumber, stores, groups, moves, next);
   }
 }

@@ -1,0 +1,203 @@
+package io.pekkoraft.internal.placement;
+
+import io.pekkoraft.LogPosition;
+import io.pekkoraft.PeerId;
+import io.pekkoraft.RaftStatus;
+import io.pekkoraft.internal.placement.driver.GroupClients;
+import io.pekkoraft.internal.placement.driver.PlacementGroup;
+import io.pekkoraft.internal.placement.node.PlacementView;
+import io.pekkoraft.internal.placement.plan.PlacementRules;
+import io.pekkoraft.internal.placement.plan.PlacementTable;
+import io.pekkoraft.internal.placement.plan.QuorumRecovery;
+import io.pekkoraft.sharding.RecoveryPlan;
+import java.nio.charset.StandardCharsets;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.SortedSet;
+import java.util.TreeSet;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Function;
+import org.apache.pekko.Done;
+
+/**
+ * The operations with which an operator gives up dead nodes, from any node. {@code PlacementAdmin}
+ * describes them.
+ */
+public final class RecoveryOperations {
+  /** Lets a recovered table supersede the versions that only lost stores have. */
+  private static final long SKIPPED_VERSIONS = 1_000_000;
+
+  private final PlacementView view;
+  private final GroupClients groups;
+  private final PlacementGroup placementGroup;
+  private final Function<PlacementTable, CompletionStage<Done>> applyLocally;
+
+  RecoveryOperations(
+      PlacementView view,
+      GroupClients groups,
+      Function<PlacementTable, CompletionStage<Done>> applyLocally) {
+    this.view = view;
+    this.groups = groups;
+    this.placementGroup = new PlacementGroup(groups);
+    this.applyLocally = applyLocally;
+  }
+
+  public CompletionStage<Done> declareLost(String node) {
+    return placementGroup
+        .change(
+            table -> {
+              var next = table;
+              for (var number : absentStoresOf(table, node)) {
+                next = next.withStore(number, store -> store.withState(store.state().whenLost()));
+              }
+              return next;
+            })
+        .thenCompose(applyLocally);
+  }
+
+  /** The stores that neither this node nor a node that it reaches can reach. */
+  private SortedSet<Integer> absentStores(PlacementTable table) {
+    var absent = new TreeSet<>(table.stores().keySet());
+    for (var present : PlacementRules.storeNumbers(table, view.observation().stores())) {
+      absent.remove(present);
+      view.ownerOf(PlacementTable.peerOn(present))
+          .ifPresent(
+              report ->
+                  absent.removeIf(
+                      store -> report.presentStores().containsKey(table.stores().get(store).id())));
+    }
+    return absent;
+  }
+
+  private List<Integer> absentStoresOf(PlacementTable table, String node) {
+    var absent = absentStores(table);
+    var stores =
+        absent.stream().filter(store -> table.stores().get(store).node().equals(node)).toList();
+    if (stores.isEmpty()) {
+      throw new IllegalArgumentException(
+          "There is no node "
+              + node
+              + ", or it still answers. Nothing was changed. The nodes that do not answer are "
+              + names(table, absent)
+              + ".");
+    }
+    return stores;
+  }
+
+  private static List<String> names(PlacementTable table, Collection<Integer> stores) {
+    return stores.stream().map(store -> table.stores().get(store).node()).distinct().toList();
+  }
+
+  public CompletionStage<RecoveryPlan> plan(Set<String> lostNodes) {
+    return examine(lostNodes).thenApply(RecoveryOperations::planOf);
+  }
+
+  public CompletionStage<Done> recover(Set<String> lostNodes, String planId) {
+    return examine(lostNodes)
+        .thenCompose(
+            recovery -> {
+              var plan = planOf(recovery);
+              if (!plan.id().equals(planId)) {
+                throw new IllegalArgumentException(
+                    "The plan is outdated. Nothing was changed. Ask for a new plan.");
+              }
+              if (plan.groups().isEmpty()) {
+                return CompletableFuture.completedStage(Done.done());
+              }
+              return plan.groups().stream()
+                      .anyMatch(group -> group.name().equals(PlacementTable.GROUP))
+                  ? replaceTable(recovery)
+                  : placementGroup.change(recovery::applyTo).thenCompose(applyLocally);
+            });
+  }
+
+  /** Without the placement group, the table reaches the other nodes by gossip alone. */
+  private CompletionStage<Done> replaceTable(QuorumRecovery recovery) {
+    var next =
+        recovery
+            .applyTo(recovery.table())
+            .withVersion(recovery.table().version() + SKIPPED_VERSIONS);
+    return applyLocally
+        .apply(next)
+        .thenApply(
+            done -> {
+              if (view.table().orElseThrow().version() < next.version()) {
+                throw new IllegalStateException(
+                    "This node has not saved the recovered placement yet. Check its log and its"
+                        + " disk, then ask for a new plan.");
+              }
+              return done;
+            });
+  }
+
+  private CompletionStage<QuorumRecovery> examine(Set<String> lostNodes) {
+    return CompletableFuture.completedStage(view.table())
+        .thenCompose(
+            known -> {
+              var table =
+                  known.filter(stored -> stored.version() > 0).orElseThrow(PlacementGroup::noTable);
+              var lost = lostStores(table, lostNodes);
+              var statuses = new ConcurrentHashMap<String, Map<PeerId, RaftStatus>>();
+              var asked =
+                  table.groups().keySet().stream()
+                      .map(
+                          group ->
+                              groups
+                                  .of(group)
+                                  .admin()
+                                  .status()
+                                  .thenAccept(all -> statuses.put(group, all))
+                                  .toCompletableFuture());
+              return CompletableFuture.allOf(asked.toArray(CompletableFuture<?>[]::new))
+                  .thenApply(all -> new QuorumRecovery(table, lost, statuses));
+            });
+  }
+
+  /**
+   * Only an operator gives a store up. A store that is lost after {@code lost-after} may still
+   * return.
+   */
+  private SortedSet<Integer> lostStores(PlacementTable table, Set<String> lostNodes) {
+    var lost = new TreeSet<Integer>();
+    lostNodes.forEach(node -> lost.addAll(absentStoresOf(table, node)));
+    table.recoveries().abandoned().forEach(id -> table.storeNumberOf(id).ifPresent(lost::add));
+    var unnamed = absentStores(table);
+    unnamed.removeAll(lost);
+    if (!unnamed.isEmpty()) {
+      throw new IllegalArgumentException(
+          "The nodes "
+              + names(table, unnamed)
+              + " do not answer. Nothing was changed. Start them, or name them as lost if their"
+              + " data is gone permanently.");
+    }
+    return lost;
+  }
+
+  private static RecoveryPlan planOf(QuorumRecovery recovery) {
+    var table = recovery.table();
+    var groups =
+        recovery.choices().stream()
+            .map(
+                choice ->
+                    new RecoveryPlan.Group(
+                        choice.group(),
+                        table.stores().get(choice.founder()).node(),
+                        choice
+                            .survivor()
+                            .map(
+                                replica ->
+                                    new LogPosition(replica.lastTerm(), replica.lastIndex())),
+                        choice.survivor().flatMap(RaftStatus::dataLoss).isPresent()))
+            .toList();
+    var content = table.id() + recovery.lost() + groups;
+    return new RecoveryPlan(
+        UUID.nameUUIDFromBytes(content.getBytes(StandardCharsets.UTF_8)).toString(),
+        names(table, recovery.lost()),
+        groups);
+  }
+}

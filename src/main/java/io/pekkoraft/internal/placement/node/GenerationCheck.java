@@ -1,0 +1,132 @@
+package io.pekkoraft.internal.placement.node;
+
+import io.pekkoraft.GroupId;
+import io.pekkoraft.PeerId;
+import io.pekkoraft.internal.placement.driver.GroupClients;
+import io.pekkoraft.internal.placement.plan.PlacementTable;
+import io.pekkoraft.internal.placement.plan.Recoveries.Generation;
+import io.pekkoraft.internal.protocol.SelfMessage.Recovered;
+import io.pekkoraft.internal.runtime.PeerStorage;
+import io.pekkoraft.internal.util.Causes;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import org.apache.pekko.actor.typed.ActorSystem;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Keeps a replica of a recovered group from running until it belongs to the group's current
+ * generation. The founder {@linkplain ReplicaRebuild rebuilds} its replica. Other stores erase
+ * theirs, but only when the new group has a leader. The journal shows whether that has happened, so
+ * a crash only repeats the step. Not thread-safe.
+ */
+final class GenerationCheck {
+  private static final Logger LOG = LoggerFactory.getLogger(GenerationCheck.class);
+  private static final Duration RETRY_AFTER = Duration.ofSeconds(2);
+
+  private final ActorSystem<?> system;
+  private final GroupClients groups;
+  private final LocalReplicas replicas;
+  private final Map<String, Attempt> attempts = new TreeMap<>();
+
+  private record Attempt(long groupId, long startedAtNanos, CompletableFuture<Boolean> result) {}
+
+  GenerationCheck(ActorSystem<?> system, GroupClients groups, LocalReplicas replicas) {
+    this.system = system;
+    this.groups = groups;
+    this.replicas = replicas;
+  }
+
+  /**
+   * Stops the outdated replicas, and takes the next step for those that should run.
+   *
+   * @param startable the groups that should have a running replica on this store
+   * @return the groups whose replicas must not start yet
+   */
+  Set<String> advance(PlacementTable table, int store, Set<String> startable, long nowNanos) {
+    var outdated = new TreeSet<String>();
+    table
+        .recoveries()
+        .generations()
+        .forEach(
+            (group, generation) -> {
+              var last = attempts.get(group);
+              if (last != null
+                  && last.groupId() == generation.groupId()
+                  && last.result().getNow(false)) {
+                return;
+              }
+              outdated.add(group);
+              var stopped = replicas.stop(store, group);
+              if (startable.contains(group)
+                  && (last == null
+                      || last.result().isDone()
+                          && nowNanos - last.startedAtNanos() > RETRY_AFTER.toNanos())) {
+                var result =
+                    stopped
+                        .thenCompose(done -> update(table, group, store, generation))
+                        .exceptionally(failure -> failed(group, failure));
+                attempts.put(
+                    group,
+                    new Attempt(generation.groupId(), nowNanos, result.toCompletableFuture()));
+              }
+            });
+    return outdated;
+  }
+
+  private CompletionStage<Boolean> update(
+      PlacementTable table, String group, int store, Generation generation) {
+    var peer = PlacementTable.peerOn(store);
+    var settings = groups.settingsOf(group);
+    var id = GroupId.of(generation.groupId());
+    var isFounder = generation.founder() == store;
+    var rebuild = new ReplicaRebuild(system, group, peer, settings, id);
+    return PeerStorage.edit(
+            system,
+            group,
+            peer,
+            settings,
+            journal ->
+                isFounder && !belongsTo(journal, id)
+                    ? List.of(rebuild.prepare(journal, table))
+                    : List.of())
+        .thenCompose(
+            journal ->
+                isFounder || belongsTo(journal, id)
+                    ? CompletableFuture.completedStage(true)
+                    : eraseIfLed(group, peer, id));
+  }
+
+  private static boolean belongsTo(Recovered journal, GroupId id) {
+    return journal.identity().filter(identity -> identity.group().equals(id)).isPresent();
+  }
+
+  private CompletionStage<Boolean> eraseIfLed(String group, PeerId peer, GroupId id) {
+    return groups
+        .of(group)
+        .admin()
+        .status()
+        .thenCompose(
+            statuses ->
+                statuses.values().stream()
+                        .anyMatch(other -> other.isLeader() && other.groupId().equals(id))
+                    ? PeerStorage.erase(system, group, peer, groups.settingsOf(group))
+                        .thenApply(done -> true)
+                    : CompletableFuture.completedStage(false));
+  }
+
+  private static boolean failed(String group, Throwable failure) {
+    LOG.warn(
+        "The replica of the recovered group {} can't be prepared on this node. The node tries"
+            + " again. If this warning repeats, check its disk. Cause: {}",
+        group,
+        Causes.unwrapped(failure).toString());
+    return false;
+  }
+}

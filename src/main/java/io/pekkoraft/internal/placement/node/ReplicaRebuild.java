@@ -1,0 +1,127 @@
+package io.pekkoraft.internal.placement.node;
+
+import io.pekkoraft.GroupId;
+import io.pekkoraft.Incarnation;
+import io.pekkoraft.LogPosition;
+import io.pekkoraft.PeerId;
+import io.pekkoraft.RaftSettings;
+import io.pekkoraft.SnapshotFormat;
+import io.pekkoraft.StateMachine;
+import io.pekkoraft.Term;
+import io.pekkoraft.VersionedConfiguration;
+import io.pekkoraft.internal.apply.Applier;
+import io.pekkoraft.internal.apply.Applier.CapturedState;
+import io.pekkoraft.internal.log.RaftLog;
+import io.pekkoraft.internal.membership.ConfigurationFormat;
+import io.pekkoraft.internal.membership.PeerIdentity;
+import io.pekkoraft.internal.placement.driver.PlacementStateMachine;
+import io.pekkoraft.internal.placement.plan.PlacementTable;
+import io.pekkoraft.internal.protocol.SelfMessage.Recovered;
+import io.pekkoraft.internal.runtime.JournalEditor;
+import io.pekkoraft.internal.runtime.PeerStorage;
+import io.pekkoraft.internal.serialization.PekkoCommandCodec;
+import io.pekkoraft.internal.session.SessionTable;
+import io.pekkoraft.internal.snapshot.SnapshotException;
+import io.pekkoraft.internal.snapshot.SnapshotStore;
+import io.pekkoraft.internal.snapshot.file.SnapshotInputStream;
+import io.pekkoraft.internal.snapshot.file.SnapshotOutputStream;
+import io.pekkoraft.internal.storage.SnapshotContent;
+import io.pekkoraft.internal.storage.StoreEvent.Compacted;
+import io.pekkoraft.internal.store.StoreStateMachine;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.util.Optional;
+import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.serialization.SerializationExtension;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Turns a stopped replica into the only voter of a new group. The group begins with a snapshot of
+ * everything that the replica has, and with an empty log, so further replicas get that snapshot.
+ * The rebuild takes effect with one write to the journal, and can be repeated until then.
+ */
+record ReplicaRebuild(
+    ActorSystem<?> system, String group, PeerId peer, RaftSettings settings, GroupId newGroup) {
+  private static final Logger LOG = LoggerFactory.getLogger(ReplicaRebuild.class);
+
+  /**
+   * Writes the snapshot, and returns the event that puts it into effect. Blocks.
+   *
+   * @param table the state of the placement group
+   */
+  Compacted prepare(Recovered journal, PlacementTable table) {
+    try (var snapshots = PeerStorage.snapshotsOf(group, peer, settings).get()) {
+      if (group.equals(PlacementTable.GROUP)) {
+        return write(
+            journal,
+            snapshots,
+            new PlacementStateMachine(),
+            new PlacementStateMachine.State(Optional.of(table)));
+      }
+      var machine = new StoreStateMachine();
+      machine.attach(system, group, peer);
+      applyWholeLog(journal, snapshots, machine);
+      return write(journal, snapshots, machine, machine.reassignTo(newGroup));
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  /** Includes the entries after the commit index, because a lost leader may have committed them. */
+  private void applyWholeLog(
+      Recovered journal, SnapshotStore snapshots, StoreStateMachine machine) {
+    var applier = new Applier<>(machine, new PekkoCommandCodec(SerializationExtension.get(system)));
+    if (journal.snapshot().isPresent()) {
+      var checkpoint = journal.snapshot().get();
+      try (var file = snapshots.read(checkpoint.id())) {
+        var state = SnapshotContent.read(formatOf(machine), new SnapshotInputStream(file));
+        applier.restore(
+            new CapturedState(checkpoint.position(), state.machineState(), state.sessions()));
+      } catch (IOException | SnapshotException e) {
+        LOG.warn(
+            "{}/{} continues with the data in its state store, but without its log, because its"
+                + " checkpoint can't be loaded: {}",
+            group,
+            peer,
+            SnapshotException.reason(e));
+        return;
+      }
+    }
+    var log = new RaftLog(journal.base(), journal.entries());
+    log.commitThrough(log.lastIndex());
+    applier.applyCommitted(log, applied -> true, (index, entry, outcome) -> {});
+    applier
+        .failedEntry()
+        .ifPresent(
+            failed -> {
+              throw new IllegalStateException(failed.reason());
+            });
+  }
+
+  private <S> Compacted write(
+      Recovered journal, SnapshotStore snapshots, StateMachine<S> machine, S state)
+      throws IOException {
+    var former =
+        journal.identity().orElseGet(() -> PeerIdentity.of(Incarnation.of(newGroup.value())));
+    var identity = PeerIdentity.forced(peer, former, newGroup);
+    var term = Term.of(journal.term().value() + JournalEditor.SKIPPED_TERMS);
+    var position =
+        new LogPosition(term, journal.base().index().plus(journal.entries().size() + 1L));
+    var configuration =
+        new VersionedConfiguration(position.index(), identity.initialConfiguration());
+    try (var file =
+        snapshots.write(position, ConfigurationFormat.encode(newGroup, configuration))) {
+      SnapshotContent.write(
+          new CapturedState(position, state, new SessionTable().encode()),
+          formatOf(machine),
+          new SnapshotOutputStream(file));
+      return new Compacted(identity, term, Optional.empty(), 0, file.commit(), position);
+    }
+  }
+
+  @SuppressWarnings("unchecked") // The format only gets states of its own state machine.
+  private SnapshotFormat<Object> formatOf(StateMachine<?> machine) {
+    return (SnapshotFormat<Object>) machine.snapshotFormat(SerializationExtension.get(system));
+  }
+}

@@ -1,0 +1,205 @@
+package io.pekkoraft.internal.placement.plan;
+
+import io.pekkoraft.Configuration;
+import io.pekkoraft.LogPosition;
+import io.pekkoraft.PeerId;
+import io.pekkoraft.RaftStatus;
+import io.pekkoraft.internal.placement.plan.PlacementTable.Store;
+import io.pekkoraft.internal.placement.plan.PlacementTable.StoreState;
+import java.nio.charset.StandardCharsets;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedSet;
+import java.util.TreeSet;
+import java.util.UUID;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+
+/**
+ * Decides which groups can never elect a leader again, and from which replica each of them
+ * continues. The models are CockroachDB's loss-of-quorum recovery and TiKV's unsafe recovery.
+ *
+ * @param lost the numbers of the stores that never return
+ * @param statuses the statuses of the peers that answer, by group
+ */
+public record QuorumRecovery(
+    PlacementTable table, SortedSet<Integer> lost, Map<String, Map<PeerId, RaftStatus>> statuses) {
+  /** Prefers a replica that has a state, then the most up-to-date log (§5.4.1). */
+  private static final Comparator<RaftStatus> BY_DATA =
+      Comparator.comparing(QuorumRecovery::hasState)
+          .thenComparing(RaftStatus::lastTerm)
+          .thenComparing(RaftStatus::lastIndex);
+
+  /**
+   * A group without a quorum.
+   *
+   * @param founder the number of the store on which the group continues
+   * @param survivor the replica on that store; empty if no replica is left
+   */
+  public record Choice(String group, int founder, Optional<RaftStatus> survivor) {}
+
+  /**
+   * @throws IllegalStateException if a remaining replica of a group without a quorum does not
+   *     answer
+   */
+  public List<Choice> choices() {
+    return table.groups().keySet().stream()
+        .filter(group -> !mayElect(group))
+        .map(this::choose)
+        .toList();
+  }
+
+  private List<Integer> remaining(String group) {
+    return table.storesOf(group).stream().filter(store -> !lost.contains(store)).toList();
+  }
+
+  private Optional<RaftStatus> status(String group, int store) {
+    return Optional.ofNullable(statuses.get(group).get(PlacementTable.peerOn(store)))
+        .filter(status -> status.role() != RaftStatus.Role.RECOVERING);
+  }
+
+  private Optional<RaftStatus> replica(String group, int store) {
+    return status(group, store)
+        .filter(status -> !status.configuration().configuration().equals(Configuration.NONE));
+  }
+
+  private static boolean hasState(RaftStatus replica) {
+    return replica.lastApplied().next().isAtLeast(replica.firstIndex());
+  }
+
+  /** A peer that does not answer counts as intact, so that no healthy group is changed. */
+  private boolean mayElect(String group) {
+    var replicas =
+        remaining(group).stream().flatMap(store -> replica(group, store).stream()).toList();
+    if (replicas.isEmpty()
+        || remaining(group).stream().anyMatch(store -> status(group, store).isEmpty())) {
+      var members =
+          Configuration.of(table.groups().get(group).stream().map(PlacementTable::peerOn).toList());
+      if (members.isQuorum(voters(group, voter -> true))) {
+        return true;
+      }
+    }
+    return replicas.stream().anyMatch(candidate -> mayWin(group, candidate));
+  }
+
+  private boolean mayWin(String group, RaftStatus candidate) {
+    // The statuses of a working group are from different moments, so a leader's log is not
+    // compared.
+    var voters =
+        voters(
+            group,
+            voter -> candidate.isLeader() || last(candidate).isAtLeastAsUpToDateAs(last(voter)));
+    return candidate.dataLoss().isEmpty()
+        && candidate.configuration().configuration().isQuorum(voters);
+  }
+
+  private static LogPosition last(RaftStatus replica) {
+    return new LogPosition(replica.lastTerm(), replica.lastIndex());
+  }
+
+  private Set<PeerId> voters(String group, Predicate<RaftStatus> grants) {
+    return remaining(group).stream()
+        .filter(
+            store ->
+                status(group, store)
+                    .map(
+                        voter ->
+                            !voter.incomplete()
+                                && !voter.incarnationMismatch()
+                                && grants.test(voter))
+                    .orElse(true))
+        .map(PlacementTable::peerOn)
+        .collect(Collectors.toSet());
+  }
+
+  private Choice choose(String group) {
+    for (var store : remaining(group)) {
+      if (status(group, store).isEmpty()) {
+        throw new IllegalStateException(
+            "The replica of "
+                + group
+                + " on node "
+                + table.stores().get(store).node()
+                + " does not answer, but may have the newest data. Nothing was changed. Try again"
+                + " when it has started, or stop that node and name it as lost.");
+      }
+    }
+    var founder =
+        remaining(group).stream()
+            .filter(store -> replica(group, store).isPresent())
+            .max(Comparator.comparing(store -> replica(group, store).orElseThrow(), BY_DATA))
+            .or(
+                () ->
+                    table.stores().keySet().stream()
+                        .filter(store -> !lost.contains(store))
+                        .findFirst())
+            .orElseThrow(() -> new IllegalStateException("No store is left. Restore a backup."));
+    return new Choice(group, founder, replica(group, founder));
+  }
+
+  /**
+   * The table after the recovery, with an unchanged version. Each recovered group has its founder
+   * and lost stores, which ordinary moves then replace.
+   *
+   * @param current {@link #table}, or a later version of it
+   */
+  public PlacementTable applyTo(PlacementTable current) {
+    var next = current;
+    for (var store : lost) {
+      next =
+          next.withStore(store, known -> known.withState(StoreState.LOST))
+              .withRecoveries(next.recoveries().abandoning(table.stores().get(store).id()));
+    }
+    for (var choice : choices()) {
+      next = withGeneration(next, choice);
+    }
+    return next;
+  }
+
+  private PlacementTable withGeneration(PlacementTable current, Choice choice) {
+    var group = choice.group();
+    var next = current;
+    for (var move : current.moves()) {
+      if (move.group().equals(group)) {
+        next = next.withCancelled(move);
+      }
+    }
+    var before = current.groups().get(group);
+    var members = new TreeSet<>(Set.of(choice.founder()));
+    for (var store :
+        before.stream()
+            .filter(other -> other != choice.founder())
+            .limit(before.size() - 1L)
+            .toList()) {
+      var placeholder =
+          lost.contains(store) ? next.stores().get(store) : discardedOn(next.stores().get(store));
+      if (next.storeNumberOf(placeholder.id()).isEmpty()) {
+        next =
+            next.withNewStore(placeholder)
+                .withRecoveries(next.recoveries().abandoning(placeholder.id()));
+      }
+      members.add(next.storeNumberOf(placeholder.id()).orElseThrow());
+    }
+    // Two nodes that apply the same plan create the same group.
+    var name = current.id() + "/" + current.version() + "/" + group + "/" + choice.founder();
+    var groupId =
+        UUID.nameUUIDFromBytes(name.getBytes(StandardCharsets.UTF_8)).getMostSignificantBits();
+    return next.withGroup(group, members)
+        .withRecoveries(
+            next.recoveries().with(group, new Recoveries.Generation(groupId, choice.founder())));
+  }
+
+  /** A lost store that stands for the replicas that a running store has to discard. */
+  private Store discardedOn(Store store) {
+    return new Store(
+        store.id() + "/discarded/" + table.version(),
+        store.node() + " (discarded)",
+        store.zone(),
+        store.capacity(),
+        store.address(),
+        StoreState.LOST);
+  }
+}

@@ -1,0 +1,45 @@
+package io.pekkoraft.internal.placement.plan;
+
+import java.util.Collections;
+import java.util.SortedMap;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+
+/**
+ * The results of loss-of-quorum recoveries, as the placement table keeps them.
+ *
+ * @param generations the current generation of each group that was ever recovered
+ * @param abandoned the ids of the stores that were given up, and must not be used again
+ */
+public record Recoveries(SortedMap<String, Generation> generations, SortedSet<String> abandoned) {
+  static final Recoveries NONE =
+      new Recoveries(Collections.emptySortedMap(), Collections.emptySortedSet());
+
+  /**
+   * A new Raft group that continues a group which has lost its quorum.
+   *
+   * @param groupId replicas with another group id are outdated
+   * @param founder the number of the store that founds the group from its replica; 0 once the group
+   *     has completed a move, so that it is never founded twice
+   */
+  public record Generation(long groupId, int founder) {}
+
+  Recoveries with(String group, Generation generation) {
+    var next = new TreeMap<>(generations);
+    next.put(group, generation);
+    return new Recoveries(next, abandoned);
+  }
+
+  Recoveries abandoning(String storeId) {
+    var next = new TreeSet<>(abandoned);
+    next.add(storeId);
+    return new Recoveries(generations, next);
+  }
+
+  Recoveries founded(String group) {
+    return generations.containsKey(group)
+        ? with(group, new Generation(generations.get(group).groupId(), 0))
+        : this;
+  }
+}

@@ -1,0 +1,28 @@
+package io.pekkoraft.sharding;
+
+import io.pekkoraft.LogPosition;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * What a loss-of-quorum recovery would do.
+ *
+ * @param id changes when the lost stores, the groups or the chosen replicas change
+ * @param lostNodes the nodes whose data directories are given up
+ * @param groups the groups that can never elect a leader again; all others stay as they are
+ */
+public record RecoveryPlan(String id, List<String> lostNodes, List<Group> groups) {
+  public RecoveryPlan {
+    lostNodes = List.copyOf(lostNodes);
+    groups = List.copyOf(groups);
+  }
+
+  /**
+   * A group that continues from one replica. Writes that this replica lacks are lost.
+   *
+   * @param node the node of that replica
+   * @param last the end of its log; empty if no replica is left, so that the group starts empty
+   * @param damaged whether the replica itself has lost data
+   */
+  public record Group(String name, String node, Optional<LogPosition> last, boolean damaged) {}
+}
