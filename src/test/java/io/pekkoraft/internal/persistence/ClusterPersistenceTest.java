@@ -6,7 +6,6 @@ import static io.pekkoraft.internal.persistence.Notebook.write;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.pekkoraft.FreePorts;
 import io.pekkoraft.internal.events.EventRequest.LoadSnapshot;
 import io.pekkoraft.internal.events.EventRequest.SaveSnapshot;
 import io.pekkoraft.internal.events.SequenceConflict;
@@ -14,10 +13,9 @@ import io.pekkoraft.internal.events.SnapshotCriteria;
 import io.pekkoraft.internal.events.TestEvents;
 import io.pekkoraft.internal.events.rules.Change;
 import io.pekkoraft.internal.transport.node.RaftNode;
+import io.pekkoraft.sharding.PlacementStatus;
 import io.pekkoraft.sharding.javadsl.RaftSharding;
 import java.nio.file.Path;
-import java.util.LinkedHashMap;
-import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -37,36 +35,8 @@ import org.junit.jupiter.api.io.TempDir;
 class ClusterPersistenceTest {
   private static final int ENTITIES = 12;
 
-  private final Map<String, Integer> ports = new LinkedHashMap<>();
   private final AtomicLongArray acknowledged = new AtomicLongArray(ENTITIES);
   private volatile boolean isWriting = true;
-
-  private ActorSystem<Void> start(PersistenceSystems systems, String name, String role) {
-
-    return systems.start(
-        name,
-        """
-        include "pekko-raft-cluster"
-        pekko.remote.artery.canonical { hostname = 127.0.0.1, port = %s }
-        pekko.cluster { roles = [%s], seed-nodes = %s, jmx.enabled = off }
-        pekko.coordinated-shutdown.run-by-actor-system-terminate = off
-        pekko.coordinated-shutdown.phases.cluster-exiting.timeout = 60s
-        pekko-raft.sharding { role = store, node-name = %s }
-        pekko-raft.node.unreachable-after = 3s
-        pekko-raft.election-timeout { min = 1s, max = 2s }
-        """
-            .formatted(
-                port(name),
-                role,
-                Stream.of("n1", "n2")
-                    .map(seed -> "\"pekko://app@127.0.0.1:" + port(seed) + "\"")
-                    .toList(),
-                name));
-  }
-
-  private int port(String name) {
-    return ports.computeIfAbsent(name, absent -> FreePorts.next());
-  }
 
   private static String id(int entity) {
     return "Note|" + UUID.nameUUIDFromBytes(new byte[] {(byte) entity});
@@ -93,16 +63,25 @@ class ClusterPersistenceTest {
 
   @Test
   @DisplayName(
-      "elections, a leaving node and a killed node stop no entity, and each event is stored once")
+      "moving replicas, a leaving node and a killed node stop no entity, and each event is stored"
+          + " once")
   void survives(@TempDir Path directory) throws Exception {
     try (var systems = new PersistenceSystems(directory)) {
-      var stores = Stream.of("n1", "n2", "n3").map(name -> start(systems, name, "store")).toList();
-      var app = start(systems, "app", "app");
+      var stores =
+          Stream.of("n1", "n2", "n3").map(name -> systems.startNode(name, "store", "")).toList();
+      var app = systems.startNode("app", "app", "");
       var writers =
           IntStream.range(0, ENTITIES)
               .mapToObj(entity -> keepWriting(app, Notebook.spawn(app, id(entity)), entity))
               .toList();
       awaitProgress();
+
+      var added = systems.startNode("n4", "store", "");
+      var placement = RaftSharding.get(stores.get(0)).placement();
+      await(placement.drain("n3"));
+      awaitValue(
+          () -> await(placement.status()).stores(),
+          all -> all.stream().anyMatch(store -> store.state() == PlacementStatus.State.DRAINED));
 
       // Shard regions and singletons stop up to this phase, and their actors may still persist.
       var leaving = stores.get(2);
@@ -128,15 +107,13 @@ class ClusterPersistenceTest {
       assertThat(peersStillServe).isCompletedWithValue(true);
       awaitProgress();
 
-      // The groups have no quorum until n3 is back.
-      var restarted = start(systems, "n3", "store");
       PersistenceSystems.stop(stores.get(1));
       awaitProgress();
 
       isWriting = false;
       for (var entity = 0; entity < ENTITIES; entity++) {
         var text = await(writers.get(entity));
-        assertThat(await(write(restarted, id(entity)))).isEqualTo(text);
+        assertThat(await(write(added, id(entity)))).isEqualTo(text);
       }
       assertAdministrationThrough(app);
     }

@@ -1,5 +1,6 @@
 package io.pekkoraft.internal.persistence;
 
+import io.pekkoraft.CborSerializable;
 import io.pekkoraft.Effect;
 import java.time.Duration;
 import java.util.List;
@@ -46,9 +47,9 @@ final class Notebook extends EventSourcedBehavior<Notebook.Write, String, String
       };
 
   /** Appends the texts, and replies with the state. A full stop causes a snapshot. */
-  record Write(List<String> texts, ActorRef<String> replyTo) {}
+  record Write(List<String> texts, ActorRef<String> replyTo) implements CborSerializable {}
 
-  private Notebook(String persistenceId) {
+  Notebook(String persistenceId) {
     super(PersistenceId.ofUniqueId(persistenceId));
   }
 
