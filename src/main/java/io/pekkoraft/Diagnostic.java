@@ -28,19 +28,6 @@ public sealed interface Diagnostic {
 
   // Diagnostics of any peer.
 
-  /** A part of the replicated state is unavailable. The other parts are not affected. */
-  record PartUnavailable(String part, String reason) implements Diagnostic {
-    @Override
-    public String description() {
-      return "has an unavailable part of its state, " + part + ": " + reason;
-    }
-
-    @Override
-    public boolean isObstacle() {
-      return false;
-    }
-  }
-
   /**
    * The group of the peer is idle. Its leader sends heartbeats only every {@code
    * pekko-raft.quiescence.heartbeat-interval}.

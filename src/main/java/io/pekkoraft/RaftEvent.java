@@ -388,29 +388,6 @@ public sealed interface RaftEvent {
   // Problems.
 
   /**
-   * A part of the replicated state, such as one entity, is unavailable. The other parts are not
-   * affected.
-   *
-   * @param part the name of the part
-   */
-  record PartUnavailable(String group, PeerId peer, String part, String reason)
-      implements RaftEvent {
-    @Override
-    public String description() {
-      return "has an unavailable part of its state, \""
-          + part
-          + "\"; the other parts are not affected. If the part is an entity, see \"An entity cannot"
-          + " be loaded\" in docs/operations/failures.md. Cause: "
-          + reason;
-    }
-
-    @Override
-    public boolean isWarning() {
-      return true;
-    }
-  }
-
-  /**
    * A write of the peer has been in progress for longer than {@code
    * pekko-raft.leadership.disk-timeout}.
    *

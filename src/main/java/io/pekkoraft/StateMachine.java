@@ -1,8 +1,6 @@
 package io.pekkoraft;
 
 import io.pekkoraft.javadsl.RaftAdmin;
-import java.util.Collections;
-import java.util.SortedMap;
 import org.apache.pekko.serialization.Serialization;
 
 /**
@@ -59,18 +57,6 @@ public abstract class StateMachine<State> {
 
   protected final QueryHandlerBuilder<State> newQueryHandlerBuilder() {
     return new QueryHandlerBuilder<>();
-  }
-
-  /**
-   * Returns the parts of the state that the state machine cannot use while the rest still works,
-   * such as an entity that cannot be loaded. The result maps each part's name to the reason, and is
-   * empty by default. It is used only for monitoring: {@link RaftAdmin#explain} reports the parts,
-   * and a {@link RaftEvent.PartUnavailable} is published when a part becomes unavailable. This
-   * method is called after each batch of commands, so it must be fast, and it must return the same
-   * object while nothing has changed.
-   */
-  public SortedMap<String, String> unavailableParts(State state) {
-    return Collections.emptySortedMap();
   }
 
   /**

@@ -42,7 +42,6 @@ class FailuresTest {
   /** One example of each kind of diagnostic. */
   private static final List<Diagnostic> DIAGNOSTICS =
       List.of(
-          new Diagnostic.PartUnavailable("hamlet", "unknown event"),
           new Diagnostic.Quiescent(),
           new Diagnostic.Down(Optional.empty()),
           new Diagnostic.Unresponsive(SECOND),

@@ -17,10 +17,8 @@ import io.pekkoraft.internal.log.RaftLog;
 import io.pekkoraft.internal.session.SessionTable;
 import io.pekkoraft.internal.util.ApplicationCode;
 import io.pekkoraft.internal.util.ApplicationCode.ApplicationFailure;
-import java.util.Collections;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.SortedMap;
 import java.util.function.IntPredicate;
 import java.util.function.UnaryOperator;
 
@@ -69,16 +67,6 @@ public final class Applier<State> {
 
   public LogIndex lastApplied() {
     return lastApplied;
-  }
-
-  /** The parts of the state that the state machine reports as unavailable, each with the reason. */
-  public SortedMap<String, String> unavailableParts() {
-    try {
-      return ApplicationCode.call(() -> Objects.requireNonNull(machine.unavailableParts(state)));
-    } catch (ApplicationFailure e) {
-      // Only diagnostics use the result, so a failure can be ignored.
-      return Collections.emptySortedMap();
-    }
   }
 
   public SessionTable sessions() {

@@ -1,15 +1,12 @@
 package io.pekkoraft.internal.peer;
 
 import io.pekkoraft.LogIndex;
-import io.pekkoraft.RaftEvent;
 import io.pekkoraft.SnapshotFormat;
 import io.pekkoraft.internal.apply.Applier;
 import io.pekkoraft.internal.apply.Applier.FailedEntry;
 import io.pekkoraft.internal.protocol.SelfMessage;
 import io.pekkoraft.internal.replication.CatchUpTarget;
 import io.pekkoraft.internal.util.SafetyViolation;
-import java.util.Collections;
-import java.util.SortedMap;
 
 /**
  * Applies committed entries (§5.3) in batches of limited size and duration. Between two batches the
@@ -26,7 +23,6 @@ public final class ApplyLoop {
   private final ConsistencyCheck consistencyCheck;
   private final SnapshotFormat<Object> format;
   private final CatchUpTarget catchUpTarget;
-  private SortedMap<String, String> unavailableParts = Collections.emptySortedMap();
   private boolean continueRequested;
 
   ApplyLoop(
@@ -136,7 +132,6 @@ public final class ApplyLoop {
     }
     var hasFailed = applyRetry.recordResult();
     snapshots.takeIfDue();
-    reportUnavailableParts();
     return hasFailed;
   }
 
@@ -162,20 +157,5 @@ public final class ApplyLoop {
   public boolean continueApplying(Applier.Listener listener) {
     continueRequested = false;
     return applyCommitted(listener);
-  }
-
-  private void reportUnavailableParts() {
-    var current = applier.unavailableParts();
-    // The state machine returns the same map until the parts change.
-    if (current != unavailableParts) {
-      current.forEach(
-          (part, reason) -> {
-            if (!reason.equals(unavailableParts.get(part))) {
-              context.publish(
-                  new RaftEvent.PartUnavailable(state.group(), state.id(), part, reason));
-            }
-          });
-      unavailableParts = current;
-    }
   }
 }

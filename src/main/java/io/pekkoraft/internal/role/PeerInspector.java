@@ -77,9 +77,6 @@ record PeerInspector(Peer peer, PeerState state, RoleTransitions transitions, Ro
     var failures = new ArrayList<Diagnostic>();
     peer.applyRetry().diagnostic().ifPresent(failures::add);
     peer.snapshots().failure().ifPresent(failures::add);
-    peer.applier()
-        .unavailableParts()
-        .forEach((part, reason) -> failures.add(new Diagnostic.PartUnavailable(part, reason)));
     return failures;
   }
 }

@@ -19,7 +19,6 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.SortedMap;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
@@ -60,11 +59,6 @@ class ApplierTest {
               yield Effect().persist(next).thenReply(next);
             }
           };
-    }
-
-    @Override
-    public SortedMap<String, String> unavailableParts(String state) {
-      return null;
     }
 
     @Override
@@ -125,13 +119,6 @@ class ApplierTest {
     assertThat(applyAtMost(log, 2)).isTrue();
     assertThat(applier.lastApplied()).isEqualTo(LogIndex.of(2));
     assertThat(applyAtMost(log, 2)).isFalse();
-  }
-
-  @Test
-  @DisplayName(
-      "a state machine that returns null for its unavailable parts is treated as having none")
-  void unavailableParts() {
-    assertThat(applier.unavailableParts()).isEmpty();
   }
 
   @Test

@@ -194,7 +194,6 @@ class ClientMessageFormatTest {
             new Diagnostic.NotAMember(),
             new Diagnostic.DataLost("a snapshot"),
             new Diagnostic.IncarnationMismatch(),
-            new Diagnostic.PartUnavailable("entity a", "unreadable"),
             new Diagnostic.Quiescent(),
             new Diagnostic.DiskStalled(duration),
             new Diagnostic.PreparingToStop(),
