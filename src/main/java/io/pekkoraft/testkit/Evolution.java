@@ -22,8 +22,9 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
-import java.util.function.BiFunction;
+import java.util.Objects;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.serialization.Serialization;
@@ -58,14 +59,28 @@ public final class Evolution<Input, State> {
   private static final String MESSAGE_SUFFIX = ".message";
 
   private final Config config;
-  private final State empty;
-  private final BiFunction<State, Input, State> handler;
+  private final Supplier<State> empty;
+  private final Inputs<Input, State> handler;
   private final Function<Serialization, SnapshotFormat<State>> format;
+
+  /** Applies inputs, and converts them to and from the content of their files. */
+  interface Inputs<Input, State> {
+    State apply(State state, Input input);
+
+    default Bytes write(PekkoCommandCodec codec, Input input) {
+      return codec.encode(input);
+    }
+
+    @SuppressWarnings("unchecked") // The file was written from an Input.
+    default List<Input> read(PekkoCommandCodec codec, Bytes content) {
+      return List.of((Input) codec.decode(content));
+    }
+  }
 
   private Evolution(
       Config config,
-      State empty,
-      BiFunction<State, Input, State> handler,
+      Supplier<State> empty,
+      Inputs<Input, State> handler,
       Function<Serialization, SnapshotFormat<State>> format) {
     this.config = config;
     this.empty = empty;
@@ -78,7 +93,7 @@ public final class Evolution<Input, State> {
     var handler = machine.commandHandler();
     return new Evolution<>(
         ConfigFactory.load(),
-        machine.emptyState(),
+        machine::emptyState,
         (state, command) -> stateAfter(state, handler.handle(CONTEXT, state, command)),
         machine::snapshotFormat);
   }
@@ -87,13 +102,16 @@ public final class Evolution<Input, State> {
     return effect.newState().orElse(state);
   }
 
-  /** Creates a check of the events and states of an entity. */
+  /**
+   * Creates a check of the events and states of an entity, through its adapters. The state, or what
+   * the snapshot adapter makes of it, must be serializable.
+   */
   public static <Event, State> Evolution<Event, State> of(RaftEntity<?, Event, State> entity) {
     return new Evolution<>(
         ConfigFactory.load(),
-        entity.emptyState(),
-        entity.eventHandler()::apply,
-        SnapshotFormat::serialized);
+        entity::emptyState,
+        new EntitySamples<>(entity),
+        serialization -> EntitySamples.states(entity, serialization));
   }
 
   /**
@@ -119,11 +137,11 @@ public final class Evolution<Input, State> {
         serialization -> {
           var codec = new PekkoCommandCodec(serialization);
           var snapshotFormat = format.apply(serialization);
-          var state = empty;
+          var state = empty.get();
           for (var i = 0; i < inputs.length; i++) {
             state = handler.apply(state, inputs[i]);
             var name = baseFileName(i, inputs[i]);
-            write(directory.resolve(name + INPUT_SUFFIX), codec.encode(inputs[i]));
+            write(directory.resolve(name + INPUT_SUFFIX), handler.write(codec, inputs[i]));
             write(
                 directory.resolve(name + STATE_SUFFIX),
                 Bytes.wrap(serialize(snapshotFormat, state)));
@@ -194,7 +212,7 @@ public final class Evolution<Input, State> {
     }
 
     private void run(List<Path> files) {
-      var before = empty;
+      var before = new Known<>(empty.get());
       for (var file : files) {
         if (file.toString().endsWith(MESSAGE_SUFFIX)) {
           read(file, () -> codec.decode(Bytes.wrap(Files.readAllBytes(file))));
@@ -208,25 +226,30 @@ public final class Evolution<Input, State> {
      * Replays one input file. Returns the state that was recorded after the input, or null if that
      * state can't be read.
      */
-    @SuppressWarnings("unchecked") // The file was written from an Input.
-    private State replayInput(Path file, State before) {
+    private Known<State> replayInput(Path file, Known<State> before) {
       var stateFile =
           Path.of(file.toString().replaceFirst("\\" + INPUT_SUFFIX + "$", STATE_SUFFIX));
-      var input = (Input) read(file, () -> codec.decode(Bytes.wrap(Files.readAllBytes(file))));
+      var input = read(file, () -> handler.read(codec, Bytes.wrap(Files.readAllBytes(file))));
       var recorded =
           read(
               stateFile,
-              () -> snapshotFormat.read(new ByteArrayInputStream(Files.readAllBytes(stateFile))));
+              () ->
+                  new Known<>(
+                      snapshotFormat.read(
+                          new ByteArrayInputStream(Files.readAllBytes(stateFile)))));
       if (before != null && input != null && recorded != null) {
-        compare(file, before, input, recorded);
+        compare(file, before.state(), input, recorded.state());
       }
       return recorded;
     }
 
-    private void compare(Path file, State before, Input input, State recorded) {
+    private void compare(Path file, State before, List<Input> inputs, State recorded) {
       try {
-        var computed = handler.apply(before, input);
-        if (!computed.equals(recorded)
+        var computed = before;
+        for (var input : inputs) {
+          computed = handler.apply(computed, input);
+        }
+        if (!Objects.equals(computed, recorded)
             && !Arrays.equals(
                 serialize(snapshotFormat, computed), serialize(snapshotFormat, recorded))) {
           problems.add(
@@ -252,6 +275,9 @@ public final class Evolution<Input, State> {
       }
     }
   }
+
+  /** A state that could be read. The state of an entity may be null. */
+  private record Known<State>(State state) {}
 
   private interface Reading<T> {
     T read() throws IOException;
