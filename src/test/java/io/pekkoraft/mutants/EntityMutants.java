@@ -21,7 +21,7 @@ final class EntityMutants {
         mutant(
             "a read of an entity is answered without confirming that its state is current",
             LINEARIZABLE,
-            Story.ENTITY_CHAOS,
+            Story.ENTITY_AT_DEPOSED_LEADER,
             edit(
                 "internal/entity/EntityProcessor.java",
                 "if (attempt.number() <= confirmedThrough) {",

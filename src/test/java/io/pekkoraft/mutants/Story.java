@@ -93,7 +93,10 @@ enum Story implements LongFunction<String> {
   ENTITIES(20, EntityStories::transfer),
 
   /** Entities under random faults. */
-  ENTITY_CHAOS(100, EntityStories::chaos);
+  ENTITY_CHAOS(10, EntityStories::chaos),
+
+  /** A read of an entity at a deposed leader. */
+  ENTITY_AT_DEPOSED_LEADER(5, EntityStories::deposedLeader);
 
   private final int seeds;
   private final LongConsumer story;

@@ -12,6 +12,7 @@ import io.pekkoraft.internal.events.EventRecord;
 import io.pekkoraft.internal.events.EventRequest.Append;
 import io.pekkoraft.internal.events.EventRequest.Load;
 import io.pekkoraft.internal.events.Payload;
+import io.pekkoraft.internal.events.SnapshotCriteria;
 import io.pekkoraft.sharding.javadsl.EntityRef;
 import io.pekkoraft.testkit.Evolution;
 import java.nio.file.Path;
@@ -249,6 +250,8 @@ class EntityApplicationsTest {
         .hasCauseInstanceOf(CommandRefused.class);
     assertThat(say(type).length()).isEqualTo(1_000_000);
     assertThat(node.events("Large|a")).extracting(EventRecord::sequenceNr).containsExactly(10L);
+    assertThat(node.stored(new Load("Large|a", SnapshotCriteria.upTo(9))).snapshot()).isPresent();
+    assertThat(node.stored(new Load("Large|a", SnapshotCriteria.upTo(8))).snapshot()).isEmpty();
   }
 
   @Test
@@ -316,5 +319,16 @@ class EntityApplicationsTest {
       assertThatThrownBy(() -> Evolution.of(new Ledger(options, () -> 2)).replay(recorded))
           .hasMessageContaining("leads to another state");
     }
+  }
+
+  @Test
+  @DisplayName(
+      "after a release has added retention, the first load saves a snapshot and deletes nothing")
+  void addedRetention() throws Exception {
+    say(type("Retained", () -> new Fold<>(() -> "", (text, event) -> text + event)), 1, 2, 3);
+    node.restart();
+    say(type("Retained", () -> new Snapshotting<>(() -> "", (text, event) -> text + event)));
+    assertThat(node.stored(new Load("Retained|a")).snapshot()).isPresent();
+    assertThat(node.events("Retained|a")).hasSize(3);
   }
 }

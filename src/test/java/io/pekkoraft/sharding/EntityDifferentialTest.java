@@ -49,6 +49,7 @@ class EntityDifferentialTest {
 
   private final SplittableRandom random =
       new SplittableRandom(Long.getLong("differential.seed", 1));
+
   private final ActorTestKit pekko =
       ActorTestKit.create(
           PersistenceTestKitPlugin.config()
@@ -79,7 +80,7 @@ class EntityDifferentialTest {
     return steps;
   }
 
-  /** Waits only where the actor stops, because Pekko would drop the commands in its stash. */
+  /** Waits only where the actor restarts, because Pekko would drop the commands in its stash. */
   private List<String> repliesOfPekko(int variant, List<Step> steps) {
     var replies = TestInbox.<String>create();
     var watcher = pekko.createTestProbe();
@@ -90,6 +91,9 @@ class EntityDifferentialTest {
             pekko.spawn(
                 Behaviors.<Order>setup(
                     context -> new Ledger.Plain(id(variant), new Options(variant), context)));
+        // Awaits the recovery: see findings/pekko-last-sequence-number-after-recovery.sh.
+        actor.tell(new Order(Kind.READ, 0, watcher.getRef().narrow()));
+        watcher.receiveSeveralMessages(2, TIMEOUT);
       }
       actor.tell(new Order(step.kind(), step.value(), replies.getRef()));
       if (step.kind().stopsActor()) {

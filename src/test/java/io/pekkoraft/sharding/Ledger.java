@@ -175,7 +175,9 @@ final class Ledger extends RaftEntity<Ledger.Order, Integer, Ledger.Lines> {
 
       @Override
       public EventSeq<Integer> fromJournal(StoredEvent stored, String manifest) {
-        return EventSeq.create(List.of(0, 2 * stored.value() + Integer.parseInt(manifest)));
+        var value = 2 * stored.value() + Integer.parseInt(manifest);
+        // With retention, added events would make Pekko's snapshots depend on the times of loading.
+        return EventSeq.create(options.hasRetention() ? List.of(value) : List.of(0, value));
       }
     };
   }

@@ -45,6 +45,7 @@ final class EntityInstance<Command, Event, State> {
   private final Retention retention;
   private final String writer = Long.toHexString(ThreadLocalRandom.current().nextLong());
   private State state;
+  private long replayedEvents;
   private long measuredBytes;
   private long eventBytesSinceMeasurement;
 
@@ -117,9 +118,19 @@ final class EntityInstance<Command, Event, State> {
       }
       eventBytesSinceMeasurement += stored.payload().bytes().size();
     }
+    replayedEvents += page.events().size();
     if (!page.hasMore()) {
       context.sequenceNr = page.highestSequenceNr();
     }
+  }
+
+  long replayedEvents() {
+    return replayedEvents;
+  }
+
+  /** Whether the replay was longer than the retention allows, which makes a snapshot due. */
+  boolean lacksSnapshot() {
+    return retention.every() > 0 && replayedEvents >= retention.every() && state != null;
   }
 
   // Commands.

@@ -33,7 +33,6 @@ final class EntityLoader {
   private final Consumer<Throwable> onFailure;
   private EntityInstance<?, ?, ?> instance;
   private long replayStartNanos;
-  private long replayedEvents;
 
   EntityLoader(
       Entity<?> type,
@@ -89,7 +88,6 @@ final class EntityLoader {
               e.getCause()));
       return;
     }
-    replayedEvents += page.events().size();
     if (page.hasMore()) {
       readPage(page.nextSequenceNr());
     } else {
@@ -114,7 +112,7 @@ final class EntityLoader {
 
   private void reportIfSlow() {
     var took = Duration.ofNanos(environment.nanoTime().getAsLong() - replayStartNanos);
-    if (replayedEvents >= MIN_EVENTS_FOR_ADVICE && took.compareTo(SLOW_LOAD) >= 0) {
+    if (instance.replayedEvents() >= MIN_EVENTS_FOR_ADVICE && took.compareTo(SLOW_LOAD) >= 0) {
       environment.report(
           type,
           EntityLog.Problem.SLOW_LOAD,
@@ -123,7 +121,7 @@ final class EntityLoader {
               + " took "
               + took.toMillis()
               + " ms, because "
-              + replayedEvents
+              + instance.replayedEvents()
               + " events were replayed. To save snapshots, override retentionCriteria(), for"
               + " example with RetentionCriteria.snapshotEvery(100, 2).",
           null);

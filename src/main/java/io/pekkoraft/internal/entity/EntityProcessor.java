@@ -113,7 +113,8 @@ public final class EntityProcessor {
   private void onLoaded(EntityInstance<?, ?, ?> loaded) {
     instance = loaded;
     confirmedThrough = attempt.lastArrived();
-    start();
+    submitInOrder(
+        loaded.lacksSnapshot() ? snapshotRequests(Retention.DISABLED) : List.of(), this::start);
   }
 
   private void start() {

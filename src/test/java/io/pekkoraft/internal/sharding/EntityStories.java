@@ -77,6 +77,13 @@ public final class EntityStories {
         .run(cluster -> new EntityStories(cluster, 1).transfer());
   }
 
+  /** Reads at an isolated leader that does not know of its successor, because its clock is slow. */
+  public static void deposedLeader(long seed) {
+    SimulatedEntities.simulation()
+        .seed(seed)
+        .run(cluster -> new EntityStories(cluster, 1).deposedLeader());
+  }
+
   enum Kind {
     READ,
     ADD,
@@ -239,6 +246,22 @@ public final class EntityStories {
     }
     cluster.await(
         "replies to all commands", TIMEOUT, () -> requests.stream().allMatch(Request::isDone));
+    checkAllEntities();
+  }
+
+  private void deposedLeader() {
+    var id = ids.get(0);
+    var old = cluster.awaitLeader();
+    cluster.await("the first write", new Request(old, id, Kind.ADD)::isDone);
+    cluster.drift(old, 0.05);
+    cluster.isolate(old);
+    cluster.await(
+        "a write at the successor", new Request(cluster.awaitLeader(), id, Kind.ADD)::isDone);
+    var read = new Request(old, id, Kind.READ);
+    cluster.runFor(Duration.ofMillis(100));
+    cluster.drift(old, 1);
+    cluster.heal();
+    cluster.await("the read", read::isDone);
     checkAllEntities();
   }
 

@@ -55,7 +55,8 @@ class LinearizableEntitiesTest {
   private final RaftSharding sharding = RaftSharding.get(kit.system());
   private final History history = new History();
   private final TestProbe<RoleChanged> roles = kit.createTestProbe(RoleChanged.class);
-  private final AtomicInteger unknownOutcomes = new AtomicInteger();
+  private final AtomicInteger sentDeposits = new AtomicInteger();
+  private final AtomicInteger decidedDeposits = new AtomicInteger();
 
   @AfterAll
   void shutdown() {
@@ -127,6 +128,9 @@ class LinearizableEntitiesTest {
     var operation =
         new Operation(
             "e" + random.nextInt(2), kinds[random.nextInt(kinds.length)], random.nextInt(1, 5));
+    if (operation.kind() == Kind.DEPOSIT) {
+      sentDeposits.incrementAndGet();
+    }
     var call = history.called(client, operation);
     return ask(operation)
         .handle(
@@ -139,7 +143,6 @@ class LinearizableEntitiesTest {
               assertThat(cause).isInstanceOf(RaftException.class);
               if (cause instanceof RaftException.OutcomeUnknown) {
                 call.unknown();
-                unknownOutcomes.incrementAndGet();
               } else {
                 call.refused();
               }
@@ -156,14 +159,14 @@ class LinearizableEntitiesTest {
   void linearizable() throws Exception {
     kit.system().eventStream().tell(new EventStream.Subscribe<>(RoleChanged.class, roles.getRef()));
     sharding
-        .init(Entity.of(KEY, context -> new Account()))
+        .init(Entity.of(KEY, context -> new Account(decidedDeposits::incrementAndGet)))
         .toCompletableFuture()
         .get(20, TimeUnit.SECONDS);
     var group = sharding.groups().get(0);
     var operationsWithResult = 0;
     var leader = awaitLeaderAfter(Term.ZERO);
     for (var round = 0;
-        round < MIN_ROUNDS || (hasNoUnknownOutcome() && round < MAX_ROUNDS);
+        round < MIN_ROUNDS || (!hasInterruptedWrite() && round < MAX_ROUNDS);
         round++) {
       var clients = new ArrayList<CompletableFuture<Integer>>();
       for (var i = 0; i < CLIENTS; i++) {
@@ -190,15 +193,15 @@ class LinearizableEntitiesTest {
     Linearizability.of(new AccountModel())
         .perKey(Operation.class, Operation::account)
         .requireLinearizable(history);
-    assertThat(unknownOutcomes).as("unknown outcomes").hasPositiveValue();
+    assertThat(hasInterruptedWrite()).as("a fault has interrupted a write").isTrue();
   }
 
   /**
-   * Whether no operation has had an unknown outcome so far. Such an outcome needs a leader that
-   * happens to be isolated while it handles a command, so the test may need extra rounds.
+   * Whether a deposit was decided again, because its first write was lost. This needs a leader that
+   * happens to be isolated while it handles a deposit, so the test may need extra rounds.
    */
-  private boolean hasNoUnknownOutcome() {
-    return unknownOutcomes.get() == 0;
+  private boolean hasInterruptedWrite() {
+    return decidedDeposits.get() > sentDeposits.get();
   }
 
   /** Waits for a leader in a newer term than {@code before}. */
