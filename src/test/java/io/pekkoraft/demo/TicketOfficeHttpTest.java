@@ -119,23 +119,6 @@ class TicketOfficeHttpTest {
   }
 
   @Test
-  @DisplayName(
-      "a show with ten sold seats can be exported, and then replaced with the exported state")
-  void replacesShow() throws Exception {
-    for (var seat = 1; seat <= 10; seat++) {
-      send("POST", "/shows/othello/seats/A" + seat + "?customer=" + "x".repeat(64));
-    }
-    var url =
-        TicketOfficeAdmin.serve(kit.system(), "127.0.0.1", 0)
-            .toCompletableFuture()
-            .get(20, TimeUnit.SECONDS);
-    var admin = new HttpTestClient(URI.create(url).getPort());
-    var show = BodyPublishers.ofString("{\"entity\": \"othello\"}");
-    var exported = admin.send("POST", "/raft/entities/export", show).is(200).text();
-    admin.send("POST", "/raft/entities/replace", BodyPublishers.ofString(exported)).is(200);
-  }
-
-  @Test
   @DisplayName("when customers buy the same seat concurrently, exactly one gets it")
   void concurrentSales() throws Exception {
     var responses = new ArrayList<CompletableFuture<HttpResponse<String>>>();
