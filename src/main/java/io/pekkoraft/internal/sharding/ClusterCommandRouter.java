@@ -11,22 +11,20 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.apache.pekko.actor.Address;
-import org.apache.pekko.actor.ExtendedActorSystem;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.pattern.StatusReply;
 
 /**
  * Routes commands between the nodes of a cluster, as requests to a {@link NodeService}. The
- * service's reply tells the sending {@link EntityRegion} only whether the command was handled; the
- * entity's reply goes directly to the command's {@code replyTo}.
+ * service's reply has the outcome of the command, with the entity's reply to an ask.
  */
 final class ClusterCommandRouter implements CommandRouter, NodeService {
   private static final String SERVICE = "raft-region";
 
   private final RaftNode node;
   private final Placement placement;
-  private final CommandEnvelopeCodec envelopeCodec;
+  private final ActorSystem<?> system;
   private final Runnable onStart;
   private volatile ActorRef<EntityRegion.Message> region;
 
@@ -36,7 +34,7 @@ final class ClusterCommandRouter implements CommandRouter, NodeService {
   ClusterCommandRouter(ActorSystem<?> system, Placement placement, Runnable onStart) {
     this.node = RaftNode.get(system);
     this.placement = placement;
-    this.envelopeCodec = new CommandEnvelopeCodec((ExtendedActorSystem) system.classicSystem());
+    this.system = system;
     this.onStart = onStart;
   }
 
@@ -62,7 +60,7 @@ final class ClusterCommandRouter implements CommandRouter, NodeService {
     }
     byte[] content;
     try {
-      content = envelopeCodec.encode(stream, delivery.persistenceId(), delivery.command());
+      content = CommandEnvelope.of(system, leaderNode.get(), stream, delivery).toBytes();
     } catch (RuntimeException e) {
       var refusal =
           new CommandRefused(
@@ -98,27 +96,9 @@ final class ClusterCommandRouter implements CommandRouter, NodeService {
 
   @Override
   public Optional<CompletionStage<StatusReply<byte[]>>> call(byte[] content, Duration timeout) {
-    var envelope = envelopeCodec.decode(content);
-    var outcome = new CompletableFuture<StatusReply<byte[]>>();
-    region.tell(
-        new EntityRegion.FromOtherNode(
-            CommandDelivery.of(
-                envelope.persistenceId(), envelope.command(), listener(outcome), timeout),
-            envelope.stream()));
-    return Optional.of(outcome);
-  }
-
-  private DeliveryListener listener(CompletableFuture<StatusReply<byte[]>> outcome) {
-    return new DeliveryListener() {
-      @Override
-      public void failed(Throwable reason) {
-        outcome.complete(StatusReply.error(EntityRegion.asRaftException(reason)));
-      }
-
-      @Override
-      public void handled() {
-        outcome.complete(HANDLED);
-      }
-    };
+    var envelope = CommandEnvelope.read(content, node.address());
+    var command = new InboundCommand(system, envelope);
+    region.tell(new EntityRegion.FromOtherNode(command.delivery(timeout), envelope.stream()));
+    return Optional.of(command.outcome());
   }
 }

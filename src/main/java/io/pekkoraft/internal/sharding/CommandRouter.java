@@ -9,7 +9,7 @@ import org.apache.pekko.pattern.StatusReply;
 
 /** Sends commands from this node to the nodes that lead their groups. */
 public interface CommandRouter {
-  /** The reply of a node that has handled a command. */
+  /** The outcome of a command that was handled, without a reply to an ask. */
   StatusReply<byte[]> HANDLED = StatusReply.success(new byte[0]);
 
   /**
@@ -30,8 +30,7 @@ public interface CommandRouter {
   /**
    * Sends a command to the node of the peer that leads its group.
    *
-   * @return empty if the command was not sent. Otherwise a stage that completes with {@link
-   *     #HANDLED}, or with the failure
+   * @return empty if the command was not sent. Otherwise a stage that completes with the outcome
    */
   Optional<CompletionStage<StatusReply<byte[]>>> send(
       PeerId leader, CommandStream stream, CommandDelivery delivery);

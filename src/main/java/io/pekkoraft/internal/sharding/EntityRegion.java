@@ -351,7 +351,7 @@ public final class EntityRegion extends AbstractBehavior<EntityRegion.Message> {
                   + ", which may still take effect: "
                   + Causes.unwrapped(outcome.failure()).getMessage()));
     } else if (outcome.status().isSuccess()) {
-      delivery.handled();
+      delivery.listener().handledRemotely(outcome.status().getValue());
     } else if (outcome.status().getError() instanceof NotLeader) {
       buffer(group, delivery, SendResult.WAIT_FOR_LEADER);
     } else {

@@ -2,8 +2,8 @@ package io.pekkoraft.sharding.javadsl;
 
 import io.pekkoraft.internal.pekko.AskableRef;
 import io.pekkoraft.internal.pekko.ReplyRef;
+import io.pekkoraft.internal.sharding.AskListener;
 import io.pekkoraft.internal.sharding.CommandDelivery;
-import io.pekkoraft.internal.sharding.DeliveryListener;
 import io.pekkoraft.internal.sharding.EntityGroups;
 import io.pekkoraft.internal.sharding.EntityRegion;
 import io.pekkoraft.internal.util.Ask;
@@ -45,11 +45,9 @@ record RegionEntityRef<Command>(
   @Override
   public <Reply> CompletionStage<Reply> ask(
       Function<ActorRef<Reply>, Command> message, Duration timeout) {
-    // The entity replies directly, possibly from another node.
     var replyRef = new ReplyRef<Reply>(groups.region());
     var replyTo = replyRef.replyTo();
-    // The upcast is safe: a ReplyRef accepts a Failure.
-    var listener = DeliveryListener.of(replyTo.unsafeUpcast());
+    var listener = new AskListener(system, replyRef);
     var delivery = CommandDelivery.of(persistenceId, message.apply(replyTo), listener, timeout);
     var result = new CompletableFuture<Reply>();
     var onReplyOrFailure =

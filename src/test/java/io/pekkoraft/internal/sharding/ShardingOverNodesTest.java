@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.pekkoraft.PeerId;
 import io.pekkoraft.RaftException;
+import io.pekkoraft.internal.pekko.NetworkPartition;
 import io.pekkoraft.internal.sharding.Account.Balance;
 import io.pekkoraft.internal.sharding.Account.Deposit;
 import io.pekkoraft.internal.sharding.Account.Get;
@@ -172,6 +173,20 @@ class ShardingOverNodesTest {
         assertThat(balance(account)).isEqualTo(new Balance(1, 1));
       }
       assertThat(problems).anyMatch(problem -> problem.contains("can't be serialized"));
+    }
+  }
+
+  @Test
+  @DisplayName("asks through all nodes are answered while Pekko's remoting drops all messages")
+  void answersWithoutRemoting() throws Exception {
+    try (var nodes =
+        startThreeNodes(FOUR_GROUPS + "\npekko.remote.artery.advanced.test-mode = on")) {
+      NODE_IDS.forEach(
+          id -> NetworkPartition.isolate(nodes.system(id), NODE_IDS.stream().map(nodes::address)));
+
+      for (var id : NODE_IDS) {
+        assertThat(await(deposit(nodes.account(id, "a")))).isEqualTo(Outcome.DONE);
+      }
     }
   }
 
