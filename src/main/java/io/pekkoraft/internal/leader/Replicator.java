@@ -2,6 +2,7 @@ package io.pekkoraft.internal.leader;
 
 import io.pekkoraft.LogEntry;
 import io.pekkoraft.LogIndex;
+import io.pekkoraft.LogPosition;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.RaftStatus.FollowerStatus;
 import io.pekkoraft.RaftStatus.FollowerStatus.State;
@@ -329,7 +330,26 @@ public final class Replicator {
     lastIndexAtRegularHeartbeat = state.log().lastIndex();
     roundBeforeRegularHeartbeat = rounds.last();
     snapshots.tick();
+    var behindBulk =
+        followers.keySet().stream().filter(id -> followers.get(id).hasBulkInFlight()).toList();
     heartbeat(true);
+    behindBulk.forEach(this::sendOutOfBandHeartbeat);
+  }
+
+  /** See {@link AppendEntries#mayOvertake}. */
+  private void sendOutOfBandHeartbeat(PeerId id) {
+    var commitIndex = state.log().committed();
+    var round = rounds.last();
+    outbox.sendNow(
+        id,
+        new AppendEntries(
+            state.id(),
+            term,
+            LogPosition.ORIGIN,
+            EntryBatch.EMPTY,
+            commitIndex,
+            round,
+            leaseNanos));
   }
 
   private void heartbeat(boolean mayCoalesce) {

@@ -201,6 +201,14 @@ public sealed interface PeerMessage extends RaftMessage {
     public LogIndex lastIndex() {
       return previous.index().plus(entries.size());
     }
+
+    /**
+     * Whether this is an out-of-band heartbeat. It names index 0, which every log contains, so the
+     * follower accepts it even if it arrives before entries that were sent earlier.
+     */
+    public boolean mayOvertake() {
+      return entries.isEmpty() && previous.equals(LogPosition.ORIGIN);
+    }
   }
 
   /**

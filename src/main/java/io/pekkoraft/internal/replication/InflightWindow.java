@@ -42,6 +42,10 @@ final class InflightWindow {
     }
   }
 
+  long bytes() {
+    return bytes;
+  }
+
   void clear() {
     inFlight.clear();
     bytes = 0;

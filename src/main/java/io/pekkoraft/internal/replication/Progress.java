@@ -17,6 +17,9 @@ import io.pekkoraft.internal.util.InternalLimits;
  * the position at which their logs agree.
  */
 public final class Progress {
+  /** Entries of this size may occupy a slow link for a noticeable part of a heartbeat interval. */
+  private static final int BULK_BYTES = 32 * 1024;
+
   private final InflightWindow window;
   private State state = State.PROBE;
 
@@ -31,6 +34,9 @@ public final class Progress {
 
   /** Whether a probe is in flight. A heartbeat resets it, because the probe may have been lost. */
   private boolean isProbeSent;
+
+  /** Whether the probe in flight has at least {@link #BULK_BYTES}. */
+  private boolean isProbeLarge;
 
   /** The round of the last probe; see {@link #probeInRound}. */
   private long probeRound;
@@ -77,6 +83,7 @@ public final class Progress {
   /** Records that the batch which begins at {@link #next()} was sent. */
   public void sent(EntryBatch batch) {
     if (state == State.PROBE) {
+      isProbeLarge = isProbeSent && isProbeLarge || batch.packed().size() >= BULK_BYTES;
       isProbeSent = true;
     } else if (state == State.REPLICATE && !batch.isEmpty()) {
       next = next.plus(batch.size());
@@ -89,6 +96,9 @@ public final class Progress {
    * advances {@code match}, but only a reply to the probe's round or a later round ends probing.
    */
   public void accepted(LogIndex matched, long answeredRound) {
+    if (hasBulkInFlight() && matched.equals(LogIndex.ZERO) && next.previous().isAfter(matched)) {
+      return; // The reply to an out-of-band heartbeat says nothing about the follower's log.
+    }
     match = match.max(matched);
     next = next.max(match.next());
     window.acknowledged(match);
@@ -112,6 +122,9 @@ public final class Progress {
       LogIndex previous, LogPosition hint, long answeredRound, RaftLog leaderLog) {
     if (state == State.SNAPSHOT) {
       return false;
+    }
+    if (probeRound <= answeredRound) {
+      isProbeLarge = false; // The probe is no longer on its way.
     }
     var wasSent = state == State.PROBE ? previous.equals(next.previous()) : next.isAfter(previous);
     // Entries that the follower has acknowledged are not sent again. If its disk has lost them,
@@ -169,8 +182,17 @@ public final class Progress {
     window.clear();
   }
 
-  /** Called for each heartbeat. Allows another probe, because the last one may have been lost. */
+  /** Whether so many bytes are in flight that a heartbeat behind them may arrive too late. */
+  public boolean hasBulkInFlight() {
+    return state == State.PROBE ? isProbeSent && isProbeLarge : window.bytes() >= BULK_BYTES;
+  }
+
+  /**
+   * Called for each heartbeat. Allows another probe, because the last one may have been lost. A
+   * large probe is not repeated, because its copies would fill a slow link; the heartbeat itself
+   * then probes the same position.
+   */
   public void heartbeat() {
-    isProbeSent = false;
+    isProbeSent = isProbeSent && isProbeLarge;
   }
 }
