@@ -113,4 +113,14 @@ public sealed interface NodeMessage {
 
   /** Announces that a peer runs on the sending node. */
   record PeerAnnouncement(String from, String group, PeerId peer) implements NodeMessage {}
+
+  /**
+   * Carries a message over a third node, because the direct link does not work.
+   *
+   * @param from the sender of {@code message} on the first hop, and the relay on the second
+   * @param to the address of the final receiver
+   * @param bytes as for {@link NodeTransport#send}
+   * @param message any message except another {@code Relayed}
+   */
+  record Relayed(String from, String to, int bytes, NodeMessage message) implements NodeMessage {}
 }

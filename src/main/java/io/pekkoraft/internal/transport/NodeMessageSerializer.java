@@ -13,6 +13,7 @@ import io.pekkoraft.internal.transport.NodeMessage.PeerAnnouncement;
 import io.pekkoraft.internal.transport.NodeMessage.PeerDelivery;
 import io.pekkoraft.internal.transport.NodeMessage.Ping;
 import io.pekkoraft.internal.transport.NodeMessage.Pong;
+import io.pekkoraft.internal.transport.NodeMessage.Relayed;
 import io.pekkoraft.internal.transport.NodeMessage.Reply;
 import io.pekkoraft.internal.transport.NodeMessage.RequestId;
 import io.pekkoraft.internal.transport.NodeMessage.ServiceRequest;
@@ -45,18 +46,30 @@ public final class NodeMessageSerializer extends ManifestSerializer {
   private static final String PONG = "pong/1";
   private static final String NODE_LEAVING = "node-leaving/1";
   private static final String PEER_ANNOUNCEMENT = "peer-announcement/1";
+  private static final String RELAYED = "relayed/1";
 
   private static final Map<Class<?>, String> MANIFESTS =
       Map.of(
-          PeerDelivery.class, PEER_DELIVERY,
-          CoalescedMessages.class, COALESCED_MESSAGES,
-          ClientRequest.class, CLIENT_REQUEST,
-          ServiceRequest.class, SERVICE_REQUEST,
-          Reply.class, REPLY,
-          Ping.class, PING,
-          Pong.class, PONG,
-          NodeLeaving.class, NODE_LEAVING,
-          PeerAnnouncement.class, PEER_ANNOUNCEMENT);
+          PeerDelivery.class,
+          PEER_DELIVERY,
+          CoalescedMessages.class,
+          COALESCED_MESSAGES,
+          ClientRequest.class,
+          CLIENT_REQUEST,
+          ServiceRequest.class,
+          SERVICE_REQUEST,
+          Reply.class,
+          REPLY,
+          Ping.class,
+          PING,
+          Pong.class,
+          PONG,
+          NodeLeaving.class,
+          NODE_LEAVING,
+          PeerAnnouncement.class,
+          PEER_ANNOUNCEMENT,
+          Relayed.class,
+          RELAYED);
 
   /**
    * The position of a manifest in this list, counted from 1, is its frame type in the TCP
@@ -73,7 +86,8 @@ public final class NodeMessageSerializer extends ManifestSerializer {
           PONG,
           NODE_LEAVING,
           PEER_ANNOUNCEMENT,
-          CLIENT_REQUEST);
+          CLIENT_REQUEST,
+          RELAYED);
 
   private final RaftSerializer peerMessageSerializer;
 
@@ -123,6 +137,12 @@ public final class NodeMessageSerializer extends ManifestSerializer {
     } else if (object instanceof PeerAnnouncement peerAnnouncement) {
       out.writeUTF(peerAnnouncement.group());
       out.writeUTF(peerAnnouncement.peer().value());
+    } else if (object instanceof Relayed relayed) {
+      out.writeUTF(relayed.to());
+      out.writeInt(relayed.bytes());
+      out.writeUTF(manifest(relayed.message()));
+      out.writeUTF(relayed.message().from());
+      write(relayed.message(), out);
     }
   }
 
@@ -177,12 +197,21 @@ public final class NodeMessageSerializer extends ManifestSerializer {
       case PONG -> new Pong(from, in.readLong(), in.readLong());
       case NODE_LEAVING -> new NodeLeaving(from, in.readLong());
       case PEER_ANNOUNCEMENT -> new PeerAnnouncement(from, in.readUTF(), readPeerId(in));
+      case RELAYED -> new Relayed(from, in.readUTF(), in.readInt(), readRelayedMessage(in));
       default ->
           throw new NotSerializableException(
               "Unknown manifest \""
                   + PrintableText.line(manifest)
                   + "\". If the other node has a newer version, upgrade this node too.");
     };
+  }
+
+  private NodeMessage readRelayedMessage(DataInputStream in) throws IOException {
+    var manifest = in.readUTF();
+    if (manifest.equals(RELAYED)) {
+      throw new NotSerializableException("A message must not be relayed twice.");
+    }
+    return read(manifest, in.readUTF(), in);
   }
 
   private CoalescedMessages readDeliveries(String from, DataInputStream in) throws IOException {

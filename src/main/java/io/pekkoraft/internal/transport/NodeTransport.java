@@ -60,7 +60,8 @@ public interface NodeTransport {
    * Sends a message without waiting for a reply.
    *
    * @param bytes the approximate size of the content; 0 for small messages such as heartbeats and
-   *     votes, which may exceed the normal limit of the send buffer
+   *     votes, which may overtake the messages of other groups. A ping with a size does not
+   *     overtake requests
    */
   void send(Address node, NodeMessage message, int bytes);
 

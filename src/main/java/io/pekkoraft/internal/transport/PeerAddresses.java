@@ -96,6 +96,11 @@ public final class PeerAddresses {
     recentlyAnnounced.clear();
   }
 
+  public boolean checksQuorum(String group) {
+    var locator = locatorsByGroup.get(group);
+    return locator != null && locator.checksQuorums();
+  }
+
   public boolean isMoving(String group, PeerId peer) {
     var locator = locatorsByGroup.get(group);
     return locator != null && locator.isMoving(group, peer);

@@ -22,6 +22,14 @@ public interface PeerLocator {
     return false;
   }
 
+  /**
+   * Whether a readiness condition of its own decides what an unreachable quorum of these groups
+   * means for the node.
+   */
+  default boolean checksQuorums() {
+    return false;
+  }
+
   /** The nodes that may run peers. */
   Set<Address> nodes();
 

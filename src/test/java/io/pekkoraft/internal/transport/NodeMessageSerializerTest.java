@@ -78,6 +78,8 @@ class NodeMessageSerializerTest {
         new Ping(FROM, -7, 123_456_789),
         new Pong(FROM, -7, 123_456_789),
         new NodeLeaving(FROM, -7),
+        new NodeMessage.Relayed(
+            FROM, "pekko://kv@10.0.0.2:7400", 1, new Ping(FROM, -7, 123_456_789)),
         new PeerAnnouncement(FROM, "kv", P1));
   }
 

@@ -142,7 +142,7 @@ public final class NodeFailureDetector {
     nodeTransport.send(from, new Pong(nodeTransport.self(), nodeTransport.uid(), ping.sentAt()), 0);
   }
 
-  private synchronized void recordPing(Address from) {
+  public synchronized void recordPing(Address from) {
     liveness.onPing(from, clock.now());
   }
 

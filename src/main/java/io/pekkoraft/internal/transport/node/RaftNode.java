@@ -22,6 +22,7 @@ import io.pekkoraft.internal.transport.liveness.HeartbeatCoalescer;
 import io.pekkoraft.internal.transport.liveness.HeartbeatCoalescer.UnansweredHeartbeats;
 import io.pekkoraft.internal.transport.liveness.NodeEvent;
 import io.pekkoraft.internal.transport.liveness.NodeFailureDetector;
+import io.pekkoraft.internal.transport.relay.RelayingTransport;
 import io.pekkoraft.internal.transport.request.ClientMessageFormat;
 import io.pekkoraft.internal.transport.request.InboundRequests;
 import io.pekkoraft.internal.transport.request.NodeService;
@@ -94,13 +95,14 @@ public final class RaftNode implements Extension {
     this.dispatcher = system.dispatchers().lookup(RaftDispatchers.PEERS);
     this.settings = NodeSettings.of(system.settings().config());
     var classic = (ExtendedActorSystem) system.classicSystem();
-    this.nodeTransport =
+    var directTransport =
         system
             .settings()
             .setup()
             .get(SimulatedTransport.class)
             .map(setup -> setup.transport)
             .orElseGet(() -> newTransport(classic));
+    this.nodeTransport = new RelayingTransport(directTransport, new RelayLiveness());
     this.address = AddressFromURIString.parse(nodeTransport.self());
     var format = new ClientMessageFormat(SerializationExtension.get(system));
     this.nodeFailureDetector =
@@ -182,6 +184,18 @@ public final class RaftNode implements Extension {
         nodeTransport::send,
         nodeTransport.frameLimits().maxOrdinaryBytes() - NodeTransport.MAX_OVERHEAD_BYTES,
         flush -> scheduleOnce(wait, flush));
+  }
+
+  private final class RelayLiveness implements RelayingTransport.Liveness {
+    @Override
+    public boolean isReachable(Address node) {
+      return uidOf(node).isPresent();
+    }
+
+    @Override
+    public void recordPing(Address from) {
+      nodeFailureDetector.recordPing(from);
+    }
   }
 
   private final class TransportListener implements NodeTransport.Listener {
@@ -313,6 +327,11 @@ public final class RaftNode implements Extension {
   /** Ends the announcements of a peer, so that the other nodes forget it. */
   public void stopAnnouncing(String group, PeerId peer) {
     nodeFailureDetector.stopAnnouncing(group, peer);
+  }
+
+  /** See {@link PeerLocator#checksQuorums}. */
+  public boolean locatorChecksQuorum(String group) {
+    return peerAddresses.checksQuorum(group);
   }
 
   /** Whether the peer is being added to its group or removed from it. */

@@ -17,8 +17,8 @@ import java.util.zip.CRC32C;
  * <pre>
  * length     4 bytes  the number of bytes after this field
  * checksum   4 bytes  the CRC-32C of the bytes after this field
- * type       1 byte   0 for a {@link Hello}; a frame type of {@link ReplicationFrames}; or else the
- *                     position of the message's manifest in
+ * type       1 byte   0 for a {@link Hello}; a frame type of {@link ReplicationFrames} or
+ *                     {@link Fragments}; or else the position of the message's manifest in
  *                     {@link NodeMessageSerializer#MANIFESTS_BY_FRAME_TYPE}, counted from 1
  * content             as {@link ReplicationFrames} or {@link NodeMessageSerializer} writes it
  * </pre>
@@ -54,6 +54,10 @@ final class FrameFormat {
 
   static ByteBuf write(int type, byte[] content) {
     return finishFrame(beginFrame(type, content.length).writeBytes(content));
+  }
+
+  static ByteBuf write(int type, ByteBuf content) {
+    return finishFrame(beginFrame(type, content.readableBytes()).writeBytes(content));
   }
 
   private static ByteBuf beginFrame(int type, int size) {

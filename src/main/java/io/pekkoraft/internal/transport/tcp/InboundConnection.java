@@ -29,6 +29,7 @@ final class InboundConnection extends SimpleChannelInboundHandler<ByteBuf> {
 
   private final String self;
   private final FrameFormat format;
+  private final Fragments fragments;
   private final Listener listener;
   private final ProcessEndDetector processEndDetector;
 
@@ -38,9 +39,14 @@ final class InboundConnection extends SimpleChannelInboundHandler<ByteBuf> {
   private ScheduledFuture<?> helloTimer;
 
   InboundConnection(
-      String self, FrameFormat format, Listener listener, ProcessEndDetector processEndDetector) {
+      String self,
+      FrameFormat format,
+      Fragments fragments,
+      Listener listener,
+      ProcessEndDetector processEndDetector) {
     this.self = self;
     this.format = format;
+    this.fragments = fragments;
     this.listener = listener;
     this.processEndDetector = processEndDetector;
   }
@@ -60,6 +66,7 @@ final class InboundConnection extends SimpleChannelInboundHandler<ByteBuf> {
   @Override
   public void channelInactive(ChannelHandlerContext context) {
     helloTimer.cancel(false);
+    fragments.close();
     if (from != null) {
       processEndDetector.inboundClosed(from);
     }
@@ -73,8 +80,27 @@ final class InboundConnection extends SimpleChannelInboundHandler<ByteBuf> {
       from = readHello(type, frame);
       helloTimer.cancel(false);
       processEndDetector.inboundOpened(from);
-      return;
+    } else if (type == Fragments.TYPE) {
+      readFragment(frame, context);
+    } else {
+      readMessage(type, frame, context);
     }
+  }
+
+  private void readFragment(ByteBuf content, ChannelHandlerContext context) throws IOException {
+    var frame = fragments.add(content);
+    if (frame != null) {
+      try {
+        FrameFormat.requireIntact(frame);
+        readMessage(frame.readUnsignedByte(), frame, context);
+      } finally {
+        frame.release();
+      }
+    }
+  }
+
+  private void readMessage(int type, ByteBuf frame, ChannelHandlerContext context)
+      throws IOException {
     NodeMessage message;
     try {
       message = format.read(type, from, frame);

@@ -4,11 +4,6 @@ import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFuture;
 import java.time.Duration;
-import java.util.Queue;
-import java.util.concurrent.ConcurrentLinkedQueue;
-import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 
@@ -24,15 +19,10 @@ final class OutboundConnection {
 
   private final Consumer<OutboundConnection> connector;
   private final Consumer<String> onWarning;
-  private final long maxQueuedBytes;
+
   private final LongSupplier nanoTime;
 
-  /** The frames that wait for the channel's event loop, which writes them all with one flush. */
-  private final Queue<ByteBuf> queue = new ConcurrentLinkedQueue<>();
-
-  private final AtomicLong queuedBytes = new AtomicLong();
-  private final AtomicBoolean isFlushScheduled = new AtomicBoolean();
-  private volatile Channel channel;
+  private volatile ChannelWriter writer;
   private volatile long lastSentAt;
 
   // The following fields are guarded by this. Times are nanoseconds of the nanoTime clock.
@@ -48,18 +38,13 @@ final class OutboundConnection {
    * @param connector begins to connect, and later calls {@link #connected} or {@link #failed}
    * @param onWarning is called with the reason of the last failure, once a minute while the node
    *     can't be reached
-   * @param maxQueuedBytes the maximum number of bytes that wait to be sent, besides those in the
-   *     channel's own buffer
    * @param nanoTime a monotonic clock, in nanoseconds
    */
   OutboundConnection(
-      Consumer<OutboundConnection> connector,
-      Consumer<String> onWarning,
-      long maxQueuedBytes,
-      LongSupplier nanoTime) {
+      Consumer<OutboundConnection> connector, Consumer<String> onWarning, LongSupplier nanoTime) {
+
     this.connector = connector;
     this.onWarning = onWarning;
-    this.maxQueuedBytes = maxQueuedBytes;
     this.nanoTime = nanoTime;
     this.nextConnectAt = nanoTime.getAsLong();
   }
@@ -67,64 +52,29 @@ final class OutboundConnection {
   /**
    * Whether a message can be sent. Without a connection, this method tries to connect.
    *
-   * @param isUrgent whether the message may exceed the limit of the channel's buffer
+   * @param isUrgent see {@link SendQueue}
    */
-  boolean isReady(boolean isUrgent) {
-    var currentChannel = channel;
-    if (currentChannel == null) {
+  boolean isReady(Lane lane, boolean isUrgent) {
+    var current = writer;
+    if (current == null) {
       connect();
       return false;
     }
-    var hasCapacity =
-        currentChannel.isWritable()
-            || isUrgent && currentChannel.bytesBeforeWritable() < maxQueuedBytes;
-    return hasCapacity && queuedBytes.get() < maxQueuedBytes;
+    return current.admit(lane, isUrgent);
   }
 
   boolean isConnected() {
-    return channel != null;
+    return writer != null;
   }
 
   /** Sends a frame after {@link #isReady} has returned true. */
-  void send(ByteBuf frame) {
+  void send(Lane lane, boolean isUrgent, ByteBuf frame) {
     lastSentAt = nanoTime.getAsLong();
-    queuedBytes.addAndGet(frame.readableBytes());
-    queue.add(frame);
-    scheduleFlush();
-  }
-
-  private void scheduleFlush() {
-    var currentChannel = channel;
-    if (currentChannel == null) {
-      discardQueuedFrames();
-    } else if (isFlushScheduled.compareAndSet(false, true)) {
-      try {
-        currentChannel.eventLoop().execute(this::flush);
-      } catch (RejectedExecutionException e) { // The actor system is terminating.
-        discardQueuedFrames();
-      }
-    }
-  }
-
-  private void flush() {
-    // Reset before the queue is drained, so that a frame added later schedules another flush.
-    isFlushScheduled.set(false);
-    var currentChannel = channel;
-    if (currentChannel == null) {
-      discardQueuedFrames();
-      return;
-    }
-    for (var frame = queue.poll(); frame != null; frame = queue.poll()) {
-      queuedBytes.addAndGet(-frame.readableBytes());
-      currentChannel.write(frame, currentChannel.voidPromise());
-    }
-    currentChannel.flush();
-  }
-
-  private void discardQueuedFrames() {
-    for (var frame = queue.poll(); frame != null; frame = queue.poll()) {
-      queuedBytes.addAndGet(-frame.readableBytes());
+    var current = writer;
+    if (current == null) {
       frame.release();
+    } else {
+      current.send(lane, isUrgent, frame);
     }
   }
 
@@ -147,7 +97,7 @@ final class OutboundConnection {
         newChannel.close();
         return;
       }
-      channel = newChannel;
+      writer = new ChannelWriter(newChannel);
       connectedAt = nanoTime.getAsLong();
     }
     newChannel.closeFuture().addListener((ChannelFuture closed) -> disconnected(newChannel));
@@ -157,10 +107,10 @@ final class OutboundConnection {
     boolean wasShortLived;
     var wasRecentlyUsed = nanoTime.getAsLong() - lastSentAt < MAX_BACKOFF_NANOS;
     synchronized (this) {
-      if (channel != closedChannel) {
+      if (writer == null || writer.channel() != closedChannel) {
         return;
       }
-      channel = null;
+      writer = null;
       wasShortLived = nanoTime.getAsLong() - connectedAt < MAX_BACKOFF_NANOS;
       if (wasShortLived) {
         backOff(); // The other node may be closing every connection immediately.
@@ -170,7 +120,6 @@ final class OutboundConnection {
         hasFailed = false;
       }
     }
-    discardQueuedFrames();
     if (wasShortLived) {
       warnIfDue("each connection is closed at once");
     } else if (wasRecentlyUsed) {
@@ -204,6 +153,11 @@ final class OutboundConnection {
     onWarning.accept(reason);
   }
 
+  /** Allows the next attempt to connect at once, because the node is known to be running. */
+  synchronized void skipBackoff() {
+    nextConnectAt = nanoTime.getAsLong();
+  }
+
   private void backOff() {
     nextConnectAt = nanoTime.getAsLong() + backoffNanos;
     backoffNanos = Math.min(2 * backoffNanos, MAX_BACKOFF_NANOS);
@@ -211,12 +165,13 @@ final class OutboundConnection {
 
   /** Closes the channel, so that the next message triggers a new connection. */
   void reset() {
-    var currentChannel = channel;
-    if (currentChannel != null) {
+    var current = writer;
+    if (current != null) {
+      current.discardUnsent();
       // Does not wait for the close listener, because with TLS a stuck channel takes some seconds
       // to close.
-      disconnected(currentChannel);
-      currentChannel.close();
+      disconnected(current.channel());
+      current.channel().close();
     }
   }
 
@@ -224,6 +179,10 @@ final class OutboundConnection {
     synchronized (this) {
       isClosed = true;
     }
-    reset();
+    var current = writer;
+    if (current != null) {
+      disconnected(current.channel());
+      current.channel().close();
+    }
   }
 }

@@ -2,6 +2,7 @@ package io.pekkoraft.internal.transport.tcp;
 
 import io.netty.bootstrap.Bootstrap;
 import io.netty.channel.Channel;
+import io.netty.channel.ChannelOption;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.IoEventLoop;
 import io.netty.channel.IoHandlerFactory;
@@ -26,6 +27,9 @@ record Sockets(
     IoHandlerFactory ioHandlers,
     Class<? extends ServerChannel> server,
     Class<? extends Channel> client) {
+
+  private static final long MAX_UNSENT_BYTES = 64 << 10;
+  private static final int NIO_SEND_BUFFER_BYTES = 128 << 10;
 
   static Sockets best() {
     return hasEpoll()
@@ -66,6 +70,18 @@ record Sockets(
   void setTcpUserTimeout(Bootstrap bootstrap, int millis) {
     if (client != NioSocketChannel.class) { // Epoll's classes may be missing.
       bootstrap.option(EpollChannelOption.TCP_USER_TIMEOUT, millis);
+    }
+  }
+
+  /**
+   * Limits the bytes that wait in the operating system, where no heartbeat can overtake them. NIO
+   * can limit only the whole buffer, which also limits the bytes per round trip.
+   */
+  void limitUnsentBytes(Bootstrap bootstrap) {
+    if (client == NioSocketChannel.class) {
+      bootstrap.option(ChannelOption.SO_SNDBUF, NIO_SEND_BUFFER_BYTES);
+    } else {
+      bootstrap.option(EpollChannelOption.TCP_NOTSENT_LOWAT, MAX_UNSENT_BYTES);
     }
   }
 }

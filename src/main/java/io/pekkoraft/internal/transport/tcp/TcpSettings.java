@@ -19,8 +19,6 @@ import org.apache.pekko.actor.Address;
  * @param maxFrameBytes the maximum size of a message, in bytes; from 1 MiB to 1 GiB
  */
 public record TcpSettings(int portOffset, int maxFrameBytes) {
-  /** The maximum number of bytes that wait to be sent to a node. */
-  static final int SEND_BUFFER_BYTES = 4 << 20;
 
   private static final String TRANSPORT = "pekko-raft.node.transport";
   private static final String TCP = "pekko-raft.node.tcp";

@@ -11,7 +11,6 @@ import io.netty.channel.ChannelOption;
 import io.netty.channel.ChannelPipeline;
 import io.netty.channel.ConnectTimeoutException;
 import io.netty.channel.EventLoopGroup;
-import io.netty.channel.WriteBufferWaterMark;
 import io.netty.channel.group.ChannelGroup;
 import io.netty.channel.group.DefaultChannelGroup;
 import io.netty.handler.timeout.ReadTimeoutHandler;
@@ -160,7 +159,9 @@ public final class TcpTransport implements NodeTransport {
 
   private void setUpInbound(ChannelPipeline pipeline) {
     channels.add(pipeline.channel());
-    var connection = new InboundConnection(self, format, listener, processEndDetector);
+    var connection =
+        new InboundConnection(
+            self, format, new Fragments(settings.maxFrameBytes()), listener, processEndDetector);
     pipeline.addLast(
         new ReadTimeoutHandler(READ_TIMEOUT_SECONDS),
         new FrameDecoder(settings.maxFrameBytes(), connection::hasReceivedHello),
@@ -185,11 +186,13 @@ public final class TcpTransport implements NodeTransport {
     if (connection == null) {
       connection = outbound.computeIfAbsent(node, this::newConnection);
     }
-    // Heartbeats and votes may use more of the buffer, so that they are not dropped when entries
-    // fill it. They are sent with bytes == 0, or as coalesced messages.
-    var isUrgent = bytes == 0 || message instanceof NodeMessage.CoalescedMessages;
-    if (connection.isReady(isUrgent)) {
-      connection.send(format.write(message));
+    if (message instanceof NodeMessage.Pong) {
+      connection.skipBackoff();
+    }
+    var lane = Lane.of(message, bytes);
+    var isUrgent = bytes == 0 || lane == Lane.CONTROL;
+    if (connection.isReady(lane, isUrgent)) {
+      connection.send(lane, isUrgent, format.write(message));
     } else {
       listener.notSent(node, message);
     }
@@ -198,7 +201,7 @@ public final class TcpTransport implements NodeTransport {
   @Override
   public boolean isReady(Address node) {
     var connection = outbound.get(node);
-    return connection != null && connection.isReady(false);
+    return connection != null && connection.isReady(Lane.REQUESTS, false);
   }
 
   @Override
@@ -212,7 +215,6 @@ public final class TcpTransport implements NodeTransport {
         new OutboundConnection(
             connection -> connect(node, connection),
             reason -> warnUnreachable(node, reason),
-            TcpSettings.SEND_BUFFER_BYTES,
             System::nanoTime);
     if (isClosed.get()) {
       newConnection.close();
@@ -238,6 +240,7 @@ public final class TcpTransport implements NodeTransport {
   private void connect(
       Address node, InetSocketAddress socketAddress, OutboundConnection connection) {
     var bootstrap = new Bootstrap();
+    sockets.limitUnsentBytes(bootstrap);
     sockets.setTcpUserTimeout(bootstrap, TCP_USER_TIMEOUT_MILLIS);
     bootstrap
         .group(loops.group())
@@ -245,10 +248,6 @@ public final class TcpTransport implements NodeTransport {
         .disableResolver() // Netty's resolver would block the event loop.
         .option(ChannelOption.TCP_NODELAY, true)
         .option(ChannelOption.CONNECT_TIMEOUT_MILLIS, CONNECT_TIMEOUT_MILLIS)
-        .option(
-            ChannelOption.WRITE_BUFFER_WATER_MARK,
-            new WriteBufferWaterMark(
-                TcpSettings.SEND_BUFFER_BYTES / 2, TcpSettings.SEND_BUFFER_BYTES))
         .handler(initializer(this::setUpOutbound))
         .connect(socketAddress, localAddress.orElse(null))
         .addListener(

@@ -16,7 +16,7 @@ class OutboundConnectionTest {
   private final List<String> warnings = new ArrayList<>();
   private final List<OutboundConnection> connectAttempts = new ArrayList<>();
   private final OutboundConnection connection =
-      new OutboundConnection(connectAttempts::add, warnings::add, 1, clock::get);
+      new OutboundConnection(connectAttempts::add, warnings::add, clock::get);
 
   /** Advances the clock, fails a connection attempt, and returns whether that caused a warning. */
   private boolean warnsAfterSeconds(int seconds) {
@@ -44,7 +44,7 @@ class OutboundConnectionTest {
     // The first connection is in use, but is closed soon after it was established.
     var first = new EmbeddedChannel();
     connection.connected(first);
-    connection.send(Unpooled.EMPTY_BUFFER);
+    connection.send(Lane.CONTROL, true, Unpooled.EMPTY_BUFFER);
     first.close();
     assertThat(connectAttempts).isEmpty();
 
@@ -59,7 +59,7 @@ class OutboundConnectionTest {
     var third = new EmbeddedChannel();
     connection.connected(third);
     clock.addAndGet(Duration.ofSeconds(2).toNanos());
-    connection.send(Unpooled.EMPTY_BUFFER);
+    connection.send(Lane.CONTROL, true, Unpooled.EMPTY_BUFFER);
     third.close();
     assertThat(connectAttempts).containsExactly(connection);
   }

@@ -1,5 +1,6 @@
 package io.pekkoraft.internal.transport.tcp;
 
+import static io.pekkoraft.Futures.awaitUntil;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -28,6 +29,7 @@ import io.pekkoraft.internal.transport.NodeMessage.RequestId;
 import io.pekkoraft.internal.transport.NodeMessageSerializer;
 import io.pekkoraft.internal.transport.NodeTransport;
 import io.pekkoraft.tls.Certificates;
+import java.io.DataInputStream;
 import java.io.IOException;
 import java.io.NotSerializableException;
 import java.net.InetAddress;
@@ -294,6 +296,37 @@ class TcpTransportTest {
     }
     n2.received.clear();
     n1.connect(n2);
+  }
+
+  @Test
+  @DisplayName("a ping overtakes the megabytes that wait for a slow receiver")
+  void pingOvertakesBulkData() throws Exception {
+    var slow = new Address("pekko", "nodes", "127.0.0.1", FreePorts.next());
+    var large =
+        new NodeMessage.Reply(n1.address.toString(), new RequestId(1, 1), new byte[1 << 20]);
+    var pingType = 1 + NodeMessageSerializer.MANIFESTS_BY_FRAME_TYPE.indexOf("ping/1");
+    try (var server = new ServerSocket(SETTINGS.port(slow), 1, InetAddress.getLoopbackAddress())) {
+      server.setReceiveBufferSize(32 << 10);
+      n1.transport.send(slow, large, large.content().length);
+      awaitUntil(() -> n1.transport.isReady(slow));
+      try (var in = new DataInputStream(server.accept().getInputStream())) {
+        in.skipNBytes(in.readInt()); // The hello.
+        for (var i = 0; i < 4; i++) {
+          n1.transport.send(slow, large, large.content().length);
+        }
+        in.skipNBytes(in.readInt());
+
+        n1.transport.send(slow, n1.ping(1), 0);
+
+        var bytesUntilPing = 0;
+        byte[] frame;
+        do {
+          frame = in.readNBytes(in.readInt());
+          bytesUntilPing += frame.length;
+        } while (frame[Integer.BYTES] != pingType);
+        assertThat(bytesUntilPing).isLessThan(512 << 10);
+      }
+    }
   }
 
   private NodeMessageSerializer serializer() {

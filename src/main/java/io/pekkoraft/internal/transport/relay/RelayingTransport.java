@@ -1,0 +1,177 @@
+package io.pekkoraft.internal.transport.relay;
+
+import io.pekkoraft.internal.transport.FrameLimits;
+import io.pekkoraft.internal.transport.NodeMessage;
+import io.pekkoraft.internal.transport.NodeMessage.Ping;
+import io.pekkoraft.internal.transport.NodeMessage.Pong;
+import io.pekkoraft.internal.transport.NodeMessage.Relayed;
+import io.pekkoraft.internal.transport.NodeTransport;
+import io.pekkoraft.internal.transport.SendQueueLimits;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import org.apache.pekko.actor.Address;
+
+/**
+ * Adds relaying to a transport. The failure detector's pings drive it: each node that is pinged has
+ * a {@link NodeRoute}. Only such nodes relay for this node, or have their messages relayed. A pong
+ * returns the way that its ping came, so a link that works in one direction counts as broken at
+ * both ends.
+ */
+public final class RelayingTransport implements NodeTransport {
+  private final NodeTransport direct;
+  private final Liveness liveness;
+
+  /** The routes by the addresses of their nodes. */
+  private final Map<String, NodeRoute> routes = new ConcurrentHashMap<>();
+
+  /** The failure detector. */
+  public interface Liveness {
+    boolean isReachable(Address node);
+
+    /** Records a ping that this transport answers itself. */
+    void recordPing(Address from);
+  }
+
+  public RelayingTransport(NodeTransport direct, Liveness liveness) {
+    this.direct = direct;
+    this.liveness = liveness;
+  }
+
+  @Override
+  public void start(Listener listener) {
+    direct.start(new Receiver(listener));
+  }
+
+  @Override
+  public void send(Address node, NodeMessage message, int bytes) {
+    var route = routes.get(node.toString());
+    if (message instanceof Ping ping) {
+      routes
+          .computeIfAbsent(node.toString(), key -> new NodeRoute(direct, node))
+          .ping(ping, liveness.isReachable(node), this::directlyReachable);
+    } else if (route == null || message instanceof Pong) {
+      direct.send(node, message, bytes);
+    } else {
+      route.send(message, bytes);
+    }
+  }
+
+  private List<Address> directlyReachable() {
+    return routes.values().stream()
+        .filter(NodeRoute::isDirect)
+        .map(NodeRoute::node)
+        .filter(liveness::isReachable)
+        .sorted(Address.addressOrdering())
+        .toList();
+  }
+
+  private Address nextHop(Address node) {
+    var route = routes.get(node.toString());
+    return route == null ? node : route.nextHop();
+  }
+
+  @Override
+  public boolean isReady(Address node) {
+    return direct.isReady(nextHop(node));
+  }
+
+  @Override
+  public boolean isConnected(Address node) {
+    return direct.isConnected(nextHop(node));
+  }
+
+  @Override
+  public void reconnect(Address node) {
+    direct.reconnect(node);
+  }
+
+  @Override
+  public void disconnect() {
+    direct.disconnect();
+  }
+
+  @Override
+  public String self() {
+    return direct.self();
+  }
+
+  @Override
+  public long uid() {
+    return direct.uid();
+  }
+
+  @Override
+  public FrameLimits frameLimits() {
+    return direct.frameLimits();
+  }
+
+  @Override
+  public SendQueueLimits sendQueueLimits() {
+    return direct.sendQueueLimits();
+  }
+
+  private final class Receiver implements Listener {
+    private final Listener listener;
+
+    private Receiver(Listener listener) {
+      this.listener = listener;
+    }
+
+    @Override
+    public void received(Object message) {
+      if (message instanceof Relayed relayed) {
+        onRelayed(relayed);
+      } else if (!(message instanceof Pong pong) || isOnRoute(pong)) {
+        listener.received(message);
+      }
+    }
+
+    private boolean isOnRoute(Pong pong) {
+      var route = routes.get(pong.from());
+      return route == null || route.onDirectPong();
+    }
+
+    private void onRelayed(Relayed relayed) {
+      var message = relayed.message();
+      var lastHop = routes.get(relayed.from());
+      var origin = routes.get(message.from());
+      if (lastHop == null || origin == null) {
+        return;
+      }
+      if (!relayed.to().equals(self())) {
+        var target = routes.get(relayed.to());
+        if (lastHop == origin && target != null) {
+          target.sendOver(target.node(), message, relayed.bytes());
+        }
+      } else if (message instanceof Ping ping) {
+        liveness.recordPing(origin.node());
+        origin.sendOver(lastHop.node(), new Pong(self(), uid(), ping.sentAt()), 0);
+      } else if (!(message instanceof Pong pong) || origin.onRelayedPong(lastHop.node(), pong)) {
+        listener.received(message);
+      }
+    }
+
+    @Override
+    public void notSent(Address to, NodeMessage message) {
+      if (!(message instanceof Relayed relayed)) {
+        listener.notSent(to, message);
+      } else if (relayed.message().from().equals(self())) {
+        listener.notSent(routes.get(relayed.to()).node(), relayed.message());
+      }
+    }
+
+    /** If the node answers over a relay, a firewall has refused the connection. */
+    @Override
+    public void processEnded(Address node) {
+      if (nextHop(node).equals(node)) {
+        listener.processEnded(node);
+      }
+    }
+
+    @Override
+    public void malformed(String from, Throwable cause) {
+      listener.malformed(from, cause);
+    }
+  }
+}
