@@ -60,7 +60,8 @@ public class Health implements Extension {
   /**
    * Whether the node should receive requests: its embedded journal is open, its peers are running,
    * have caught up with their groups and know their leaders, and each {@linkplain #require
-   * condition} is met.
+   * condition} is met. An entity group without a quorum does not count while this node reaches most
+   * stores, because no other node could serve that group either.
    */
   public CompletionStage<HealthReport> ready() {
     return reportsOfCheckedPeers()
@@ -94,11 +95,17 @@ public class Health implements Extension {
             reports ->
                 reports.stream()
                     .filter(report -> isVoter(report) || !LocalPeerStatus.isMoving(system, report))
+                    .filter(report -> !isLeftToCondition(report))
                     .toList());
   }
 
   private static boolean isVoter(LocalPeerStatus.PeerReport report) {
     return report.status().filter(RaftStatus::isVoter).isPresent();
+  }
+
+  private boolean isLeftToCondition(LocalPeerStatus.PeerReport report) {
+    return HealthReport.lacksOnlyQuorum(report)
+        && LocalPeerStatus.hasQuorumCondition(system, report);
   }
 
   private List<ReadinessProblem> nodeProblems(List<LocalPeerStatus.PeerReport> reports) {

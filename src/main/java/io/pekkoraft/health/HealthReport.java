@@ -104,9 +104,7 @@ public record HealthReport(boolean isHealthy, int peers, List<String> problems) 
       return externalProblem(report, "has a stalled disk. Check it for other load and for errors.");
     }
     if (status.leader().isEmpty()) {
-      return report.hasQuorum()
-          ? localProblem(report, "knows no leader.")
-          : externalProblem(report, "knows no leader: no quorum of the group can be reached.");
+      return report.hasQuorum() ? localProblem(report, "knows no leader.") : noQuorum(report);
     }
     return status.hasCaughtUp()
         ? Optional.empty()
@@ -117,6 +115,14 @@ public record HealthReport(boolean isHealthy, int peers, List<String> problems) 
                 + " of "
                 + status.catchUpTarget()
                 + ".");
+  }
+
+  static boolean lacksOnlyQuorum(LocalPeerStatus.PeerReport report) {
+    return problem(report).equals(noQuorum(report));
+  }
+
+  private static Optional<ReadinessProblem> noQuorum(LocalPeerStatus.PeerReport report) {
+    return externalProblem(report, "knows no leader: no quorum of the group can be reached.");
   }
 
   private static Optional<ReadinessProblem> localProblem(

@@ -24,6 +24,7 @@ import java.util.Optional;
 import java.util.TreeSet;
 import java.util.concurrent.CompletionStage;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.apache.pekko.Done;
 import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.typed.ActorSystem;
@@ -166,9 +167,11 @@ public final class ClusterPlacement implements Placement {
     return placementView
         .problem()
         .or(this::notFormedProblem)
-        .or(this::unreachableGroupProblem)
         .map(List::of)
-        .orElseGet(this::notStartedProblems);
+        .orElseGet(
+            () ->
+                Stream.concat(unreachableGroupProblem().stream(), notStartedProblems().stream())
+                    .toList());
   }
 
   /** The placement group needs all of its founders to form. */
@@ -203,28 +206,14 @@ public final class ClusterPlacement implements Placement {
         .toList();
   }
 
-  /**
-   * Reports a group whose quorum this node can't reach. Checked only on a node without peers,
-   * because peers report a missing quorum themselves.
-   */
   private Optional<ReadinessProblem> unreachableGroupProblem() {
-    return placementView.ownGroups().isEmpty()
-        ? IntStream.range(0, entities.groups())
-            .filter(group -> !isQuorumReachable(group))
-            .mapToObj(
-                group ->
-                    ReadinessProblem.external(
-                        "This node can't reach a quorum of the peers of group "
-                            + Placement.groupName(group)
-                            + "."))
-            .findFirst()
-        : Optional.empty();
+    return QuorumCondition.problem(
+        IntStream.range(0, entities.groups()).mapToObj(this::peers).toList(), this::isReachable);
   }
 
-  private boolean isQuorumReachable(int group) {
-    var peers = peers(group);
-    var reachable =
-        peers.stream().filter(peer -> nodeOf(peer).flatMap(node::uidOf).isPresent()).count();
-    return 2 * reachable > peers.size();
+  private boolean isReachable(PeerId peer) {
+    return nodeOf(peer)
+        .filter(at -> at.equals(node.address()) || node.uidOf(at).isPresent())
+        .isPresent();
   }
 }

@@ -76,6 +76,13 @@ public final class LocalPeerStatus {
         .isPresent();
   }
 
+  /** Whether a readiness condition, instead of the peer, reports that its quorum is unreachable. */
+  public static boolean hasQuorumCondition(ActorSystem<?> system, PeerReport report) {
+    return RaftNode.find(system)
+        .filter(node -> node.locatorChecksQuorum(report.group()))
+        .isPresent();
+  }
+
   private static boolean hasQuorum(PeerRegistry registry, RaftStatus status) {
     var configuration = status.configuration().configuration();
     var reachable =

@@ -165,4 +165,9 @@ public final class PlacementView implements PeerLocator {
   public Set<Address> clients() {
     return state.contacts();
   }
+
+  @Override
+  public boolean checksQuorums() {
+    return true;
+  }
 }

@@ -1,0 +1,44 @@
+package io.pekkoraft.internal.placement;
+
+import io.pekkoraft.PeerId;
+import io.pekkoraft.health.ReadinessProblem;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Predicate;
+
+/**
+ * Decides whether a node reaches enough peers to be ready. Knowing a leader is not enough, because
+ * a node may receive messages although it can't send any.
+ *
+ * <p>A node that reaches most stores stays ready while some groups have no quorum. Otherwise one
+ * such group would take all nodes, and so all groups, out of the load balancer.
+ */
+final class QuorumCondition {
+  private QuorumCondition() {}
+
+  /**
+   * @param groups the peers of each group. All peers on a store have the same id
+   * @param isReachable whether a peer runs on this node, or its node answers
+   */
+  static Optional<ReadinessProblem> problem(
+      List<List<PeerId>> groups, Predicate<PeerId> isReachable) {
+    var unavailable = groups.stream().filter(peers -> !isMajority(peers, isReachable)).count();
+    var stores = groups.stream().flatMap(List::stream).distinct().sorted().toList();
+    if (unavailable == 0 || unavailable < groups.size() && isMajority(stores, isReachable)) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        ReadinessProblem.external(
+            "This node can't reach a quorum of "
+                + unavailable
+                + " of the "
+                + groups.size()
+                + " entity groups. Check the nodes of the peers "
+                + stores.stream().filter(isReachable.negate()).toList()
+                + ", and the network."));
+  }
+
+  private static boolean isMajority(List<PeerId> peers, Predicate<PeerId> isReachable) {
+    return 2 * peers.stream().filter(isReachable).count() > peers.size();
+  }
+}
