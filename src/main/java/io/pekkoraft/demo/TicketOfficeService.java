@@ -19,10 +19,7 @@ import org.apache.pekko.http.javadsl.server.Directives;
  * Runs the ticket office demo on one node of a cluster in which each node is a separate process.
  */
 final class TicketOfficeService implements DemoService {
-  /**
-   * The maximum size of a request body. The largest request is {@code POST /raft/entities/replace},
-   * which contains an entity's whole state.
-   */
+  /** The maximum size of a request body. */
   static final int MAX_BODY_BYTES = 1024 * 1024;
 
   private static final String USAGE =
