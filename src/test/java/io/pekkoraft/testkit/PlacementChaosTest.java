@@ -2,6 +2,7 @@ package io.pekkoraft.testkit;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.pekkoraft.internal.placement.plan.PlacementTable;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -109,6 +110,30 @@ class PlacementChaosTest {
           majority.forEach(Host::start);
           hosts.runFor(HALF_A_MINUTE);
           assertThat(hosts.host(2).cluster().members()).hasSize(2);
+
+          hosts.settle();
+        });
+  }
+
+  @Test
+  @DisplayName("the groups form although one of their founders is lost during the first start")
+  void founderIsLost() {
+    Hosts.run(
+        1,
+        5,
+        hosts -> {
+          hosts.all().forEach(Host::start);
+          hosts.world().runUntil(() -> hosts.table().version() > 0, HALF_A_MINUTE.toNanos());
+          var founder =
+              hosts.all().stream()
+                  .filter(
+                      host ->
+                          !hosts.groupsOn(host).isEmpty()
+                              && !hosts.groupsOn(host).contains(PlacementTable.GROUP))
+                  .findFirst()
+                  .orElseThrow();
+
+          founder.loseDisk();
 
           hosts.settle();
         });
