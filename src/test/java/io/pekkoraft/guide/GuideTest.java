@@ -258,7 +258,7 @@ class GuideTest {
       awaitOutput(
           "",
           () -> systems.add(AccountNode.start(configs.get(3))),
-          "n1 has 48 replicas, n2 has 48 replicas, n3 has 48 replicas, n4 has 48 replicas");
+          "n1 has 12 replicas, n2 has 12 replicas, n3 has 12 replicas, n4 has 12 replicas");
     } finally {
       terminate(systems);
     }
