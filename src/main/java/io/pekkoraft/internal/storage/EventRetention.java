@@ -17,10 +17,7 @@ import java.util.Deque;
 final class EventRetention {
   private final Deque<EventEntries> eventsWithEntries = new ArrayDeque<>();
 
-  /**
-   * The number of events so far. Events are numbered from 1, so this also identifies the newest
-   * one.
-   */
+  /** The sequence number of the newest event. */
   private long count;
 
   /** The event number of the last {@link StoreEvent.Compacted}; 1 if there is none. */
@@ -42,6 +39,10 @@ final class EventRetention {
    */
   void countEvent() {
     count++;
+  }
+
+  void skipThrough(long sequenceNr) {
+    count = sequenceNr;
   }
 
   void appended(LogIndex first, LogIndex last) {

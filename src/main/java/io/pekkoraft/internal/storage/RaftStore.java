@@ -174,6 +174,7 @@ public record RaftStore(String persistenceId, String journalPluginId, long keepB
 
       @Override
       public long onEvent(long sequenceNr, Object event) {
+        state.skipThrough(sequenceNr - 1);
         state.apply((StoreEvent) event);
         retained.apply(sequenceNr, (StoreEvent) event);
         return RetainedLog.bytesOf(event);
@@ -199,6 +200,7 @@ public record RaftStore(String persistenceId, String journalPluginId, long keepB
     }
 
     private void onRecovered() {
+      state.skipThrough(lastSequenceNr());
       try {
         peer.tell(state.toRecovered(journalLoss.getAsLong()));
       } catch (RuntimeException e) {

@@ -185,7 +185,12 @@ final class RecoveredState {
     last = last.max(through);
   }
 
-  /** How many of the newest events are needed to recover this state. */
+  /** Skips the sequence numbers of events that were deleted, or that the journal has rejected. */
+  void skipThrough(long sequenceNr) {
+    retention.skipThrough(sequenceNr);
+  }
+
+  /** How many of the newest sequence numbers are needed to recover this state. */
   long neededEvents() {
     return retention.neededEvents();
   }

@@ -29,8 +29,10 @@ import io.pekkoraft.internal.storage.StoreEvent.GroupForced;
 import io.pekkoraft.internal.storage.StoreEvent.LogTruncated;
 import io.pekkoraft.internal.storage.StoreEvent.TermStarted;
 import io.pekkoraft.internal.storage.StoreEvent.VoteCast;
+import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -42,25 +44,40 @@ import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.persistence.testkit.PersistenceTestKitPlugin;
 import org.apache.pekko.persistence.testkit.javadsl.PersistenceTestKit;
 import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.io.TempDir;
 
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class RaftStoreTest {
   private static final AtomicInteger STORE_COUNTER = new AtomicInteger();
   private static final PeerId P2 = PeerId.of("p2");
 
-  private final ActorTestKit kit =
-      ActorTestKit.create(
-          PersistenceTestKitPlugin.getInstance().config().withFallback(ConfigFactory.load()));
-  private final PersistenceTestKit journal = PersistenceTestKit.create(kit.system());
+  private ActorTestKit kit;
+  private PersistenceTestKit journal;
+  private String journalPluginId;
   private String persistenceId;
   private long keepBytes;
   private TestProbe<SelfMessage> peer;
   private ActorRef<RaftStore.Command> store;
   private ActorRef<Void> parent;
+
+  @BeforeAll
+  void startSystem(@TempDir Path directory) {
+    // The wrong serializer makes the embedded journal reject a LeasePromised.
+    var binding =
+        "pekko.actor.serialization-bindings.\"" + StoreEvent.LeasePromised.class.getName() + "\"";
+    var settings = Map.of("pekko-raft.journal.dir", directory.toString(), binding, "bytes");
+    kit =
+        ActorTestKit.create(
+            ConfigFactory.parseMap(settings)
+                .withFallback(PersistenceTestKitPlugin.getInstance().config())
+                .withFallback(ConfigFactory.load()));
+    journal = PersistenceTestKit.create(kit.system());
+  }
 
   @AfterAll
   void shutdown() {
@@ -70,6 +87,7 @@ class RaftStoreTest {
   @BeforeEach
   void open() {
     keepBytes = 0;
+    journalPluginId = "pekko.persistence.testkit.journal";
     persistenceId = "store-" + STORE_COUNTER.incrementAndGet();
     peer = kit.createTestProbe();
     start();
@@ -81,7 +99,7 @@ class RaftStoreTest {
 
   private void start(long journalLoss) {
     var spawned = new CompletableFuture<ActorRef<RaftStore.Command>>();
-    var raftStore = new RaftStore(persistenceId, "pekko.persistence.testkit.journal", keepBytes);
+    var raftStore = new RaftStore(persistenceId, journalPluginId, keepBytes);
     parent =
         kit.spawn(
             Behaviors.setup(
@@ -345,6 +363,28 @@ class RaftStoreTest {
     write(4, compacted(LogIndex.of(2)));
     awaitEventsInJournal(1);
     expectStored(4);
+  }
+
+  @Test
+  @DisplayName("§7 no needed event is deleted after a rejected write has used up a sequence number")
+  void deletionAfterRejectedWrite() {
+    expectRecovered();
+    journalPluginId = "pekko-raft.local-journal";
+    restartKeeping(0);
+    var compacted = compacted(LogIndex.of(1));
+    write(1, entries(LogIndex.of(1), 1), compacted, entries(LogIndex.of(2), 1));
+    write(2, new StoreEvent.LeasePromised(1));
+    expectStored(1);
+    expectFailure();
+
+    restartKeeping(0);
+    write(1, compacted);
+    write(2, entries(LogIndex.of(3), 1)); // Reaches the journal after the deletion.
+    expectStored(2);
+    kit.stop(parent);
+    start();
+
+    assertThat(expectRecovered().entries()).hasSize(2);
   }
 
   private boolean isCompleteAfterRestart(long journalLoss, StoreEvent... written) {
