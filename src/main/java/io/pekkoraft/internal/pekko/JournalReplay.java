@@ -21,10 +21,10 @@ public final class JournalReplay extends AbstractActorWithTimers {
   private static final long PAGE_BYTES = 1024 * 1024;
   private static final int FIRST_PAGE_EVENTS = 16;
   private static final int MAX_PAGE_EVENTS = 256;
-  private static final Duration PAGE_TIMEOUT = Duration.ofMinutes(1);
 
   private final Range range;
   private final Listener listener;
+  private final Duration pageTimeout;
   private final Set<String> writers = new TreeSet<>();
   private String writer = "";
   private long lastSequenceNr;
@@ -55,6 +55,10 @@ public final class JournalReplay extends AbstractActorWithTimers {
   private JournalReplay(Range range, Listener listener) {
     this.range = range;
     this.listener = listener;
+    this.pageTimeout =
+        Persistence.get(getContext().getSystem())
+            .journalConfigFor(range.journalPluginId(), ConfigFactory.empty())
+            .getDuration("recovery-event-timeout");
   }
 
   public static Props props(Range range, Listener listener) {
@@ -92,8 +96,10 @@ public final class JournalReplay extends AbstractActorWithTimers {
                         "The journal has not replayed the next events of "
                             + range.persistenceId()
                             + " within "
-                            + PAGE_TIMEOUT.toSeconds()
-                            + " s. Check its disk or database")))
+                            + pageTimeout.toMillis()
+                            + " ms. Check its disk or database, or increase "
+                            + range.journalPluginId()
+                            + ".recovery-event-timeout")))
         .build();
   }
 
@@ -132,7 +138,7 @@ public final class JournalReplay extends AbstractActorWithTimers {
   }
 
   private void request(long from, long to, long maxEvents) {
-    getTimers().startSingleTimer(PageTimeout.class, new PageTimeout(), PAGE_TIMEOUT);
+    getTimers().startSingleTimer(PageTimeout.class, new PageTimeout(), pageTimeout);
     Persistence.get(getContext().getSystem())
         .journalFor(range.journalPluginId(), ConfigFactory.empty())
         .tell(

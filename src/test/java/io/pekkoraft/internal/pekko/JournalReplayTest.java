@@ -3,12 +3,14 @@ package io.pekkoraft.internal.pekko;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.typesafe.config.ConfigFactory;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.LongStream;
 import org.apache.pekko.actor.AbstractActor;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
+import org.apache.pekko.actor.testkit.typed.javadsl.ManualTime;
 import org.apache.pekko.actor.testkit.typed.javadsl.TestProbe;
 import org.apache.pekko.actor.typed.javadsl.Adapter;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
@@ -21,7 +23,14 @@ import org.junit.jupiter.api.Test;
 class JournalReplayTest {
   private static final ActorTestKit KIT =
       ActorTestKit.create(
-          ConfigFactory.parseMap(Map.of("probed.class", ProbedJournal.class.getName())));
+          ConfigFactory.parseMap(
+                  Map.of(
+                      "probed.class",
+                      ProbedJournal.class.getName(),
+                      "probed.recovery-event-timeout",
+                      "5 minutes"))
+              .withFallback(ManualTime.config())
+              .withFallback(ConfigFactory.load()));
   private static final TestProbe<JournalProtocol.ReplayMessages> JOURNAL = KIT.createTestProbe();
 
   private final TestProbe<Object> outcome = KIT.createTestProbe();
@@ -108,5 +117,20 @@ class JournalReplayTest {
     List.of("a", "b", "a").forEach(this::answerWithEventsOf);
     assertThat(outcome.expectMessageClass(IllegalStateException.class))
         .hasMessageContaining("Two processes");
+  }
+
+  @Test
+  @DisplayName("a page may take as long as the journal's recovery-event-timeout")
+  void timeout() {
+    var time = ManualTime.get(KIT.system());
+    startReplay();
+    JOURNAL.receiveMessage();
+
+    time.timePasses(Duration.ofMinutes(4));
+    outcome.expectNoMessage();
+    time.timePasses(Duration.ofMinutes(1));
+    assertThat(outcome.expectMessageClass(IllegalStateException.class))
+        .hasMessageContaining("300000 ms")
+        .hasMessageContaining("probed.recovery-event-timeout");
   }
 }
