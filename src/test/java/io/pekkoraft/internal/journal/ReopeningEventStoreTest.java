@@ -146,4 +146,19 @@ class ReopeningEventStoreTest {
       assertThat(restarted.lastLoss()).isNotZero();
     }
   }
+
+  @Test
+  @DisplayName("a store that can't write its manifest, as on a full disk, continues when it can")
+  void unwritableManifest() throws IOException {
+    await(append(1));
+    var obstacle = Files.createDirectory(directory.resolve(Manifest.FILE + ".new"));
+    reopening.ifOpen().orElseThrow().maintain();
+    assertThatThrownBy(() -> await(append(2))).hasMessageContaining("free space");
+
+    Files.delete(obstacle);
+    await(append(2));
+
+    assertThat(read()).containsExactly(1L, 2L);
+    assertThat(reopening.ifOpen().orElseThrow().lastLoss()).isZero();
+  }
 }
