@@ -287,11 +287,11 @@ class PeerFailureTest {
   void failsToStartTwice() {
     var broken =
         ActorTestKit.create(
-            ConfigFactory.parseString("pekko-raft.blocking-dispatcher = null")
+            ConfigFactory.parseString("pekko-raft.snapshot-dispatcher = null")
                 .withFallback(ConfigFactory.load("in-memory.conf")));
     try {
       var probe = broken.<StatusReply<Long>>createTestProbe();
-      LoggingTestKit.error("Dispatcher [pekko-raft.blocking-dispatcher] not configured")
+      LoggingTestKit.error("Dispatcher [pekko-raft.snapshot-dispatcher] not configured")
           .withOccurrences(2)
           .expect(
               broken.system(),

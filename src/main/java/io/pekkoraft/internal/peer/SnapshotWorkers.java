@@ -23,7 +23,7 @@ public record SnapshotWorkers(
     var cancellationFlag = new CancellationFlag();
     var self = context.getSelf();
     var store = setup.environment().snapshots();
-    var dispatcher = RaftDispatchers.BLOCKING;
+    var dispatcher = RaftDispatchers.SNAPSHOTS;
     @SuppressWarnings("unchecked") // The format matches the type of the machine's state.
     var format = (SnapshotFormat<Object>) setup.format();
     var peerName = setup.group() + "/" + setup.id();

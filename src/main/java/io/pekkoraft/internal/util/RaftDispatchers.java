@@ -15,12 +15,13 @@ public final class RaftDispatchers {
   /** For peers, and for other actors and callbacks that must not block. */
   public static final DispatcherSelector PEERS = DispatcherSelector.fromConfig(PEERS_ID);
 
-  /**
-   * For tasks that block, such as snapshots. The pool is bounded, so they must not wait for each
-   * other.
-   */
+  /** For tasks that block briefly. The pool is bounded, so they must not wait for each other. */
   public static final DispatcherSelector BLOCKING =
       DispatcherSelector.fromConfig("pekko-raft.blocking-dispatcher");
+
+  /** For snapshots, which may occupy all threads of their pool for minutes. */
+  public static final DispatcherSelector SNAPSHOTS =
+      DispatcherSelector.fromConfig("pekko-raft.snapshot-dispatcher");
 
   /**
    * For the entity region, which runs serializers of the application and must not delay peers.

@@ -3,7 +3,6 @@ package io.pekkoraft.internal.util;
 import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.pekkoraft.RaftSettings;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
@@ -17,8 +16,7 @@ class RaftDispatchersTest {
     var kit = ActorTestKit.create();
     var releaseSnapshots = new CompletableFuture<Void>();
     try {
-      var settings = RaftSettings.create(kit.system()).snapshots();
-      var snapshotDispatcher = kit.system().dispatchers().lookup(RaftDispatchers.PEERS);
+      var snapshotDispatcher = kit.system().dispatchers().lookup(RaftDispatchers.SNAPSHOTS);
       for (var i = 0; i < 100; i++) {
         snapshotDispatcher.execute(releaseSnapshots::join);
       }
