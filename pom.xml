@@ -59,7 +59,7 @@
         <scope>import</scope>
       </dependency>
       <dependency>
-        <!-- The JDBC journal of the demo depends on an older version than that of Pekko's scala-library. -->
+        <!-- The JDBC journal of the tests depends on an older version than that of Pekko's scala-library. -->
         <groupId>org.scala-lang</groupId>
         <artifactId>scala-reflect</artifactId>
         <version>2.13.18</version>
@@ -184,20 +184,20 @@
       <artifactId>pekko-persistence-query_${scala.binary.version}</artifactId>
       <optional>true</optional>
     </dependency>
+
+    <!-- Tests. -->
     <dependency>
       <groupId>org.apache.pekko</groupId>
       <artifactId>pekko-persistence-jdbc_${scala.binary.version}</artifactId>
       <version>${pekko-persistence-jdbc.version}</version>
-      <optional>true</optional>
+      <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>com.h2database</groupId>
       <artifactId>h2</artifactId>
       <version>${h2.version}</version>
-      <optional>true</optional>
+      <scope>test</scope>
     </dependency>
-
-    <!-- Tests. -->
     <dependency>
       <groupId>org.junit.jupiter</groupId>
       <artifactId>junit-jupiter</artifactId>
@@ -429,14 +429,6 @@
                     <exclude>module-info.class</exclude>
                     <exclude>META-INF/versions/*/module-info.class</exclude>
                     <exclude>META-INF/io.netty.versions.properties</exclude>
-                  </excludes>
-                </filter>
-                <filter>
-                  <!-- scala-library has files of the same names, which cover both jars. -->
-                  <artifact>org.scala-lang:scala-reflect</artifact>
-                  <excludes>
-                    <exclude>LICENSE</exclude>
-                    <exclude>NOTICE</exclude>
                   </excludes>
                 </filter>
               </filters>

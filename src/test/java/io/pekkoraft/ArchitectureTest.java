@@ -298,13 +298,13 @@ class ArchitectureTest {
               "io.pekkoraft.internal.storage",
               "io.pekkoraft.persistence..")
           .and()
-          .doNotHaveFullyQualifiedName("io.pekkoraft.demo.PlainTicketOffice")
+          .resideOutsideOfPackage("io.pekkoraft.demo")
           .should()
           .dependOnClassesThat(
               resideInAPackage("org.apache.pekko.persistence..").and(not(PARTS_OF_ENTITIES)))
           .because(
-              "only RaftStore and the journal plugin persist; PlainTicketOffice is the demo's"
-                  + " baseline without Raft");
+              "only RaftStore and the journal plugin persist; the demo is an application of the"
+                  + " plugins");
 
   static final ArchRule THE_JOURNAL_DOES_NOT_DEPEND_ON_RAFT =
       noClasses()
@@ -319,15 +319,6 @@ class ArchitectureTest {
                               "io.pekkoraft.journal",
                               "io.pekkoraft.internal.journal",
                               "io.pekkoraft.internal.files"))));
-
-  static final ArchRule ONLY_THE_DEMO_USES_A_DATABASE =
-      noClasses()
-          .that()
-          .resideOutsideOfPackage("io.pekkoraft.demo")
-          .should()
-          .dependOnClassesThat()
-          .resideInAnyPackage("org.h2..", "java.sql..")
-          .because("H2 is an optional dependency, which the library does not need");
 
   static final ArchRule ONLY_THE_KEY_VALUE_STORE_USES_ROCKSDB =
       noClasses()

@@ -53,7 +53,7 @@ final class DemoCommand implements Runnable {
     LoggerFactory.getILoggerFactory();
     try {
       if (sharding) {
-        System.out.println("Starting the ticket office: its nodes and a database ...");
+        System.out.println("Starting the nodes of the ticket office ...");
         TicketOfficeDemo.start(config());
       } else {
         System.out.println("Starting the key-value store: three peers ...");

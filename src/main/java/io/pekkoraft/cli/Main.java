@@ -26,7 +26,6 @@ import picocli.CommandLine.ScopeType;
     subcommands = {
       DemoCommand.class,
       NodeCommand.class,
-      DatabaseCommand.class,
       CtlCommand.class,
       JournalCommand.class,
       AutoComplete.GenerateCompletion.class

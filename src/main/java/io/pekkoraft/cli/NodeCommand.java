@@ -66,11 +66,10 @@ final class NodeCommand implements Runnable {
 
   @Option(
       names = "--plain",
-      paramLabel = "JDBC-URL",
       description =
-          "With --sharding: also runs the ticket office with plain (not replicated) entities, which"
-              + " are stored in this database. Start the database with `pekko-raft database`.")
-  private String plainJdbcUrl;
+          "With --sharding: also runs shows on plain Pekko Cluster Sharding over the replicated"
+              + " journal, and turns Pekko's split brain resolver on.")
+  private boolean plain;
 
   @Override
   public void run() {
@@ -86,7 +85,7 @@ final class NodeCommand implements Runnable {
               Optional.ofNullable(config),
               joins,
               sharding,
-              Optional.ofNullable(plainJdbcUrl)));
+              plain));
     } catch (StartupException | ConfigException | IllegalArgumentException e) {
       throw new CommandException(ExitCode.FAILED, "The node can't start: " + e.getMessage());
     }

@@ -21,8 +21,7 @@ import java.util.regex.Pattern;
  * @param config an optional configuration file
  * @param joins whether this node is added to an existing group
  * @param sharding whether to run the ticket office instead of the key-value store
- * @param plainJdbcUrl the JDBC URL of the database for the ticket office's plain (not replicated)
- *     entities; empty if the node runs no such entities
+ * @param plain whether the ticket office also runs shows on Pekko Cluster Sharding
  */
 public record NodeArguments(
     PeerId id,
@@ -32,7 +31,7 @@ public record NodeArguments(
     Optional<Path> config,
     boolean joins,
     boolean sharding,
-    Optional<String> plainJdbcUrl) {
+    boolean plain) {
   /** A network address. */
   public record HostPort(String host, int port) {
     /** A host name or an IP address, with or without brackets. */
@@ -73,8 +72,7 @@ public record NodeArguments(
 
   /**
    * @throws IllegalArgumentException when {@code cluster} lacks {@code id}, when both {@code joins}
-   *     and {@code sharding} are set, or when {@code plainJdbcUrl} is given without {@code
-   *     sharding}
+   *     and {@code sharding} are set, or when {@code plain} is set without {@code sharding}
    */
   public NodeArguments {
     cluster = Collections.unmodifiableMap(new LinkedHashMap<>(cluster));
@@ -93,7 +91,7 @@ public record NodeArguments(
           "--join can't be used with --sharding, where a new node gets its replicas automatically."
               + " Remove --join.");
     }
-    if (plainJdbcUrl.isPresent() && !sharding) {
+    if (plain && !sharding) {
       throw new IllegalArgumentException(
           "--plain requires --sharding. Add --sharding, or remove --plain.");
     }

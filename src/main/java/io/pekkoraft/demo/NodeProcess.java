@@ -59,7 +59,12 @@ public final class NodeProcess {
     HostNameCheck.create().await(bindHost.isEmpty() ? ownAddress.host() : bindHost);
     try {
       return ActorSystem.create(Behaviors.empty(), SYSTEM_NAME, config);
+    } catch (JournalException.NotOpened | JournalException.Damaged e) {
+      throw new StartupException(e.getMessage() + ".", e);
     } catch (RuntimeException e) {
+      if (StartupException.isFromExtension(e)) {
+        throw StartupException.of(e);
+      }
       if (!isBindFailure(e)) {
         throw e;
       }

@@ -166,11 +166,12 @@ final class NodesRoute extends AdminDirectives {
     return node.countPeers(STATUS_TIMEOUT)
         .thenApply(
             peers -> {
-              if (!node.isReady() || !peers.areAllServing()) {
+              if (!node.isReady()) {
                 json.put("state", Phase.STARTING.name().toLowerCase(Locale.ROOT));
               }
               return json.put("replicas", peers.expected())
                   .put("leads", peers.leading())
+                  .put("withoutLeader", peers.expected() - peers.serving())
                   .put("ifKilled", consequenceOfKill(id));
             });
   }

@@ -21,9 +21,9 @@ import org.apache.pekko.persistence.typed.javadsl.EventSourcedBehaviorWithEnforc
 import org.apache.pekko.persistence.typed.javadsl.ReplyEffect;
 
 /**
- * The entity that sells the seats of one show, implemented without Pekko Raft for comparison with
- * {@link TicketOffice}. It is an event-sourced actor that Pekko Cluster Sharding runs on one node.
- * Its events are stored in a database that all nodes share.
+ * The entity that sells the seats of one show, written only against Pekko's API, for comparison
+ * with {@link TicketOffice}. It is an event-sourced actor that Pekko Cluster Sharding runs on one
+ * node. The configuration alone puts its events into the replicated journal.
  */
 final class PlainTicketOffice
     extends EventSourcedBehaviorWithEnforcedReplies<Command, Event, Show> {
@@ -36,17 +36,6 @@ final class PlainTicketOffice
   /** Lets Pekko Cluster Sharding place shows on this node. */
   static void start(ClusterSharding sharding) {
     sharding.init(Entity.of(KEY, context -> new PlainTicketOffice(context.getEntityId())));
-  }
-
-  @Override
-  public String journalPluginId() {
-    return "jdbc-journal";
-  }
-
-  /** Snapshots are disabled, because a show has few events. */
-  @Override
-  public String snapshotPluginId() {
-    return "pekko.persistence.no-snapshot-store";
   }
 
   @Override

@@ -55,7 +55,7 @@ interface Shows {
   enum Variant {
     /** {@link TicketOffice}: replicated entities. */
     REPLICATED,
-    /** {@link PlainTicketOffice}: event-sourced actors with a database. */
+    /** {@link PlainTicketOffice}: event-sourced actors on Pekko Cluster Sharding. */
     PLAIN;
 
     /** The name in the HTTP interface. */

@@ -2,10 +2,11 @@ package io.pekkoraft.demo;
 
 import io.pekkoraft.http.RaftHttp.ProbesBindException;
 import io.pekkoraft.internal.util.Causes;
+import java.util.Objects;
 
 /**
- * Thrown when a demo, a node or the demo's database can't start. The message is written for the
- * operator, and completes a sentence such as "The demo can't start: ...".
+ * Thrown when a demo or a node can't start. The message is written for the operator, and completes
+ * a sentence such as "The demo can't start: ...".
  */
 public final class StartupException extends Exception {
   private static final long serialVersionUID = 1L;
@@ -36,5 +37,19 @@ public final class StartupException extends Exception {
     return root.getMessage() == null
         ? root.getClass().getSimpleName()
         : root.getMessage().replaceFirst("^\\[.*?\\] ", "");
+  }
+
+  /** Takes the message of the failure, or that of its cause if an extension has failed to load. */
+  static StartupException of(Throwable failure) {
+    return isFromExtension(failure)
+        ? of(failure.getCause())
+        : new StartupException(
+            Objects.requireNonNullElse(failure.getMessage(), failure.toString()), failure);
+  }
+
+  /** Whether Pekko has wrapped the failure of an extension, such as the replicated journal. */
+  static boolean isFromExtension(Throwable failure) {
+    return failure.getCause() != null
+        && String.valueOf(failure.getMessage()).startsWith("While trying to load extension");
   }
 }

@@ -22,10 +22,7 @@ final class TicketOfficeConfig {
     var cluster = cluster(seeds, arguments.id().value());
     // A node has at most one replica of a group.
     var replicas = Math.min(seeds.size(), ConfigFactory.load().getInt(REPLICAS));
-    return arguments
-        .plainJdbcUrl()
-        .map(jdbcUrl -> cluster.withFallback(plainShows(jdbcUrl)))
-        .orElse(cluster)
+    return (arguments.plain() ? cluster.withFallback(plainShows()) : cluster)
         .withFallback(ConfigFactory.parseMap(Map.of(REPLICAS, replicas)))
         .withFallback(ConfigFactory.parseResources("ticket-office-node.conf"));
   }
@@ -46,14 +43,12 @@ final class TicketOfficeConfig {
   }
 
   /**
-   * The settings of {@link PlainTicketOffice}: its database, and Pekko's split brain resolver,
-   * because Cluster Sharding restarts the entities of a failed node only after the node was downed.
+   * The settings of {@link PlainTicketOffice}: Pekko's split brain resolver, because Cluster
+   * Sharding restarts the entities of a failed node only after the node was downed.
    */
-  static Config plainShows(String jdbcUrl) {
+  static Config plainShows() {
     return ConfigFactory.parseMap(
         Map.of(
-            "pekko-persistence-jdbc.shared-databases.slick.db.url",
-            jdbcUrl,
             "pekko.cluster.downing-provider-class",
             "org.apache.pekko.cluster.sbr.SplitBrainResolverProvider"));
   }

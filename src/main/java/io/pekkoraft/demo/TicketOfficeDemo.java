@@ -6,7 +6,6 @@ import io.pekkoraft.http.RaftHttp;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Locale;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -41,30 +40,26 @@ public final class TicketOfficeDemo {
   private static final Duration WARM_UP_TIMEOUT = Duration.ofSeconds(20);
 
   private final Config config;
-  private final TicketDatabase database;
   private final ActorSystem<Void> httpSystem;
   private final TicketOfficeNodes nodes;
   private final OutageMeasurements outageMeasurements;
   private ServerBinding binding;
 
-  private TicketOfficeDemo(Config config, TicketDatabase database) {
+  private TicketOfficeDemo(Config config) {
     this.config = config;
-    this.database = database;
     this.httpSystem = ActorSystem.create(Behaviors.empty(), "http-server", config);
-    this.nodes = createNodes(config, database, httpSystem);
+    this.nodes = createNodes(config, httpSystem);
     this.outageMeasurements = new OutageMeasurements(httpSystem, nodes);
     CoordinatedShutdown.get(httpSystem)
-        .addTask(CoordinatedShutdown.PhaseServiceStop(), "stop-nodes", this::stopNodes);
+        .addTask(CoordinatedShutdown.PhaseServiceStop(), "stop-nodes", nodes::terminate);
   }
 
-  private static TicketOfficeNodes createNodes(
-      Config config, TicketDatabase database, ActorSystem<Void> httpSystem) {
+  private static TicketOfficeNodes createNodes(Config config, ActorSystem<Void> httpSystem) {
     try {
       return new TicketOfficeNodes(
-          config, database.url(), httpSystem.dispatchers().lookup(DispatcherSelector.blocking()));
+          config, httpSystem.dispatchers().lookup(DispatcherSelector.blocking()));
     } catch (RuntimeException e) { // For example because no port is free.
       httpSystem.terminate();
-      database.close();
       throw e;
     }
   }
@@ -75,8 +70,7 @@ public final class TicketOfficeDemo {
    * @throws StartupException if the demo can't start; nothing is left running
    */
   public static TicketOfficeDemo start(Config config) throws StartupException {
-    var data = Path.of(config.getString("pekko-raft.journal.dir"));
-    var demo = new TicketOfficeDemo(config, TicketDatabase.open(data.resolve("plain")));
+    var demo = new TicketOfficeDemo(config);
     try {
       demo.start();
       return demo;
@@ -114,8 +108,7 @@ public final class TicketOfficeDemo {
               + " s. Check the log for the reason.",
           cause);
     }
-    return new StartupException(
-        Objects.requireNonNullElse(cause.getMessage(), cause.toString()), cause);
+    return StartupException.of(cause);
   }
 
   private ServerBinding bind() throws StartupException {
@@ -126,6 +119,7 @@ public final class TicketOfficeDemo {
                 new RetryingShows(nodes, Variant.REPLICATED),
                 Optional.of(new RetryingShows(nodes, Variant.PLAIN)),
                 TicketOfficeRoutes.WITH_NODE_CONTROL),
+            SalesRoute.of(() -> nodes.running().map(TicketOfficeNode::sales)),
             new NodesRoute(nodes, outageMeasurements).route());
     var serverBinding = Demo.bind(httpSystem, route, TicketOfficeService.MAX_BODY_BYTES);
     serverBinding.addToCoordinatedShutdown(HARD_TERMINATION_DEADLINE, httpSystem);
@@ -148,7 +142,8 @@ public final class TicketOfficeDemo {
 
           %1$s/                        seats, nodes and outages, in a browser
           %1$s/shows/{show}            the sold seats; POST, DELETE on /seats/{seat}?customer=NAME
-          %1$s/plain/shows/{show}      the same shows as plain sharded entities with a database
+          %1$s/plain/shows/{show}      the same shows on plain Pekko Cluster Sharding
+          %1$s/sales                   the sales of all shows, from a projection
           %1$s/demo/nodes/n1/kill      POST kills n1, as a crash would; POST n1/start restarts it
           %1$s/demo/nodes              the nodes, each with its own dashboard; POST adds one
           %1$s/demo/outages            how long both variants were unavailable after a kill
@@ -163,21 +158,9 @@ public final class TicketOfficeDemo {
     return binding.localAddress().getPort();
   }
 
-  /**
-   * Stops the HTTP server, the nodes and the database. The result completes when all have stopped.
-   */
+  /** Stops the HTTP server and the nodes. The result completes when all have stopped. */
   public CompletionStage<Done> stop() {
     httpSystem.terminate();
     return httpSystem.getWhenTerminated();
-  }
-
-  private CompletionStage<Done> stopNodes() {
-    return nodes
-        .terminate()
-        .thenApply(
-            terminated -> {
-              database.close();
-              return terminated;
-            });
   }
 }

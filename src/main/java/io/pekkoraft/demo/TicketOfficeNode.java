@@ -39,6 +39,7 @@ final class TicketOfficeNode {
 
   private final ActorSystem<Void> system;
   private final Map<Variant, Shows> shows;
+  private final SalesProjection sales;
   private final CompletionStage<Done> ready;
   private final CompletableFuture<String> adminUrl;
   private final CompletableFuture<Done> joined = new CompletableFuture<>();
@@ -60,6 +61,7 @@ final class TicketOfficeNode {
     }
     shows =
         Map.of(Variant.REPLICATED, Shows.replicated(system), Variant.PLAIN, Shows.plain(system));
+    sales = new SalesProjection(system);
     Cluster.get(system).registerOnMemberUp(() -> joined.complete(Done.done()));
   }
 
@@ -139,6 +141,10 @@ final class TicketOfficeNode {
     return RaftSharding.get(system).placement();
   }
 
+  SalesProjection sales() {
+    return sales;
+  }
+
   /** The cluster, as this node sees it. */
   Cluster cluster() {
     return Cluster.get(system);
@@ -151,11 +157,7 @@ final class TicketOfficeNode {
    * @param serving the number of peers that know their leader, or are being moved
    * @param expected the number of peers that should run on the node
    */
-  record PeerCounts(int leading, int serving, int expected) {
-    boolean areAllServing() {
-      return serving == expected;
-    }
-  }
+  record PeerCounts(int leading, int serving, int expected) {}
 
   /**
    * Counts the node's peers. A peer that does not reply within {@code timeout} counts as neither

@@ -62,11 +62,10 @@ final class TicketOfficeNodes {
    * @param config the configuration that all nodes share. Each node has a subdirectory of {@code
    *     pekko-raft.journal.dir}; a node whose subdirectory exists from an earlier run is part of
    *     the demo again
-   * @param jdbcUrl the URL of the database for {@link PlainTicketOffice}
    * @param blockingExecutor the executor that starts nodes
    */
-  TicketOfficeNodes(Config config, String jdbcUrl, Executor blockingExecutor) {
-    this.config = sharedConfig(config, jdbcUrl);
+  TicketOfficeNodes(Config config, Executor blockingExecutor) {
+    this.config = sharedConfig(config);
     this.blockingExecutor = blockingExecutor;
     this.data = Path.of(config.getString("pekko-raft.journal.dir"));
     IDS.stream().filter(id -> Files.isDirectory(data.resolve(id))).forEach(this::addSlot);
@@ -75,9 +74,9 @@ final class TicketOfficeNodes {
     }
   }
 
-  private static Config sharedConfig(Config config, String jdbcUrl) {
+  private static Config sharedConfig(Config config) {
     return ConfigFactory.defaultOverrides()
-        .withFallback(TicketOfficeConfig.plainShows(jdbcUrl))
+        .withFallback(TicketOfficeConfig.plainShows())
         .withFallback(ConfigFactory.parseResources("ticket-office-demo.conf"))
         .withFallback(config);
   }

@@ -29,7 +29,7 @@ final class TicketOfficeRoutes {
 
   /**
    * @param system the actor system whose {@code pekko-raft.client.timeout} limits each request
-   * @param plain the shows of {@link PlainTicketOffice}; empty without a database
+   * @param plain the shows of {@link PlainTicketOffice}; empty if they do not run
    */
   static Route of(
       ActorSystem<?> system, Shows replicated, Optional<Shows> plain, boolean nodeControl) {
@@ -55,7 +55,14 @@ final class TicketOfficeRoutes {
 
     private static final List<String> FILES =
         List.of(
-            INDEX, "office.css", "office.js", "seats.js", "nodes.js", "outages.js", "ticket.svg");
+            INDEX,
+            "office.css",
+            "office.js",
+            "seats.js",
+            "nodes.js",
+            "outages.js",
+            "sales.js",
+            "ticket.svg");
 
     private final StaticFiles files = new StaticFiles(TicketOfficePage.class, FILES);
     private final String features;

@@ -9,6 +9,7 @@ import io.pekkoraft.sharding.javadsl.RaftSharding;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
 import org.apache.pekko.Done;
 import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.typed.ActorSystem;
@@ -27,13 +28,13 @@ final class TicketOfficeService implements DemoService {
         %1$s/               the seats of a show, in a browser
         %1$s/shows/{show}   the sold seats; POST, DELETE on /seats/{seat}?customer=NAME;
                             with --plain, also /plain/shows/{show}
+        %1$s/sales          the sales of all shows, from a projection
         %1$s/dashboard      the Raft groups of the shows
         %1$s/raft/placement the replicas and leaders on each node
       """;
 
   @Override
-  public Running start(ActorSystem<?> system, NodeArguments arguments, Map<PeerId, Address> nodes)
-      throws StartupException {
+  public Running start(ActorSystem<?> system, NodeArguments arguments, Map<PeerId, Address> nodes) {
     RaftSharding.get(system)
         .init(TicketOffice.entity())
         .whenComplete(
@@ -49,21 +50,21 @@ final class TicketOfficeService implements DemoService {
               }
             });
     var plain = startPlainShows(system, arguments);
+    var sales = new SalesProjection(system);
     var route =
         Directives.concat(
             TicketOfficeRoutes.of(
                 system, Shows.replicated(system), plain, TicketOfficeRoutes.WITHOUT_NODE_CONTROL),
+            SalesRoute.of(() -> Stream.of(sales)),
             TicketOfficeAdmin.of(system));
     return new Running(
         route, MAX_BODY_BYTES, USAGE, () -> CompletableFuture.completedStage(Done.done()));
   }
 
-  private static Optional<Shows> startPlainShows(ActorSystem<?> system, NodeArguments arguments)
-      throws StartupException {
-    if (arguments.plainJdbcUrl().isEmpty()) {
+  private static Optional<Shows> startPlainShows(ActorSystem<?> system, NodeArguments arguments) {
+    if (!arguments.plain()) {
       return Optional.empty();
     }
-    TicketDatabase.requireReachable(arguments.plainJdbcUrl().get());
     PlainTicketOffice.start(ClusterSharding.get(system));
     return Optional.of(Shows.plain(system));
   }

@@ -89,13 +89,24 @@ function card(id) {
   return item;
 }
 
-function describe(node) {
-  if (node.state === 'up') {
-    return `${node.replicas} replicas, leads ${groups(node.leads)}${node.member === 'up' ? '' : `; in the cluster: ${node.member}`}`;
+/** Pekko Cluster needs some seconds to notice a killed node, and more to remove it. */
+function describeDown(member) {
+  if (member === 'unknown') {
+    return 'is down';
   }
-  return node.state === 'starting' ? 'is starting'
-    : node.member === 'none' ? 'is down, and was removed from the cluster'
-      : node.member === 'unknown' ? 'is down' : `is down; in the cluster: ${node.member}`;
+  if (member === 'none') {
+    return 'is down; Pekko Cluster has removed it';
+  }
+  return `is down; Pekko Cluster has not ${/unreachable|down/.test(member) ? 'removed it' : 'noticed'} yet`;
+}
+
+function describe(node) {
+  if (node.state !== 'up') {
+    return node.state === 'starting' ? 'is starting' : describeDown(node.member);
+  }
+  return `${node.replicas} replicas, leads ${groups(node.leads)}`
+    + (node.withoutLeader > 0 ? `; ${node.withoutLeader} without a known leader` : '')
+    + (node.member === 'up' ? '' : `; in Pekko Cluster: ${node.member}`);
 }
 
 function paint(item, node) {

@@ -3,12 +3,13 @@
 import { seatMap } from './seats.js';
 import { watchNodes } from './nodes.js';
 import { watchOutages } from './outages.js';
+import { watchSales } from './sales.js';
 
 const $ = (id) => document.getElementById(id);
 
 const ABOUT = {
   replicated: 'Each change is on the disks of a quorum of the three peers before you see the answer.',
-  plain: 'Each show is an event-sourced actor on one of the nodes. Its events are in a database that all nodes use.',
+  plain: 'Each show is an event-sourced actor on one of the nodes. Its events are in the replicated journal.',
 };
 
 let variant = 'replicated';
@@ -112,10 +113,11 @@ async function begin() {
   }
   setInterval(countSilence, 500);
   chooseVariant(document.querySelector('input[name=variant]:checked').value);
+  watchSales();
   const offered = await (await fetch('/office')).json();
   $('variants').hidden = offered.variants.length < 2;
   if (offered.nodes) {
-    $('side').hidden = false;
+    document.querySelectorAll('[data-node-control]').forEach((card) => { card.hidden = false; });
     watchNodes();
     watchOutages();
   }

@@ -1,7 +1,7 @@
 // How long the replicated and the plain shows were unavailable after a node was killed.
 
 const $ = (id) => document.getElementById(id);
-const VARIANTS = { replicated: 'Replicated', plain: 'Plain, with a database' };
+const VARIANTS = { replicated: 'Replicated', plain: 'Plain Cluster Sharding' };
 const POLL_MILLIS_DURING_OUTAGE = 200;
 const POLL_MILLIS = 1000;
 

@@ -92,9 +92,12 @@ class CannotStartTest {
   }
 
   @Test
-  @DisplayName("if the database of --plain can't be reached, the error says how to start it")
-  void reportsUnreachableDatabase() {
-    assertThat(startupError("--sharding", "--plain=jdbc:h2:tcp://127.0.0.1:1/./tickets"))
-        .contains("pekko-raft database");
+  @DisplayName("if the replicated journal can't start with the actor system, the error says why")
+  void reportsReplicatedJournal() throws IOException {
+    try (var lock = DirectoryLock.take(data).orElseThrow()) {
+      assertThat(lock).isNotNull();
+      assertThat(startupError("--sharding"))
+          .contains(data.toString(), "is in use by another process");
+    }
   }
 }

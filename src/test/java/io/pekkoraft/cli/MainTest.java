@@ -14,7 +14,6 @@ class MainTest {
         "",
         "demo",
         "node",
-        "database",
         "ctl",
         "ctl add",
         "ctl put",

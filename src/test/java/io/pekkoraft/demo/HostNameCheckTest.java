@@ -61,7 +61,7 @@ class HostNameCheckTest {
             Optional.empty(),
             false,
             false,
-            Optional.empty());
+            false);
     Thread.currentThread().interrupt(); // The first wait ends at once.
     assertThatThrownBy(() -> NodeProcess.start(node))
         .isInstanceOf(StartupException.class)

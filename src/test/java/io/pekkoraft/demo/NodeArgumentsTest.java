@@ -22,7 +22,7 @@ class NodeArgumentsTest {
         Optional.empty(),
         false,
         false,
-        Optional.empty());
+        false);
   }
 
   @Test

@@ -1,5 +1,7 @@
 package io.pekkoraft.demo;
 
+import static io.pekkoraft.Futures.awaitUntil;
+import static io.pekkoraft.Futures.awaitValue;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.typesafe.config.ConfigFactory;
@@ -49,10 +51,17 @@ class PackagedTest {
   }
 
   @Test
-  @DisplayName("the ticket office starts with --sharding")
-  void runsTheTicketOffice() {
+  @DisplayName("the jar is sufficient to run the ticket office, which reads its sales from RocksDB")
+  void runsTheTicketOffice() throws Exception {
     try (var demo = DemoProcess.ofJar(JAR, "demo", "--sharding", "-p", "0", "-d", data + "")) {
-      demo.awaitLine(Pattern.compile("ticket office listens on http://127\\.0\\.0\\.1:\\d+"));
+      var banner =
+          demo.awaitLine(Pattern.compile("ticket office listens on http://127\\.0\\.0\\.1:(\\d+)"));
+      var http = new HttpTestClient(Integer.parseInt(banner.group(1)));
+      for (var show : List.of("/shows/hamlet", "/plain/shows/lear")) {
+        awaitUntil(() -> http.postAsync(show + "/seats/A1?customer=ann").join().status() == 200);
+      }
+      assertThat(awaitValue(() -> http.get("/sales"), sales -> sales.status() == 200).text())
+          .contains("hamlet", "lear");
     }
   }
 

@@ -128,6 +128,8 @@ class TicketOfficeBrowserTest {
         "the seats of the plain show are counted", () -> browser.text("#count").endsWith("sold"));
     browser.click(seatSelector("J10"));
     browser.await("J10 is mine", () -> isMarked("J10", "mine"));
+    browser.await(
+        "the table has the sale", () -> browser.text("#sales").contains("hamlet plain 1 0 1"));
     chooseVariant("replicated");
     browser.await("J10 is not sold in the replicated show", () -> !isMarked("J10", "mine"));
 
@@ -137,6 +139,7 @@ class TicketOfficeBrowserTest {
     browser.await(
         "n2 is down",
         () -> "down".equals(browser.find("[data-node=n2]").getAttribute("data-state")));
+    assertThat(browser.text("#nodes")).doesNotContain("is starting");
     browser.await(
         "the outage of the replicated shows is over",
         () ->

@@ -161,10 +161,47 @@ class TicketOfficeDemoTest {
     awaitUntil(
         () ->
             node(http, victim).get("state").textValue().equals("up")
+                && node(http, victim).path("withoutLeader").asInt(-1) == 0
                 && node(http, victim).get("member").textValue().equals("up"));
     var other = victim.equals("n1") ? "n2" : "n1";
     post(http, "/demo/nodes/" + other + "/kill").is(200);
     requireOneHolderPerSeat(http, before, sendCompetingSales(http, "after"));
+  }
+
+  @Test
+  @DisplayName("the table of sales counts each event once while a node is killed")
+  void salesStayExact() throws Exception {
+    var http = new HttpTestClient(start().port());
+    getWithRetries(http, "/sales").is(200); // Starts the projection on all nodes.
+    sell(http, "/plain/shows/hamlet/seats/A1?customer=ann").is(200);
+    sell(http, "/shows/hamlet/seats/A1?customer=ann").is(200);
+    withRetries(() -> http.delete("/shows/hamlet/seats/A1?customer=ann")).is(200);
+    var expected = new TreeMap<>(Map.of("plain hamlet", "1-0", "replicated hamlet", "1-1"));
+
+    // The first running node answers, so n2 takes over. Sales go on until after the kill.
+    var killed = http.postAsync("/demo/nodes/n1/kill");
+    for (int show = 0, afterKill = 0; afterKill < 8; show++) {
+      afterKill += killed.isDone() ? 1 : 0;
+      sell(http, "/shows/s" + show + "/seats/A1?customer=ann").is(200);
+      sell(http, "/shows/s" + show + "/seats/A2?customer=bob").is(200);
+      expected.put("replicated s" + show, "2-0");
+    }
+    killed.join().is(200);
+    awaitValue(() -> sales(http), expected::equals);
+  }
+
+  /** The sales and cancellations of each show, except the shows that measure the outage. */
+  private static Map<String, String> sales(HttpTestClient http) throws Exception {
+    var sales = new TreeMap<String, String>();
+    for (var row : getWithRetries(http, "/sales").is(200).json().get("shows")) {
+      var show = row.get("show").textValue();
+      if (!OutageProbe.SHOWS.contains(show)) {
+        sales.put(
+            row.get("variant").textValue() + " " + show,
+            row.get("sold") + "-" + row.get("cancelled"));
+      }
+    }
+    return sales;
   }
 
   /**
@@ -238,7 +275,9 @@ class TicketOfficeDemoTest {
     var http = new HttpTestClient(demo.port());
     sell(http, "/shows/hamlet/seats/B2?customer=ann").is(200);
     sell(http, "/plain/shows/hamlet/seats/B2?customer=bob").is(200);
-    assertThatThrownBy(this::start).isInstanceOf(StartupException.class);
+    assertThatThrownBy(this::start)
+        .isInstanceOf(StartupException.class)
+        .hasMessageContaining("in use");
     await(demo.stop());
 
     var restarted = start();
@@ -257,6 +296,8 @@ class TicketOfficeDemoTest {
                 .at("/taken/B2")
                 .textValue())
         .isEqualTo("bob");
+    assertThat(sales(httpAfterRestart))
+        .isEqualTo(Map.of("plain hamlet", "1-0", "replicated hamlet", "1-0"));
   }
 
   @Test
@@ -319,7 +360,7 @@ class TicketOfficeDemoTest {
                     "pekko-raft.sharding.groups",
                     2))
             .withFallback(ConfigFactory.load());
-    var nodes = new TicketOfficeNodes(config, "jdbc:h2:mem:", Runnable::run);
+    var nodes = new TicketOfficeNodes(config, Runnable::run);
     stopActions.add(nodes::terminate);
     await(nodes.start("n1"));
     return nodes;

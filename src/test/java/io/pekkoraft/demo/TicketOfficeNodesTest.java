@@ -13,10 +13,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * The ticket office demo on three nodes in separate processes. The test's own process serves the
- * database for {@link PlainTicketOffice}.
- */
+/** The ticket office demo on three nodes in separate processes. */
 @Timeout(600)
 class TicketOfficeNodesTest {
   private static final Duration TIMEOUT = Duration.ofSeconds(90);
@@ -42,9 +39,8 @@ class TicketOfficeNodesTest {
       "with one node killed and another one removed from the cluster, each seat is sold once")
   void sellsEachSeatOnceUnderFaults() throws Exception {
     var random = new Random(SEED);
-    try (var database = TicketDatabase.serve(data.resolve("database"), 0);
-        var cluster = new NodeCluster(data, JVM_OPTIONS)) {
-      String[] arguments = {"--sharding", "--plain", database.url()};
+    try (var cluster = new NodeCluster(data, JVM_OPTIONS)) {
+      String[] arguments = {"--sharding", "--plain"};
       cluster.startAll(arguments);
       requireSaleStatus(cluster, "n1", "/plain/shows/hamlet/seats/A1?customer=ann", 200);
       requireSaleStatus(cluster, "n2", "/plain/shows/hamlet/seats/A1?customer=bob", 409);

@@ -15,8 +15,14 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletionStage;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.Props;
+import org.apache.pekko.actor.typed.javadsl.AskPattern;
+import org.apache.pekko.persistence.typed.PersistenceId;
+import org.apache.pekko.persistence.typed.javadsl.CommandHandlerWithReply;
+import org.apache.pekko.persistence.typed.javadsl.EventHandler;
+import org.apache.pekko.persistence.typed.javadsl.EventSourcedBehaviorWithEnforcedReplies;
 import org.apache.pekko.projection.ProjectionBehavior;
 import org.apache.pekko.projection.ProjectionId;
 import org.apache.pekko.projection.eventsourced.javadsl.EventSourcedProvider;
@@ -31,25 +37,65 @@ import org.junit.jupiter.api.io.TempDir;
  */
 class ProjectionsTest {
   private static final int ACCOUNTS = 20;
+  private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
   private final int port = FreePorts.next();
 
   private ActorSystem<Void> start(PersistenceSystems systems) {
-    var system =
-        systems.start(
-            "node",
-            """
-            include "pekko-raft-cluster"
-            pekko-raft.sharding { groups = 16, replicas = 1 }
-            pekko.remote.artery.canonical { hostname = 127.0.0.1, port = %1$s }
-            pekko.cluster { seed-nodes = ["pekko://app@127.0.0.1:%1$s"], jmx.enabled = off }
-            pekko.coordinated-shutdown.run-by-actor-system-terminate = off
-            pekko.projection.jdbc.dialect = postgres-dialect
-            pekko.projection.jdbc.blocking-jdbc-dispatcher.thread-pool-executor.fixed-pool-size = 4
-            """
-                .formatted(port));
-    RaftSharding.get(system).init(Entity.of(Account.KEY, context -> new Account()));
-    return system;
+    return systems.start(
+        "node",
+        """
+        include "pekko-raft-cluster"
+        pekko-raft.sharding { groups = 16, replicas = 1 }
+        pekko.remote.artery.canonical { hostname = 127.0.0.1, port = %1$s }
+        pekko.cluster { seed-nodes = ["pekko://app@127.0.0.1:%1$s"], jmx.enabled = off }
+        pekko.coordinated-shutdown.run-by-actor-system-terminate = off
+        pekko.projection.jdbc.dialect = postgres-dialect
+        pekko.projection.jdbc.blocking-jdbc-dispatcher.thread-pool-executor.fixed-pool-size = 4
+        """
+            .formatted(port));
+  }
+
+  private static CompletionStage<Account.Balance> depositToEntity(
+      ActorSystem<?> system, String id) {
+    var sharding = RaftSharding.get(system);
+    sharding.init(Entity.of(Account.KEY, context -> new Account()));
+    return sharding
+        .entityRefFor(Account.KEY, id)
+        .askWithStatus(replyTo -> new Account.Deposit(5, replyTo), TIMEOUT);
+  }
+
+  private static CompletionStage<Account.Balance> depositToActor(ActorSystem<?> system, String id) {
+    var actor = system.systemActorOf(new AccountActor(id), id, Props.empty());
+    return AskPattern.askWithStatus(
+        actor, replyTo -> new Account.Deposit(5, replyTo), TIMEOUT, system.scheduler());
+  }
+
+  /** The handlers of {@link Account} in a persistent actor. */
+  private static final class AccountActor
+      extends EventSourcedBehaviorWithEnforcedReplies<
+          Account.Command, Account.Event, Account.Balance> {
+    private final Account account = new Account();
+
+    AccountActor(String id) {
+      super(PersistenceId.of(Account.KEY.name(), id));
+    }
+
+    @Override
+    public Account.Balance emptyState() {
+      return account.emptyState();
+    }
+
+    @Override
+    public CommandHandlerWithReply<Account.Command, Account.Event, Account.Balance>
+        commandHandler() {
+      return account.commandHandler();
+    }
+
+    @Override
+    public EventHandler<Account.Balance, Account.Event> eventHandler() {
+      return account.eventHandler();
+    }
   }
 
   /** Counts events without a check of its own, under one offset for all groups. */
@@ -75,15 +121,15 @@ class ProjectionsTest {
 
   @Test
   @DisplayName(
-      "the read sides of replicated entities are exact, and continue from their offsets after a"
-          + " restart")
+      "the read sides are exact, and continue from their offsets when the application restarts with"
+          + " RaftEntity instead of EventSourcedBehavior, and back")
   void exact(@TempDir Path directory) throws Exception {
 
     try (var postgres = Postgres.start();
         var systems = new PersistenceSystems(directory)) {
       postgres.execute("CREATE TABLE balances (id text PRIMARY KEY, seq_nr bigint, cents bigint)");
       postgres.execute("CREATE TABLE seen AS SELECT 0 AS events");
-      for (var round : List.of(1, 2)) {
+      for (var round : List.of(1, 2, 3)) {
         var system = start(systems);
         await(
             JdbcProjection.createTablesIfNotExists(
@@ -95,11 +141,9 @@ class ProjectionsTest {
         total.follow().run(system); // A second instance must not count twice.
 
         for (var account = 0; account < ACCOUNTS; account++) {
-          await(
-              RaftSharding.get(system)
-                  .entityRefFor(Account.KEY, "a" + account * 7919)
-                  .<Account.Balance>askWithStatus(
-                      replyTo -> new Account.Deposit(5, replyTo), Duration.ofSeconds(60)));
+          var id = "a" + account * 7919;
+          var balance = round == 2 ? depositToEntity(system, id) : depositToActor(system, id);
+          assertThat(await(balance).cents()).isEqualTo(5 * round);
         }
 
         var events = round * ACCOUNTS;

@@ -7,10 +7,7 @@ import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.persistence.typed.javadsl.CommandHandlerWithReply;
 import org.apache.pekko.persistence.typed.javadsl.EventHandler;
 
-/**
- * An entity that counts its {@link Add} commands. Each command yields an event with its bytes. The
- * state is small, so the group stores the state, serialized with Jackson, instead of the event.
- */
+/** An entity that counts its {@link Add} commands. Each command yields an event with its bytes. */
 final class EntityCounter
     extends RaftEntity<EntityCounter.EntityCommand, BytesCommand, EntityCounter.Count> {
   static final EntityTypeKey<EntityCommand> KEY =

@@ -9,7 +9,7 @@ import java.util.TreeMap;
 /**
  * Measures for how long the ticket office demo accepts no writes after a node was killed. Each show
  * of the ticket office is an entity. The benchmark compares two variants: entities that Raft
- * replicates, and plain entities of Pekko Cluster Sharding with a database.
+ * replicates, and plain entities of Pekko Cluster Sharding over the replicated journal.
  *
  * <p>Arguments: the number of rounds, and {@code stable-after} of Pekko's split brain resolver, 20s
  * by default.

@@ -27,7 +27,7 @@ import java.util.stream.IntStream;
 
 /**
  * Runs three nodes of the ticket office demo in separate processes, kills one, and measures the
- * outage. It measures two variants: replicated entities, and plain entities with a database.
+ * outage. It measures two variants: replicated entities, and plain entities on Cluster Sharding.
  */
 final class TicketOfficeProcesses implements AutoCloseable {
   private static final Map<String, String> PATH_PREFIX_BY_VARIANT =
@@ -46,7 +46,6 @@ final class TicketOfficeProcesses implements AutoCloseable {
   private final HttpClient client = HttpClient.newBuilder().connectTimeout(REQUEST_TIMEOUT).build();
   private final Map<String, Integer> httpPorts = new LinkedHashMap<>();
   private final Map<String, Process> nodes = new LinkedHashMap<>();
-  private final List<Process> processes = new ArrayList<>();
 
   private TicketOfficeProcesses() {}
 
@@ -54,7 +53,6 @@ final class TicketOfficeProcesses implements AutoCloseable {
     if (!Files.exists(JAR)) {
       throw new IOException(JAR + " is missing. Build it with mvn install -DskipTests.");
     }
-    var database = startDatabase(data.resolve("database"));
     var cluster =
         IntStream.rangeClosed(1, 3)
             .mapToObj(i -> "n" + i + "=127.0.0.1:" + (CLUSTER_PORTS + i))
@@ -62,23 +60,12 @@ final class TicketOfficeProcesses implements AutoCloseable {
     for (var i = 1; i <= 3; i++) {
       var id = "n" + i;
       httpPorts.put(id, HTTP_PORTS + i);
-      var arguments = new ArrayList<>(List.of("node", "--sharding", "--plain", database));
+      var arguments = new ArrayList<>(List.of("node", "--sharding", "--plain"));
       arguments.addAll(List.of("--id", id, "--cluster", cluster));
       arguments.addAll(List.of("--http", "127.0.0.1:" + httpPorts.get(id)));
       arguments.addAll(List.of("--data", data.resolve(id).toString()));
       nodes.put(id, start(jvmOptions, arguments, Redirect.to(data.resolve(id + ".log").toFile())));
     }
-  }
-
-  /** Returns the URL of the database. */
-  private String startDatabase(Path data) throws IOException {
-    return start(List.of(), List.of("database", "--port=0", "--data=" + data), Redirect.PIPE)
-        .inputReader()
-        .lines()
-        .filter(line -> line.contains("--plain "))
-        .map(line -> line.split("--plain ")[1])
-        .findFirst()
-        .orElseThrow(() -> new IOException("The database in " + data + " has not started."));
   }
 
   private Process start(List<String> jvmOptions, List<String> arguments, Redirect output)
@@ -87,10 +74,7 @@ final class TicketOfficeProcesses implements AutoCloseable {
     command.addAll(jvmOptions);
     command.addAll(List.of("-jar", JAR.toString()));
     command.addAll(arguments);
-    var process =
-        new ProcessBuilder(command).redirectErrorStream(true).redirectOutput(output).start();
-    processes.add(process);
-    return process;
+    return new ProcessBuilder(command).redirectErrorStream(true).redirectOutput(output).start();
   }
 
   /**
@@ -197,7 +181,7 @@ final class TicketOfficeProcesses implements AutoCloseable {
 
   @Override
   public void close() {
-    processes.forEach(Process::destroyForcibly);
-    processes.forEach(process -> process.onExit().join());
+    nodes.values().forEach(Process::destroyForcibly);
+    nodes.values().forEach(process -> process.onExit().join());
   }
 }
