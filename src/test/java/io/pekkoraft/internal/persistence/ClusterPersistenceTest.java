@@ -1,6 +1,7 @@
 package io.pekkoraft.internal.persistence;
 
 import static io.pekkoraft.Futures.await;
+import static io.pekkoraft.Futures.awaitUntil;
 import static io.pekkoraft.Futures.awaitValue;
 import static io.pekkoraft.internal.persistence.Notebook.write;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -13,13 +14,16 @@ import io.pekkoraft.internal.events.SnapshotCriteria;
 import io.pekkoraft.internal.events.TestEvents;
 import io.pekkoraft.internal.events.rules.Change;
 import io.pekkoraft.internal.transport.node.RaftNode;
+import io.pekkoraft.persistence.javadsl.RaftReadJournal;
 import io.pekkoraft.sharding.PlacementStatus;
 import io.pekkoraft.sharding.javadsl.RaftSharding;
 import java.nio.file.Path;
+import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLongArray;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -27,6 +31,8 @@ import org.apache.pekko.Done;
 import org.apache.pekko.actor.CoordinatedShutdown;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.persistence.query.Offset;
+import org.apache.pekko.persistence.query.PersistenceQuery;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -37,6 +43,8 @@ class ClusterPersistenceTest {
 
   private final AtomicLongArray acknowledged = new AtomicLongArray(ENTITIES);
   private volatile boolean isWriting = true;
+  private final Map<String, Long> delivered = new ConcurrentHashMap<>();
+  private CompletableFuture<Done> query;
 
   private static String id(int entity) {
     return "Note|" + UUID.nameUUIDFromBytes(new byte[] {(byte) entity});
@@ -54,22 +62,39 @@ class ClusterPersistenceTest {
             });
   }
 
+  /** Starts a live query, which fails at a gap or a repetition. */
+  private void followEvents(ActorSystem<?> node) {
+    query =
+        PersistenceQuery.get(node)
+            .getReadJournalFor(RaftReadJournal.class, RaftReadJournal.Identifier())
+            .eventsByTag("notes", Offset.noOffset())
+            .runForeach(
+                event ->
+                    assertThat(event.sequenceNr())
+                        .isEqualTo(delivered.merge(event.persistenceId(), 1L, Long::sum)),
+                node)
+            .toCompletableFuture();
+  }
+
   private void awaitProgress() throws Exception {
     for (var entity : IntStream.range(0, ENTITIES).toArray()) {
       var before = acknowledged.get(entity);
       awaitValue(() -> acknowledged.get(entity), count -> count > before + 1);
+      awaitUntil(() -> query.isDone() || delivered.getOrDefault(id(entity), 0L) > before + 1);
+      assertThat(query).isNotDone();
     }
   }
 
   @Test
   @DisplayName(
-      "moving replicas, a leaving node and a killed node stop no entity, and each event is stored"
-          + " once")
+      "moving replicas, a leaving node and a killed node stop no entity and no query, and each"
+          + " event is stored once")
   void survives(@TempDir Path directory) throws Exception {
     try (var systems = new PersistenceSystems(directory)) {
       var stores =
           Stream.of("n1", "n2", "n3").map(name -> systems.startNode(name, "store", "")).toList();
       var app = systems.startNode("app", "app", "");
+      followEvents(app);
       var writers =
           IntStream.range(0, ENTITIES)
               .mapToObj(entity -> keepWriting(app, Notebook.spawn(app, id(entity)), entity))
