@@ -1,5 +1,6 @@
 package io.pekkoraft.sharding.durability;
 
+import static io.pekkoraft.Futures.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.Arrays;
@@ -59,6 +60,15 @@ final class LedgerClient {
   void verify(IntStream ledgers) {
     untilAnswered(ledgers, ledger -> send("get " + ledger, ledger, 0));
     assertThat(violations).isEmpty();
+  }
+
+  /** Checks the fold of a ledger's stored events like a reply, and returns it. */
+  String verifyStored(int ledger) throws Exception {
+    var fold = await(nodes.get().ask("fold " + ledger));
+    assertThat(fold).startsWith("state");
+    check(ledger, required.get(ledger), fold);
+    assertThat(violations).isEmpty();
+    return fold;
   }
 
   int acknowledged() {

@@ -6,10 +6,13 @@ import io.pekkoraft.sharding.Entity;
 import io.pekkoraft.sharding.javadsl.RaftSharding;
 import java.io.BufferedReader;
 import java.io.InputStreamReader;
+import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
+import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 
@@ -28,12 +31,17 @@ final class LedgerNode {
     var system =
         ActorSystem.create(Behaviors.empty(), "ledgers", ConfigFactory.load("pekko-raft-cluster"));
     RaftSharding.get(system).init(Entity.of(Ledger.KEY, context -> new Ledger()));
+    serve(replies, words -> answer(system, words));
+  }
+
+  static void serve(PrintStream replies, Function<String[], CompletionStage<?>> answer) {
     new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8))
         .lines()
         .map(line -> line.split(" "))
         .forEach(
             words ->
-                answer(system, words)
+                answer
+                    .apply(words)
                     .whenComplete(
                         (reply, failure) ->
                             replies.println(
@@ -41,7 +49,7 @@ final class LedgerNode {
     Runtime.getRuntime().halt(0);
   }
 
-  private static CompletionStage<?> answer(ActorSystem<?> system, String[] words) {
+  static CompletionStage<?> answer(ActorSystem<?> system, String[] words) {
     var sharding = RaftSharding.get(system);
     return switch (words[1]) {
       case "ready" ->
@@ -60,16 +68,19 @@ final class LedgerNode {
       default ->
           sharding
               .entityRefFor(Ledger.KEY, words[2])
-              .<Ledger.State>ask(
-                  replyTo ->
-                      words[1].equals("get")
-                          ? new Ledger.Get(replyTo)
-                          : new Ledger.Write(
-                              Integer.parseInt(words[3]), Integer.parseInt(words[4]), replyTo),
-                  TIMEOUT)
-              .thenApply(
-                  state -> "state " + state.writes() + " " + state.events() + " " + state.bytes());
+              .<Ledger.State>ask(replyTo -> command(words, replyTo), TIMEOUT)
+              .thenApply(LedgerNode::text);
     };
+  }
+
+  static Ledger.Command command(String[] words, ActorRef<Ledger.State> replyTo) {
+    return words[1].equals("get")
+        ? new Ledger.Get(replyTo)
+        : new Ledger.Write(Integer.parseInt(words[3]), Integer.parseInt(words[4]), replyTo);
+  }
+
+  static String text(Ledger.State state) {
+    return "state " + state.writes() + " " + state.events() + " " + state.bytes();
   }
 
   private static String nameOf(Throwable failure) {

@@ -16,8 +16,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * A process that runs a {@link LedgerNode} with 256 MiB of heap. Its log is beside its data
- * directory.
+ * A process that runs a {@link LedgerNode} or {@link PlainLedgerNode} with 256 MiB of heap. Its log
+ * is beside its data directory.
  */
 final class LedgerProcess {
   private final Process process;
@@ -26,7 +26,8 @@ final class LedgerProcess {
   private final AtomicLong ids = new AtomicLong();
   private volatile boolean hasEnded;
 
-  LedgerProcess(Path data, int port, List<Integer> seedPorts, List<String> jvmOptions)
+  LedgerProcess(
+      Class<?> main, Path data, int port, List<Integer> seedPorts, List<String> jvmOptions)
       throws IOException {
     var command =
         new ArrayList<>(
@@ -42,8 +43,7 @@ final class LedgerProcess {
           "-Dpekko.cluster.seed-nodes." + i + "=pekko://ledgers@127.0.0.1:" + seedPorts.get(i));
     }
     command.addAll(jvmOptions);
-    command.addAll(
-        List.of("-cp", System.getProperty("java.class.path"), LedgerNode.class.getName()));
+    command.addAll(List.of("-cp", System.getProperty("java.class.path"), main.getName()));
     process =
         new ProcessBuilder(command)
             .redirectError(ProcessBuilder.Redirect.appendTo(new File(data + ".log")))
