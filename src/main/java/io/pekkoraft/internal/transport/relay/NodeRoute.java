@@ -35,6 +35,9 @@ final class NodeRoute {
   /** The number of pings after which a link counts as broken, or as working again. */
   static final int PINGS_TO_DECIDE = 3;
 
+  /** A node that restarts or resumes may be relayed briefly, which deserves no warning. */
+  private static final int PINGS_TO_WARN = 50;
+
   private static final Logger LOG = LoggerFactory.getLogger(NodeRoute.class);
 
   private final NodeTransport transport;
@@ -42,6 +45,7 @@ final class NodeRoute {
   private volatile @Nullable Address relay;
 
   private int unreachablePings;
+  private long relayedPings;
   private boolean hasDirectPong;
 
   /** The number of consecutive ping intervals with a direct pong. */
@@ -68,6 +72,11 @@ final class NodeRoute {
 
   boolean isDirect() {
     return relay == null;
+  }
+
+  /** Whether messages take the direct link, although the last ping on it has no pong. */
+  synchronized boolean isDirectButSilent() {
+    return isDirect() && !hasDirectPong && directPongs == 0;
   }
 
   Address nextHop() {
@@ -139,6 +148,13 @@ final class NodeRoute {
     if (isDirect()) {
       return;
     }
+    if (++relayedPings == PINGS_TO_WARN) {
+      LOG.warn(
+          "Node {} does not answer directly, so node {} relays the messages to it. Check the"
+              + " network and the firewalls between this node and that one.",
+          node,
+          relay);
+    }
     if (barrier == null && directPongs == PINGS_TO_DECIDE && requestsBeingSent.get() == 0) {
       barrier = ping;
     }
@@ -169,11 +185,7 @@ final class NodeRoute {
     if (isDirect() && unreachablePings >= PINGS_TO_DECIDE) {
       relay = via;
       unreachablePings = 0;
-      LOG.info(
-          "Node {} does not answer directly, so node {} relays the messages to it. If this lasts,"
-              + " check the network and the firewalls.",
-          node,
-          via);
+      relayedPings = 0;
     }
     return via.equals(relay);
   }

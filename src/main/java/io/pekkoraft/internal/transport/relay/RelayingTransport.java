@@ -145,10 +145,20 @@ public final class RelayingTransport implements NodeTransport {
           target.sendOver(target.node(), message, relayed.bytes());
         }
       } else if (message instanceof Ping ping) {
-        liveness.recordPing(origin.node());
-        origin.sendOver(lastHop.node(), new Pong(self(), uid(), ping.sentAt()), 0);
+        answer(ping, origin, lastHop.node());
       } else if (!(message instanceof Pong pong) || origin.onRelayedPong(lastHop.node(), pong)) {
         listener.received(message);
+      }
+    }
+
+    /**
+     * The pong invites requests, so it is withheld while this node would lose their replies on a
+     * link that it has not given up yet.
+     */
+    private void answer(Ping ping, NodeRoute origin, Address relay) {
+      liveness.recordPing(origin.node());
+      if (!origin.isDirectButSilent() || !liveness.isReachable(origin.node())) {
+        origin.sendOver(relay, new Pong(self(), uid(), ping.sentAt()), 0);
       }
     }
 

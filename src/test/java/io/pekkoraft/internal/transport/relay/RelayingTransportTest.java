@@ -58,6 +58,7 @@ class RelayingTransportTest {
     private final List<Long> requests = new ArrayList<>();
     private Listener receiver;
     private int relayedMessages;
+    private boolean hasExtendedTimeout;
 
     private Host(String name) {
       address = new Address("pekko", "nodes", name, 1);
@@ -98,7 +99,7 @@ class RelayingTransportTest {
 
     @Override
     public boolean isReachable(Address node) {
-      return detector.uidOf(node).isPresent();
+      return hasExtendedTimeout || detector.uidOf(node).isPresent();
     }
 
     @Override
@@ -239,5 +240,17 @@ class RelayingTransportTest {
     a.relayedMessages = 0;
     oneSecondPasses(() -> a.request(b, 0));
     assertThat(a.relayedMessages).isZero();
+  }
+
+  @Test
+  @DisplayName("a node is not reachable over a relay while its replies would take the broken link")
+  void waitsForBothEnds() {
+    b.hasExtendedTimeout = true;
+    cut(b, a);
+    assertThat(a.isReachable(b.address)).isFalse();
+
+    b.hasExtendedTimeout = false;
+    oneSecondPasses(() -> {});
+    requireContact(a, b);
   }
 }
