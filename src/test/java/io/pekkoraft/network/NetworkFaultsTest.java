@@ -57,6 +57,8 @@ class NetworkFaultsTest {
             List.of(
                 "unshare", "--net", "--mount", "--pid", "--fork", "--kill-child", "--mount-proc"));
     command.addAll(Host.java(System.getProperty("java.class.path"), scenario));
+    // On two cores, the JDK would otherwise start a thread for each HTTP response.
+    command.add(command.indexOf("-cp"), "-Djava.util.concurrent.ForkJoinPool.common.parallelism=2");
     command.add(directory.toString());
     command.addAll(List.of(arguments));
     var process = new ProcessBuilder(command).redirectErrorStream(true).start();

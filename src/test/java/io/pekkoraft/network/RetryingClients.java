@@ -15,6 +15,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
@@ -25,9 +26,14 @@ import java.util.concurrent.TimeUnit;
  * purchase is one operation, because it is idempotent and no seat is cancelled.
  */
 final class RetryingClients {
-  private static final Duration INTERVAL = Duration.ofMillis(25);
+  private static final Duration INTERVAL = Duration.ofMillis(50);
   private static final Duration ATTEMPT_TIMEOUT = Duration.ofMillis(1500);
-  private static final int GIVE_UP_SECONDS = 30;
+
+  /** Longer retries would multiply the load. A request that is given up counts as unanswered. */
+  private static final int GIVE_UP_SECONDS = 5;
+
+  private static final Executor AFTER_BACKOFF =
+      CompletableFuture.delayedExecutor(100, TimeUnit.MILLISECONDS);
   private static final int REQUESTS_PER_SEAT = 6;
 
   private final List<Host> hosts;
@@ -113,7 +119,8 @@ final class RetryingClients {
     return sent.thenCompose(
         response -> {
           if (response.status() != 200 && response.status() != 409) {
-            return attempt(request, call, hostNumber + 1, began);
+            return CompletableFuture.completedFuture(hostNumber + 1)
+                .thenComposeAsync(next -> attempt(request, call, next, began), AFTER_BACKOFF);
           }
           call.returned(
               response
