@@ -169,6 +169,8 @@ spec:
               valueFrom: { fieldRef: { fieldPath: metadata.name } }
             - name: NAMESPACE
               valueFrom: { fieldRef: { fieldPath: metadata.namespace } }
+            # Otherwise glibc keeps the memory that RocksDB has freed, for each thread.
+            - { name: MALLOC_ARENA_MAX, value: "2" }
           ports:
             - { name: nodes, containerPort: 7400 }
             - { name: peers, containerPort: 7450 }

@@ -164,7 +164,7 @@ class PackagedTest {
         Pattern.compile(
             "pekko-(cluster|coordination|distributed-data|http|management|parsing|pki|remote)"
                 + "|pekko-(persistence-|stream-typed|.*testkit)|agrona|asn-one|pcollections"
-                + "|micrometer|netty|prometheus|picocli|slick|h2-");
+                + "|micrometer|netty|prometheus|picocli|rocksdb|slick|h2-");
     var classPath =
         Arrays.stream(System.getProperty("java.class.path").split(File.pathSeparator))
             .filter(element -> !optional.matcher(new File(element).getName()).find())
@@ -190,7 +190,7 @@ class PackagedTest {
 
   static final class EntityApplication {
     public static void main(String[] arguments) {
-      RaftSharding.get(ActorSystem.create(Behaviors.empty(), "entities"));
+      RaftSharding.get(ActorSystem.create(Behaviors.empty(), "entities")).groups();
     }
   }
 
@@ -203,6 +203,20 @@ class PackagedTest {
     var metrics = "-Dpekko-raft.monitoring.metrics=" + MicrometerRaftMetrics.class.getName();
     try (var withMetrics = startApplication(Counter.class, metrics)) {
       withMetrics.awaitLine(Pattern.compile("Metrics need io.micrometer:micrometer-core"));
+    }
+  }
+
+  @Test
+  @DisplayName("if only RocksDB is missing, the error names it")
+  void missingRocksDb() {
+    var classPath =
+        Arrays.stream(System.getProperty("java.class.path").split(File.pathSeparator))
+            .filter(element -> !element.contains("rocksdbjni"))
+            .collect(Collectors.joining(File.pathSeparator));
+    try (var entities =
+        DemoProcess.ofProgram(
+            EntityApplication.class, classPath, "-Dpekko-raft.journal.dir=" + data)) {
+      entities.awaitLine(Pattern.compile("Entities need org.rocksdb:rocksdbjni"));
     }
   }
 }
