@@ -5,10 +5,12 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.pekkoraft.internal.util.ApplicationCode;
 import io.pekkoraft.internal.util.ApplicationCode.ApplicationFailure;
+import io.pekkoraft.internal.util.Causes;
 import io.pekkoraft.sharding.StoredEvent;
 import io.pekkoraft.sharding.javadsl.RaftSharding;
 import io.pekkoraft.sharding.javadsl.StoredEntities;
 import java.util.Base64;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import org.apache.pekko.http.javadsl.model.StatusCodes;
@@ -116,18 +118,20 @@ public final class EntitiesRoute extends AdminDirectives {
   }
 
   private CompletionStage<ObjectNode> removeType(JsonBody body) {
-    try {
-      return entitiesOf(body)
-          .removeSome(body.optionalText("after"))
-          .thenApply(
-              step -> {
-                var json = RaftJson.object().put("removed", step.removed());
-                step.last().ifPresent(last -> json.put("next", last));
-                return json;
-              });
-    } catch (IllegalStateException stillInUse) {
-      throw new ProblemException(StatusCodes.CONFLICT, stillInUse.getMessage());
-    }
+    return entitiesOf(body)
+        .removeSome(body.optionalText("after"))
+        .exceptionallyCompose(
+            failure ->
+                CompletableFuture.failedStage(
+                    Causes.unwrapped(failure) instanceof IllegalStateException inUse
+                        ? new ProblemException(StatusCodes.CONFLICT, inUse.getMessage())
+                        : failure))
+        .thenApply(
+            step -> {
+              var json = RaftJson.object().put("removed", step.removed());
+              step.last().ifPresent(last -> json.put("next", last));
+              return json;
+            });
   }
 
   private StoredEntities entitiesOf(JsonBody body) {

@@ -15,6 +15,7 @@ import io.pekkoraft.internal.placement.StartupRequest;
 import io.pekkoraft.internal.storage.MemoryBudget;
 import io.pekkoraft.internal.store.NodeStore;
 import io.pekkoraft.internal.store.StoreStateMachine;
+import io.pekkoraft.internal.transport.node.RaftNode;
 import io.pekkoraft.internal.util.Ask;
 import io.pekkoraft.internal.util.ExtensionKey;
 import io.pekkoraft.internal.util.MessageBatcher;
@@ -26,11 +27,9 @@ import io.pekkoraft.sharding.ShardingSettings;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -56,7 +55,7 @@ public final class EntityGroups implements Extension {
   private static final Duration REGION_START_TIMEOUT = Duration.ofSeconds(30);
 
   private final ActorSystem<?> system;
-  private final Map<String, Entity<?>> types = new ConcurrentHashMap<>();
+  private final EntityTypes types;
   private final Placement placement;
   private final List<RaftGroup> groups;
   private final ActorRef<EntityRegion.Message> region;
@@ -78,6 +77,9 @@ public final class EntityGroups implements Extension {
     if (Placement.hasStore(system)) {
       NodeStore.get(system).open();
     }
+    this.types =
+        new EntityTypes(
+            Placement.isClusterNode(system) ? Optional.of(RaftNode.get(system)) : Optional.empty());
     var names = IntStream.range(0, settings.groups()).mapToObj(Placement::groupName).toList();
     var writers = EventWriters.start(system, names, raft, System::currentTimeMillis);
     this.region = spawnRegion(spawnProcessors(writers, settings));
@@ -157,7 +159,7 @@ public final class EntityGroups implements Extension {
                 Placement.GROUP_PREFIX,
                 processors,
                 router,
-                delivery -> types.containsKey(typeOf(delivery.persistenceId()))),
+                delivery -> types.isStarted(typeOf(delivery.persistenceId()))),
             "raft-region",
             RaftDispatchers.REGION);
     subscribed.orTimeout(REGION_START_TIMEOUT.toSeconds(), TimeUnit.SECONDS).join();
@@ -230,12 +232,25 @@ public final class EntityGroups implements Extension {
    * @return the first definition that was registered under the type's name
    */
   public Entity<?> register(Entity<?> entity) {
-    return types.computeIfAbsent(entity.typeKey().name(), name -> entity);
+    return types.register(entity);
   }
 
   /** The definition of an entity type; empty while this node has not registered it. */
   public Optional<Entity<?>> entityType(String name) {
     return Optional.ofNullable(types.get(name));
+  }
+
+  /**
+   * Fails with an {@link IllegalStateException} if this node, or a reachable node with replicas,
+   * has started the type. This node must know the placement.
+   */
+  public CompletionStage<Void> requireRetired(String type, Duration timeout) {
+    var nodes =
+        IntStream.range(0, groups.size())
+            .mapToObj(placement::peers)
+            .flatMap(List::stream)
+            .flatMap(peer -> placement.nodeOf(peer).stream());
+    return types.requireRetired(type, nodes, timeout);
   }
 
   /** The persistence id of an entity, like Pekko's {@code PersistenceId.of}. */

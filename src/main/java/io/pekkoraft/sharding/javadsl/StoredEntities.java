@@ -138,10 +138,10 @@ public final class StoredEntities {
 
   /**
    * Removes everything that a retired type has stored, permanently, entity by entity. No node may
-   * still use the type; only this node's {@code RaftSharding.init} is checked.
+   * still use the type. Persistent actors that use it are not noticed.
    *
-   * @return the number of removed entities
-   * @throws IllegalStateException if this node has started the type
+   * @return the number of removed entities. Fails with an {@link IllegalStateException} if this
+   *     node, or a reachable node with replicas, has called {@code RaftSharding.init} for the type
    */
   public CompletionStage<Long> removeAll() {
     return removeFrom(Optional.empty(), 0);
@@ -170,14 +170,9 @@ public final class StoredEntities {
    * @param after empty for the first step
    */
   public CompletionStage<RemovalStep> removeSome(Optional<String> after) {
-    if (groups.entityType(type).isPresent()) {
-      throw new IllegalStateException(
-          "Nothing was changed: this node runs the entity type "
-              + type
-              + ". First deploy a version that does not start it, on all nodes.");
-    }
     return forCaller(
         list(id -> true, after, REMOVALS_PER_STEP)
+            .thenCompose(page -> groups.requireRetired(type, timeout).thenApply(retired -> page))
             .thenCompose(
                 page -> {
                   var step =

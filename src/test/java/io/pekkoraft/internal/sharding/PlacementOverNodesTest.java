@@ -174,13 +174,16 @@ class PlacementOverNodesTest {
               .<Balance>askWithStatus(replyTo -> new Deposit(7, replyTo), TIMEOUT));
       nodes.kill("n1");
 
-      nodes.start("n1");
+      var drained = RaftSharding.get(nodes.start("n1"));
       var after = RaftSharding.get(nodes.start("n2"));
       nodes.initAll();
       await(after.placement().drain("n1"));
 
       awaitPlacement(nodes, "n2", status -> status.stores().get(0).state() == State.DRAINED);
       await(after.init(retired));
+      assertThatThrownBy(() -> await(drained.storedEntities("Retired").removeAll()))
+          .as("a type that another node runs is not removed")
+          .hasMessageContaining("runs the entity type Retired");
       assertThat(
               await(after.entityRefFor(key, "a").<Balance>askWithStatus(Account.Get::new, TIMEOUT)))
           .isEqualTo(new Balance(7, 1));
