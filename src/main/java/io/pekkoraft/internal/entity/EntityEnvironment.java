@@ -4,6 +4,7 @@ import io.pekkoraft.RaftException.NotLeader;
 import io.pekkoraft.RaftException.OutcomeUnknown;
 import io.pekkoraft.internal.events.EventGroup;
 import io.pekkoraft.internal.events.EventRequest;
+import io.pekkoraft.internal.util.CallOrder;
 import io.pekkoraft.sharding.Entity;
 import java.util.Optional;
 import java.util.concurrent.Executor;
@@ -17,6 +18,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param executor runs the application's code, which may block
  * @param nanoTime a monotonic clock, in nanoseconds
+ * @param largeLoads orders the loads of large snapshots, by entity type
  */
 public record EntityEnvironment(
     ActorSystem<?> system,
@@ -24,11 +26,19 @@ public record EntityEnvironment(
     Executor executor,
     LongSupplier nanoTime,
     PayloadCodec codec,
-    EntityLog log) {
+    EntityLog log,
+    CallOrder largeLoads) {
 
   public EntityEnvironment(
       ActorSystem<?> system, EventGroup events, Executor executor, LongSupplier nanoTime) {
-    this(system, events, executor, nanoTime, new PayloadCodec(system), EntityLog.get(system));
+    this(
+        system,
+        events,
+        executor,
+        nanoTime,
+        new PayloadCodec(system),
+        EntityLog.get(system),
+        new CallOrder(executor));
   }
 
   /** Submits a request, and continues on the {@link #executor} with its result or its failure. */

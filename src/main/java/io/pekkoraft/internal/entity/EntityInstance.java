@@ -45,6 +45,7 @@ final class EntityInstance<Command, Event, State> {
   private final Retention retention;
   private final String writer = Long.toHexString(ThreadLocalRandom.current().nextLong());
   private State state;
+  private long highestSequenceNr;
   private long replayedEvents;
   private long measuredBytes;
   private long eventBytesSinceMeasurement;
@@ -89,6 +90,14 @@ final class EntityInstance<Command, Event, State> {
     return context.sequenceNr;
   }
 
+  /**
+   * The store's highest number for this state. It is below {@link #sequenceNr} if the snapshot is
+   * above the last event, as when a persistent actor has saved it after a rejected event.
+   */
+  long highestSequenceNr() {
+    return highestSequenceNr;
+  }
+
   // Loading.
 
   SnapshotCriteria snapshotCriteria() {
@@ -120,7 +129,8 @@ final class EntityInstance<Command, Event, State> {
     }
     replayedEvents += page.events().size();
     if (!page.hasMore()) {
-      context.sequenceNr = page.highestSequenceNr();
+      highestSequenceNr = page.highestSequenceNr();
+      context.sequenceNr = Math.max(context.sequenceNr, highestSequenceNr);
     }
   }
 
@@ -142,7 +152,7 @@ final class EntityInstance<Command, Event, State> {
     var records = new ArrayList<EventRecord>(effect.events().size());
     var snapshot = Optional.<Retention>empty();
     for (var event : effect.events()) {
-      context.sequenceNr++;
+      highestSequenceNr = ++context.sequenceNr;
       // Pekko tests the events of a list before it applies them, and a single event afterwards.
       if (!effect.isSingleEvent() && snapshot.isEmpty()) {
         snapshot = snapshotFor(event);

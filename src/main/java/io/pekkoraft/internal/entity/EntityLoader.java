@@ -6,6 +6,7 @@ import io.pekkoraft.RaftException.CommandRefused;
 import io.pekkoraft.internal.events.EventPage;
 import io.pekkoraft.internal.events.EventRequest.Load;
 import io.pekkoraft.internal.events.EventRequest.Replay;
+import io.pekkoraft.internal.events.Loaded;
 import io.pekkoraft.internal.events.SequenceConflict;
 import io.pekkoraft.internal.events.SnapshotCriteria;
 import io.pekkoraft.internal.events.SnapshotRecord;
@@ -14,7 +15,10 @@ import io.pekkoraft.internal.util.ApplicationCode.ApplicationFailure;
 import io.pekkoraft.sharding.Entity;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
+import org.apache.pekko.Done;
 
 /**
  * Loads an entity once: creates an {@link EntityInstance}, and gives it the snapshot and the later
@@ -25,6 +29,15 @@ final class EntityLoader {
 
   /** With fewer events, a load is slow for a reason that snapshots do not remove. */
   private static final int MIN_EVENTS_FOR_ADVICE = 100;
+
+  /**
+   * A group reads larger snapshots one at a time for each type. The store reads them faster than
+   * they are deserialized, so they would fill the heap after a leader change.
+   */
+  private static final int SMALL_SNAPSHOT_BYTES = 64 << 10;
+
+  /** Completes when the serialized snapshot is no longer needed. */
+  private final CompletableFuture<Done> restored = new CompletableFuture<>();
 
   private final Entity<?> type;
   private final String id;
@@ -58,12 +71,40 @@ final class EntityLoader {
       return;
     }
     environment.read(
-        new Load(id, criteria),
-        loaded -> {
-          replayStartNanos = environment.nanoTime().getAsLong();
-          replay(loaded.snapshot(), loaded.page());
-        },
-        onFailure);
+        new Load(id, criteria, SMALL_SNAPSHOT_BYTES),
+        this::begin,
+        failure -> {
+          if (failure instanceof CommandRefused refused
+              && refused.reason() == CommandRefused.Reason.TOO_LARGE) {
+            environment.largeLoads().run(type.typeKey().name(), () -> loadLarge(criteria));
+          } else {
+            onFailure.accept(failure);
+          }
+        });
+  }
+
+  private CompletionStage<Done> loadLarge(SnapshotCriteria criteria) {
+    environment.read(new Load(id, criteria), this::begin, this::giveUp);
+    return restored;
+  }
+
+  private void begin(Loaded loaded) {
+    var page = loaded.page();
+    if (page.deletedTo()
+        > loaded.snapshot().map(SnapshotRecord::sequenceNr).orElse(page.erasedAt())) {
+      fail(
+          new CommandRefused(
+              CommandRefused.Reason.RECOVERY_FAILED,
+              "Entity "
+                  + id
+                  + " can't be loaded, so its commands are refused: its events up to "
+                  + page.deletedTo()
+                  + " are deleted, and recovery() selects no snapshot that includes them. Let it"
+                  + " select the latest snapshot, or delete the entity."));
+      return;
+    }
+    replayStartNanos = environment.nanoTime().getAsLong();
+    replay(loaded.snapshot(), page);
   }
 
   private void replay(Optional<SnapshotRecord> snapshot, EventPage page) {
@@ -71,6 +112,7 @@ final class EntityLoader {
       ApplicationCode.call(
           () -> {
             snapshot.ifPresent(instance::restore);
+            restored.complete(Done.done());
             instance.replay(page);
             return null;
           });
@@ -131,6 +173,11 @@ final class EntityLoader {
   private void fail(RaftException failure) {
     environment.report(
         type, EntityLog.Problem.LOAD_FAILED, failure.getMessage(), failure.getCause());
+    giveUp(failure);
+  }
+
+  private void giveUp(Throwable failure) {
+    restored.complete(Done.done());
     onFailure.accept(failure);
   }
 }

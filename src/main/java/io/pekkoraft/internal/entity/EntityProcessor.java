@@ -129,7 +129,7 @@ public final class EntityProcessor {
   }
 
   private void decide(Object command) {
-    var sequenceNr = instance.sequenceNr();
+    var sequenceNr = instance.highestSequenceNr();
     Decision decision;
     try {
       decision = ApplicationCode.call(() -> instance.decide(command));

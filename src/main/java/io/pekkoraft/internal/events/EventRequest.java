@@ -87,8 +87,18 @@ public sealed interface EventRequest<R> {
   /** Reads the highest sequence number and the revision. */
   record Describe(String persistenceId) implements IdRequest<IdSummary> {}
 
-  /** Reads what a recovery begins with. */
-  record Load(String persistenceId, SnapshotCriteria criteria) implements IdRequest<Loaded> {
+  /**
+   * Reads what a recovery begins with.
+   *
+   * @param maxSnapshotBytes a snapshot above this size, which counts in pieces of 32 KiB, is
+   *     refused as too large without being read
+   */
+  record Load(String persistenceId, SnapshotCriteria criteria, long maxSnapshotBytes)
+      implements IdRequest<Loaded> {
+    public Load(String persistenceId, SnapshotCriteria criteria) {
+      this(persistenceId, criteria, Long.MAX_VALUE);
+    }
+
     public Load(String persistenceId) {
       this(persistenceId, SnapshotCriteria.ALL);
     }

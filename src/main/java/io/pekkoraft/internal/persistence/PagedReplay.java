@@ -22,7 +22,21 @@ record PagedReplay(
     Consumer<EventRecord> consumer) {
 
   CompletionStage<Void> run(Replay range) {
-    return read.apply(range).thenComposeAsync(page -> deliver(range, page), executor);
+    return read.apply(range).thenComposeAsync(page -> begin(range, page), executor);
+  }
+
+  /** Pekko has loaded the snapshot with an earlier request, and would revive a deleted state. */
+  private CompletionStage<Void> begin(Replay range, EventPage page) {
+    var snapshot = range.fromSequenceNr() - 1;
+    if (snapshot > 0 && snapshot < page.erasedAt()) {
+      throw new SequenceConflict(
+          range.persistenceId()
+              + " was deleted after its snapshot "
+              + snapshot
+              + ". Restart the actor; if it uses another snapshot store, delete its snapshots there"
+              + " first.");
+    }
+    return deliver(range, page);
   }
 
   private CompletionStage<Void> deliver(Replay range, EventPage page) {

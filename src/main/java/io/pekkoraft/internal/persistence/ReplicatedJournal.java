@@ -7,6 +7,7 @@ import io.pekkoraft.internal.events.EventRequest.DeleteEvents;
 import io.pekkoraft.internal.events.EventRequest.Describe;
 import io.pekkoraft.internal.events.EventRequest.Replay;
 import io.pekkoraft.internal.events.IdSummary;
+import io.pekkoraft.internal.util.CallOrder;
 import io.pekkoraft.internal.util.Causes;
 import java.util.ArrayList;
 import java.util.List;
@@ -27,6 +28,8 @@ import scala.jdk.javaapi.OptionConverters;
 /** The journal plugin {@code pekko-raft.persistence.journal}. */
 final class ReplicatedJournal extends AsyncWriteJournal {
   private final PluginStore store = PluginStore.get(context().system());
+
+  /** A restarted actor asks for its highest sequence number while its last write is under way. */
   private final CallOrder order = new CallOrder(store.executor());
 
   /** An atomic write, and its position in the call. */

@@ -5,22 +5,39 @@ import io.pekkoraft.internal.events.EventRequest.LoadSnapshot;
 import io.pekkoraft.internal.events.EventRequest.SaveSnapshot;
 import io.pekkoraft.internal.events.SnapshotCriteria;
 import io.pekkoraft.internal.events.SnapshotRecord;
+import io.pekkoraft.internal.util.CallOrder;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 import org.apache.pekko.Done;
+import org.apache.pekko.japi.pf.ReceiveBuilder;
+import org.apache.pekko.persistence.SaveSnapshotFailure;
 import org.apache.pekko.persistence.SelectedSnapshot;
 import org.apache.pekko.persistence.SnapshotMetadata;
 import org.apache.pekko.persistence.SnapshotSelectionCriteria;
 import org.apache.pekko.persistence.snapshot.japi.SnapshotStore;
+import org.jspecify.annotations.Nullable;
+import scala.PartialFunction;
 import scala.concurrent.Future;
 import scala.jdk.javaapi.OptionConverters;
+import scala.runtime.BoxedUnit;
 
 /** The snapshot store plugin {@code pekko-raft.persistence.snapshot-store}. */
 final class ReplicatedSnapshotStore extends SnapshotStore {
   private final PluginStore store = PluginStore.get(context().system());
   private final CallOrder order = new CallOrder(store.executor());
+
+  /** Of the save that has just failed, until Pekko asks to clean up after it. */
+  private @Nullable SnapshotMetadata failedSave;
+
+  @Override
+  public PartialFunction<Object, BoxedUnit> receivePluginInternal() {
+    return ReceiveBuilder.create()
+        .match(SaveSnapshotFailure.class, failure -> failedSave = failure.metadata())
+        .build()
+        .onMessage();
+  }
 
   @Override
   public Future<Optional<SelectedSnapshot>> doLoadAsync(
@@ -51,9 +68,18 @@ final class ReplicatedSnapshotStore extends SnapshotStore {
         () -> store.ask(new SaveSnapshot(metadata.persistenceId(), snapshot)));
   }
 
-  /** A sequence number has one snapshot, so the timestamp is not needed. */
+  /**
+   * A sequence number has one snapshot, so the timestamp is not needed.
+   *
+   * <p>Pekko also calls this method after each failed save. A save is atomic, so that call could
+   * only delete a good snapshot, which may be all that is left of deleted events.
+   */
   @Override
   public Future<Void> doDeleteAsync(SnapshotMetadata metadata) {
+    if (metadata == failedSave) {
+      failedSave = null;
+      return Future.successful(null);
+    }
     var criteria =
         new SnapshotCriteria(metadata.sequenceNr(), metadata.sequenceNr(), 0, Long.MAX_VALUE);
     return write(

@@ -10,6 +10,7 @@ import io.pekkoraft.internal.events.Feed.Kind;
 import io.pekkoraft.internal.events.SequenceConflict;
 import io.pekkoraft.internal.events.StateRecord;
 import io.pekkoraft.internal.persistence.Feeds.Mode;
+import io.pekkoraft.internal.util.CallOrder;
 import io.pekkoraft.internal.util.Causes;
 import io.pekkoraft.internal.util.Slices;
 import java.util.List;

@@ -5,6 +5,7 @@ import static io.pekkoraft.internal.events.TestEvents.failureOf;
 import static io.pekkoraft.internal.events.TestEvents.replay;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.pekkoraft.internal.events.EventRequest.DeleteEntity;
 import io.pekkoraft.internal.events.EventRequest.DeleteEvents;
 import io.pekkoraft.internal.events.rules.InMemoryEventGroup;
 import java.util.concurrent.CompletableFuture;
@@ -25,5 +26,23 @@ class PagedReplayTest {
 
     assertThat(failureOf(pages.run(replay("A|1", 1)).toCompletableFuture()))
         .hasMessageContaining("deleted during their replay");
+  }
+
+  @Test
+  @DisplayName("a replay fails if the entity was deleted after its snapshot was loaded")
+  void deletedAfterSnapshot() {
+    var store = new InMemoryEventGroup(1 << 20, () -> 1);
+    store.execute(append("A|1", 1, 3));
+    store.execute(new DeleteEntity("A|1", 3));
+    var pages =
+        new PagedReplay(
+            range -> CompletableFuture.completedStage(store.execute(range)),
+            Runnable::run,
+            event -> {});
+
+    assertThat(failureOf(pages.run(replay("A|1", 4)).toCompletableFuture()))
+        .hasMessageContaining("was deleted after its snapshot 3");
+    assertThat(pages.run(replay("A|1", 1))).isCompleted();
+    assertThat(pages.run(replay("A|1", 5))).isCompleted();
   }
 }

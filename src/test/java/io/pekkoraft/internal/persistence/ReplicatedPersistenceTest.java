@@ -25,8 +25,10 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.stream.IntStream;
 import org.apache.pekko.actor.ExtendedActorSystem;
@@ -37,6 +39,7 @@ import org.apache.pekko.actor.typed.Props;
 import org.apache.pekko.actor.typed.javadsl.Adapter;
 import org.apache.pekko.persistence.AbstractPersistentActor;
 import org.apache.pekko.persistence.Persistence;
+import org.apache.pekko.persistence.Recovery;
 import org.apache.pekko.persistence.state.DurableStateStoreRegistry;
 import org.apache.pekko.persistence.state.exception.DeleteRevisionException;
 import org.apache.pekko.persistence.typed.EventAdapter;
@@ -349,5 +352,30 @@ class ReplicatedPersistenceTest {
                     "circular",
                     "pekko-raft.store.journal-plugin-id = pekko-raft.persistence.journal"))
         .hasStackTraceContaining("names the replicated journal");
+  }
+
+  private List<String> recoverAnd(String id, Consumer<ScriptedActor> step) throws Exception {
+    var report = new CompletableFuture<List<String>>();
+    ((ExtendedActorSystem) system.classicSystem())
+        .systemActorOf(
+            org.apache.pekko.actor.Props.create(
+                ScriptedActor.class, () -> new ScriptedActor(id, Recovery.create(), step, report)),
+            UUID.randomUUID().toString());
+    return await(report);
+  }
+
+  @Test
+  @DisplayName("a snapshot that can't be saved leaves the stored one with the same sequence number")
+  void failedSnapshot() throws Exception {
+    var id = "Failed|1";
+    await(write(system, id, "a"));
+    recoverAnd(id, actor -> actor.saveSnapshot("state"));
+    recoverAnd(id, actor -> actor.deleteMessages(1));
+
+    assertThat(recoverAnd(id, actor -> actor.saveSnapshot(new Object())))
+        .contains("1:SaveSnapshotFailure");
+
+    assertThat(recoverAnd(id, actor -> actor.deleteSnapshot(1))).contains("1:state");
+    assertThat(recoverAnd(id, ScriptedActor::finish)).doesNotContain("1:state");
   }
 }

@@ -66,8 +66,11 @@ public final class RequestFormat {
               out.list(page.events(), RecordOutput::event)
                   .flag(page.hasMore())
                   .number(page.highestSequenceNr())
-                  .number(page.deletedTo()),
-          in -> new EventPage(in.list(RecordInput::event), in.flag(), in.number(), in.number()));
+                  .number(page.deletedTo())
+                  .number(page.erasedAt()),
+          in ->
+              new EventPage(
+                  in.list(RecordInput::event), in.flag(), in.number(), in.number(), in.number()));
   private static final Format<SnapshotRecord> SNAPSHOT =
       new Format<>(
           (out, snapshot) ->

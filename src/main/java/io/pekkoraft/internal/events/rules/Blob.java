@@ -1,6 +1,7 @@
 package io.pekkoraft.internal.events.rules;
 
 import io.pekkoraft.Bytes;
+import io.pekkoraft.RaftException.CommandRefused;
 import io.pekkoraft.internal.events.Payload;
 import io.pekkoraft.internal.events.RecordInput;
 import io.pekkoraft.internal.events.RecordOutput;
@@ -29,6 +30,14 @@ record Blob(Payload inline, int slice, long number, int pieces) {
 
   List<byte[]> pieceKeys() {
     return IntStream.range(0, pieces).mapToObj(index -> Keys.piece(slice, number, index)).toList();
+  }
+
+  Blob requireAtMost(long maxBytes) {
+    if ((long) pieces * Change.PIECE_BYTES > maxBytes) {
+      throw new CommandRefused(
+          CommandRefused.Reason.TOO_LARGE, "The payload has more than " + maxBytes + " bytes.");
+    }
+    return this;
   }
 
   Payload load(StoreView view) {

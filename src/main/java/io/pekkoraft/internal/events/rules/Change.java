@@ -20,7 +20,7 @@ public final class Change {
   public static final int MAX_BLOB_BYTES = 8 << 20;
 
   /** With 256 pieces at most, the deletion of a blob needs less than 6 KiB of a batch. */
-  private static final int PIECE_BYTES = 32 << 10;
+  static final int PIECE_BYTES = 32 << 10;
 
   private final long now;
   private final int maxBytes;

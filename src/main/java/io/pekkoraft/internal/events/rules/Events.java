@@ -101,7 +101,8 @@ final class Events {
       var keys = new Keys(request.persistenceId());
       view.scan(keys.event(from), Keys.after(keys.event(to)), (key, value) -> page.offer(value));
     }
-    return new EventPage(page.events, page.hasMore, head.highest(), head.deletedTo());
+    return new EventPage(
+        page.events, page.hasMore, head.highest(), head.deletedTo(), head.erasedAt());
   }
 
   private static final class Page {

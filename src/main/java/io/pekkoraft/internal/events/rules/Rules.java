@@ -137,7 +137,7 @@ public final class Rules {
     if (request instanceof Append append) {
       return result(Events.requireRepetition(append, head, view));
     } else if (request instanceof Load load) {
-      var snapshot = Snapshots.load(id, load.criteria(), head, view);
+      var snapshot = Snapshots.load(id, load.criteria(), load.maxSnapshotBytes(), head, view);
       var from = snapshot.map(SnapshotRecord::sequenceNr).orElse(0L) + 1;
       return result(
           new Loaded(
@@ -146,7 +146,7 @@ public final class Rules {
     } else if (request instanceof Replay replay) {
       return result(Events.replay(replay, head, view));
     } else if (request instanceof LoadSnapshot load) {
-      return result(Snapshots.load(id, load.criteria(), head, view));
+      return result(Snapshots.load(id, load.criteria(), Long.MAX_VALUE, head, view));
     } else if (request instanceof SaveSnapshot save) {
       return Snapshots.save(save, head, view);
     } else if (request instanceof DeleteSnapshots delete) {

@@ -71,7 +71,7 @@ final class Snapshots {
   }
 
   static Optional<SnapshotRecord> load(
-      String persistenceId, SnapshotCriteria criteria, Head head, StoreView view) {
+      String persistenceId, SnapshotCriteria criteria, long maxBytes, Head head, StoreView view) {
     if (!head.exists()) {
       return Optional.empty();
     }
@@ -82,7 +82,7 @@ final class Snapshots {
                 new SnapshotRecord(
                     stored.sequenceNr(),
                     stored.timestamp(),
-                    stored.blob().load(view),
+                    stored.blob().requireAtMost(maxBytes).load(view),
                     stored.metadata()));
   }
 

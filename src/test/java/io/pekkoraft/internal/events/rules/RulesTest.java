@@ -194,7 +194,7 @@ class RulesTest {
     store.execute(new DeleteEvents(ID, Long.MAX_VALUE));
     store.execute(append(ID, 3001, 3001));
     assertThat(store.execute(replay(ID, 1)))
-        .isEqualTo(new EventPage(append(ID, 3001, 3001).events(), false, 3001, 3000));
+        .isEqualTo(new EventPage(append(ID, 3001, 3001).events(), false, 3001, 3000, 0));
   }
 
   @Test

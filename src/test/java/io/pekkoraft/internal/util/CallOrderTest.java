@@ -1,4 +1,4 @@
-package io.pekkoraft.internal.persistence;
+package io.pekkoraft.internal.util;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
