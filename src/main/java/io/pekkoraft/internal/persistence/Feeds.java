@@ -29,6 +29,9 @@ import org.apache.pekko.persistence.query.Offset;
 import org.apache.pekko.stream.javadsl.Source;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import scala.util.Failure;
+import scala.util.Success;
+import scala.util.Try;
 
 /**
  * Turns feeds into streams. A stream has at most one fetch under way for each group, and sends the
@@ -136,7 +139,7 @@ record Feeds(EventClient client, Duration timeout) {
   }
 
   private Source<FeedPage, NotUsed> pages(Fetch first, Mode mode) {
-    return Source.<Optional<Fetch>, List<FeedPage>>unfoldAsync(
+    return Source.<Optional<Fetch>, Try<FeedPage>>unfoldAsync(
             Optional.of(first),
             next -> {
               if (next.isEmpty()) {
@@ -149,13 +152,26 @@ record Feeds(EventClient client, Duration timeout) {
                       (page, failure) -> {
                         if (failure == null) {
                           return Optional.of(
-                              Pair.create(following(fetch, page, mode), List.of(page)));
+                              Pair.create(following(fetch, page, mode), new Success<>(page)));
                         }
                         requireRepeatable(fetch.feed(), Causes.unwrapped(failure), mode);
-                        return Optional.of(Pair.create(next, List.of()));
+                        return Optional.of(
+                            Pair.create(next, new Failure<>(Causes.unwrapped(failure))));
                       });
             })
-        .mapConcat(pages -> pages);
+        .mapConcat(fetched -> pageOrWarn(first.feed(), fetched));
+  }
+
+  /** Runs in the stream, so that a query that has ended does not warn about its last request. */
+  private static List<FeedPage> pageOrWarn(Feed feed, Try<FeedPage> fetched) {
+    if (fetched.isSuccess()) {
+      return List.of(fetched.get());
+    }
+    LOG.warn(
+        "The live query for \"{}\" keeps waiting. {}",
+        feed.name(),
+        fetched.failed().get().getMessage());
+    return List.of();
   }
 
   private static Optional<Fetch> following(Fetch fetch, FeedPage page, Mode mode) {
@@ -179,7 +195,6 @@ record Feeds(EventClient client, Duration timeout) {
     if (mode == Mode.CURRENT || !isOutage) {
       throw new CompletionException(failure);
     }
-    LOG.warn("The live query for \"{}\" keeps waiting. {}", feed.name(), failure.getMessage());
   }
 
   private <T> List<Element<T>> elements(OffsetCursor cursor, Entry entry, List<T> values) {

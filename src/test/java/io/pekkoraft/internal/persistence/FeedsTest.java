@@ -35,7 +35,9 @@ import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.apache.pekko.NotUsed;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
+import org.apache.pekko.actor.testkit.typed.javadsl.LoggingTestKit;
 import org.apache.pekko.persistence.query.Offset;
+import org.apache.pekko.stream.KillSwitches;
 import org.apache.pekko.stream.javadsl.Sink;
 import org.apache.pekko.stream.javadsl.Source;
 import org.junit.jupiter.api.AfterAll;
@@ -160,6 +162,39 @@ class FeedsTest implements EventClient {
                     .cause()
                     .isInstanceOf(IllegalArgumentException.class)
                     .hasMessageContainingAll(reason, "Clear the offset"));
+  }
+
+  @Test
+  @DisplayName("a live query that has ended does not warn when its last request fails")
+  void endsQuietly() throws Exception {
+    var asked = new CompletableFuture<CompletableFuture<?>>();
+    var silent =
+        new EventClient() {
+          @Override
+          public int groupCount() {
+            return 1;
+          }
+
+          @Override
+          public <R> CompletionStage<R> ask(EventRequest<R> request, Duration timeout) {
+            var reply = new CompletableFuture<R>();
+            asked.complete(reply);
+            return reply;
+          }
+        };
+    var stop = KillSwitches.shared("stop");
+    var ended =
+        new Feeds(silent, Duration.ZERO)
+            .eventsOf("A|ended", 1, 9, Mode.LIVE)
+            .via(stop.flow())
+            .run(KIT.system());
+    var request = await(asked);
+    stop.shutdown();
+    await(ended);
+
+    LoggingTestKit.warn("A|ended")
+        .withOccurrences(0)
+        .expect(KIT.system(), () -> request.completeExceptionally(new NotLeader(Optional.empty())));
   }
 
   private static Offset offsetOf(Feed feed, int groups) {
