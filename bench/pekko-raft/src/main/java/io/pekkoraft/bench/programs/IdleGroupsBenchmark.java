@@ -134,7 +134,7 @@ public final class IdleGroupsBenchmark {
           system.systemActorOf(
               Raft.create(group, id, PEERS, CommandCounter::new, settings),
               group + "-" + id,
-              DispatcherSelector.fromConfig(settings.dispatcherId()));
+              DispatcherSelector.fromConfig("pekko-raft.dispatcher"));
       if (id.equals(STOPPED_PEER)) {
         peersToStop.add(peer);
       }
