@@ -28,9 +28,9 @@ function remark(outage) {
 }
 
 function more(outage) {
-  const waiting = outage.state === 'ended' ? 'all' : `${outage.shows - outage.waiting}`;
+  const waiting = outage.state === 'ended' ? 'all' : `${outage.shows - outage.waiting} of`;
   const failed = outage.failed === 0 ? 'no sale failed' : `${outage.failed} sales failed`;
-  return `${waiting} of ${outage.shows} shows are available again; ${failed}`;
+  return `${waiting} ${outage.shows} shows are available again; ${failed}`;
 }
 
 function paint(variant, outage, longest) {

@@ -6,6 +6,9 @@ const MAX_SHOWS = 4;
 
 const taken = (show) => show.sold - show.cancelled;
 
+/** The demo measures outages with these shows. */
+const isProbe = (show) => /^probe-\d+$/.test(show.show);
+
 function line(name, shows, variant) {
   const row = document.createElement('tr');
   const first = row.insertCell();
@@ -19,14 +22,17 @@ function line(name, shows, variant) {
   return row;
 }
 
+function summary(shows, kind) {
+  return shows.length === 0 ? [] : [line(`${shows.length} ${kind} ${shows.length === 1 ? 'show' : 'shows'}`, shows)];
+}
+
 function paint(shows) {
-  const best = shows.filter(taken).sort((a, b) => taken(b) - taken(a)).slice(0, MAX_SHOWS);
-  const others = shows.filter((show) => !best.includes(show));
-  const lines = best.map((show) => line(show.show, [show], show.variant));
-  if (others.length > 0) {
-    const noun = others.length === 1 ? 'show' : 'shows';
-    lines.push(line(`${others.length} ${others.some(taken) ? 'other' : 'empty'} ${noun}`, others));
-  }
+  const ranked = shows.filter((show) => !isProbe(show)).sort((a, b) => taken(b) - taken(a));
+  const lines = [
+    ...ranked.slice(0, MAX_SHOWS).map((show) => line(show.show, [show], show.variant)),
+    ...summary(ranked.slice(MAX_SHOWS), 'other'),
+    ...summary(shows.filter(isProbe), 'probe'),
+  ];
   $('sales').tBodies[0].replaceChildren(...lines);
   $('sales').tFoot.replaceChildren(line('All shows', shows));
 }
