@@ -162,6 +162,13 @@
       <optional>true</optional>
     </dependency>
     <dependency>
+      <!-- For the command `migrate`. -->
+      <groupId>org.postgresql</groupId>
+      <artifactId>postgresql</artifactId>
+      <version>${postgresql.version}</version>
+      <optional>true</optional>
+    </dependency>
+    <dependency>
       <groupId>info.picocli</groupId>
       <artifactId>picocli</artifactId>
       <version>${picocli.version}</version>
@@ -235,12 +242,6 @@
       <groupId>org.apache.pekko</groupId>
       <artifactId>pekko-projection-jdbc_${scala.binary.version}</artifactId>
       <version>${pekko-projection.version}</version>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>org.postgresql</groupId>
-      <artifactId>postgresql</artifactId>
-      <version>${postgresql.version}</version>
       <scope>test</scope>
     </dependency>
     <dependency>

@@ -95,6 +95,7 @@ class ArchitectureTest {
     "io.pekkoraft.internal.events.client",
     "io.pekkoraft.internal.files",
     "io.pekkoraft.internal.journal",
+    "io.pekkoraft.internal.migration",
     "io.pekkoraft.internal.persistence",
     "io.pekkoraft.internal.runtime",
     "io.pekkoraft.internal.placement..",
@@ -338,6 +339,15 @@ class ArchitectureTest {
           .resideInAPackage("io.micrometer..")
           .because("Micrometer is an optional dependency");
 
+  static final ArchRule ONLY_THE_MIGRATION_USES_SQL =
+      noClasses()
+          .that()
+          .resideOutsideOfPackage("io.pekkoraft.internal.migration")
+          .should()
+          .dependOnClassesThat()
+          .resideInAPackage("java.sql..")
+          .because("the library needs no database");
+
   static final ArchRule ONLY_THE_RUNTIME_OPENS_SNAPSHOT_STORES =
       classes()
           .that()
@@ -420,6 +430,7 @@ class ArchitectureTest {
               "io.pekkoraft.demo",
               "io.pekkoraft.http",
               "io.pekkoraft.internal.entity",
+              "io.pekkoraft.internal.migration",
               "io.pekkoraft.internal.persistence",
               "io.pekkoraft.internal.placement..",
               "io.pekkoraft.internal.sharding..",

@@ -1,6 +1,5 @@
 package io.pekkoraft.cli;
 
-import io.pekkoraft.cli.JournalCommand.ProgressBar;
 import io.pekkoraft.internal.files.ChecksummedFile;
 import io.pekkoraft.internal.journal.ReadOnlyJournal;
 import io.pekkoraft.internal.journal.ReadOnlyJournal.Event;

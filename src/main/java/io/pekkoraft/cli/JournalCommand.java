@@ -4,7 +4,6 @@ import io.pekkoraft.internal.journal.ReadOnlyJournal;
 import io.pekkoraft.journal.JournalException;
 import java.io.PrintWriter;
 import java.nio.file.Path;
-import java.util.Locale;
 import java.util.concurrent.Callable;
 import java.util.function.ToIntFunction;
 import picocli.CommandLine.Command;
@@ -87,64 +86,5 @@ final class JournalCommand implements Runnable {
 
   private static String capitalized(String text) {
     return Character.toUpperCase(text.charAt(0)) + text.substring(1);
-  }
-
-  /** A progress bar on standard error. */
-  static final class ProgressBar implements AutoCloseable {
-    private static final int BAR_WIDTH = 30;
-
-    /** The width of the whole line in characters: the bar, the percentage and the name. */
-    private static final int LINE_WIDTH = BAR_WIDTH + 34;
-
-    private final PrintWriter out;
-    private final boolean isShown;
-    private long totalBytes;
-    private long completedBytes;
-    private int shownPercent = -1;
-
-    ProgressBar(PrintWriter out, boolean isShown) {
-      this.out = out;
-      this.isShown = isShown;
-    }
-
-    /** Adds to the total amount of work, in bytes. */
-    void addToTotal(long bytes) {
-      totalBytes += bytes;
-    }
-
-    /**
-     * Adds to the completed work.
-     *
-     * @param name the name of the completed part, which is shown next to the bar
-     */
-    void addToCompleted(long bytes, String name) {
-      completedBytes += bytes;
-      var percent = (int) Math.min(100, totalBytes == 0 ? 100 : completedBytes * 100 / totalBytes);
-      if (isShown && percent != shownPercent) {
-        shownPercent = percent;
-        var filled = BAR_WIDTH * percent / 100;
-        out.printf(
-            Locale.ROOT,
-            "\r[%s%s] %3d %%  %-24.24s",
-            "#".repeat(filled),
-            " ".repeat(BAR_WIDTH - filled),
-            percent,
-            name);
-        out.flush();
-      }
-    }
-
-    private void clear() {
-      if (shownPercent >= 0) {
-        shownPercent = -1;
-        out.print("\r" + " ".repeat(LINE_WIDTH) + "\r");
-        out.flush();
-      }
-    }
-
-    @Override
-    public void close() {
-      clear();
-    }
   }
 }

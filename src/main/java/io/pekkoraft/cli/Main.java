@@ -28,6 +28,7 @@ import picocli.CommandLine.ScopeType;
       NodeCommand.class,
       CtlCommand.class,
       JournalCommand.class,
+      MigrateCommand.class,
       AutoComplete.GenerateCompletion.class
     },
     versionProvider = Main.Version.class,

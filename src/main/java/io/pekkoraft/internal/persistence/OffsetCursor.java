@@ -7,6 +7,7 @@ import io.pekkoraft.persistence.RaftOffset;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.IntFunction;
 import java.util.stream.IntStream;
 import org.apache.pekko.persistence.query.Offset;
 
@@ -25,7 +26,7 @@ import org.apache.pekko.persistence.query.Offset;
  *   2    the delivered parts of that entry, if an adapter has split it; 0 for all
  * </pre>
  */
-final class OffsetCursor {
+public final class OffsetCursor {
   private static final int VERSION = 1;
   private static final int HEADER_BYTES = 10;
   private static final int GROUP_BYTES = 11;
@@ -52,6 +53,15 @@ final class OffsetCursor {
     } else if (!Offset.noOffset().equals(start)) {
       throw refusal(feed, start + " comes from another read journal or kind of query");
     }
+  }
+
+  /** The offset after the given position of each group. */
+  public static RaftOffset offsetAt(Feed feed, int groups, IntFunction<FeedPosition> positions) {
+    var cursor = new OffsetCursor(feed, groups, Offset.noOffset());
+    cursor
+        .groups()
+        .forEach(group -> cursor.advance(group, new Progress(positions.apply(group), 0)));
+    return new RaftOffset(cursor.buffer.array());
   }
 
   private void copy(ByteBuffer start, Feed feed, int groups) {

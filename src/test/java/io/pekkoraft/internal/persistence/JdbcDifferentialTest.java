@@ -15,14 +15,10 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
-import java.util.UUID;
-import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.apache.pekko.NotUsed;
-import org.apache.pekko.actor.ExtendedActorSystem;
-import org.apache.pekko.actor.Props;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.persistence.Recovery;
@@ -74,13 +70,7 @@ class JdbcDifferentialTest {
     }
 
     List<String> run(String id, Recovery recovery, Consumer<ScriptedActor> step) throws Exception {
-      var report = new CompletableFuture<List<String>>();
-      ((ExtendedActorSystem) system.classicSystem())
-          .systemActorOf(
-              Props.create(
-                  ScriptedActor.class, () -> new ScriptedActor(id, recovery, step, report)),
-              UUID.randomUUID().toString());
-      return await(report);
+      return ScriptedActor.run(system, id, recovery, step);
     }
 
     List<EventEnvelope> byId(String id, long from, long to) throws Exception {

@@ -1,11 +1,17 @@
 package io.pekkoraft.internal.persistence;
 
+import static io.pekkoraft.Futures.await;
+
 import java.util.ArrayList;
 import java.util.List;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.apache.pekko.Done;
+import org.apache.pekko.actor.ExtendedActorSystem;
+import org.apache.pekko.actor.Props;
+import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.javadsl.Receive;
 import org.apache.pekko.persistence.AbstractPersistentActor;
 import org.apache.pekko.persistence.Recovery;
@@ -44,6 +50,18 @@ final class ScriptedActor extends AbstractPersistentActor {
     this.recovery = recovery;
     this.step = step;
     this.report = report;
+  }
+
+  /** Runs an actor, and returns its report. */
+  static List<String> run(
+      ActorSystem<?> system, String id, Recovery recovery, Consumer<ScriptedActor> step)
+      throws Exception {
+    var report = new CompletableFuture<List<String>>();
+    ((ExtendedActorSystem) system.classicSystem())
+        .systemActorOf(
+            Props.create(ScriptedActor.class, () -> new ScriptedActor(id, recovery, step, report)),
+            UUID.randomUUID().toString());
+    return await(report);
   }
 
   @Override
