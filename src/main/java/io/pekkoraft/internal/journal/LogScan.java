@@ -131,7 +131,10 @@ final class LogScan {
           Files.exists(file)
               ? damaged(file, header.isEmpty() ? 0 : end, recordedBytes)
               : "the file [" + file + "] is missing";
-      if (isNewest) {
+      if (header.isEmpty() && manifest.segments().size() == 1) {
+        // Not just the end is lost: no peer could tell that it has belonged to a group.
+        onDamage.accept(loss + ", so the journal has no valid segment");
+      } else if (isNewest) {
         lostEnd = Optional.of(loss);
       } else {
         onDamage.accept(loss);
