@@ -81,6 +81,22 @@ class PlacementChaosTest {
   }
 
   @Test
+  @DisplayName("a node that starts while one of its links is broken uses all groups over a relay")
+  void startsWithBrokenLink() {
+    Hosts.run(
+        1,
+        3,
+        hosts -> {
+          hosts.found();
+          hosts.network().cut(hosts.host(2), hosts.host(3));
+          hosts.host(2).kill();
+          hosts.host(2).start();
+          hosts.runFor(Duration.ofSeconds(10));
+          hosts.all().forEach(hosts::requireAnswersThrough);
+        });
+  }
+
+  @Test
   @DisplayName("a cut-off node with two empty newcomers does not stop the majority")
   void minorityWithNewcomers() {
     Hosts.run(

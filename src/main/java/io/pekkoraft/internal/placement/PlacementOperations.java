@@ -125,16 +125,9 @@ public final class PlacementOperations {
     return table.groups().keySet().stream()
         .filter(
             group -> {
-              // A recovered group has no voters on the stores that were given up.
               var voters =
                   table.groups().get(group).stream()
-                      .filter(
-                          store ->
-                              !table.recoveries().generations().containsKey(group)
-                                  || !table
-                                      .recoveries()
-                                      .abandoned()
-                                      .contains(table.stores().get(store).id()))
+                      .filter(store -> !table.isPlaceholder(group, store))
                       .toList();
               return !observation.leaders().containsKey(group)
                   && 2 * voters.stream().filter(present::contains).count() <= voters.size();

@@ -103,8 +103,7 @@ public final class RecoveryOperations {
             recovery -> {
               var plan = planOf(recovery);
               if (!plan.id().equals(planId)) {
-                throw new IllegalArgumentException(
-                    "The plan is outdated. Nothing was changed. Ask for a new plan.");
+                throw QuorumRecovery.outdatedPlan();
               }
               if (plan.groups().isEmpty()) {
                 return CompletableFuture.completedStage(Done.done());

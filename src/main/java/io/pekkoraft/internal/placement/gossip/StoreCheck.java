@@ -50,7 +50,7 @@ public final class StoreCheck {
       Predicate<Address> isConfigured) {
     var self = directory.self();
     var store = self.store().orElseThrow();
-    if (table.filter(known -> known.recoveries().abandoned().contains(store.id())).isPresent()) {
+    if (table.filter(known -> known.isAbandoned(store.id())).isPresent()) {
       return new Decision.Refuse(
           "Store "
               + store.id()

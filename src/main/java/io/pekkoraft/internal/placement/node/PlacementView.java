@@ -15,6 +15,7 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.apache.pekko.Done;
 import org.apache.pekko.actor.Address;
 
@@ -55,14 +56,23 @@ public final class PlacementView implements PeerLocator {
     owners.forEach(
         (id, owner) ->
             table
+                .filter(current -> !current.isAbandoned(id))
                 .flatMap(current -> current.storeNumberOf(id))
                 .ifPresent(number -> byPeer.put(PlacementTable.peerOn(number), owner)));
     state =
         new State(
             table,
             byPeer,
-            known.stream().map(NodeReport::address).collect(Collectors.toSet()),
+            known.stream().flatMap(node -> withItsStores(node, table)).collect(Collectors.toSet()),
             contacts);
+  }
+
+  /** A store that only another node reaches is pinged too, because pings find a relay to it. */
+  private static Stream<Address> withItsStores(NodeReport node, Optional<PlacementTable> table) {
+    var sharesTable = table.filter(own -> own.id().equals(node.table().id())).isPresent();
+    return Stream.concat(
+        Stream.of(node.address()),
+        sharesTable ? node.presentStores().values().stream() : Stream.empty());
   }
 
   void setObservation(Observation latest) {
@@ -137,7 +147,9 @@ public final class PlacementView implements PeerLocator {
     table()
         .ifPresent(
             current ->
-                current.storesOf(group).forEach(store -> peers.add(PlacementTable.peerOn(store))));
+                current.storesOf(group).stream()
+                    .filter(store -> !current.isPlaceholder(group, store))
+                    .forEach(store -> peers.add(PlacementTable.peerOn(store))));
     return peers;
   }
 

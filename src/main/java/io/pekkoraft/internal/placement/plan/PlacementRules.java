@@ -62,10 +62,13 @@ public record PlacementRules(Duration lostAfter, int movesPerStore) {
    * version.
    */
   public PlacementTable next(PlacementTable table, Observation observation) {
-    var next = withPresentStores(table, observation.stores());
+    // A store that was given up is present until its node has learned that.
+    var usable =
+        observation.stores().stream().filter(store -> !table.isAbandoned(store.id())).toList();
+    var next = withPresentStores(table, usable);
     next = withLostStores(next, observation.away());
     next = withoutDeparted(next, observation.departed());
-    var present = storeNumbers(next, observation.stores());
+    var present = storeNumbers(next, usable);
     return next.paused()
         ? next
         : next.withMoves(

@@ -159,6 +159,16 @@ public record PlacementTable(
     return storeNumbers;
   }
 
+  /** Whether a recovery has given up the store with this id. */
+  public boolean isAbandoned(String storeId) {
+    return recoveries.abandoned().contains(storeId);
+  }
+
+  /** Whether a store only holds the place of a replica that a recovered group has yet to get. */
+  public boolean isPlaceholder(String group, int store) {
+    return recoveries.generations().containsKey(group) && isAbandoned(stores.get(store).id());
+  }
+
   /** The groups that have a peer on a store, including the groups with a move to that store. */
   public SortedSet<String> groupsOn(int store) {
     var groupNames = new TreeSet<String>();

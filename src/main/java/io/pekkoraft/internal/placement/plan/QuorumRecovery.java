@@ -10,6 +10,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedSet;
@@ -145,6 +146,7 @@ public record QuorumRecovery(
    * and lost stores, which ordinary moves then replace.
    *
    * @param current {@link #table}, or a later version of it
+   * @throws IllegalArgumentException if a chosen group was recovered or moved in the meantime
    */
   public PlacementTable applyTo(PlacementTable current) {
     var next = current;
@@ -154,9 +156,24 @@ public record QuorumRecovery(
               .withRecoveries(next.recoveries().abandoning(table.stores().get(store).id()));
     }
     for (var choice : choices()) {
+      requireUnchanged(current, choice.group());
       next = withGeneration(next, choice);
     }
     return next;
+  }
+
+  private void requireUnchanged(PlacementTable current, String group) {
+    if (!current.groups().get(group).equals(table.groups().get(group))
+        || !Objects.equals(
+            current.recoveries().generations().get(group),
+            table.recoveries().generations().get(group))) {
+      throw outdatedPlan();
+    }
+  }
+
+  public static IllegalArgumentException outdatedPlan() {
+    return new IllegalArgumentException(
+        "The plan is outdated. Nothing was changed. Ask for a new plan.");
   }
 
   private PlacementTable withGeneration(PlacementTable current, Choice choice) {

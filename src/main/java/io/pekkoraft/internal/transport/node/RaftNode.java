@@ -196,6 +196,11 @@ public final class RaftNode implements Extension {
     public void recordPing(Address from) {
       nodeFailureDetector.recordPing(from);
     }
+
+    @Override
+    public void admitClient(String client) {
+      peerAddresses.node(client);
+    }
   }
 
   private final class TransportListener implements NodeTransport.Listener {

@@ -31,6 +31,9 @@ public final class RelayingTransport implements NodeTransport {
 
     /** Records a ping that this transport answers itself. */
     void recordPing(Address from);
+
+    /** Begins to ping the node with this address, if it is allowed to send requests. */
+    void admitClient(String address);
   }
 
   public RelayingTransport(NodeTransport direct, Liveness liveness) {
@@ -136,7 +139,11 @@ public final class RelayingTransport implements NodeTransport {
       var message = relayed.message();
       var lastHop = routes.get(relayed.from());
       var origin = routes.get(message.from());
-      if (lastHop == null || origin == null) {
+      if (lastHop == null) {
+        return;
+      }
+      if (origin == null) {
+        liveness.admitClient(message.from());
         return;
       }
       if (!relayed.to().equals(self())) {

@@ -2,6 +2,7 @@ package io.pekkoraft.internal.placement.node;
 
 import static io.pekkoraft.internal.placement.gossip.SampleNode.node;
 import static io.pekkoraft.internal.placement.plan.SamplePlacement.address;
+import static io.pekkoraft.internal.placement.plan.SamplePlacement.recoveredTable;
 import static io.pekkoraft.internal.placement.plan.SamplePlacement.store;
 import static io.pekkoraft.internal.placement.plan.SamplePlacement.tableWithStores;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -57,5 +58,25 @@ class PlacementViewTest {
     assertThat(view.isMoving("entities-0", PeerId.of("s2"))).isFalse();
     assertThat(view.isMoving("entities-1", S1)).isFalse();
     assertThat(view.isMoving("entities-1", S4)).as("s4 is not in the group entities-1").isTrue();
+  }
+
+  @Test
+  @DisplayName("a recovered group needs no store that was given up for its quorum")
+  void recoveredPeers() {
+    view.update(Optional.of(recoveredTable()), Map.of(), List.of(), Set.of());
+
+    assertThat(view.peers("g")).containsExactly(S1);
+  }
+
+  @Test
+  @DisplayName("no message goes to a store that was given up, even if its node returns")
+  void abandonedStore() {
+    view.update(
+        Optional.of(recoveredTable()),
+        Map.of(store(2).id(), node(2).report()),
+        List.of(),
+        Set.of());
+
+    assertThat(view.of("g", PeerId.of("s2"))).isEmpty();
   }
 }

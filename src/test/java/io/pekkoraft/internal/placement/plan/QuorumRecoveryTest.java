@@ -11,6 +11,7 @@ import io.pekkoraft.Term;
 import io.pekkoraft.VersionedConfiguration;
 import io.pekkoraft.internal.placement.plan.PlacementTable.Move;
 import io.pekkoraft.internal.placement.plan.QuorumRecovery.Choice;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -110,5 +111,31 @@ class QuorumRecoveryTest {
                 .get("g")
                 .founder())
         .isZero();
+  }
+
+  @Test
+  @DisplayName("a plan is refused if its group has been recovered or moved in the meantime")
+  void outdatedPlan() {
+    var recovery = after(Set.of(2, 3), replica(1, 5));
+
+    for (var later :
+        List.of(recovery.applyTo(TABLE), TABLE.withGroup("g", new TreeSet<>(Set.of(3, 4, 5))))) {
+      assertThatThrownBy(() -> recovery.applyTo(later)).hasMessageContaining("outdated");
+    }
+  }
+
+  @Test
+  @DisplayName("a store that was given up stays lost when its node returns")
+  void abandonedStoreReturns() {
+    var present = Stream.of(1, 2, 3, 4).map(SamplePlacement::store).toList();
+
+    var next =
+        new PlacementRules(Duration.ofMinutes(10), 2)
+            .next(
+                SamplePlacement.recoveredTable(),
+                new PlacementRules.Observation(present, Map.of(), Set.of(), Map.of("g", 1)));
+
+    assertThat(next.expectedStoreIds()).containsExactly("disk-1", "disk-4");
+    assertThat(next.moves()).extracting(Move::to).containsExactly(4);
   }
 }

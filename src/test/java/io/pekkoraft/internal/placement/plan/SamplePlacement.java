@@ -3,7 +3,9 @@ package io.pekkoraft.internal.placement.plan;
 import io.pekkoraft.internal.placement.plan.PlacementTable.Store;
 import io.pekkoraft.internal.placement.plan.PlacementTable.StoreState;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import org.apache.pekko.actor.Address;
 
 /**
@@ -39,5 +41,17 @@ public final class SamplePlacement {
 
   public static Address address(int number) {
     return new Address("pekko", "shop", "h" + number, 1);
+  }
+
+  /** Of four stores, 2 and 3 are given up. The group g has been recovered on store 1. */
+  public static PlacementTable recoveredTable() {
+    var table = tableWithStores(4).withGroup("g", new TreeSet<>(Set.of(1, 2, 3)));
+    for (var lost : Set.of(2, 3)) {
+      table =
+          table
+              .withStore(lost, store -> store.withState(StoreState.LOST))
+              .withRecoveries(table.recoveries().abandoning(store(lost).id()));
+    }
+    return table.withRecoveries(table.recoveries().with("g", new Recoveries.Generation(7, 1)));
   }
 }

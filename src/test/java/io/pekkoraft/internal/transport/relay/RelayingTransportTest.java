@@ -23,7 +23,10 @@ import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
+import java.util.SortedSet;
+import java.util.TreeSet;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -105,6 +108,11 @@ class RelayingTransportTest {
     @Override
     public void recordPing(Address from) {
       detector.recordPing(from);
+    }
+
+    @Override
+    public void admitClient(String client) {
+      peers.node(client);
     }
 
     @Override
@@ -252,5 +260,42 @@ class RelayingTransportTest {
     b.hasExtendedTimeout = false;
     oneSecondPasses(() -> {});
     requireContact(a, b);
+  }
+
+  @Test
+  @DisplayName("a client that has never reached a node directly reaches it over a relay")
+  void newClient() {
+    var client = new Host("client");
+    var clients =
+        new PeerLocator() {
+          @Override
+          public Optional<Address> of(String group, PeerId peer) {
+            return Optional.empty();
+          }
+
+          @Override
+          public SortedSet<PeerId> peers(String group) {
+            return new TreeSet<>();
+          }
+
+          @Override
+          public Set<Address> nodes() {
+            return Set.of();
+          }
+
+          @Override
+          public Set<Address> clients() {
+            return Set.of(client.address);
+          }
+        };
+    a.peers.useLocator("clients", clients);
+    b.peers.useLocator("clients", PeerLocator.of(Map.of(PeerId.of("client"), client.address)));
+    client.peers.useLocator(
+        "kv", PeerLocator.of(Map.of(PeerId.of("a"), a.address, PeerId.of("b"), b.address)));
+
+    cut(client, a);
+    oneSecondPasses(() -> {});
+
+    requireContact(client, a);
   }
 }
