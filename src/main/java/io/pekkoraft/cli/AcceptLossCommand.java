@@ -32,7 +32,8 @@ final class AcceptLossCommand extends JournalCommand.DirectoryCommand {
   @Option(
       names = "--actors",
       description =
-          "Changes no peer. Lets the other persistent actors recover from their remaining events.")
+          "Changes no peer. Lets the other persistent actors recover from their remaining events,"
+              + " and groups without any events start empty.")
   private boolean actors;
 
   @Override

@@ -263,6 +263,9 @@ public final class RaftGroup {
       RaftSettings settings) {
     var system = peers.system();
     var name = peers.group();
+    if (ownPeers.equals(founders.peers())) {
+      PeerStorage.requireNoLostGroup(system, name, ownPeers, settings);
+    }
     var guardian =
         system.systemActorOf(
             GroupGuardian.create(name, ownPeers, founders, machine, settings),

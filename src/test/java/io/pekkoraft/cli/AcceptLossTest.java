@@ -2,6 +2,7 @@ package io.pekkoraft.cli;
 
 import static io.pekkoraft.Futures.await;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.CutJournal;
@@ -9,6 +10,8 @@ import io.pekkoraft.PeerId;
 import io.pekkoraft.RaftEvent;
 import io.pekkoraft.demo.IdempotentKeyValue;
 import io.pekkoraft.demo.KeyValue.Put;
+import io.pekkoraft.internal.storage.RaftStore;
+import io.pekkoraft.javadsl.Raft;
 import io.pekkoraft.javadsl.RaftGroup;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -85,5 +88,25 @@ class AcceptLossTest {
     journal("accept-loss", "--yes").exits(ExitCode.OK);
     startAndPut("later-key");
     journal("verify").exits(ExitCode.OK);
+  }
+
+  @Test
+  @DisplayName("a group that may have lost all its events is not founded again without an operator")
+  void allEventsLost() throws Exception {
+    startAndPut("lost-key");
+    CutJournal.at(RaftStore.persistenceId("kv", PeerId.of("p1")), data);
+    var kit = startNode();
+    try {
+      assertThatThrownBy(() -> spawn(kit)).hasMessageContaining("accept-loss --actors");
+      var peer =
+          kit.spawn(
+              Raft.create("kv", PeerId.of("p1"), PeerId.setOf("p1"), IdempotentKeyValue::new));
+      kit.createTestProbe().expectTerminated(peer, TIMEOUT);
+    } finally {
+      kit.shutdownTestKit();
+    }
+
+    journal("accept-loss", "--actors", "--yes").exits(ExitCode.OK);
+    startAndPut("later-key");
   }
 }

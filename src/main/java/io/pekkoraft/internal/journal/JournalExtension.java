@@ -183,6 +183,15 @@ public final class JournalExtension implements Extension {
   }
 
   /**
+   * Whether the {@link #lastLoss} awaits {@link #acceptLoss}. May block like {@link
+   * #hasEverStored}.
+   */
+  public static boolean hasUnacceptedLoss(ClassicActorSystemProvider system) {
+    return lastLoss(system) != 0
+        && ID.get(system).store.use(store -> completedFuture(store.hasUnacceptedLoss())).join();
+  }
+
+  /**
    * Lets ordinary persistent actors recover from the events that the {@link #lastLoss} has left.
    * Blocks. Throws the same exceptions as {@link #open}.
    *

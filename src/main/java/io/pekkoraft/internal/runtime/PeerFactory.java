@@ -95,6 +95,9 @@ public final class PeerFactory {
       Configuration founders,
       StateMachine<?> machine,
       RaftSettings settings) {
+    if (founders.peers().size() == 1) {
+      PeerStorage.requireNoLostGroup(system, group, founders.peers(), settings);
+    }
     var network =
         FaultInjection.get(system).around(group, id, PeerRegistry.get(system).networkOf(group, id));
     var simulated = SimulatedRuntime.of(system);

@@ -118,6 +118,28 @@ public final class PeerStorage {
     }
   }
 
+  /**
+   * Checks that founders which all use this journal do not replace a lost group by an empty one.
+   * After a loss of writes, a new group looks like one that has lost all its events.
+   *
+   * @throws IllegalStateException if no founder has events, and the journal has a loss that no
+   *     operator has accepted
+   */
+  public static void requireNoLostGroup(
+      ActorSystem<?> system, String group, SortedSet<PeerId> founders, RaftSettings settings) {
+    if (usesEmbeddedJournal(settings)
+        && JournalExtension.hasUnacceptedLoss(system)
+        && founders.stream().noneMatch(founder -> hasJournalOf(system, group, founder))) {
+      throw new IllegalStateException(
+          "Group "
+              + group
+              + " is not founded, because the journal has lost acknowledged writes, which may"
+              + " include the whole group. Restore a backup. To start with an empty group, stop"
+              + " the node and run `pekko-raft journal accept-loss --actors` on its data"
+              + " directory.");
+    }
+  }
+
   /** Whether the embedded journal has ever stored events of a peer. */
   public static boolean hasJournalOf(ActorSystem<?> system, String group, PeerId id) {
     return JournalExtension.hasEverStored(system, RaftStore.persistenceId(group, id));
