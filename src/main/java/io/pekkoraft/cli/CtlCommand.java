@@ -62,6 +62,7 @@ final class CtlCommand implements Runnable {
   private static final String DEFAULT_ENDPOINT = "http://127.0.0.1:8080";
 
   @Spec private CommandSpec spec;
+  @ParentCommand private Main main;
 
   @Option(
       names = {"-e", "--endpoint"},
@@ -157,6 +158,12 @@ final class CtlCommand implements Runnable {
     } else {
       ((StandardOutput) out()).write(content);
     }
+  }
+
+  /** See {@link Main#ask}. */
+  String ask(String question) {
+    out().flush();
+    return main.ask(question);
   }
 
   boolean isJson() {

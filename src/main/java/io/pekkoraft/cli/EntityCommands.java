@@ -4,8 +4,10 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.util.Objects;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -48,17 +50,14 @@ final class EntityCommands {
     }
   }
 
-  /** A subcommand that destroys data. Without {@code --yes}, it only says what it would destroy. */
+  /** A subcommand that destroys data. */
   abstract static class Destructive extends TypeSubcommand {
-    @Option(names = "--yes", description = "Makes the change.")
-    boolean yes;
+    @Mixin private Confirmation confirmation;
 
-    final CommandException unconfirmed(String victim) {
-      return new CommandException(
-          ExitCode.FAILED,
-          "Nothing was changed. With --yes, the command permanently deletes "
-              + victim
-              + ", with all events, snapshots and states.");
+    final void confirm(Supplier<String> victim) {
+      confirmation.require(
+          ctl,
+          () -> "permanently deletes " + victim.get() + ", with all events, snapshots and states");
     }
   }
 
@@ -124,9 +123,7 @@ final class EntityCommands {
     @Override
     public Integer call() {
       var name = "entity " + entity + " of type " + type;
-      if (!yes) {
-        throw unconfirmed(name);
-      }
+      confirm(() -> name);
       return ctl.show(
           post("delete", body().put("entity", entity), "deleted"),
           () -> ctl.println("Deleted " + name + "."));
@@ -144,12 +141,13 @@ final class EntityCommands {
 
     @Override
     public Integer call() {
-      if (!yes) {
-        var count = pages("list", body(), "after", "entities").mapToLong(JsonNode::size).sum();
-        throw unconfirmed("every entity of type " + type + " (now " + count + ")");
-      }
+      confirm(() -> "every entity of type " + type + " (now " + count() + ")");
       pages("remove-type", body(), "after", "removed").forEach(this::showProgress);
       return ctl.show(body().put("removed", removed), () -> ctl.println(summary()));
+    }
+
+    private long count() {
+      return pages("list", body(), "after", "entities").mapToLong(JsonNode::size).sum();
     }
 
     private void showProgress(JsonNode count) {

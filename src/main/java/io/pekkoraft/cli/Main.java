@@ -12,6 +12,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.function.UnaryOperator;
 import picocli.AutoComplete;
@@ -58,6 +59,8 @@ import picocli.CommandLine.ScopeType;
 public final class Main implements Runnable {
   private final DemoCommand defaultCommand = new DemoCommand();
 
+  private UnaryOperator<String> terminal = Main::askOnConsole;
+
   private Main() {}
 
   public static void main(String[] args) {
@@ -68,9 +71,23 @@ public final class Main implements Runnable {
     }
   }
 
-  /** Runs a command with other output streams, for tests. */
-  static int run(OutputStream out, PrintWriter err, String... args) {
-    return execute(commandLine().setOut(StandardOutput.to(out)).setErr(err), args, given -> given);
+  /** Runs a command with other output streams and another terminal, for tests. */
+  static int run(
+      OutputStream out, PrintWriter err, UnaryOperator<String> terminal, String... args) {
+    var commandLine = commandLine().setOut(StandardOutput.to(out)).setErr(err);
+    commandLine.<Main>getCommand().terminal = terminal;
+    return execute(commandLine, args, given -> given);
+  }
+
+  /** The line that the user types after a question; empty without a terminal. */
+  String ask(String question) {
+    return terminal.apply(question);
+  }
+
+  private static String askOnConsole(String question) {
+    return StandardOutput.isTerminal()
+        ? Objects.requireNonNullElse(System.console().readLine("%s", question), "")
+        : "";
   }
 
   private static int execute(

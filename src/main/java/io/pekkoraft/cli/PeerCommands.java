@@ -5,6 +5,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -81,7 +82,6 @@ final class PeerCommands {
       description = {
         "Makes all peers skip a command that none of them can apply.",
         "`ctl explain` prints the index of that command. The skipped command never takes effect."
-            + " Without --yes nothing is changed."
       })
   static final class SkipEntry extends CtlCommand.Subcommand {
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
@@ -102,20 +102,17 @@ final class PeerCommands {
                 + " that write is lost.")
     private List<String> lostPeers = new ArrayList<>();
 
-    @Option(names = "--yes", description = "Makes the change.")
-    private boolean yes;
+    @Mixin private Confirmation confirmation;
 
     @Override
     public Integer call() {
-      if (!yes) {
-        throw new CommandException(
-            ExitCode.FAILED,
-            "Nothing was changed. With --yes, all peers of group "
-                + group
-                + " permanently skip the command at index "
-                + index
-                + ".");
-      }
+      confirmation.require(
+          ctl,
+          () ->
+              "makes all peers of group "
+                  + group
+                  + " permanently skip the entry at index "
+                  + index);
       var body = JsonNodeFactory.instance.objectNode().put("group", group).put("index", index);
       var without = body.putArray("without");
       lostPeers.forEach(without::add);

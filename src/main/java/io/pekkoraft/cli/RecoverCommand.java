@@ -6,7 +6,7 @@ import io.pekkoraft.internal.placement.plan.PlacementTable;
 import java.util.ArrayList;
 import java.util.List;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Option;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
 /** Shows the plan of a loss-of-quorum recovery, asks, and carries it out. */
@@ -29,8 +29,7 @@ final class RecoverCommand extends CtlCommand.Subcommand {
       description = "The nodes whose data is gone permanently.")
   private List<String> lost = new ArrayList<>();
 
-  @Option(names = "--yes", description = "Carries the plan out without asking.")
-  private boolean yes;
+  @Mixin private Confirmation confirmation;
 
   @Override
   public Integer call() {
@@ -41,10 +40,7 @@ final class RecoverCommand extends CtlCommand.Subcommand {
     if (plan.path("groups").isEmpty()) {
       return ExitCode.OK;
     }
-    if (!yes && !isConfirmed()) {
-      throw new CommandException(
-          ExitCode.FAILED, "Nothing was changed. To carry the plan out, answer yes or add --yes.");
-    }
+    confirmation.require(ctl, () -> "carries this plan out");
     PlacementCommands.post(ctl, "recover", request.put("plan", plan.path("plan").asText()));
     if (!ctl.isJson()) {
       ctl.println(
@@ -52,14 +48,6 @@ final class RecoverCommand extends CtlCommand.Subcommand {
               + " replicas again.");
     }
     return ExitCode.OK;
-  }
-
-  private boolean isConfirmed() {
-    ctl.out().flush();
-    return !ctl.isJson()
-        && StandardOutput.isTerminal()
-        && System.console() != null
-        && "yes".equals(System.console().readLine("Type yes to carry this plan out: "));
   }
 
   private void print(JsonNode plan) {

@@ -48,6 +48,34 @@ class PlacementCommandsTest {
       assertThat(requests).hasValue(1);
       Shell.run(recover, "--yes").exits(ExitCode.OK);
       assertThat(requests).hasValue(3);
+
+      Shell.typing("y", recover).exits(ExitCode.FAILED);
+      assertThat(requests).hasValue(4);
+      Shell.typing("yes", recover).exits(ExitCode.OK);
+      assertThat(requests).hasValue(6);
+    }
+  }
+
+  @Test
+  @DisplayName("declare-lost prints the placement, or names recover if the placement has no quorum")
+  void declareLost() throws IOException {
+    assertThat(declareLostWithout("entities-0", 200, 200).exits(ExitCode.OK).out())
+        .containsPattern("n1 +lost");
+    declareLostWithout("entities-0", 200, 400).exits(ExitCode.FAILED);
+    assertThat(declareLostWithout("raft-placement", 200).exits(ExitCode.FAILED).err())
+        .contains("ctl recover");
+  }
+
+  private static Shell.Outcome declareLostWithout(String group, Integer... statuses)
+      throws IOException {
+    var content =
+        """
+        {"status": STATUS, "detail": "status STATUS", "withoutQuorum": ["%s"],
+         "stores": [{"node": "n1", "state": "lost"}]}
+        """;
+    try (var server =
+        StubServer.start(List.of(statuses).iterator()::next, content.formatted(group))) {
+      return Shell.run("ctl", "-e", server.endpoint(), "declare-lost", "n1");
     }
   }
 }

@@ -25,8 +25,20 @@ public final class Shell {
 
   /** Runs a command that writes to {@code out}. The outcome does not contain the output. */
   static Outcome run(OutputStream out, String... arguments) {
+    return run(out, "", arguments);
+  }
+
+  /** Runs a command whose user types {@code answer}. The outcome does not contain the output. */
+  static Outcome typing(String answer, String... arguments) {
+    return run(OutputStream.nullOutputStream(), answer, arguments);
+  }
+
+  private static Outcome run(OutputStream out, String answer, String[] arguments) {
     var err = new StringWriter();
-    return new Outcome(Main.run(out, new PrintWriter(err), arguments), new byte[0], err.toString());
+    return new Outcome(
+        Main.run(out, new PrintWriter(err), question -> answer, arguments),
+        new byte[0],
+        err.toString());
   }
 
   static Outcome run(String[] command, String... arguments) {
