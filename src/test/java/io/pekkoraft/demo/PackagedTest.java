@@ -198,7 +198,7 @@ class PackagedTest {
   @DisplayName("if a dependency for entities or metrics is missing, the error names it")
   void missingDependencies() {
     try (var entities = startApplication(EntityApplication.class)) {
-      entities.awaitLine(Pattern.compile("Entities need .*:pekko-cluster-sharding-typed_2.13"));
+      entities.awaitLine(Pattern.compile("Entities need .*:pekko-cluster-typed_2.13"));
     }
     var metrics = "-Dpekko-raft.monitoring.metrics=" + MicrometerRaftMetrics.class.getName();
     try (var withMetrics = startApplication(Counter.class, metrics)) {

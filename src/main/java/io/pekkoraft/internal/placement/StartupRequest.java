@@ -5,8 +5,11 @@ import io.pekkoraft.internal.util.Ask;
 import io.pekkoraft.internal.util.Causes;
 import io.pekkoraft.internal.util.RaftDispatchers;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.IntConsumer;
 import java.util.function.Supplier;
 import org.apache.pekko.actor.typed.ActorSystem;
 
@@ -27,8 +30,50 @@ public final class StartupRequest {
     return result;
   }
 
+  /**
+   * Waits for requests from {@link #untilAnswered}, but cancels the remaining ones when none has
+   * been answered for the time {@code patience}.
+   *
+   * @return the number of cancelled requests
+   */
+  public static CompletionStage<Integer> whileAnswersArrive(
+      ActorSystem<?> system, List<? extends CompletableFuture<?>> requests, Duration patience) {
+    var result = new CompletableFuture<Integer>();
+    var unanswered = new AtomicInteger(requests.size());
+    IntConsumer giveUpIfStill =
+        count ->
+            system
+                .scheduler()
+                .scheduleOnce(
+                    patience,
+                    () -> {
+                      if (unanswered.get() == count) {
+                        result.complete(count);
+                      }
+                    },
+                    RaftDispatchers.clients(system));
+    giveUpIfStill.accept(requests.size());
+    for (var request : requests) {
+      request.whenComplete(
+          (reply, failure) -> {
+            if (failure != null) {
+              result.completeExceptionally(failure);
+            } else if (unanswered.decrementAndGet() == 0) {
+              result.complete(0);
+            } else {
+              giveUpIfStill.accept(unanswered.get());
+            }
+          });
+    }
+    return result.whenComplete(
+        (count, failure) -> requests.forEach(request -> request.cancel(false)));
+  }
+
   private static <R> void attempt(
       ActorSystem<?> system, Supplier<CompletionStage<R>> request, CompletableFuture<R> result) {
+    if (result.isCancelled()) {
+      return;
+    }
     request
         .get()
         .whenComplete(

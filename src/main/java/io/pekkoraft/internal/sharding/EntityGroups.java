@@ -37,6 +37,8 @@ import org.apache.pekko.Done;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.Extension;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The entity groups as this node uses them: their placement, a processor for each group, and the
@@ -44,6 +46,7 @@ import org.apache.pekko.actor.typed.Extension;
  * the first call of {@link #get}. Thread-safe.
  */
 public final class EntityGroups implements Extension {
+  private static final Logger LOG = LoggerFactory.getLogger(EntityGroups.class);
   private static final ExtensionKey<EntityGroups> ID = new ExtensionKey<>(EntityGroups::new);
 
   /** Separates the entity type from the entity id in a persistence id, as in Pekko. */
@@ -53,6 +56,9 @@ public final class EntityGroups implements Extension {
   private static final Duration QUIESCENT_AFTER = Duration.ofMillis(250);
 
   private static final Duration REGION_START_TIMEOUT = Duration.ofSeconds(30);
+
+  /** How long the start waits for the next group to answer. */
+  private static final Duration START_PATIENCE = Duration.ofSeconds(10);
 
   private final ActorSystem<?> system;
   private final EntityTypes types;
@@ -172,7 +178,7 @@ public final class EntityGroups implements Extension {
     placement.placed().thenRun(() -> region.tell(new EntityRegion.Started(Optional.empty())));
     placement
         .opened()
-        .thenCompose(done -> whenAllGroupsAnswer())
+        .thenCompose(done -> whenGroupsAnswer())
         .whenCompleteAsync(Ask.completing(ready), RaftDispatchers.clients(system));
     system
         .getWhenTerminated()
@@ -184,12 +190,27 @@ public final class EntityGroups implements Extension {
             RaftDispatchers.clients(system));
   }
 
-  private CompletionStage<Done> whenAllGroupsAnswer() {
-    return CompletableFuture.allOf(
-            groups.stream()
-                .map(group -> StartupRequest.untilAnswered(system, group.admin()::members))
-                .toArray(CompletableFuture<?>[]::new))
-        .thenApply(all -> Done.done());
+  /**
+   * A group without a quorum must not keep the application from serving the others, or its
+   * recovery.
+   */
+  private CompletionStage<Done> whenGroupsAnswer() {
+    var requests =
+        groups.stream()
+            .map(group -> StartupRequest.untilAnswered(system, group.admin()::members))
+            .toList();
+    return StartupRequest.whileAnswersArrive(system, requests, START_PATIENCE)
+        .thenApply(
+            silent -> {
+              if (silent > 0) {
+                LOG.warn(
+                    "Entities have started, but {} of the {} groups do not answer yet. If this"
+                        + " lasts, see `pekko-raft ctl placement` and `pekko-raft ctl explain`.",
+                    silent,
+                    groups.size());
+              }
+              return Done.done();
+            });
   }
 
   private void fail(Throwable reason) {
@@ -205,8 +226,8 @@ public final class EntityGroups implements Extension {
 
   /**
    * Completes when this node has opened its store, if it has one, and the leader of each group has
-   * answered it. Fails with an {@link IllegalStateException} if this node must not use the groups.
-   * Callbacks may block.
+   * answered it, or no further one has for {@link #START_PATIENCE}. Fails with an {@link
+   * IllegalStateException} if this node must not use the groups. Callbacks may block.
    */
   public CompletionStage<Done> ready() {
     return ready;

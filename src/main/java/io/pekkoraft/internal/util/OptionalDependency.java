@@ -7,9 +7,8 @@ import java.util.List;
  * the dependency itself.
  */
 public enum OptionalDependency {
-  CLUSTER_SHARDING(
-      "org.apache.pekko:pekko-cluster-sharding-typed_2.13",
-      "org.apache.pekko.cluster.sharding.typed.javadsl.ClusterSharding"),
+  CLUSTER_TYPED(
+      "org.apache.pekko:pekko-cluster-typed_2.13", "org.apache.pekko.cluster.typed.Cluster"),
   MICROMETER("io.micrometer:micrometer-core", "io.micrometer.core.instrument.MeterRegistry"),
   NETTY(
       "io.netty:netty-handler 4.2",

@@ -45,7 +45,7 @@ public class RaftSharding implements Extension {
   }
 
   protected RaftSharding(ActorSystem<?> system) {
-    OptionalDependency.CLUSTER_SHARDING.requireFor("Entities");
+    OptionalDependency.CLUSTER_TYPED.requireFor("Entities");
     OptionalDependency.PERSISTENCE_TYPED.requireFor("Entities");
     this.system = system;
   }
@@ -67,10 +67,12 @@ public class RaftSharding implements Extension {
    * over the nodes, and move when nodes are added or removed. Call this method on all nodes.
    * Without a cluster, all peers run in this actor system.
    *
-   * @return completes when commands work: the leader of each group has answered this node. Commands
-   *     may be sent earlier: they wait until this node knows where the entities are. If the groups
-   *     cannot start, the future fails with an {@link IllegalStateException}, for example a {@link
-   *     GroupCountMismatchException}, and all waiting and later commands fail as well
+   * @return completes when commands work: the leader of each group has answered this node. If
+   *     groups lack a quorum, it completes when no further group has answered for 10 s, so that the
+   *     application can serve the others. Commands may be sent earlier: they wait until this node
+   *     knows where the entities are. If the groups cannot start, the future fails with an {@link
+   *     IllegalStateException}, for example a {@link GroupCountMismatchException}, and all waiting
+   *     and later commands fail as well
    * @throws IllegalArgumentException if the type was started with another class of commands, a
    *     setting is invalid, or {@code pekko.cluster.seed-nodes} names only this node although the
    *     groups have several replicas
