@@ -173,6 +173,9 @@ class PlacementChaosTest {
     var time = Duration.ZERO;
     while (time.compareTo(goal) < 0) {
       time = time.plus(PlacementChaos.run(seed++).time());
+      if (seed % 20 == 0) {
+        System.out.printf("Seed %d: %d virtual minutes so far%n", seed - 1, time.toMinutes());
+      }
     }
     System.out.println(
         "Seeds "

@@ -22,7 +22,13 @@ class EntitiesInChaosTest {
       "under random faults, entities are linearizable, handle each sender's commands in order, and"
           + " recover")
   void underFaults() {
-    var seconds = seeds().mapToDouble(seed -> EntityStories.chaos(seed).virtualSeconds()).sum();
+    var seconds = 0.0;
+    for (var seed : seeds().toArray()) {
+      seconds += EntityStories.chaos(seed).virtualSeconds();
+      if (seed % 100 == 0) {
+        System.out.printf("Seed %d: %.2f virtual hours so far%n", seed, seconds / 3600);
+      }
+    }
     System.out.printf(
         "Entity chaos: %d seeds with 10 s of faults each, %.2f virtual hours in all%n",
         seeds().count(), seconds / 3600);
