@@ -34,7 +34,7 @@ class PeerMessageTest {
   @DisplayName("an AppendEntries can't be created with a malformed configuration entry")
   void malformedConfiguration() {
     assertRejected(
-        LogEntry.configuration(Term.of(1), Bytes.wrap(new byte[] {1, 1})),
-        "The configuration is truncated: it has only 2 bytes.");
+        LogEntry.configuration(Term.of(1), Bytes.wrap(new byte[] {2, 1})),
+        "The configuration of 2 bytes is truncated or damaged");
   }
 }
