@@ -17,12 +17,14 @@ import org.apache.pekko.actor.typed.Extension;
  * Intended for demos and tests. Thread-safe.
  */
 public final class FaultInjection implements Extension {
-  private static final ExtensionKey<FaultInjection> ID =
-      new ExtensionKey<>(system -> new FaultInjection());
+  private static final ExtensionKey<FaultInjection> ID = new ExtensionKey<>(FaultInjection::new);
 
+  private final ActorSystem<?> system;
   private volatile Set<PeerKey> isolated = Set.of();
 
-  private FaultInjection() {}
+  private FaultInjection(ActorSystem<?> system) {
+    this.system = system;
+  }
 
   public static FaultInjection get(ActorSystem<?> system) {
     return ID.apply(system);
@@ -32,12 +34,18 @@ public final class FaultInjection implements Extension {
     var updated = new HashSet<>(isolated);
     updated.add(new PeerKey(group, peer));
     isolated = Set.copyOf(updated);
+    // Quiescent peers miss no heartbeat; they rely on the failure detector.
+    PeerRegistry.get(system).checkWatchesOf(new PeerKey(group, peer));
   }
 
   public synchronized void heal(String group, PeerId peer) {
     var updated = new HashSet<>(isolated);
     updated.remove(new PeerKey(group, peer));
     isolated = Set.copyOf(updated);
+  }
+
+  boolean isIsolated(PeerKey peer) {
+    return isolated.contains(peer);
   }
 
   public SortedSet<PeerId> isolated(String group) {

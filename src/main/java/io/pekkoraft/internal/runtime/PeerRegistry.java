@@ -400,10 +400,18 @@ public final class PeerRegistry implements Extension, LocalPeers {
   private Optional<PeerDown> downNotification(PeerDeathWatch.Watch watch) {
     var peerKey = watch.peer();
     var uid = watch.uid();
-    return uidOf(peerKey).equals(OptionalLong.of(uid))
-        ? Optional.empty()
-        : Optional.of(
-            new PeerDown(peerKey.peer(), uid, watch.isLocal() || hasNodeEnded(peerKey, uid)));
+    if (!uidOf(peerKey).equals(OptionalLong.of(uid))) {
+      return Optional.of(
+          new PeerDown(peerKey.peer(), uid, watch.isLocal() || hasNodeEnded(peerKey, uid)));
+    }
+    return watch.isLocal() && FaultInjection.get(system).isIsolated(peerKey)
+        ? Optional.of(new PeerDown(peerKey.peer(), uid, false))
+        : Optional.empty();
+  }
+
+  /** Notifies the watchers of a peer if it is down or isolated. */
+  void checkWatchesOf(PeerKey peerKey) {
+    peerDeathWatch.checkWatchesOf(peerKey);
   }
 
   /** Whether the process with {@code uid} on the peer's remote node has certainly ended. */
