@@ -208,7 +208,9 @@ class LinearizableEntitiesTest {
   private RoleChanged awaitLeaderAfter(Term before) {
     while (true) {
       var changed = roles.receiveMessage(Duration.ofSeconds(20));
-      if (changed.role() == RaftStatus.Role.LEADER && changed.term().isNewerThan(before)) {
+      if (changed.group().equals("entities-0")
+          && changed.role() == RaftStatus.Role.LEADER
+          && changed.term().isNewerThan(before)) {
         return changed;
       }
     }
