@@ -158,7 +158,8 @@ final class SnapshotMutants {
                 Story.SNAPSHOTS,
                 edit(
                     "internal/snapshot/SnapshotSender.java",
-                    "if (ticksWithoutReply >= limits.resendAfterHeartbeats() && !isInstalled()) {",
+                    "if (ticksWithoutReply % limits.resendAfterHeartbeats() == 0 && !isInstalled())"
+                        + " {",
                     "if (false) {"))
             .withFirstSeed(38));
   }
