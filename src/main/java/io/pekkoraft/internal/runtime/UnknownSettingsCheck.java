@@ -21,6 +21,14 @@ final class UnknownSettingsCheck {
           "pekko-raft\\.([^.]*dispatcher|leadership\\.priorities|demo|persistence"
               + "|local-journal\\.event-adapters|local-journal\\.event-adapter-bindings)\\.");
 
+  /**
+   * Parsed once, because a simulation starts thousands of nodes. Not {@code
+   * ConfigFactory.defaultReference}, which also contains the system properties.
+   */
+  private static final Config REFERENCE =
+      ConfigFactory.parseResources(UnknownSettingsCheck.class.getClassLoader(), "reference.conf")
+          .withOnlyPath(ROOT);
+
   private UnknownSettingsCheck() {}
 
   /** Logs one warning that names all unknown keys, if there are any. */
@@ -37,11 +45,7 @@ final class UnknownSettingsCheck {
   }
 
   static List<String> unknownKeys(Config config) {
-    // Not ConfigFactory.defaultReference, which also contains the system properties.
-    var reference =
-        ConfigFactory.parseResources(UnknownSettingsCheck.class.getClassLoader(), "reference.conf")
-            .withOnlyPath(ROOT)
-            .resolveWith(config);
+    var reference = REFERENCE.resolveWith(config);
     return config.withOnlyPath(ROOT).entrySet().stream()
         .map(Map.Entry::getKey)
         .filter(key -> !reference.hasPathOrNull(key))
