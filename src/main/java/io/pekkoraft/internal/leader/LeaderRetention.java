@@ -50,11 +50,14 @@ final class LeaderRetention {
 
   /**
    * Pins the entries after the snapshot in effect, until the follower has reached the log in
-   * memory.
+   * memory. A snapshot of one chunk pins nothing: sending another one costs less than a log beyond
+   * {@code keep-size}.
    */
   void pin(PeerId follower) {
-    pins.put(follower, state.log().base().index());
-    update();
+    if (snapshots.mayTakeLong()) {
+      pins.put(follower, state.log().base().index());
+      update();
+    }
   }
 
   void unpin(PeerId follower) {

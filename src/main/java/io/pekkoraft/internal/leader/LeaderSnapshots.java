@@ -84,6 +84,13 @@ public final class LeaderSnapshots {
             });
   }
 
+  /** Whether a transfer that begins now may have more than one chunk. */
+  boolean mayTakeLong() {
+    var chunkBytes = context.settings().limits().snapshotTransfer().chunkBytes();
+    return sendsCopies()
+        || snapshots.inEffect().filter(meta -> meta.length() > chunkBytes).isPresent();
+  }
+
   private boolean sendsCopies() {
     return context.diskState().isPresent();
   }
