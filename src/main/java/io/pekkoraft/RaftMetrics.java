@@ -29,10 +29,32 @@ public interface RaftMetrics {
     RaftMetrics of(ActorSystem<?> system, String group, PeerId peer);
 
     /**
+     * Creates the metrics of an entity type, when this node first uses it.
+     *
+     * @param type the name of the type; {@code (none)} for persistence ids without a type, and
+     *     {@code (other)} for all types after the first 100
+     */
+    default EntityType ofEntityType(ActorSystem<?> system, String type) {
+      return (nanos, hasFailed) -> {};
+    }
+
+    /**
      * A command that was sent to an entity with {@code tell} was refused or has failed. Called on
      * any thread of the sending node.
      */
     default void toldCommandFailed(ActorSystem<?> system) {}
+  }
+
+  /** Receives the measurements of an entity type on the sending node, on any thread. */
+  interface EntityType {
+    /**
+     * A command to a {@code RaftEntity}, or a write of events or of a durable state, has ended.
+     *
+     * @param nanos the time since it was sent
+     * @param hasFailed whether it was refused, has failed or has timed out. A reply of the entity
+     *     is never a failure, whatever it says
+     */
+    void completed(long nanos, boolean hasFailed);
   }
 
   /** A leader has appended a command or a session request of {@code bytes} bytes to its log. */

@@ -34,6 +34,19 @@ public final class MicrometerRaftMetrics implements RaftMetrics.Factory {
   }
 
   @Override
+  public RaftMetrics.EntityType ofEntityType(ActorSystem<?> system, String type) {
+    var registry = MeterRegistration.get(system).registry();
+    var commands = RaftMeter.ENTITY_COMMANDS.timer(registry, Tags.of("type", type));
+    var failures = RaftMeter.ENTITY_FAILURES.counter(registry, Tags.of("type", type));
+    return (nanos, hasFailed) -> {
+      commands.record(nanos, TimeUnit.NANOSECONDS);
+      if (hasFailed) {
+        failures.increment();
+      }
+    };
+  }
+
+  @Override
   public void toldCommandFailed(ActorSystem<?> system) {
     deadLetters(system).increment();
   }

@@ -94,6 +94,16 @@ public enum RaftMeter {
       "Messages from other nodes that were dropped or not handled, by reason.",
       "reason"),
 
+  ENTITY_COMMANDS(
+      "entity.commands",
+      Kind.NODE_TIMER,
+      "Time until a command or write that this node has sent has ended, by entity type.",
+      "type"),
+  ENTITY_FAILURES(
+      "entity.failures",
+      Kind.NODE_COUNTER,
+      "Commands and writes of this node that were refused, have failed or have timed out.",
+      "type"),
   DEAD_LETTERS(
       "dead.letters",
       Kind.NODE_COUNTER,
@@ -118,6 +128,7 @@ public enum RaftMeter {
     GAUGE("group", "peer"),
     NODE_GAUGE,
     NODE_COUNTER,
+    NODE_TIMER,
     JOURNAL_COUNTER,
     JOURNAL_TIMER,
     JOURNAL_GAUGE;

@@ -9,6 +9,7 @@ import io.pekkoraft.RaftEvent;
 import io.pekkoraft.demo.KeyValue;
 import io.pekkoraft.demo.KeyValue.Get;
 import io.pekkoraft.demo.KeyValue.Put;
+import io.pekkoraft.internal.runtime.EntityTraffic;
 import io.pekkoraft.javadsl.RaftGroup;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -80,6 +81,7 @@ public final class ScrapedNode implements AutoCloseable {
       await(group.propose(new Put("key" + i, new byte[VALUE_BYTES], List.of())));
       await(group.read(new Get("key" + i)));
     }
+    EntityTraffic.get(kit.system()).of("Cart").completed(System.nanoTime(), false);
     for (var peer : group.admin().peers()) {
       await(group.admin().takeSnapshot(peer, Duration.ofSeconds(10)));
     }

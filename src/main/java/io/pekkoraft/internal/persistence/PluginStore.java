@@ -5,6 +5,7 @@ import io.pekkoraft.internal.events.EventRequest;
 import io.pekkoraft.internal.events.FeedPage;
 import io.pekkoraft.internal.events.Payload;
 import io.pekkoraft.internal.events.client.EventClient;
+import io.pekkoraft.internal.runtime.EntityTraffic;
 import io.pekkoraft.internal.sharding.EntityGroups;
 import io.pekkoraft.internal.util.Causes;
 import io.pekkoraft.internal.util.SettingsReader;
@@ -26,6 +27,7 @@ public final class PluginStore implements Extension {
       "pekko.persistence.dispatchers.default-replay-dispatcher";
 
   private final EventClient client;
+  private final EntityTraffic traffic;
   private final Duration timeout;
   private final Executor executor;
   private final PayloadCodec codec;
@@ -57,6 +59,7 @@ public final class PluginStore implements Extension {
     }
     this.executor = system.dispatchers().lookup(DispatcherSelector.fromConfig(DISPATCHER));
     this.codec = new PayloadCodec(system);
+    this.traffic = EntityTraffic.get(system);
     this.client = EntityGroups.get(system).client();
   }
 
@@ -91,6 +94,11 @@ public final class PluginStore implements Extension {
   /** See {@link EventClient#ask}. Callbacks must not run serializers or other application code. */
   public <R> CompletionStage<R> ask(EventRequest<R> request) {
     return client.ask(request, timeout);
+  }
+
+  /** The counters for the writes of a persistence id. */
+  EntityTraffic.Counters countersOf(String persistenceId) {
+    return traffic.of(EntityGroups.typeOf(persistenceId));
   }
 
   /** For deserialization, and for callbacks of the application. */

@@ -39,6 +39,7 @@ final class ReplicatedJournal extends AsyncWriteJournal {
   @Override
   public Future<Iterable<Optional<Exception>>> doAsyncWriteMessages(
       Iterable<AtomicWrite> messages) {
+    var start = System.nanoTime();
     var rejections = new ArrayList<Optional<Exception>>();
     var writes = new ArrayList<Write>();
     for (var message : messages) {
@@ -54,12 +55,24 @@ final class ReplicatedJournal extends AsyncWriteJournal {
         rejections.add(Optional.of(notSerializable));
       }
     }
-    if (writes.isEmpty()) {
+    if (rejections.isEmpty()) {
       return Future.successful(rejections);
     }
     var id = messages.iterator().next().persistenceId();
+    var counters = store.countersOf(id);
+    if (writes.isEmpty()) {
+      counters.completed(start, true);
+      return Future.successful(rejections);
+    }
     return PluginStore.toScala(
-        order.run(id, () -> append(id, writes, rejections)).thenApply(done -> rejections));
+        order
+            .run(id, () -> append(id, writes, rejections))
+            .whenComplete(
+                (done, failure) ->
+                    counters.completed(
+                        start,
+                        failure != null || rejections.stream().anyMatch(Optional::isPresent)))
+            .thenApply(done -> rejections));
   }
 
   /**

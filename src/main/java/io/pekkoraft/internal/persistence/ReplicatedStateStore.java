@@ -73,6 +73,8 @@ final class ReplicatedStateStore
   @Override
   public CompletionStage<Done> upsertObject(
       String persistenceId, long revision, Object value, String tag) {
+    var counters = store.countersOf(persistenceId);
+    var start = System.nanoTime();
     try {
       var state =
           new StateRecord(
@@ -81,8 +83,14 @@ final class ReplicatedStateStore
               newWriteId(),
               Optional.of(store.codec().encode(value)),
               Objects.requireNonNullElse(tag, ""));
-      return run(persistenceId, () -> store.ask(new SaveState(persistenceId, state)));
+      return run(
+          persistenceId,
+          () ->
+              store
+                  .ask(new SaveState(persistenceId, state))
+                  .whenComplete((done, failure) -> counters.completed(start, failure != null)));
     } catch (CommandRefused notSerializable) {
+      counters.completed(start, true);
       return CompletableFuture.failedStage(notSerializable);
     }
   }

@@ -43,6 +43,10 @@ public final class MetricsExtension implements Extension {
     return MessageListeners.get(system).observeMetrics(group, peer, metrics);
   }
 
+  static RaftMetrics.EntityType ofEntityType(ActorSystem<?> system, String type) {
+    return ID.apply(system).factory.ofEntityType(system, type);
+  }
+
   /** See {@link RaftMetrics.Factory#toldCommandFailed}. */
   public static void toldCommandFailed(ActorSystem<?> system) {
     ID.apply(system).factory.toldCommandFailed(system);

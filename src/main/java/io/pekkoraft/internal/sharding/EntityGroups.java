@@ -12,6 +12,7 @@ import io.pekkoraft.internal.placement.ClusterPlacement;
 import io.pekkoraft.internal.placement.LocalPlacement;
 import io.pekkoraft.internal.placement.Placement;
 import io.pekkoraft.internal.placement.StartupRequest;
+import io.pekkoraft.internal.runtime.EntityTraffic;
 import io.pekkoraft.internal.storage.MemoryBudget;
 import io.pekkoraft.internal.store.NodeStore;
 import io.pekkoraft.internal.store.StoreStateMachine;
@@ -67,6 +68,7 @@ public final class EntityGroups implements Extension {
   private final ActorRef<EntityRegion.Message> region;
   private final MessageBatcher<CommandDelivery> commands;
   private final ToldCommands toldCommands;
+  private final EntityTraffic traffic;
   private final EventClient client;
   private final CompletableFuture<Done> ready = new CompletableFuture<>();
 
@@ -91,6 +93,7 @@ public final class EntityGroups implements Extension {
     this.region = spawnRegion(spawnProcessors(writers, settings));
     this.commands = EntityRegion.batcherFor(region);
     this.client = new EventRouter(system, placement, writers);
+    this.traffic = EntityTraffic.get(system);
     this.toldCommands = new ToldCommands(system);
     this.groups = placement.start();
     observeStart();
@@ -243,6 +246,10 @@ public final class EntityGroups implements Extension {
     return client;
   }
 
+  public EntityTraffic traffic() {
+    return traffic;
+  }
+
   public Placement placement() {
     return placement;
   }
@@ -253,6 +260,7 @@ public final class EntityGroups implements Extension {
    * @return the first definition that was registered under the type's name
    */
   public Entity<?> register(Entity<?> entity) {
+    traffic.of(entity.typeKey().name()); // Its metrics exist before its first command.
     return types.register(entity);
   }
 
@@ -295,6 +303,6 @@ public final class EntityGroups implements Extension {
 
   /** Sends a command that becomes a dead letter if it fails. */
   public void tell(String persistenceId, Object command) {
-    send(toldCommands.deliveryOf(persistenceId, command));
+    send(toldCommands.deliveryOf(persistenceId, command, traffic.of(typeOf(persistenceId))));
   }
 }

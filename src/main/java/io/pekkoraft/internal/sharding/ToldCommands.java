@@ -1,5 +1,6 @@
 package io.pekkoraft.internal.sharding;
 
+import io.pekkoraft.internal.runtime.EntityTraffic;
 import io.pekkoraft.internal.runtime.MetricsExtension;
 import java.time.Duration;
 import org.apache.pekko.actor.typed.ActorSystem;
@@ -25,12 +26,26 @@ final class ToldCommands {
     this.system = system;
   }
 
-  CommandDelivery deliveryOf(String persistenceId, Object command) {
-    return CommandDelivery.of(
-        persistenceId, command, reason -> failed(persistenceId, command, reason), TIMEOUT);
+  CommandDelivery deliveryOf(
+      String persistenceId, Object command, EntityTraffic.Counters counters) {
+    var start = System.nanoTime();
+    var listener =
+        new DeliveryListener() {
+          @Override
+          public void handled() {
+            counters.completed(start, false);
+          }
+
+          @Override
+          public void failed(Throwable reason) {
+            counters.completed(start, true);
+            report(persistenceId, command, reason);
+          }
+        };
+    return CommandDelivery.of(persistenceId, command, listener, TIMEOUT);
   }
 
-  private void failed(String persistenceId, Object command, Throwable reason) {
+  private void report(String persistenceId, Object command, Throwable reason) {
     MetricsExtension.toldCommandFailed(system);
     warn(persistenceId, command, reason);
     system.deadLetters().tell(command);

@@ -49,6 +49,8 @@ record RegionEntityRef<Command>(
     var replyTo = replyRef.replyTo();
     var listener = new AskListener(system, replyRef);
     var delivery = CommandDelivery.of(persistenceId, message.apply(replyTo), listener, timeout);
+    var counters = groups.traffic().of(typeKey.name());
+    var start = System.nanoTime();
     var result = new CompletableFuture<Reply>();
     var onReplyOrFailure =
         Ask.in(system)
@@ -57,6 +59,7 @@ record RegionEntityRef<Command>(
                 hasDirectCallbacks ? Runnable::run : RaftDispatchers.clients(system),
                 (received, failure) -> {
                   replyRef.stop();
+                  counters.completed(start, failure != null);
                   if (failure == null) {
                     result.complete(received);
                   } else {
