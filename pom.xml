@@ -248,7 +248,7 @@
       <groupId>org.apache.pekko</groupId>
       <artifactId>pekko-management_${scala.binary.version}</artifactId>
       <version>${pekko-management.version}</version>
-      <scope>test</scope>
+      <scope>provided</scope>
     </dependency>
     <dependency>
       <groupId>org.seleniumhq.selenium</groupId>

@@ -105,8 +105,10 @@ class ArchitectureTest {
     "io.pekkoraft.internal.util",
     "io.pekkoraft.javadsl",
     "io.pekkoraft.journal",
+    "io.pekkoraft.management",
     "io.pekkoraft.metrics",
     "io.pekkoraft.persistence..",
+    "io.pekkoraft.status",
     "io.pekkoraft.sharding..",
     "io.pekkoraft.tls"
   };
@@ -434,7 +436,8 @@ class ArchitectureTest {
               "io.pekkoraft.internal.persistence",
               "io.pekkoraft.internal.placement..",
               "io.pekkoraft.internal.sharding..",
-              "io.pekkoraft.sharding..")
+              "io.pekkoraft.sharding..",
+              "io.pekkoraft.status")
           .should()
           .dependOnClassesThat()
           .resideInAnyPackage(
@@ -450,7 +453,8 @@ class ArchitectureTest {
               "io.pekkoraft.cli",
               "io.pekkoraft.dashboard",
               "io.pekkoraft.demo",
-              "io.pekkoraft.http")
+              "io.pekkoraft.http",
+              "io.pekkoraft.management")
           .should()
           .dependOnClassesThat()
           .resideInAnyPackage(
@@ -458,6 +462,7 @@ class ArchitectureTest {
               "io.pekkoraft.dashboard",
               "io.pekkoraft.demo",
               "io.pekkoraft.http",
+              "io.pekkoraft.management",
               "org.apache.pekko.http..");
 
   static final ArchRule NOTHING_DEPENDS_ON_THE_TEST_KIT =

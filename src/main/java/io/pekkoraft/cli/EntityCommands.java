@@ -105,11 +105,15 @@ final class EntityCommands {
           event.path("sequenceNr").asText(),
           event.path("timestamp").asText(),
           event.path("tags").toString(),
-          event.has("text")
-              ? event.path("text").asText()
-              : event.path("manifest").asText()
-                  + " can't be read: "
-                  + event.path("unreadable").asText());
+          event.has("event")
+              ? event.path("manifest").asText().replaceFirst(".*[.$]", "")
+                  + " "
+                  + event.get("event")
+              : event.has("text")
+                  ? event.path("text").asText()
+                  : event.path("manifest").asText()
+                      + " can't be read: "
+                      + event.path("unreadable").asText());
     }
   }
 

@@ -2,7 +2,6 @@ package io.pekkoraft.dashboard;
 
 import io.pekkoraft.RaftSettings;
 import io.pekkoraft.http.ServerSentEvents;
-import io.pekkoraft.http.StaticFiles;
 import io.pekkoraft.internal.util.RaftDispatchers;
 import io.pekkoraft.javadsl.RaftGroup;
 import java.time.Duration;
@@ -25,9 +24,10 @@ import org.apache.pekko.serialization.SerializationExtension;
 import org.apache.pekko.stream.javadsl.Source;
 
 /**
- * A web page that shows the peers of a group, their logs and their messages. The dashboard serves
- * the page at {@code /}, and the page's data at {@code GET /raft/events} (server-sent events) and
- * {@code GET /raft/groups}.
+ * A web page that shows the peers of a group, their logs and their messages. The console has such a
+ * page for each group. An application uses this class to add labels or {@linkplain Feature
+ * features} for one group, and puts its route before that of {@code RaftManagement}. The route
+ * serves the page at {@code /} and {@code /dashboard}, and its data at {@code GET /raft/events}.
  */
 public final class Dashboard {
   private static final AtomicLong OBSERVER_COUNT = new AtomicLong();
@@ -79,16 +79,26 @@ public final class Dashboard {
       Function<Object, Optional<String>> label,
       DashboardSettings settings) {
     var setup = new Setup(group, name, Set.copyOf(features), RaftSettings.create(system), settings);
+    var events = events(system, setup, label);
+    var pages = new Pages();
+    return Directives.concat(
+        Directives.pathSingleSlash(() -> Directives.get(pages::dashboard)),
+        pages.route(),
+        Directives.parameterOptional(
+            "group", asked -> asked.orElse(name).equals(name) ? events : Directives.reject()));
+  }
+
+  /** Starts the observer of a group, and returns the route of its events. */
+  static Route events(
+      ActorSystem<?> system, Setup setup, Function<Object, Optional<String>> label) {
     var labels = new EntryLabels(SerializationExtension.get(system), label);
     var observer =
         system.systemActorOf(
             GroupObserver.create(setup, labels),
             "raft-dashboard-" + OBSERVER_COUNT.incrementAndGet(),
             RaftDispatchers.PEERS);
-    return Directives.concat(
-        new PageRoute().route(),
-        new EventsRoute(observer, settings.pageBuffer(), settings.pageTimeout()).route(),
-        new GroupsRoute(system).route());
+    var settings = setup.settings();
+    return new EventsRoute(observer, settings.pageBuffer(), settings.pageTimeout()).route();
   }
 
   /**
@@ -139,46 +149,6 @@ public final class Dashboard {
                   })
               .mapConcat(update -> update);
       return ServerSentEvents.live(events, timeout);
-    }
-  }
-
-  static final class PageRoute extends AllDirectives {
-    private static final String INDEX = "index.html";
-
-    private static final List<String> FILES =
-        List.of(
-            INDEX,
-            "dashboard.css",
-            "icon.svg",
-            "main.js",
-            "api.js",
-            "stream.js",
-            "dom.js",
-            "names.js",
-            "state.js",
-            "ring.js",
-            "peers.js",
-            "log.js",
-            "timeline.js",
-            "plots.js",
-            "groups.js",
-            "actions.js",
-            "events.js",
-            "vendor-uplot.js",
-            "vendor-uplot.css",
-            "vendor-uplot-LICENSE.txt");
-
-    private final StaticFiles files = new StaticFiles(PageRoute.class, FILES);
-
-    Route route() {
-      return get(
-          () ->
-              concat(
-                  pathSingleSlash(() -> files.file(INDEX)),
-                  path("dashboard", () -> files.file(INDEX)),
-                  path(
-                      PathMatchers.segment("dashboard").slash(PathMatchers.segment()),
-                      files::file)));
     }
   }
 }

@@ -8,6 +8,7 @@ import io.pekkoraft.http.RaftRoutes;
 import io.pekkoraft.internal.runtime.FaultInjection;
 import io.pekkoraft.javadsl.RaftGroup;
 import io.pekkoraft.journal.JournalException;
+import io.pekkoraft.management.RaftManagement;
 import java.net.Inet6Address;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
@@ -161,7 +162,8 @@ public final class Demo {
           KeyValueRoute.of(group),
           RaftRoutes.of(group, group.admin()::spawnPeer),
           Dashboard.of(system, name, group, features, KeyValueLabels::of),
-          new PeersRoute(group.admin(), name, FaultInjection.get(system)).route());
+          new PeersRoute(group.admin(), name, FaultInjection.get(system)).route(),
+          RaftManagement.route(system));
     }
   }
 }

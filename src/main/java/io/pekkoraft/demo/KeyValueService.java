@@ -4,8 +4,8 @@ import io.pekkoraft.PeerId;
 import io.pekkoraft.RaftEvent;
 import io.pekkoraft.RaftSettings;
 import io.pekkoraft.dashboard.Dashboard;
-import io.pekkoraft.http.RaftRoutes;
 import io.pekkoraft.javadsl.RaftGroup;
+import io.pekkoraft.management.RaftManagement;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -29,8 +29,8 @@ final class KeyValueService implements DemoService {
     var route =
         Directives.concat(
             KeyValueRoute.of(group),
-            RaftRoutes.of(group),
-            Dashboard.of(system, GROUP, group, features, KeyValueLabels::of));
+            Dashboard.of(system, GROUP, group, features, KeyValueLabels::of),
+            RaftManagement.route(system));
     return new Running(route, KeyValueRoute.MAX_VALUE_BYTES, USAGE, group::stop);
   }
 

@@ -145,7 +145,7 @@ public final class TicketOfficeDemo {
           %1$s/plain/shows/{show}      the same shows on plain Pekko Cluster Sharding
           %1$s/sales                   the sales of all shows, from a projection
           %1$s/demo/nodes/n1/kill      POST kills n1, as a crash would; POST n1/start restarts it
-          %1$s/demo/nodes              the nodes, each with its own dashboard; POST adds one
+          %1$s/demo/nodes              the nodes, each with its own console; POST adds one
           %1$s/demo/outages            how long both variants were unavailable after a kill
         """,
         url,

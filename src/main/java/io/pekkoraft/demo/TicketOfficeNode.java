@@ -4,9 +4,11 @@ import com.typesafe.config.Config;
 import io.pekkoraft.RaftException.OutcomeUnknown;
 import io.pekkoraft.RaftStatus;
 import io.pekkoraft.demo.Shows.Variant;
+import io.pekkoraft.http.RaftHttp;
 import io.pekkoraft.internal.pekko.NetworkPartition;
 import io.pekkoraft.internal.runtime.LocalPeerStatus;
 import io.pekkoraft.internal.transport.node.RaftNode;
+import io.pekkoraft.management.RaftManagement;
 import io.pekkoraft.sharding.javadsl.PlacementAdmin;
 import io.pekkoraft.sharding.javadsl.RaftSharding;
 import java.time.Duration;
@@ -47,14 +49,14 @@ final class TicketOfficeNode {
   private volatile boolean stopped;
 
   /**
-   * @param adminPort the port of the node's {@link TicketOfficeAdmin}; 0 for any free port
+   * @param adminPort the port of the node's console; 0 for any free port
    */
   TicketOfficeNode(Config config, int adminPort) {
     system = ActorSystem.create(Behaviors.empty(), SYSTEM_NAME, config);
     try {
       ready = RaftSharding.get(system).init(TicketOffice.entity());
       PlainTicketOffice.start(ClusterSharding.get(system));
-      adminUrl = TicketOfficeAdmin.serve(system, HOST, adminPort).toCompletableFuture();
+      adminUrl = serveConsole(adminPort).toCompletableFuture();
     } catch (RuntimeException e) {
       system.terminate();
       throw e;
@@ -63,6 +65,15 @@ final class TicketOfficeNode {
         Map.of(Variant.REPLICATED, Shows.replicated(system), Variant.PLAIN, Shows.plain(system));
     sales = new SalesProjection(system);
     Cluster.get(system).registerOnMemberUp(() -> joined.complete(Done.done()));
+  }
+
+  /** Chooses a free port if the preferred one is in use. Completes with the server's URL. */
+  private CompletionStage<String> serveConsole(int port) {
+    return RaftManagement.bind(system, HOST, port)
+        .exceptionallyCompose(inUse -> RaftManagement.bind(system, HOST, 0))
+        .thenApply(
+            binding ->
+                RaftHttp.scheme(system) + "://" + HOST + ":" + binding.localAddress().getPort());
   }
 
   /** Completes when the replicated shows accept commands. */
@@ -81,10 +92,7 @@ final class TicketOfficeNode {
     return joined;
   }
 
-  /**
-   * The URL of the node's {@link TicketOfficeAdmin}; empty while that server does not accept
-   * requests.
-   */
+  /** The URL of the node's console; empty while that server does not accept requests. */
   Optional<String> adminUrl() {
     return adminUrl.isDone() && !adminUrl.isCompletedExceptionally()
         ? Optional.of(adminUrl.join())

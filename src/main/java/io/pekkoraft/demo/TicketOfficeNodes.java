@@ -395,7 +395,7 @@ final class TicketOfficeNodes {
     }
 
     /**
-     * @param adminPort the port of the node's {@link TicketOfficeAdmin}; 0 for any free port
+     * @param adminPort the port of the node's console; 0 for any free port
      */
     NodeSlot(String id, Address address, int adminPort, Path data) {
       this.id = id;

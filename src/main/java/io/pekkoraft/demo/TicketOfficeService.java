@@ -5,6 +5,7 @@ import io.pekkoraft.RaftEvent;
 import io.pekkoraft.RaftEvent.RoleChanged;
 import io.pekkoraft.RaftStatus;
 import io.pekkoraft.demo.DemoService.Running;
+import io.pekkoraft.management.RaftManagement;
 import io.pekkoraft.sharding.javadsl.RaftSharding;
 import java.util.Map;
 import java.util.Optional;
@@ -29,8 +30,7 @@ final class TicketOfficeService implements DemoService {
         %1$s/shows/{show}   the sold seats; POST, DELETE on /seats/{seat}?customer=NAME;
                             with --plain, also /plain/shows/{show}
         %1$s/sales          the sales of all shows, from a projection
-        %1$s/dashboard      the Raft groups of the shows
-        %1$s/raft/placement the replicas and leaders on each node
+        %1$s/console        the nodes, groups and entities of the cluster, in a browser
       """;
 
   @Override
@@ -56,7 +56,7 @@ final class TicketOfficeService implements DemoService {
             TicketOfficeRoutes.of(
                 system, Shows.replicated(system), plain, TicketOfficeRoutes.WITHOUT_NODE_CONTROL),
             SalesRoute.of(() -> Stream.of(sales)),
-            TicketOfficeAdmin.of(system));
+            RaftManagement.route(system));
     return new Running(
         route, MAX_BODY_BYTES, USAGE, () -> CompletableFuture.completedStage(Done.done()));
   }

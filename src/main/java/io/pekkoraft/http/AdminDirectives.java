@@ -1,6 +1,9 @@
 package io.pekkoraft.http;
 
+import java.util.Optional;
+import java.util.function.Function;
 import java.util.function.Supplier;
+import org.apache.pekko.http.javadsl.model.HttpRequest;
 import org.apache.pekko.http.javadsl.server.AllDirectives;
 import org.apache.pekko.http.javadsl.server.Route;
 
@@ -17,11 +20,25 @@ public abstract class AdminDirectives extends AllDirectives {
    * token, and answers each request to this route with status 500.
    */
   protected final Route adminPost(Supplier<Route> inner) {
+    return guardedPost(AdminGuard::refusal, inner);
+  }
+
+  /**
+   * Like {@link #adminPost}, for a request that returns the application's data and changes nothing.
+   * A read-only server also serves it.
+   */
+  protected final Route adminRead(Supplier<Route> inner) {
+    return guardedPost(AdminGuard::refusalToRead, inner);
+  }
+
+  private Route guardedPost(
+      Function<HttpRequest, Optional<Problem>> refusal, Supplier<Route> inner) {
     return post(
         () ->
             extractRequest(
                 request ->
-                    AdminGuard.refusal(request)
+                    refusal
+                        .apply(request)
                         .map(problem -> complete(problem.response()))
                         .orElseGet(inner)));
   }

@@ -1,5 +1,6 @@
 package io.pekkoraft.http;
 
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.pekkoraft.internal.util.Sha256;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
@@ -21,13 +22,48 @@ final class AdminGuard extends AllDirectives {
   private static final AttributeKey<AdminGuard> KEY =
       AttributeKey.create("pekko-raft-admin", AdminGuard.class);
 
+  /** An alternative to {@code Authorization}, for servers that use that header themselves. */
+  private static final String TOKEN_HEADER = "X-Admin-Token";
+
   private final Optional<AdminToken> token;
+  private final boolean isLoopbackOrHasToken;
+  private final boolean readOnly;
 
   /**
+   * The guard of a server that {@link RaftHttp} has bound.
+   *
    * @param token the token that admin requests need; empty when they need none
    */
   AdminGuard(Optional<AdminToken> token) {
+    this(token, true, false);
+  }
+
+  private AdminGuard(Optional<AdminToken> token, boolean isLoopbackOrHasToken, boolean readOnly) {
     this.token = token;
+    this.isLoopbackOrHasToken = isLoopbackOrHasToken;
+    this.readOnly = readOnly;
+  }
+
+  /**
+   * The guard for a server that other machines may be able to reach. Without a token, it refuses
+   * all admin requests.
+   *
+   * @param readOnly whether it refuses changes even with the token
+   */
+  static AdminGuard onOtherServer(Optional<AdminToken> token, boolean readOnly) {
+    return new AdminGuard(token, token.isPresent(), readOnly);
+  }
+
+  static boolean guards(HttpRequest request) {
+    return request.getAttribute(KEY).isPresent();
+  }
+
+  /** What a client with the token may do, so that a page offers only what works. */
+  static ObjectNode access(HttpRequest request) {
+    var guard = request.getAttribute(KEY).orElseThrow();
+    return RaftJson.object()
+        .put("payloads", guard.isLoopbackOrHasToken)
+        .put("changes", guard.isLoopbackOrHasToken && !guard.readOnly);
   }
 
   Route around(Route inner) {
@@ -38,8 +74,15 @@ final class AdminGuard extends AllDirectives {
     return request.addAttribute(KEY, this);
   }
 
-  /** Why an admin request is refused; empty when it is allowed. */
+  /** Why a request for a change is refused; empty when it is allowed. */
   static Optional<Problem> refusal(HttpRequest request) {
+    return request.getAttribute(KEY).filter(guard -> guard.readOnly).isPresent()
+        ? Optional.of(readOnly())
+        : refusalToRead(request);
+  }
+
+  /** Why a request for the application's data is refused; empty when it is allowed. */
+  static Optional<Problem> refusalToRead(HttpRequest request) {
     return request
         .getAttribute(KEY)
         .map(guard -> guard.refusalOf(request))
@@ -47,10 +90,31 @@ final class AdminGuard extends AllDirectives {
   }
 
   private Optional<Problem> refusalOf(HttpRequest request) {
-    var authorization = request.getHeader("Authorization").map(HttpHeader::value);
+    if (!isLoopbackOrHasToken) {
+      return Optional.of(tokenNotSet());
+    }
+    var authorization =
+        request
+            .getHeader(TOKEN_HEADER)
+            .map(header -> "Bearer " + header.value())
+            .or(() -> request.getHeader("Authorization").map(HttpHeader::value));
     return token
         .filter(required -> !required.matches(authorization))
         .map(required -> unauthorized());
+  }
+
+  private static Problem tokenNotSet() {
+    return Problem.of(
+        StatusCodes.FORBIDDEN,
+        "Other machines may be able to reach this server, so it serves this request only with an"
+            + " admin token. Set pekko-raft.http.admin-token or admin-token-file on this node.");
+  }
+
+  private static Problem readOnly() {
+    return Problem.of(
+        StatusCodes.FORBIDDEN,
+        "Pekko Management is read-only on this node. To allow changes, set"
+            + " pekko.management.http.route-providers-read-only = false.");
   }
 
   private static Problem unauthorized() {

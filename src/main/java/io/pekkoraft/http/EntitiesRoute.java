@@ -13,25 +13,28 @@ import java.util.Base64;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.apache.pekko.http.javadsl.model.StatusCodes;
 import org.apache.pekko.http.javadsl.server.PathMatchers;
 import org.apache.pekko.http.javadsl.server.Route;
 
 /**
  * The routes with which an operator lists, reads and deletes {@linkplain StoredEntities stored
- * entities}. They show the application's data, so all of them need the admin token, if one is set.
+ * entities}. All but the first show the application's data, so they need the admin token, if one is
+ * set.
  *
  * <pre>
- *   POST /raft/entities/list          {"type", "after"?}           a page of ids
- *   POST /raft/entities/events        {"type", "entity", "from"?}  a page of events
- *   POST /raft/entities/delete        {"type", "entity"}           404 if there is no such entity
- *   POST /raft/entities/remove-type   {"type", "after"?}           409 if this node runs the type
+ *   GET  /raft/entities/types                                                the names of the types
+ *   POST /raft/entities/list          {"type", "after"?, "limit"?}           a page of ids
+ *   POST /raft/entities/events        {"type", "entity", "from"?, "limit"?}  a page of events
+ *   POST /raft/entities/delete        {"type", "entity"}                     404 if there is no such entity
+ *   POST /raft/entities/remove-type   {"type", "after"?}                     409 if this node runs the type
  * </pre>
  *
  * <p>While a response has the field {@code next}, repeat the request with its value as {@code
  * after} or {@code from}.
  */
-public final class EntitiesRoute extends AdminDirectives {
+final class EntitiesRoute extends AdminDirectives {
   private static final int PAGE_SIZE = 1000;
 
   private final RaftSharding sharding;
@@ -40,8 +43,7 @@ public final class EntitiesRoute extends AdminDirectives {
     this.sharding = sharding;
   }
 
-  /** Creates the route for all entity types. It must be bound by {@link RaftHttp}. */
-  public static Route of(RaftSharding sharding) {
+  static Route of(RaftSharding sharding) {
     return new EntitiesRoute(sharding).route();
   }
 
@@ -50,52 +52,72 @@ public final class EntitiesRoute extends AdminDirectives {
         PathMatchers.segment("raft").slash("entities"),
         () ->
             concat(
-                action("list", this::list, "type", "after"),
-                action("events", this::events, "type", "entity", "from"),
-                action("delete", this::deleteEntity, "type", "entity"),
-                action("remove-type", this::removeType, "type", "after")));
+                path("types", () -> get(() -> completeWithFuture(types().thenApply(RaftJson::ok)))),
+                path("list", () -> adminRead(answer(this::list, "type", "after", "limit"))),
+                path(
+                    "events",
+                    () -> adminRead(answer(this::events, "type", "entity", "from", "limit"))),
+                path("delete", () -> adminPost(answer(this::deleteEntity, "type", "entity"))),
+                path("remove-type", () -> adminPost(answer(this::removeType, "type", "after")))));
   }
 
-  private Route action(
-      String name, Function<JsonBody, CompletionStage<ObjectNode>> action, String... fields) {
-    return path(
-        name,
-        () ->
-            adminPost(
-                () ->
-                    extractRequest(
-                        request ->
-                            completeWithFuture(
-                                action
-                                    .apply(JsonBody.of(request, fields))
-                                    .thenApply(RaftJson::ok)))));
+  private Supplier<Route> answer(
+      Function<JsonBody, CompletionStage<ObjectNode>> action, String... fields) {
+    return () ->
+        extractRequest(
+            request ->
+                completeWithFuture(
+                    action.apply(JsonBody.of(request, fields)).thenApply(RaftJson::ok)));
+  }
+
+  private CompletionStage<ObjectNode> types() {
+    return sharding
+        .storedTypes()
+        .thenApply(
+            types -> {
+              var json = RaftJson.object();
+              types.forEach(json.putArray("types")::add);
+              return json;
+            });
+  }
+
+  private static int limitOf(JsonBody body) {
+    var limit = body.optionalNumber("limit").orElse(PAGE_SIZE);
+    if (limit < 1 || limit > PAGE_SIZE) {
+      throw new ProblemException(
+          StatusCodes.BAD_REQUEST, "\"limit\" must be from 1 to " + PAGE_SIZE + ".");
+    }
+    return (int) limit;
   }
 
   private CompletionStage<ObjectNode> list(JsonBody body) {
+    var limit = limitOf(body);
     return entitiesOf(body)
-        .ids(body.optionalText("after"), PAGE_SIZE)
+        .ids(body.optionalText("after"), limit)
         .thenApply(
             ids -> {
               var json = RaftJson.object();
               ids.forEach(json.putArray("entities")::add);
-              return ids.size() < PAGE_SIZE ? json : json.put("next", ids.get(PAGE_SIZE - 1));
+              return ids.size() < limit ? json : json.put("next", ids.get(limit - 1));
             });
   }
 
   private CompletionStage<ObjectNode> events(JsonBody body) {
     var entities = entitiesOf(body);
+    var entity = body.text("entity");
+    var json = RaftJson.object().put("group", entities.groupOf(entity));
+    var array = json.putArray("events");
     return entities
-        .events(body.text("entity"), body.optionalNumber("from").orElse(1), PAGE_SIZE)
-        .thenApply(
+        .events(entity, body.optionalNumber("from").orElse(1), limitOf(body))
+        .thenCompose(
             events -> {
-              var json = RaftJson.object();
-              var array = json.putArray("events");
-              for (var event : events) {
-                array.add(json(event, entities));
-                json.put("next", event.sequenceNr() + 1);
-              }
-              return json;
-            });
+              events.forEach(event -> array.add(json(event, entities)));
+              // The size of a page does not show whether it is the last.
+              return events.isEmpty()
+                  ? CompletableFuture.completedStage(events)
+                  : entities.events(entity, events.get(events.size() - 1).sequenceNr() + 1, 1);
+            })
+        .thenApply(later -> later.isEmpty() ? json : json.put("next", later.get(0).sequenceNr()));
   }
 
   private CompletionStage<ObjectNode> deleteEntity(JsonBody body) {
@@ -155,8 +177,12 @@ public final class EntitiesRoute extends AdminDirectives {
                 UTF_8.decode(Base64.getEncoder().encode(event.bytes().buffer())).toString());
     event.tags().stream().sorted().forEach(json.putArray("tags")::add);
     try {
-      return json.put(
-          "text", ApplicationCode.call(() -> String.valueOf(entities.deserialize(event))));
+      return ApplicationCode.call(
+          () ->
+              entities
+                  .json(event)
+                  .map(tree -> json.<ObjectNode>set("event", tree))
+                  .orElseGet(() -> json.put("text", String.valueOf(entities.deserialize(event)))));
     } catch (ApplicationFailure e) {
       return json.put("unreadable", e.getMessage());
     }

@@ -37,7 +37,7 @@ record HttpSettings(
    */
   static HttpSettings of(Config config) {
     return new HttpSettings(
-        token(config.getConfig(SECTION)),
+        tokenOf(config),
         Set.copyOf(config.getStringList(SECTION + ".allowed-hosts")),
         TlsSettings.of(config).filter(TlsSettings::http).map(TlsContexts::of),
         requireValidProbesPort(config.getInt(SECTION + ".probes-port")));
@@ -87,7 +87,8 @@ record HttpSettings(
     }
   }
 
-  private static Optional<AdminToken> token(Config http) {
+  static Optional<AdminToken> tokenOf(Config config) {
+    var http = config.getConfig(SECTION);
     var secret = http.getString("admin-token").strip();
     var file = http.getString("admin-token-file").strip();
     if (!secret.isEmpty() && !file.isEmpty()) {

@@ -36,15 +36,14 @@ import org.apache.pekko.http.javadsl.server.Route;
  * <p>Every other successful response contains the placement. The requested change may not be
  * visible in it yet.
  */
-public final class PlacementRoute extends AdminDirectives {
+final class PlacementRoute extends AdminDirectives {
   private final RaftSharding sharding;
 
   private PlacementRoute(RaftSharding sharding) {
     this.sharding = sharding;
   }
 
-  /** Creates the route, which must be bound by {@link RaftHttp}. */
-  public static Route of(RaftSharding sharding) {
+  static Route of(RaftSharding sharding) {
     return new PlacementRoute(sharding).route();
   }
 
@@ -153,15 +152,7 @@ public final class PlacementRoute extends AdminDirectives {
           .put("replicas", store.replicas())
           .put("leaders", store.leaders());
     }
-    var moves = json.putArray("moves");
-    for (var move : placement.moves()) {
-      moves
-          .addObject()
-          .put("group", move.group())
-          .put("from", move.from())
-          .put("to", move.to())
-          .put("progress", Math.round(move.progress() * 100) / 100.0);
-    }
+    ClusterJson.addMoves(json.putArray("moves"), placement.moves());
     placement.withoutQuorum().forEach(json.putArray("withoutQuorum")::add);
     return json.put("paused", placement.paused()).put("balanced", placement.balanced());
   }

@@ -158,7 +158,7 @@ public final class RaftHttp {
         : settings;
   }
 
-  private static Route withErrorsAndBodyLimit(Route route, long maxBodyBytes) {
+  static Route withErrorsAndBodyLimit(Route route, long maxBodyBytes) {
     var bodyLimit = new RequestBodyLimit(maxBodyBytes, BODY_TIMEOUT);
     return new ProblemHandler().around(bodyLimit.around(route));
   }

@@ -4,10 +4,12 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.MembershipChange;
 import io.pekkoraft.PeerId;
+import io.pekkoraft.RaftSettings;
 import io.pekkoraft.RaftStatus;
 import io.pekkoraft.VersionedConfiguration;
 import io.pekkoraft.javadsl.RaftAdmin;
 import io.pekkoraft.javadsl.RaftGroup;
+import io.pekkoraft.status.ClusterMonitor;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.Comparator;
@@ -16,8 +18,12 @@ import java.util.Optional;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
 import org.apache.pekko.Done;
+import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.http.javadsl.model.HttpRequest;
 import org.apache.pekko.http.javadsl.model.StatusCodes;
 import org.apache.pekko.http.javadsl.server.Route;
@@ -35,8 +41,8 @@ import org.apache.pekko.http.javadsl.server.Route;
  *   POST /raft/skip-entry    makes all peers skip a command that none of them can apply
  * </pre>
  *
- * <p>If the routes serve several groups, the parameter {@code ?group=entities-7} selects one of
- * them; without it, a request concerns the first. {@code skip-entry} names the group in its body.
+ * <p>The routes of {@code RaftManagement} serve all groups of a node. If there are several, the
+ * parameter {@code ?group=entities-7} selects one. {@code skip-entry} names the group in its body.
  */
 public final class RaftRoutes extends AdminDirectives {
   /**
@@ -51,11 +57,19 @@ public final class RaftRoutes extends AdminDirectives {
           .thenComparing(RaftStatus::lastIndex)
           .reversed();
 
-  private final List<RaftAdmin> groups;
+  private final Supplier<List<String>> names;
+  private final Function<String, RaftAdmin> admins;
+  private final Predicate<String> isPlaced;
   private final Function<PeerId, CompletionStage<Done>> spawn;
 
-  private RaftRoutes(List<RaftGroup> groups, Function<PeerId, CompletionStage<Done>> spawn) {
-    this.groups = groups.stream().map(RaftGroup::admin).toList();
+  private RaftRoutes(
+      Supplier<List<String>> names,
+      Function<String, RaftAdmin> admins,
+      Predicate<String> isPlaced,
+      Function<PeerId, CompletionStage<Done>> spawn) {
+    this.names = names;
+    this.admins = admins;
+    this.isPlaced = isPlaced;
     this.spawn = spawn;
   }
 
@@ -64,20 +78,25 @@ public final class RaftRoutes extends AdminDirectives {
    * they are added.
    */
   public static Route of(RaftGroup group) {
-    return of(List.of(group));
+    return of(group, RaftRoutes::spawnNothing);
   }
 
-  /**
-   * Creates the routes for several groups, such as those of an entity type ({@code
-   * RaftSharding.groups}). The routes must be bound by {@link RaftHttp}.
-   *
-   * @throws IllegalArgumentException if the list is empty
-   */
-  public static Route of(List<RaftGroup> groups) {
-    if (groups.isEmpty()) {
-      throw new IllegalArgumentException("groups must contain at least one group.");
-    }
-    return new RaftRoutes(groups, peer -> CompletableFuture.completedStage(Done.done())).route();
+  /** Creates the routes for the groups that a node has at the time of each request. */
+  static Route ofAllGroups(ActorSystem<?> system) {
+    var monitor = ClusterMonitor.get(system);
+    var admins = new ConcurrentHashMap<String, RaftAdmin>();
+    Function<String, RaftAdmin> create =
+        name -> RaftGroup.located(system, name, RaftSettings.create(system)).admin();
+    return new RaftRoutes(
+            monitor::groupNames,
+            name -> admins.computeIfAbsent(name, create),
+            name -> monitor.placedGroups().contains(name),
+            RaftRoutes::spawnNothing)
+        .route();
+  }
+
+  private static CompletionStage<Done> spawnNothing(PeerId peer) {
+    return CompletableFuture.completedStage(Done.done());
   }
 
   /**
@@ -86,7 +105,8 @@ public final class RaftRoutes extends AdminDirectives {
    * @param spawn starts a new peer before it is added, as {@link RaftAdmin#spawnPeer} does
    */
   public static Route of(RaftGroup group, Function<PeerId, CompletionStage<Done>> spawn) {
-    return new RaftRoutes(List.of(group), spawn).route();
+    var admin = group.admin();
+    return new RaftRoutes(() -> List.of(admin.name()), name -> admin, name -> false, spawn).route();
   }
 
   private Route route() {
@@ -113,29 +133,43 @@ public final class RaftRoutes extends AdminDirectives {
   }
 
   private RaftAdmin selectedGroup(HttpRequest request) {
-    return request.getUri().query().get("group").map(this::groupNamed).orElse(groups.get(0));
+    return groupNamed(request.getUri().query().get("group").orElseGet(this::onlyGroup));
+  }
+
+  private String onlyGroup() {
+    var all = names.get();
+    if (all.isEmpty()) {
+      throw new ProblemException(Problem.unavailable("No group has started on this node yet."));
+    }
+    if (all.size() > 1) {
+      throw badRequest(
+          "This endpoint serves "
+              + describe(all)
+              + ". Select one with ?group=NAME, or with --group in ctl.");
+    }
+    return all.get(0);
   }
 
   private RaftAdmin groupNamed(String name) {
-    return groups.stream()
-        .filter(group -> group.name().equals(name))
-        .findFirst()
-        .orElseThrow(
-            () ->
-                new ProblemException(
-                    StatusCodes.NOT_FOUND,
-                    "This endpoint serves "
-                        + describeGroups()
-                        + ", not "
-                        + name
-                        + ". Check the name, or send the request to an endpoint of that group."));
+    var all = names.get();
+    if (!all.contains(name)) {
+      throw new ProblemException(
+          StatusCodes.NOT_FOUND,
+          "This endpoint serves "
+              + describe(all)
+              + ", not "
+              + name
+              + ". Check the name, or send the request to an endpoint of that group.");
+    }
+    return admins.apply(name);
   }
 
-  private String describeGroups() {
-    var first = groups.get(0).name();
-    return groups.size() == 1
-        ? "group " + first
-        : groups.size() + " groups from " + first + " to " + groups.get(groups.size() - 1).name();
+  private static String describe(List<String> groups) {
+    return switch (groups.size()) {
+      case 0 -> "no group";
+      case 1 -> "group " + groups.get(0);
+      default -> groups.size() + " groups, which `ctl groups` lists";
+    };
   }
 
   private Route adminAction(Function<HttpRequest, CompletionStage<ObjectNode>> action) {
@@ -196,6 +230,13 @@ public final class RaftRoutes extends AdminDirectives {
    */
   private CompletionStage<ObjectNode> changeMembers(HttpRequest request) {
     var admin = selectedGroup(request);
+    if (isPlaced.test(admin.name())) {
+      throw new ProblemException(
+          StatusCodes.UNPROCESSABLE_CONTENT,
+          "The placement chooses the members of "
+              + admin.name()
+              + ". Start a node to add replicas, or use `ctl drain` to remove them.");
+    }
     var body = JsonBody.of(request, "add", "remove", "learners", "from");
     var baseVersion =
         index(body, "from")

@@ -2,7 +2,7 @@
 
 import { $, toast } from './dom.js';
 import { post, request } from './api.js';
-import { state } from './state.js';
+import { inGroup, state } from './state.js';
 
 const CONFIRM_MILLIS = 4000;
 
@@ -51,7 +51,7 @@ export function initForms() {
     event.preventDefault();
     const key = $('put-key').value;
     busy(event.target.querySelector('button'), async () => {
-      const response = await request('PUT', '/kv/' + encodeURIComponent(key), $('put-value').value, 'application/octet-stream');
+      const response = await request('PUT', 'kv/' + encodeURIComponent(key), $('put-value').value, 'application/octet-stream');
       const version = response.headers.get('ETag')?.replaceAll('"', '');
       toast(`${key} is ${response.status === 201 ? 'new' : 'replaced'}${version ? `, written by entry ${version}` : ''}.`);
     });
@@ -61,7 +61,7 @@ export function initForms() {
     const id = $('add-id').value.trim();
     const version = state.frame?.members?.version;
     busy(event.target.querySelector('button'), async () => {
-      await post('/raft/members', { [$('add-as').value]: [id], from: version });
+      await post(inGroup('raft/members'), { [$('add-as').value]: [id], from: version });
       toast(`${id} is now a member of the group.`);
       event.target.reset();
     });

@@ -1,13 +1,16 @@
 // Requests to this node. If the node requires a token, the user is asked once, and the tab keeps it.
 
-import { $ } from './dom.js';
+import { $, el } from './dom.js';
 
 const TOKEN = 'pekko-raft-token';
+const POLL_MILLIS = 1100;
+const STATUS_TIMEOUT_MILLIS = 8000;
+
 let tokenDialog = null;
 
 function headers(more = {}) {
   const token = sessionStorage.getItem(TOKEN);
-  return token ? { ...more, Authorization: 'Bearer ' + token } : more;
+  return token ? { ...more, 'X-Admin-Token': token } : more;
 }
 
 /** A failed request; `message` is for the user. */
@@ -21,7 +24,7 @@ export class RequestFailed extends Error {
 /** Asks for the token, with one dialog for all requests. Resolves to false if the user cancels. */
 function askForToken() {
   tokenDialog ??= new Promise((resolve) => {
-    const dialog = $('token-dialog');
+    const dialog = $('token-dialog') ?? document.body.appendChild(createTokenDialog());
     const done = (given) => {
       tokenDialog = null;
       dialog.close();
@@ -41,6 +44,18 @@ function askForToken() {
     dialog.showModal();
   });
   return tokenDialog;
+}
+
+function createTokenDialog() {
+  return el('dialog', { id: 'token-dialog', 'aria-labelledby': 'token-title' },
+    el('form', { method: 'dialog', id: 'token-form' },
+      el('h2', { id: 'token-title' }, 'Admin token'),
+      el('p', { class: 'muted' }, 'This node requires the admin token for changes and for entities. The token is kept until you close this tab, and is only sent to this node.'),
+      el('label', { for: 'token' }, 'Token'),
+      el('input', { id: 'token', type: 'password', required: true, autocomplete: 'off' }),
+      el('div', { class: 'buttons' },
+        el('button', { type: 'button', id: 'token-cancel' }, 'Cancel'),
+        el('button', { type: 'submit', class: 'primary' }, 'Use token'))));
 }
 
 /** Sends a request, and repeats it with a token if the node requires one. */
@@ -78,3 +93,25 @@ async function reason(response) {
 
 export const post = (path, json) => request('POST', path, json === undefined ? undefined : JSON.stringify(json));
 export const getJson = async (path) => (await request('GET', path)).json();
+
+/** Gets the status of the cluster repeatedly, while the page is visible. */
+export async function pollCluster(onStatus, onFailure) {
+  let status;
+  if (!document.hidden) {
+    try {
+      const response = await fetch('raft/cluster', { signal: AbortSignal.timeout(STATUS_TIMEOUT_MILLIS) });
+      if (response.status === 404) {
+        return; // The server has only the page of one group.
+      }
+      status = response.ok ? await response.json() : null;
+    } catch {
+      status = null;
+    }
+  }
+  setTimeout(pollCluster, POLL_MILLIS, onStatus, onFailure);
+  if (status) {
+    onStatus(status);
+  } else if (status === null) {
+    onFailure();
+  }
+}

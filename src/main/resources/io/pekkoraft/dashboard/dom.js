@@ -75,3 +75,14 @@ export function toast(message, bad = false) {
   place.append(note);
   setTimeout(() => note.remove(), bad ? 9000 : 4000);
 }
+
+const drawn = new WeakMap();
+
+/** Replaces the children only if the data has changed, so that focus, selection and tooltips stay. */
+export function redraw(element, data, children) {
+  const key = JSON.stringify(data);
+  if (drawn.get(element) !== key) {
+    drawn.set(element, key);
+    element.replaceChildren(...children(data));
+  }
+}

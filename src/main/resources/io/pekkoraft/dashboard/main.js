@@ -1,39 +1,28 @@
 // The page: updates the state with the messages of the node, and draws it.
 
-import { $, attribute, number, text } from './dom.js';
+import { $, number, text } from './dom.js';
 import { initForms } from './actions.js';
+import { pollCluster } from './api.js';
 import { addEvent, addGap } from './events.js';
-import { drawGroups, initGroups } from './groups.js';
 import { drawLog, initLog } from './log.js';
 import { plural } from './names.js';
 import { drawPeers, showPeer } from './peers.js';
 import { drawPlots, initPlots, resizePlots } from './plots.js';
 import { drawRing, initRing, recolor, showSamples } from './ring.js';
-import { commitOf, onEvent, onFrame, onHello, onSamples, recentLatency, recentRate, state } from './state.js';
+import { commitOf, mayChangeMembers, nodeOf, onCluster, onEvent, onFrame, onHello, onSamples, recentLatency, recentRate, state } from './state.js';
 import { listen } from './stream.js';
+import { initTheme } from './theme.js';
 import { drawTimeline } from './timeline.js';
 
-const THEMES = { auto: 'system setting', light: 'light', dark: 'dark' };
-const systemDark = window.matchMedia('(prefers-color-scheme: dark)');
-let theme = localStorage.getItem('pekko-raft-theme') ?? 'auto';
 let leaderlessSince = null;
 let retryAt = 0;
 let lostAt = 0;
-
-function applyTheme() {
-  const dark = theme === 'dark' || (theme === 'auto' && systemDark.matches);
-  document.documentElement.dataset.theme = dark ? 'dark' : 'light';
-  text($('theme'), theme[0].toUpperCase() + theme.slice(1));
-  attribute($('theme'), 'aria-label', `Colors: ${THEMES[theme]}`);
-  recolor();
-  initPlots();
-  draw();
-}
 
 function draw() {
   if (!state.frame || document.hidden) {
     return;
   }
+  $('add-form').hidden = !mayChangeMembers();
   headline();
   figures();
   drawRing();
@@ -49,14 +38,15 @@ function headline() {
   leaderlessSince = frame.leader ? null : leaderlessSince ?? frame.at;
   const title = $('headline');
   title.classList.toggle('leaderless', !frame.leader);
-  text(title, frame.leader ? `${frame.leader} leads` : up.length ? 'No leader' : 'No peer answers');
+  text(title, frame.leader ? `${frame.leader}${nodeOf(frame.leader) ? ` on ${nodeOf(frame.leader)}` : ''} leads` : up.length ? 'No leader' : 'No peer answers');
   document.title = `${title.textContent} \u2013 Pekko Raft`;
   const members = frame.members;
   const size = members ? plural(members.voters.length, 'voter') + (members.learners.length ? `, ${plural(members.learners.length, 'learner')}` : '') : '';
   const change = members?.outgoing.length ? ' A membership change is in progress.' : '';
+  const silent = frame.peers.filter((peer) => !peer.role).map((peer) => nodeOf(peer.id) ?? peer.id);
   if (frame.leader) {
     const quiescent = frame.peers.some((peer) => peer.id === frame.leader && peer.quiescent);
-    text($('subline'), `${size}.${change}${quiescent ? ' Quiescent: the group is idle and sends no heartbeats.' : ''}`);
+    text($('subline'), `${size}.${silent.length ? ` No reply from ${silent.join(', ')}.` : ''}${change}${quiescent ? ' Quiescent: the group is idle and sends no heartbeats.' : ''}`);
   } else {
     const seconds = Math.max(0, Math.round((frame.at - leaderlessSince) / 1000));
     text($('subline'), `For ${seconds} s. Nothing can be written until a quorum of the voters has elected a leader.`);
@@ -117,18 +107,9 @@ function banner() {
   }
 }
 
-$('theme').addEventListener('click', () => {
-  const names = Object.keys(THEMES);
-  theme = names[(names.indexOf(theme) + 1) % names.length];
-  localStorage.setItem('pekko-raft-theme', theme);
-  applyTheme();
-  drawGroups();
-});
-systemDark.addEventListener('change', applyTheme);
 window.addEventListener('resize', () => {
   resizePlots();
   draw();
-  drawGroups();
 });
 document.addEventListener('visibilitychange', draw);
 setInterval(banner, 1000);
@@ -136,6 +117,13 @@ setInterval(banner, 1000);
 initRing(showPeer);
 initLog();
 initForms();
-applyTheme();
-initGroups();
-listen('/raft/events', (type, data) => handlers[type]?.(data), onConnection);
+initTheme(() => {
+  recolor();
+  initPlots();
+  draw();
+});
+pollCluster((status) => {
+  onCluster(status);
+  $('to-cluster').hidden = false;
+}, () => {}); // The event stream reports a lost connection.
+listen('raft/events' + location.search, (type, data) => handlers[type]?.(data), onConnection);

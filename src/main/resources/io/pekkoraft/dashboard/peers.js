@@ -3,7 +3,7 @@
 import { $, attribute, el, number, text } from './dom.js';
 import { getJson } from './api.js';
 import { act, confirmed } from './actions.js';
-import { TRANSITIONAL_ROLES, roleOf, state } from './state.js';
+import { TRANSITIONAL_ROLES, inGroup, mayChange, mayChangeMembers, nodeOf, roleOf, state } from './state.js';
 
 const EXPLAIN_MILLIS = 2000;
 
@@ -43,17 +43,17 @@ function button(label, name, onclick) {
 
 function create(id) {
   const row = { id, peer: null, opened: false };
-  const control = (verb) => () => act(row.power, `/demo/peers/${encodeURIComponent(id)}/${verb}`, undefined, DONE[verb](id));
+  const control = (verb) => () => act(row.power, `demo/peers/${encodeURIComponent(id)}/${verb}`, undefined, DONE[verb](id));
   row.badge = el('span', { class: 'role' });
   row.isolatedBadge = el('span', { class: 'role isolated', hidden: true }, 'isolated');
   row.facts = el('div', { class: 'facts' });
   row.power = button('Stop', 'power', () => control(row.peer.role ? 'stop' : 'start')());
-  row.isolate = button('Isolate', 'isolate', (e) => act(e.currentTarget, `/demo/peers/${encodeURIComponent(id)}/${row.peer.isolated ? 'heal' : 'isolate'}`, undefined, DONE[row.peer.isolated ? 'heal' : 'isolate'](id)));
+  row.isolate = button('Isolate', 'isolate', (e) => act(e.currentTarget, `demo/peers/${encodeURIComponent(id)}/${row.peer.isolated ? 'heal' : 'isolate'}`, undefined, DONE[row.peer.isolated ? 'heal' : 'isolate'](id)));
   row.toggle = el('button', { type: 'button', class: 'quiet', 'aria-expanded': 'false', 'aria-controls': 'more-' + id, 'aria-label': `More about ${id}`, onclick: () => open(row, !row.opened) }, 'More');
-  row.restart = button('Restart', 'restart', (e) => act(e.currentTarget, `/demo/peers/${encodeURIComponent(id)}/restart`, undefined, DONE.restart(id)));
-  row.transfer = button('Make leader', 'transfer', (e) => act(e.currentTarget, '/raft/transfer', { to: id }, `Leadership transferred to ${id}.`));
-  row.snapshot = button('Take a snapshot', 'snapshot', (e) => act(e.currentTarget, '/raft/snapshot', { peer: id }, (json) => `${id} has a snapshot up to entry ${json[id].index}.`));
-  row.remove = button('Remove', 'remove', (e) => confirmed(e.currentTarget, `Remove ${id} from the group?`, (b) => act(b, '/raft/members', { remove: [id], from: state.frame.members.version }, `${id} is no longer a member of the group.`)));
+  row.restart = button('Restart', 'restart', (e) => act(e.currentTarget, `demo/peers/${encodeURIComponent(id)}/restart`, undefined, DONE.restart(id)));
+  row.transfer = button('Make leader', 'transfer', (e) => act(e.currentTarget, inGroup('raft/transfer'), { to: id }, `Leadership transferred to ${id}.`));
+  row.snapshot = button('Take a snapshot', 'snapshot', (e) => act(e.currentTarget, inGroup('raft/snapshot'), { peer: id }, (json) => `${id} has a snapshot up to entry ${json[id].index}.`));
+  row.remove = button('Remove', 'remove', (e) => confirmed(e.currentTarget, `Remove ${id} from the group?`, (b) => act(b, inGroup('raft/members'), { remove: [id], from: state.frame.members.version }, `${id} is no longer a member of the group.`)));
   row.why = el('p', { class: 'why', 'aria-live': 'polite' });
   row.more = el('div', { class: 'more', id: 'more-' + id, hidden: true },
     el('div', { class: 'buttons' }, row.transfer, row.snapshot, row.restart, row.remove), row.why);
@@ -89,7 +89,7 @@ function open(row, opened) {
 async function explain(row) {
   row.explainedAt = Date.now();
   try {
-    const explained = (await getJson('/raft/explain')).peers[row.id];
+    const explained = (await getJson(inGroup('raft/explain'))).peers[row.id];
     text(row.why, explained ? explained.description : `This node has no information about ${row.id}.`);
   } catch (failure) {
     text(row.why, failure.message);
@@ -108,7 +108,7 @@ function draw(row, peer) {
   attribute(row.badge, 'class', `role ${role === 'leader' ? 'leader' : role === 'down' ? 'down' : TRANSITIONAL_ROLES.has(peer.role) ? 'transitional' : ''}`);
   text(row.badge, role === 'down' && !controls ? 'no reply' : role);
   row.isolatedBadge.hidden = !peer.isolated;
-  text(row.facts, facts(peer));
+  text(row.facts, (nodeOf(peer.id) ? `On ${nodeOf(peer.id)} \u00b7 ` : '') + facts(peer));
   for (const part of [row.power, row.isolate, row.restart]) {
     part.hidden = !controls;
   }
@@ -121,7 +121,9 @@ function draw(row, peer) {
     attribute(row.isolate, 'aria-label', `${peer.isolated ? 'Heal' : 'Isolate'} ${peer.id}`);
     row.isolate.disabled = !peer.role && !peer.isolated;
   }
-  row.transfer.hidden = role === 'leader';
+  row.transfer.hidden = role === 'leader' || !mayChange();
+  row.snapshot.hidden = !mayChange();
+  row.remove.hidden = !mayChangeMembers();
   row.transfer.disabled = role !== 'follower';
   row.snapshot.disabled = !peer.role;
   row.restart.disabled = !peer.role;

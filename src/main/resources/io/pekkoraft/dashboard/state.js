@@ -7,6 +7,7 @@ const MAX_SAMPLES = 1200;
 export const state = {
   hello: null,
   frame: null,
+  cluster: null, // Stays null if the server has only this page.
   entries: new Map(), // 'index/term' -> entry
   segments: new Map(), // peer -> [{from, role, term}]
   samples: { at: [], rate: [], median: [], p99: [] },
@@ -31,6 +32,26 @@ export function roleOf(peer) {
 export function onHello(hello) {
   state.hello = hello;
 }
+
+export function onCluster(status) {
+  state.cluster = status;
+}
+
+const group = () => state.cluster?.groups.find(({ name }) => name === state.hello?.group);
+
+/** The name of a peer's node, if it tells more than the peer's id. */
+export function nodeOf(id) {
+  const node = group()?.replicas.find(({ peer }) => peer === id)?.node;
+  return node !== id && state.cluster?.nodes.length > 1 ? node : undefined;
+}
+
+export const mayChange = () => state.cluster?.access.changes ?? true;
+
+/** The placement chooses the members of entity groups. */
+export const mayChangeMembers = () => mayChange() && !(group()?.placed ?? location.search !== '');
+
+/** The path of a request that concerns the displayed group. */
+export const inGroup = (path) => `${path}?group=${encodeURIComponent(state.hello.group)}`;
 
 export function onFrame(frame) {
   const before = state.frame;
@@ -69,7 +90,10 @@ export const commitOf = (frame) => Math.max(0, ...frame.peers.map((peer) => peer
 function sample(before, frame) {
   const { samples } = state;
   const passed = before ? (frame.at - before.at) / 1000 : 0;
-  const rate = passed > 0 && passed < 5 ? Math.max(0, commitOf(frame) - commitOf(before)) / passed : null;
+  // The first answer of a peer can raise the commit index although nothing was committed.
+  const answering = ({ peers }) => peers.filter((peer) => peer.role).length;
+  const comparable = passed > 0 && passed < 5 && answering(frame) <= answering(before);
+  const rate = comparable ? Math.max(0, commitOf(frame) - commitOf(before)) / passed : null;
   samples.at.push(frame.at / 1000);
   samples.rate.push(rate);
   const known = frame.batches.count > 0;

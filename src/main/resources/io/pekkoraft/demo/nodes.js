@@ -56,7 +56,7 @@ function card(id) {
   const item = document.createElement('li');
   item.className = 'node';
   item.dataset.node = id;
-  item.innerHTML = '<div><span class="name"></span><span class="what"></span> <a hidden>Dashboard</a></div>'
+  item.innerHTML = '<div><span class="name"></span><span class="what"></span> <a hidden>Console</a></div>'
     + '<div class="buttons"><button type="button"></button><button type="button" class="remove" hidden>Remove</button></div>'
     + '<p class="then" hidden></p>';
   item.querySelector('.name').textContent = id;
@@ -115,8 +115,8 @@ function paint(item, node) {
   item.querySelector('.what').textContent = describe(node);
   const link = item.querySelector('a');
   link.hidden = !node.console || node.state !== 'up';
-  link.href = `${node.console}/dashboard`;
-  link.ariaLabel = `Dashboard of ${node.id}`;
+  link.href = `${node.console}/console`;
+  link.ariaLabel = `Console of ${node.id}`;
   const button = item.querySelector('button');
   if (!button.classList.contains('sure')) {
     button.disabled = node.state === 'starting';

@@ -8,17 +8,14 @@ import io.pekkoraft.cli.Shell.Outcome;
 import io.pekkoraft.demo.TicketOffice;
 import io.pekkoraft.demo.TicketOffice.Buy;
 import io.pekkoraft.demo.TicketOffice.Reply;
-import io.pekkoraft.http.EntitiesRoute;
-import io.pekkoraft.http.RaftHttp;
-import io.pekkoraft.http.RaftRoutes;
 import io.pekkoraft.internal.events.TestEvents;
 import io.pekkoraft.internal.sharding.EntityGroups;
+import io.pekkoraft.management.RaftManagement;
 import io.pekkoraft.sharding.Entity;
 import io.pekkoraft.sharding.javadsl.RaftSharding;
 import java.time.Duration;
 import java.util.stream.IntStream;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
-import org.apache.pekko.http.javadsl.server.Directives;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.DisplayName;
@@ -40,8 +37,7 @@ class EntityCommandsTest {
     var system = kit.system();
     var sharding = RaftSharding.get(system);
     await(sharding.init(Entity.of(TicketOffice.KEY, context -> new TicketOffice())));
-    var route = Directives.concat(RaftRoutes.of(sharding.groups()), EntitiesRoute.of(sharding));
-    var binding = await(RaftHttp.bind(system, "127.0.0.1", 0, route, 1024 * 1024));
+    var binding = await(RaftManagement.bind(system, "127.0.0.1", 0));
     endpoint = "http://127.0.0.1:" + binding.localAddress().getPort();
   }
 
@@ -103,7 +99,7 @@ class EntityCommandsTest {
     var outcome = ctl((command + " --group entities-2").split(" ")).exits(ExitCode.FAILED);
 
     assertThat(outcome.out() + outcome.err())
-        .contains("This endpoint serves 2 groups from entities-0 to entities-1, not entities-2.");
+        .contains("This endpoint serves 3 groups, which `ctl groups` lists, not entities-2.");
   }
 
   @Test

@@ -4,11 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.PeerId;
-import io.pekkoraft.http.EntitiesRoute;
-import io.pekkoraft.http.PlacementRoute;
 import io.pekkoraft.http.RaftRoutes;
 import io.pekkoraft.internal.runtime.FaultInjection;
 import io.pekkoraft.javadsl.RaftGroup;
+import io.pekkoraft.management.RaftManagement;
+import io.pekkoraft.sharding.javadsl.RaftSharding;
 import java.net.http.HttpRequest.BodyPublishers;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.http.javadsl.server.Directives;
@@ -27,19 +27,21 @@ class AdminTokenTest {
   private final ActorTestKit kit =
       ActorTestKit.create(
           "admin-token",
-          ConfigFactory.parseString("pekko-raft.http.admin-token = " + TOKEN)
+          ConfigFactory.parseString(
+                  "pekko-raft.sharding.groups = 1, pekko-raft.http.admin-token = " + TOKEN)
               .withFallback(ConfigFactory.load("in-memory-long-timeouts.conf")));
   private HttpTestClient http;
 
   @BeforeAll
   void serve() {
     RaftGroup group = RaftGroup.spawn(kit.system(), "kv", PeerId.setOf("p1"), KeyValue::new);
+    RaftSharding.get(kit.system()).groups();
     var routes =
         Directives.concat(
             KeyValueRoute.of(group),
             RaftRoutes.of(group, group.admin()::spawnPeer),
-            PlacementRoute.of(null), // The token check precedes any use of the null arguments.
-            EntitiesRoute.of(null),
+            RaftManagement.route(kit.system()),
+            // The token check precedes any use of the null arguments.
             new NodesRoute(null, null).route(),
             new PeersRoute(group.admin(), "kv", FaultInjection.get(kit.system())).route());
     http = HttpTestClient.serve(kit.system(), Directives.pathPrefix("orders", () -> routes));

@@ -10,7 +10,6 @@ import io.pekkoraft.dashboard.SmallDashboard;
 import io.pekkoraft.demo.Demo.DemoRoutes;
 import io.pekkoraft.javadsl.RaftGroup;
 import java.io.BufferedReader;
-import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStreamReader;
 import java.net.InetSocketAddress;
@@ -26,7 +25,6 @@ import java.util.ArrayList;
 import java.util.concurrent.Callable;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
-import java.util.zip.GZIPInputStream;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -190,10 +188,10 @@ class DashboardHttpTest {
   @DisplayName("every file that the page or its main script refers to is available")
   void servesReferencedFiles() {
     var text = http.get("/").text();
-    var files = Pattern.compile("/dashboard/([a-z-]+\\.[a-z]+)").matcher(text);
+    var files = Pattern.compile("dashboard/([a-z-]+\\.[a-z]+)").matcher(text);
     var count = 0;
     while (files.find()) {
-      http.get(files.group()).is(200);
+      http.get("/" + files.group()).is(200);
       count++;
     }
     assertThat(count).as("files that the page refers to").isGreaterThan(4);
@@ -304,30 +302,6 @@ class DashboardHttpTest {
       read.append((char) next);
     }
     return socket;
-  }
-
-  @Test
-  @DisplayName(
-      "/raft/groups lists each group with a peer on this node, and whether this node leads it")
-  void groups() {
-    http.putWithRetries("/kv/first", "x");
-    var groups = http.get("/raft/groups").is(200).json().get("groups");
-    assertThat(groups.findValuesAsText("group")).contains("kv");
-    var kv = groups.get(groups.findValuesAsText("group").indexOf("kv"));
-    assertThat(kv.get("leads").booleanValue()).isTrue();
-    assertThat(kv.get("localPeers")).hasSize(3);
-  }
-
-  @Test
-  @DisplayName("/raft/groups is compressed for clients that accept gzip")
-  void compressedGroups() throws Exception {
-    var compressed = http.get("/raft/groups", "Accept-Encoding", "deflate, gzip;q=0.8").is(200);
-    assertThat(compressed.header("Content-Encoding")).isEqualTo("gzip");
-    try (var plain = new GZIPInputStream(new ByteArrayInputStream(compressed.response().body()))) {
-      assertThat(JSON.readTree(plain).get("groups")).isNotEmpty();
-    }
-    var uncompressed = http.get("/raft/groups", "Accept-Encoding", "deflate, gzip;q=0").is(200);
-    assertThat(uncompressed.header("Content-Encoding")).isNull();
   }
 
   @Test

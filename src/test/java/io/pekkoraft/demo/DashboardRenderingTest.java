@@ -11,7 +11,6 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
-import java.util.stream.IntStream;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.http.javadsl.model.ContentType;
 import org.apache.pekko.http.javadsl.model.ContentTypes;
@@ -29,7 +28,6 @@ import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
-import org.openqa.selenium.Keys;
 
 /**
  * How a browser renders the dashboard. Most tests replace the responses of the server with prepared
@@ -43,7 +41,6 @@ class DashboardRenderingTest {
 
   private final ActorTestKit kit =
       ActorTestKit.create("kv-rendering", ConfigFactory.load("in-memory.conf"));
-  private final AtomicReference<String> groups = new AtomicReference<>();
   private final AtomicReference<String> events = new AtomicReference<>();
 
   private Browser browser;
@@ -57,7 +54,6 @@ class DashboardRenderingTest {
         HttpTestClient.serve(
             kit.system(),
             Directives.concat(
-                raftPath("groups", () -> serveIfSet(ContentTypes.APPLICATION_JSON, groups)),
                 raftPath("events", () -> serveIfSet(ContentTypes.TEXT_PLAIN_UTF8, events)),
                 DemoRoutes.of(kit.system(), "kv", group)));
   }
@@ -87,7 +83,6 @@ class DashboardRenderingTest {
 
   @BeforeEach
   void serveTheRealGroup() {
-    groups.set(null);
     events.set(null);
   }
 
@@ -148,29 +143,6 @@ class DashboardRenderingTest {
 
     """
         .formatted(at, peer, role);
-  }
-
-  /**
-   * The body of {@code /raft/groups} for 1000 groups. Every third group is led by this node, every
-   * second is quiescent, and every 97th has no leader.
-   */
-  private static String groupsJson() {
-    return IntStream.range(0, 1000)
-        .mapToObj(
-            i ->
-                """
-                {"group":"shard-%d","leader":%s,"leads":%s,"quiescent":%s,"term":%d,"commit":%d,\
-                "last":%d,"lag":null,"localPeers":["p1"]}\
-                """
-                    .formatted(
-                        i, i % 97 == 0 ? null : "\"p1\"", i % 3 == 0, i % 2 == 0, 1 + i % 4, i, i))
-        .collect(Collectors.joining(",", "{\"groups\":[", "]}"));
-  }
-
-  private void awaitGroups() {
-    browser.await(
-        "the heat map counts the groups",
-        () -> browser.text("#groups-sum").startsWith("1,000 groups, 334 led here, 500 quiescent"));
   }
 
   @Test
@@ -268,82 +240,21 @@ class DashboardRenderingTest {
   }
 
   @ParameterizedTest
-  @DisplayName(
-      "the page is no wider than the screen, in light and dark mode, even with 1000 groups")
+  @DisplayName("the page is no wider than the screen, in light and dark mode")
   @ValueSource(ints = {360, 390, 768, 1280, 1920})
   void fitsScreen(int width) {
-    groups.set(groupsJson());
     visit(width);
     browser.await("the voter is counted", () -> browser.text("#subline").startsWith("1 voter."));
-    awaitGroups();
     for (var theme = 0; theme < THEME_COUNT; theme++) {
       browser.click("#theme");
       assertPageFitsScreen();
     }
   }
 
-  @ParameterizedTest
-  @DisplayName("an arrow key selects a group, whatever the width of the screen")
-  @ValueSource(ints = {360, 390, 768, 1280, 1920})
-  void arrowKeySelectsGroup(int width) {
-    groups.set(groupsJson());
-    visit(width);
-    awaitGroups();
-    browser.run("document.getElementById('groups').focus()");
-    browser.find("#groups").sendKeys(Keys.ARROW_RIGHT);
-    browser.await("a group is selected", () -> browser.text("#groups-detail").startsWith("shard-"));
-  }
-
   @Test
-  @DisplayName("a thousand groups are drawn within 33 ms")
-  void drawsThousandGroupsInOneFrame() {
-    groups.set(groupsJson());
-    visit(1280);
-    awaitGroups();
-    var millis =
-        (Number)
-            browser.run(
-                """
-                return import('/dashboard/groups.js').then(({ drawGroups }) => {
-                  const took = Array.from({ length: 100 }, () => {
-                    const began = performance.now();
-                    drawGroups();
-                    return performance.now() - began;
-                  });
-                  return Math.min(...took);
-                });
-                """);
-    // A frame takes 33 ms at 30 frames per second.
-    assertThat(millis.doubleValue()).as("milliseconds to draw the groups").isLessThan(33);
-  }
-
-  @Test
-  @DisplayName("the details of the selected group are updated when the group changes")
-  void updatesSelectedGroup() {
-    groups.set(groupsJson());
-    visit(1280);
-    awaitGroups();
-    browser.run("document.getElementById('groups').focus()");
-    browser.find("#groups").sendKeys(Keys.ARROW_RIGHT, Keys.ARROW_RIGHT);
-    browser.await(
-        "the second group is selected",
-        () -> browser.text("#groups-detail").startsWith("shard-1: p1 leads in term 2"));
-    groups.set(groupsJson().replace("\"term\":2", "\"term\":12"));
-    browser.await(
-        "the selected group is updated",
-        () -> browser.text("#groups-detail").startsWith("shard-1: p1 leads in term 12"));
-  }
-
-  @Test
-  @DisplayName("on a touch screen, a tap selects a group or an entry")
+  @DisplayName("on a touch screen, a tap selects an entry")
   void tapSelects() {
-    groups.set(groupsJson());
     visit(390);
-    awaitGroups();
-    browser.tap("#groups", 5, 5);
-    browser.await(
-        "a group is selected",
-        () -> browser.text("#groups-detail").startsWith("shard-0: no leader"));
     browser.await("an entry is shown", () -> browser.count("#log td[data-index='1']") > 0);
     browser.tap("#log td[data-index='1']", 5, 5);
     browser.await(

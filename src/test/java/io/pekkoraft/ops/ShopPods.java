@@ -12,8 +12,7 @@ import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.FreePorts;
 import io.pekkoraft.demo.TicketOffice;
 import io.pekkoraft.health.Health;
-import io.pekkoraft.http.PlacementRoute;
-import io.pekkoraft.http.RaftHttp;
+import io.pekkoraft.management.RaftManagement;
 import io.pekkoraft.sharding.Entity;
 import io.pekkoraft.sharding.PlacementStatus;
 import io.pekkoraft.sharding.javadsl.RaftSharding;
@@ -144,7 +143,7 @@ final class ShopPods implements AutoCloseable {
     ActorSystem<Void> system = ActorSystem.create(Behaviors.empty(), "shop", config(pod));
     var sharding = RaftSharding.get(system);
     sharding.init(Entity.of(TicketOffice.KEY, context -> new TicketOffice()));
-    await(RaftHttp.bind(system, host(pod), httpPort, PlacementRoute.of(sharding), 1024 * 1024));
+    await(RaftManagement.bind(system, host(pod), httpPort));
     return system;
   }
 

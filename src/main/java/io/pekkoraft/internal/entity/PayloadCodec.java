@@ -1,12 +1,18 @@
 package io.pekkoraft.internal.entity;
 
+import com.fasterxml.jackson.databind.DeserializationFeature;
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.cfg.JsonNodeFeature;
 import io.pekkoraft.Bytes;
 import io.pekkoraft.RaftException.CommandRefused;
 import io.pekkoraft.internal.digest.ReadBackComparison;
 import io.pekkoraft.internal.events.Payload;
+import io.pekkoraft.internal.pekko.JacksonSerializers;
 import io.pekkoraft.internal.serialization.ReadBackCheck;
 import io.pekkoraft.internal.util.ApplicationCode;
 import io.pekkoraft.internal.util.ApplicationCode.ApplicationFailure;
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Set;
@@ -17,6 +23,7 @@ import org.apache.pekko.serialization.Serialization;
 import org.apache.pekko.serialization.Serialization$;
 import org.apache.pekko.serialization.SerializationExtension;
 import org.apache.pekko.serialization.Serializers;
+import scala.jdk.javaapi.OptionConverters;
 
 /** Serializes events and states, which may contain {@code ActorRef}s. Thread-safe. */
 public final class PayloadCodec {
@@ -72,6 +79,29 @@ public final class PayloadCodec {
     var bytes = new byte[payload.bytes().size()];
     payload.bytes().buffer().get(bytes);
     return serialization.deserialize(bytes, payload.serializerId(), payload.manifest()).get();
+  }
+
+  /** The payload as JSON, with all digits of its numbers; empty unless Jackson has written it. */
+  public Optional<JsonNode> json(Payload payload) {
+    var bytes = new byte[payload.bytes().size()];
+    payload.bytes().buffer().get(bytes);
+    return OptionConverters.toJava(serialization.serializerByIdentity().get(payload.serializerId()))
+        .flatMap(JacksonSerializers::mapperOf)
+        .map(
+            mapper -> {
+              try {
+                return mapper
+                    .reader()
+                    .with(DeserializationFeature.USE_BIG_DECIMAL_FOR_FLOATS)
+                    .without(JsonNodeFeature.STRIP_TRAILING_BIGDECIMAL_ZEROES)
+                    .readTree(
+                        JacksonSerializers.isCompressed(bytes)
+                            ? mapper.writeValueAsBytes(decode(payload))
+                            : bytes);
+              } catch (IOException e) {
+                throw new UncheckedIOException(e);
+              }
+            });
   }
 
   /** The serialized size of a value, in bytes; empty if its class can't be serialized. */

@@ -177,6 +177,16 @@ public sealed interface EventRequest<R> {
       implements EventRequest<List<IdSummary>> {}
 
   /**
+   * Lists the entity types that have entities, sorted by name.
+   *
+   * @param slice the first slice
+   * @param lastSlice the last slice, in the same group
+   */
+  record ListTypes(int slice, int lastSlice) implements EventRequest<List<String>> {
+    public static final int MAX_TYPES = 1000;
+  }
+
+  /**
    * Reads a page of a feed. Both bounds are inclusive offsets.
    *
    * @param slice any slice of the group

@@ -58,7 +58,15 @@ public final class PlacementOperations {
    * @throws IllegalStateException while this node knows no placement
    */
   public CompletionStage<PlacementStatus> status() {
-    var table = placementView.table().orElseThrow(PlacementGroup::noTable);
+    return statusIfKnown().orElseThrow(PlacementGroup::noTable);
+  }
+
+  /** Like {@link #status}, but empty while this node knows no placement. */
+  public Optional<CompletionStage<PlacementStatus>> statusIfKnown() {
+    return placementView.table().map(this::status);
+  }
+
+  private CompletionStage<PlacementStatus> status(PlacementTable table) {
     var moves = table.moves().stream().map(move -> moveStatus(table, move)).toList();
     return CompletableFuture.allOf(moves.toArray(CompletableFuture<?>[]::new))
         .thenApplyAsync(

@@ -11,6 +11,7 @@ import io.pekkoraft.internal.util.RaftDispatchers;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -36,6 +37,16 @@ public final class LocalPeerStatus {
       boolean hasQuorum) {}
 
   private LocalPeerStatus() {}
+
+  /** The names of the groups that have a peer which runs here, or should. */
+  public static SortedSet<String> groups(ActorSystem<?> system) {
+    var groups = new TreeSet<String>();
+    if (PeerRegistry.isUsed(system)) {
+      PeerRegistry.get(system).running().forEach(peer -> groups.add(peer.group()));
+      ExpectedPeers.get(system).all().forEach(peer -> groups.add(peer.group()));
+    }
+    return groups;
+  }
 
   /** Asks the peers for their status. The result is sorted by group and peer. */
   public static CompletionStage<List<PeerReport>> ask(ActorSystem<?> system, Duration timeout) {

@@ -11,7 +11,9 @@ import io.pekkoraft.internal.events.writer.EventWriters;
 import io.pekkoraft.internal.placement.ClusterPlacement;
 import io.pekkoraft.internal.placement.LocalPlacement;
 import io.pekkoraft.internal.placement.Placement;
+import io.pekkoraft.internal.placement.PlacementOperations;
 import io.pekkoraft.internal.placement.StartupRequest;
+import io.pekkoraft.internal.placement.plan.PlacementTable;
 import io.pekkoraft.internal.runtime.EntityTraffic;
 import io.pekkoraft.internal.storage.MemoryBudget;
 import io.pekkoraft.internal.store.NodeStore;
@@ -25,6 +27,7 @@ import io.pekkoraft.internal.util.SettingsReader;
 import io.pekkoraft.javadsl.RaftGroup;
 import io.pekkoraft.sharding.Entity;
 import io.pekkoraft.sharding.ShardingSettings;
+import io.pekkoraft.status.ClusterMonitor;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -97,6 +100,12 @@ public final class EntityGroups implements Extension {
     this.toldCommands = new ToldCommands(system);
     this.groups = placement.start();
     observeStart();
+    ClusterMonitor.get(system)
+        .include(
+            new ClusterMonitor.Placed(
+                Stream.concat(names.stream(), Stream.of(PlacementTable.GROUP)).toList(),
+                settings.replicas(),
+                () -> placement.operations().flatMap(PlacementOperations::statusIfKnown)));
   }
 
   /**

@@ -101,6 +101,11 @@ public final class NodeStore implements Extension, AutoCloseable {
     database().writeQueued();
   }
 
+  /** Whether the disk has less free space than its reserve, so that writes are refused. */
+  public boolean isDiskFull() {
+    return environment.spareBytes().getAsLong() < 0;
+  }
+
   public ReplicaStore replica(String group, PeerId peer) {
     return find(group, peer);
   }

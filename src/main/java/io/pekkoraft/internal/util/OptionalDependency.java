@@ -14,6 +14,7 @@ public enum OptionalDependency {
       "io.netty:netty-handler 4.2",
       "io.netty.handler.ssl.SslHandler",
       "io.netty.channel.MultiThreadIoEventLoopGroup"),
+  PEKKO_HTTP("org.apache.pekko:pekko-http_2.13", "org.apache.pekko.http.javadsl.Http"),
   PEKKO_PKI("org.apache.pekko:pekko-pki_2.13", "org.apache.pekko.pki.pem.PEMDecoder"),
   PERSISTENCE_TYPED(
       "org.apache.pekko:pekko-persistence-typed_2.13",

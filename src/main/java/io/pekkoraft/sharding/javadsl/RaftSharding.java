@@ -1,16 +1,19 @@
 package io.pekkoraft.sharding.javadsl;
 
+import io.pekkoraft.internal.events.client.IdListing;
 import io.pekkoraft.internal.placement.LocalPlacement;
 import io.pekkoraft.internal.placement.Placement;
 import io.pekkoraft.internal.sharding.EntityGroups;
 import io.pekkoraft.internal.util.OptionalDependency;
 import io.pekkoraft.internal.util.PrintableText;
+import io.pekkoraft.internal.util.RaftDispatchers;
 import io.pekkoraft.javadsl.RaftGroup;
 import io.pekkoraft.sharding.Entity;
 import io.pekkoraft.sharding.EntityTypeKey;
 import io.pekkoraft.sharding.GroupCountMismatchException;
 import java.util.List;
 import java.util.Objects;
+import java.util.SortedSet;
 import java.util.concurrent.CompletionStage;
 import org.apache.pekko.Done;
 import org.apache.pekko.actor.typed.ActorSystem;
@@ -183,6 +186,20 @@ public class RaftSharding implements Extension {
    */
   public StoredEntities storedEntities(String typeName) {
     return new StoredEntities(system, typeName);
+  }
+
+  /**
+   * The names of the types that have {@linkplain #storedEntities stored entities}, about 1000 at
+   * most. A type may stay in the list after more than a million of its entities were deleted.
+   * Starts this node's part of the entity groups if necessary.
+   *
+   * @return fails with a {@link io.pekkoraft.RaftException} if a group does not answer within
+   *     {@code pekko-raft.client.timeout}
+   */
+  public CompletionStage<SortedSet<String>> storedTypes() {
+    var timeout = system.settings().config().getDuration("pekko-raft.client.timeout");
+    return IdListing.types(EntityGroups.get(system).client(), timeout)
+        .whenCompleteAsync((types, failure) -> {}, RaftDispatchers.clients(system));
   }
 
   /**

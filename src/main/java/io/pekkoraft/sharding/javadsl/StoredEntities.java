@@ -1,5 +1,6 @@
 package io.pekkoraft.sharding.javadsl;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import io.pekkoraft.RaftException;
 import io.pekkoraft.RaftException.Overloaded;
 import io.pekkoraft.internal.entity.PayloadCodec;
@@ -17,6 +18,7 @@ import io.pekkoraft.internal.sharding.EntityGroups;
 import io.pekkoraft.internal.util.Causes;
 import io.pekkoraft.internal.util.PrintableText;
 import io.pekkoraft.internal.util.RaftDispatchers;
+import io.pekkoraft.internal.util.Slices;
 import io.pekkoraft.sharding.StoredEvent;
 import java.time.Duration;
 import java.time.Instant;
@@ -100,6 +102,20 @@ public final class StoredEntities {
   /** The event object, before event adapters. Throws the serializer's exception if it fails. */
   public Object deserialize(StoredEvent event) {
     return codec.decode(new Payload(event.serializerId(), event.manifest(), event.bytes()));
+  }
+
+  /**
+   * The event as JSON, if one of Pekko's Jackson serializers has written it. Its class is needed
+   * only if the event is compressed; then this method throws like {@link #deserialize}.
+   */
+  public Optional<JsonNode> json(StoredEvent event) {
+    return codec.json(new Payload(event.serializerId(), event.manifest(), event.bytes()));
+  }
+
+  /** The name of the group that stores an entity, whether or not it exists. */
+  public String groupOf(String entityId) {
+    var slice = Slices.sliceOf(prefix.concat(entityId));
+    return RaftSharding.groupName(Slices.groupOfSlice(slice, groups.groups().size()));
   }
 
   /**

@@ -1,12 +1,15 @@
 package io.pekkoraft.internal.events.client;
 
 import io.pekkoraft.internal.events.EventRequest.ListIds;
+import io.pekkoraft.internal.events.EventRequest.ListTypes;
 import io.pekkoraft.internal.events.IdSummary;
 import io.pekkoraft.internal.util.Slices;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.SortedSet;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Predicate;
@@ -30,6 +33,25 @@ public final class IdListing {
     this.timeout = timeout;
     this.prefix = prefix;
     this.filter = filter;
+  }
+
+  /** The entity types in all groups. */
+  public static CompletionStage<SortedSet<String>> types(EventClient client, Duration timeout) {
+    CompletionStage<SortedSet<String>> all = CompletableFuture.completedStage(new TreeSet<>());
+    var count = client.groupCount();
+    for (var group = 0; group < count; group++) {
+      var request =
+          new ListTypes(
+              Slices.firstSliceOf(group, count), Slices.firstSliceOf(group + 1, count) - 1);
+      all =
+          all.thenCombine(
+              client.ask(request, timeout),
+              (types, more) -> {
+                types.addAll(more);
+                return types;
+              });
+    }
+    return all;
   }
 
   /**

@@ -11,6 +11,7 @@ import io.pekkoraft.internal.events.EventRequest.Describe;
 import io.pekkoraft.internal.events.EventRequest.Fetch;
 import io.pekkoraft.internal.events.EventRequest.IdRequest;
 import io.pekkoraft.internal.events.EventRequest.ListIds;
+import io.pekkoraft.internal.events.EventRequest.ListTypes;
 import io.pekkoraft.internal.events.EventRequest.LoadSnapshot;
 import io.pekkoraft.internal.events.EventRequest.LoadState;
 import io.pekkoraft.internal.events.EventRequest.Purge;
@@ -182,7 +183,12 @@ public final class RequestFormat {
               Fetch.class,
               FeedFormat::writeFetch,
               FeedFormat::readFetch,
-              new Format<>(FeedFormat::writePage, FeedFormat::readPage)));
+              new Format<>(FeedFormat::writePage, FeedFormat::readPage)),
+          new Kind<>(
+              ListTypes.class,
+              (out, list) -> out.number(list.slice()).number(list.lastSlice()),
+              in -> new ListTypes(in.integer(), in.integer()),
+              new Format<String>(RecordOutput::text, RecordInput::text).list()));
 
   private RequestFormat() {}
 

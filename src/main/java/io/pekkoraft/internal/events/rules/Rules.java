@@ -13,6 +13,7 @@ import io.pekkoraft.internal.events.EventRequest.Describe;
 import io.pekkoraft.internal.events.EventRequest.Fetch;
 import io.pekkoraft.internal.events.EventRequest.IdRequest;
 import io.pekkoraft.internal.events.EventRequest.ListIds;
+import io.pekkoraft.internal.events.EventRequest.ListTypes;
 import io.pekkoraft.internal.events.EventRequest.Load;
 import io.pekkoraft.internal.events.EventRequest.LoadSnapshot;
 import io.pekkoraft.internal.events.EventRequest.LoadState;
@@ -110,6 +111,9 @@ public final class Rules {
         return new Decided(
             decideFromHead(ofId, head).orElseGet(() -> decide(ofId, head, view)),
             Optional.of(head));
+      }
+      if (request instanceof ListTypes types) {
+        return new Decided(result(TypeScan.read(types, view)), Optional.empty());
       }
       if (request instanceof Fetch fetch) {
         return new Decided(result(FeedScan.read(fetch, view)), Optional.empty());

@@ -1,0 +1,124 @@
+// The verdict, the nodes, the groups and the moves of the front page.
+
+import { $, attribute, el, number, redraw, text } from './dom.js';
+import { plural } from './names.js';
+import { UNKNOWN, age, bytes } from './units.js';
+
+const MAX_LABELED_GROUPS = 72;
+const MAX_RISKS = 6;
+const NEARLY_FULL = 0.9;
+const MARKS = { healthy: '\u2713', degraded: '!', unavailable: '\u2715' };
+
+export function drawCluster(status) {
+  verdict(status);
+  totals(status);
+  redraw($('nodes').tBodies[0], status.nodes, (nodes) => nodes.map(nodeRow));
+  redraw($('groups'), status.groups, (groups) => groups.map(tile));
+  $('groups').classList.toggle('dense', status.groups.length > MAX_LABELED_GROUPS);
+  text($('groups-sum'), `${number(status.groups.length)}; select one to see its peers`);
+  redraw($('risks'), risks(status.groups), (lines) => lines.map((line) => el('li', {}, line)));
+  $('moves-card').hidden = !status.moves.length && !status.paused;
+  $('paused').hidden = !status.paused;
+  redraw($('moves').tBodies[0], status.moves, (moves) => moves.map(moveRow));
+}
+
+function verdict(status) {
+  const [first = 'All data is available and fully replicated.', ...others] = status.problems;
+  attribute($('verdict'), 'class', `verdict ${status.condition}`);
+  text($('mark'), MARKS[status.condition]);
+  text($('headline'), first.replace(/\.$/, ''));
+  text($('subline'), [...others, outlook(status)].join(' '));
+  document.title = `${$('headline').textContent} \u2013 Pekko Raft`;
+}
+
+/** What a further failure would do, or what helps. */
+function outlook({ condition, groups, nodes, toleratedFailures }) {
+  if (condition === 'unavailable') {
+    return !groups.length ? '' : nodes.some((node) => node.down)
+      ? 'Their data is neither read nor written until a quorum is back. Start the nodes that are down.'
+      : 'If no election ends this within seconds, ctl explain tells why.';
+  }
+  const available = condition === 'degraded' ? 'All data can still be read. ' : '';
+  if (nodes.length === 1) {
+    return `${available}All replicas are on this one node.`;
+  }
+  return available + (toleratedFailures > 0
+    ? `The cluster survives the failure of any ${toleratedFailures === 1 ? 'one node' : `${toleratedFailures} nodes`}.`
+    : 'If another node fails, groups can become unavailable.');
+}
+
+function totals(status) {
+  const total = (id, value, state = '') => {
+    text($(id).querySelector('dd'), value);
+    attribute($(id), 'class', state);
+  };
+  const groupsIn = (id, state) => {
+    const count = status.groups.filter((group) => group.state === state).length;
+    total(id, number(count), count ? state : '');
+  };
+  const expected = status.nodes.filter((node) => node.down || !['lost', 'drained'].includes(node.state));
+  const up = expected.filter((node) => !node.down).length;
+  total('t-nodes', `${up} of ${expected.length}`, up < expected.length ? 'unavailable' : '');
+  groupsIn('t-unavailable', 'unavailable');
+  groupsIn('t-under', 'under-replicated');
+  total('t-moves', number(status.moves.length));
+  const backup = status.lastBackup;
+  total('t-backup', backup ? age(backup.time, status.time) : 'None', backup ? '' : 'degraded');
+  text($('t-backup').querySelector('dt'), backup ? `Last backup, ${bytes(backup.bytes)}` : 'Last backup');
+  attribute($('t-backup'), 'title', backup ? `${backup.time}, ${backup.location}` : 'ctl backup DIR takes one');
+}
+
+function nodeRow(node) {
+  const state = node.down ? 'unavailable' : { up: 'healthy', draining: 'degraded' }[node.state] ?? '';
+  return el('tr', { 'data-node': node.name },
+    el('th', { scope: 'row' }, node.name, node.zone ? el('small', {}, node.zone) : ''),
+    el('td', {}, el('span', { class: `state ${state}` }, node.state === 'away' ? 'down' : node.state)),
+    el('td', { class: 'n' }, number(node.replicas)),
+    el('td', { class: 'n' }, number(node.leaders)),
+    el('td', { class: 'n' }, node.disk ? bytes(node.disk.dataBytes) : UNKNOWN),
+    el('td', { class: 'disk' }, ...(node.disk ? diskUse(node.disk) : [UNKNOWN])));
+}
+
+function diskUse({ freeBytes, totalBytes, full }) {
+  const used = 1 - freeBytes / totalBytes;
+  const words = `${bytes(freeBytes)} free of ${bytes(totalBytes)}`;
+  return [meter(used, words, full ? 'unavailable' : used > NEARLY_FULL ? 'degraded' : ''), el('small', {}, words)];
+}
+
+function meter(fraction, label, state = '') {
+  const filled = el('i');
+  filled.style.width = `${100 * fraction}%`;
+  return el('span', { class: `meter ${state}`, role: 'img', 'aria-label': label, title: label }, filled);
+}
+
+function tile(group) {
+  const numbered = group.placed && /-(\d+)$/.exec(group.name);
+  const leader = group.replicas.find((replica) => replica.leader);
+  const words = `${group.name}: ${group.state}, ${group.healthyReplicas} of ${plural(group.wantedReplicas, 'replica')}${leader ? `, led by ${leader.node}` : ''}`;
+  return el('a', {
+    class: `${group.state}${numbered ? '' : ' named'}`,
+    href: `dashboard?group=${encodeURIComponent(group.name)}`,
+    title: words,
+    'aria-label': words,
+    'data-group': group.name,
+  }, numbered ? numbered[1] : group.name);
+}
+
+/** One line for each node and problem, because a failed node affects many groups in the same way. */
+function risks(groups) {
+  const affected = new Map();
+  for (const group of groups) {
+    for (const { node, problem } of group.replicas.filter((replica) => replica.problem)) {
+      const cause = `The replica on ${node} ${problem}`;
+      affected.set(cause, [...affected.get(cause) ?? [], group.name]);
+    }
+  }
+  const lines = [...affected].map(([cause, names]) => `${cause} in ${names.length > 2 ? `${names.length} groups` : names.join(' and ')}.`);
+  return lines.length > MAX_RISKS ? [...lines.slice(0, MAX_RISKS), 'ctl groups lists the others.'] : lines;
+}
+
+function moveRow(move) {
+  return el('tr', {},
+    el('th', { scope: 'row' }, move.group), el('td', {}, move.from), el('td', {}, move.to),
+    el('td', { class: 'disk' }, meter(move.progress, `${Math.round(100 * move.progress)} %`)));
+}

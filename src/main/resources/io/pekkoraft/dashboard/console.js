@@ -1,0 +1,35 @@
+// The front page: polls the status of the cluster, and draws it.
+
+import { $, text } from './dom.js';
+import { pollCluster } from './api.js';
+import { drawCluster } from './cluster.js';
+import { offerEntities } from './entities.js';
+import { initTheme } from './theme.js';
+import { drawTraffic } from './traffic.js';
+
+let shownAt = null;
+
+function onStatus(status) {
+  shownAt = Date.now();
+  connection('live', 'Live');
+  text($('self'), status.self);
+  drawCluster(status);
+  drawTraffic(status);
+  offerEntities(status);
+}
+
+function onFailure() {
+  connection('lost', 'Disconnected');
+  document.title = 'Disconnected \u2013 Pekko Raft';
+  const age = shownAt ? ` The status below is ${Math.round((Date.now() - shownAt) / 1000)} s old.` : '';
+  text($('banner'), `This node does not answer.${age} Every other node has the same console.`);
+}
+
+function connection(state, label) {
+  document.body.dataset.connection = state;
+  text($('connection').querySelector('span'), label);
+  $('banner').hidden = state === 'live';
+}
+
+initTheme();
+pollCluster(onStatus, onFailure);

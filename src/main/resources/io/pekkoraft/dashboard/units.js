@@ -1,0 +1,26 @@
+// Numbers with their units.
+
+import { number } from './dom.js';
+
+export const UNKNOWN = '\u2013';
+
+/** One decimal below 10, none above. */
+export const rounded = (value) => number(value >= 10 ? Math.round(value) : Number(value.toFixed(1)));
+
+export const millis = (value) => (value === null ? UNKNOWN : `${rounded(value)} ms`);
+
+export function bytes(count) {
+  const units = ['B', 'KiB', 'MiB', 'GiB', 'TiB'];
+  const power = Math.min(units.length - 1, Math.floor(Math.log2(Math.max(1, count)) / 10));
+  return `${rounded(count / 1024 ** power)} ${units[power]}`;
+}
+
+/** The time between two ISO timestamps, as in "5 min ago". */
+export function age(time, now) {
+  const minutes = Math.floor((Date.parse(now) - Date.parse(time)) / 60_000);
+  if (minutes < 1) {
+    return 'just now';
+  }
+  const hours = Math.floor(minutes / 60);
+  return hours < 1 ? `${minutes} min ago` : hours < 48 ? `${hours} h ago` : `${Math.floor(hours / 24)} days ago`;
+}
