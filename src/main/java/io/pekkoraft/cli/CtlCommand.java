@@ -10,7 +10,9 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.function.Predicate;
@@ -25,14 +27,15 @@ import picocli.CommandLine.ParentCommand;
 import picocli.CommandLine.ScopeType;
 import picocli.CommandLine.Spec;
 
-/** Sends requests to a running group, over the HTTP interface of any of its nodes. */
+/** Sends requests to a running cluster, over the HTTP interface of any of its nodes. */
 @Command(
     name = "ctl",
     description = {
-      "Inspects and changes a running group, over the HTTP interface of any of its nodes."
+      "Inspects and changes a running cluster, over the HTTP interface of any of its nodes."
     },
     subcommands = {
       StatusCommands.Status.class,
+      ClusterCommands.Groups.class,
       StatusCommands.Members.class,
       StatusCommands.Explain.class,
       StatusCommands.Watch.class,
@@ -47,6 +50,7 @@ import picocli.CommandLine.Spec;
       PlacementCommands.Undrain.class,
       PlacementCommands.DeclareLost.class,
       RecoverCommand.class,
+      EntityCommands.Types.class,
       EntityCommands.Entities.class,
       EntityCommands.Events.class,
       EntityCommands.Delete.class,
@@ -118,6 +122,9 @@ final class CtlCommand implements Runnable {
   @Option(names = "--json", scope = ScopeType.INHERIT, description = "Prints JSON.")
   private boolean json;
 
+  /** Commands that send many requests reuse their connections. */
+  private final Map<Duration, Endpoints> endpointsByTimeout = new HashMap<>();
+
   /** A subcommand of {@code ctl}, which sends requests to a node. */
   abstract static class Subcommand implements Callable<Integer> {
     @ParentCommand CtlCommand ctl;
@@ -128,13 +135,24 @@ final class CtlCommand implements Runnable {
     @Option(
         names = {"-g", "--group"},
         paramLabel = "GROUP",
-        description = "Name of the group, such as entities-7. Default: the node's first group.")
+        description =
+            "Name of the group, such as entities-7. Without it, status, watch, explain and snapshot"
+                + " cover all groups.")
     private String group;
 
     /** Adds the selected group to the path of a request. */
     final String inGroup(String path) {
-      return group == null ? path : path + "?group=" + KeyValueCommands.urlEncoded(group);
+      return group == null ? path : CtlCommand.inGroup(path, group);
     }
+
+    /** The status of the cluster, if the command concerns several groups. */
+    final Optional<JsonNode> cluster(Endpoints endpoints) {
+      return group == null ? ClusterCommands.fetchIfSeveralGroups(endpoints) : Optional.empty();
+    }
+  }
+
+  static String inGroup(String path, String group) {
+    return path + "?group=" + KeyValueCommands.urlEncoded(group);
   }
 
   @Override
@@ -158,6 +176,12 @@ final class CtlCommand implements Runnable {
     } else {
       ((StandardOutput) out()).write(content);
     }
+  }
+
+  /** Prints a message on standard error. */
+  void warn(String message) {
+    spec.commandLine().getErr().println(PrintableText.lines(message));
+    spec.commandLine().getErr().flush();
   }
 
   /** See {@link Main#ask}. */
@@ -214,6 +238,10 @@ final class CtlCommand implements Runnable {
    * @param defaultTimeout used if {@code --timeout} is not given
    */
   Endpoints endpoints(Duration defaultTimeout) {
+    return endpointsByTimeout.computeIfAbsent(defaultTimeout, this::newEndpoints);
+  }
+
+  private Endpoints newEndpoints(Duration defaultTimeout) {
     var requestTimeout = timeoutSeconds == null ? defaultTimeout : validTimeout(timeoutSeconds);
     var client = HttpClient.newBuilder().connectTimeout(min(requestTimeout, MAX_CONNECT_TIMEOUT));
     if (Stream.of(caCertificate, certificate, privateKey).anyMatch(file -> file != null)) {

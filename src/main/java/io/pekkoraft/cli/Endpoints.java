@@ -1,7 +1,10 @@
 package io.pekkoraft.cli;
 
+import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.cfg.JsonNodeFeature;
+import com.fasterxml.jackson.databind.json.JsonMapper;
 import com.fasterxml.jackson.databind.node.MissingNode;
 import io.pekkoraft.internal.util.Causes;
 import io.pekkoraft.internal.util.PrintableText;
@@ -32,7 +35,13 @@ import javax.net.ssl.SSLHandshakeException;
  * idempotent.
  */
 final class Endpoints {
-  private static final ObjectMapper JSON = new ObjectMapper();
+  /** Keeps all digits of the numbers in events. */
+  private static final ObjectMapper JSON =
+      JsonMapper.builder()
+          .enable(DeserializationFeature.USE_BIG_DECIMAL_FOR_FLOATS)
+          .disable(JsonNodeFeature.STRIP_TRAILING_BIGDECIMAL_ZEROES)
+          .build();
+
   private static final int UNAVAILABLE = 503;
 
   private final HttpClient client;

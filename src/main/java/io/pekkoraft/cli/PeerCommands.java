@@ -1,5 +1,6 @@
 package io.pekkoraft.cli;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -55,15 +56,37 @@ final class PeerCommands {
 
     @Override
     public Integer call() {
+      var endpoints = ctl.endpoints(TIMEOUT);
+      return cluster(ctl.endpoints())
+          .filter(cluster -> peer == null)
+          .map(cluster -> inAllGroups(endpoints, cluster))
+          .orElseGet(() -> inOneGroup(endpoints));
+    }
+
+    private JsonNode take(Endpoints endpoints, String path) {
       var body = JsonNodeFactory.instance.objectNode();
       if (peer != null) {
         body.put("peer", peer);
       }
-      var response =
-          Endpoints.requireOk(
-                  ctl.endpoints(TIMEOUT)
-                      .post(inGroup("/raft/snapshot"), body, TakeSnapshot::hasIndexForEachPeer))
-              .json();
+      return Endpoints.requireOk(endpoints.post(path, body, TakeSnapshot::hasIndexForEachPeer))
+          .json();
+    }
+
+    private int inAllGroups(Endpoints endpoints, JsonNode cluster) {
+      var byGroup = JsonNodeFactory.instance.objectNode();
+      for (var group : cluster.path("groups")) {
+        var name = group.path("name").asText();
+        byGroup.set(name, take(endpoints, CtlCommand.inGroup("/raft/snapshot", name)));
+        if (!ctl.isJson()) {
+          ctl.println(name + ": " + byGroup.get(name).size() + " peers have taken a snapshot.");
+          ctl.out().flush();
+        }
+      }
+      return ctl.show(byGroup, () -> {});
+    }
+
+    private int inOneGroup(Endpoints endpoints) {
+      var response = take(endpoints, inGroup("/raft/snapshot"));
       var table = new Table("PEER", "INDEX", "TERM");
       response
           .properties()

@@ -74,19 +74,21 @@ final class PlacementCommands {
     table.print(ctl.out());
     if (!placement.path("moves").isEmpty()) {
       ctl.out().println();
-      var moves = new Table("GROUP", "FROM", "TO", "PROGRESS");
-      placement
-          .path("moves")
-          .forEach(
-              move ->
-                  moves.row(
-                      move.path("group").asText(),
-                      move.path("from").asText(),
-                      move.path("to").asText(),
-                      Math.round(100 * move.path("progress").asDouble()) + " %"));
-      moves.print(ctl.out());
+      moves(placement.path("moves")).print(ctl.out());
     }
     ctl.println(summary(placement));
+  }
+
+  static Table moves(JsonNode moves) {
+    var table = new Table("GROUP", "FROM", "TO", "PROGRESS");
+    for (var move : moves) {
+      table.row(
+          move.path("group").asText(),
+          move.path("from").asText(),
+          move.path("to").asText(),
+          Math.round(100 * move.path("progress").asDouble()) + " %");
+    }
+    return table;
   }
 
   private static String summary(JsonNode placement) {

@@ -13,18 +13,29 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Help.Ansi;
 import picocli.CommandLine.Option;
 
-/** Commands that print the state of a group. */
+/** Commands that print the state of a group or, if there are several, of the cluster. */
 final class StatusCommands {
   private static final String CLEAR_SCREEN = "\u001B[H\u001B[2J";
 
   private StatusCommands() {}
 
-  @Command(name = "status", description = "Prints the role, term and log indexes of each peer.")
+  @Command(
+      name = "status",
+      description = {
+        "Prints the nodes, the groups at risk, the moves, the traffic and the last backup.",
+        "For one group, prints the role, term and log indexes of each peer."
+      })
   static final class Status extends CtlCommand.GroupSubcommand {
     @Override
     public Integer call() {
-      var report = fetch(ctl.endpoints(), inGroup("/raft/status"));
+      var report = fetch(this, ctl.endpoints());
       return ctl.show(report, () -> print(ctl, report));
+    }
+
+    static JsonNode fetch(CtlCommand.GroupSubcommand command, Endpoints endpoints) {
+      return command
+          .cluster(endpoints)
+          .orElseGet(() -> fetchGroup(endpoints, command.inGroup("/raft/status")));
     }
 
     /**
@@ -32,7 +43,7 @@ final class StatusCommands {
      *
      * @param path the path of the group's status
      */
-    static ObjectNode fetch(Endpoints endpoints, String path) {
+    private static ObjectNode fetchGroup(Endpoints endpoints, String path) {
       var leaderStatus =
           Endpoints.requireOk(endpoints.get(path, response -> response.has("configuration")))
               .json();
@@ -72,7 +83,11 @@ final class StatusCommands {
       return peerStatus;
     }
 
-    static void print(CtlCommand ctl, ObjectNode report) {
+    static void print(CtlCommand ctl, JsonNode report) {
+      if (report.has("groups")) {
+        ClusterCommands.printStatus(ctl, report);
+        return;
+      }
       ctl.println(
           "Group "
               + report.path("group").asText()
@@ -135,12 +150,19 @@ final class StatusCommands {
   @Command(
       name = "explain",
       description = {
-        "Explains why peers make no progress. The exit code is 1 if no leader makes progress, or if"
-            + " the peers' states have diverged."
+        "Explains why peers make no progress. The exit code is 1 if a group makes no progress, or"
+            + " if the peers' states have diverged."
       })
   static final class Explain extends CtlCommand.GroupSubcommand {
     @Override
     public Integer call() {
+      var endpoints = ctl.endpoints();
+      return cluster(endpoints)
+          .map(cluster -> ClusterCommands.explain(ctl, endpoints, cluster))
+          .orElseGet(this::explainGroup);
+    }
+
+    private int explainGroup() {
       var report = ctl.get(inGroup("/raft/explain"), response -> response.has("progressing"));
       ctl.show(
           report,
@@ -207,9 +229,9 @@ final class StatusCommands {
      * operators use {@code watch} to observe outages.
      */
     private int printStatus(Endpoints endpoints) {
-      ObjectNode report;
+      JsonNode report;
       try {
-        report = Status.fetch(endpoints, inGroup("/raft/status"));
+        report = Status.fetch(this, endpoints);
       } catch (CommandException failure) {
         ctl.out()
             .println(

@@ -84,6 +84,6 @@ final class Table {
   }
 
   private static boolean isNumber(String cell) {
-    return IntStream.range(0, cell.length()).allMatch(i -> Character.isDigit(cell.charAt(i)));
+    return cell.matches("[0-9]+(\\.[0-9]+( [KMGT]?i?B)?)?");
   }
 }

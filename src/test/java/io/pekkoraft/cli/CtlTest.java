@@ -143,7 +143,7 @@ class CtlTest {
             .contains("does not come from a Pekko Raft");
       }
       Shell.run("ctl", "-e", otherEndpoint + "," + endpoint, "status").exits(ExitCode.OK);
-      for (var change : List.of("put a b", "transfer", "snapshot")) {
+      for (var change : List.of("put a b", "transfer", "snapshot -g kv")) {
         Shell.run(new String[] {"ctl", "-e", otherEndpoint}, change.split(" "))
             .exits(ExitCode.UNKNOWN);
       }

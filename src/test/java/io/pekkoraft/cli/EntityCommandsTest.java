@@ -13,6 +13,7 @@ import io.pekkoraft.internal.sharding.EntityGroups;
 import io.pekkoraft.management.RaftManagement;
 import io.pekkoraft.sharding.Entity;
 import io.pekkoraft.sharding.javadsl.RaftSharding;
+import java.io.ByteArrayOutputStream;
 import java.time.Duration;
 import java.util.stream.IntStream;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
@@ -59,14 +60,61 @@ class EntityCommandsTest {
   }
 
   @Test
-  @DisplayName("--group selects a group of the entity type, and the default is the first group")
+  @DisplayName("--group selects one group")
   void selectsGroup() {
     ctl("members", "--group", "entities-1").exits(ExitCode.OK); // Waits for the group's leader.
 
     var selected = ctl("status", "--group", "entities-1", "--json").exits(ExitCode.OK).json();
 
     assertThat(selected.findValuesAsText("group")).hasSize(4).containsOnly("entities-1");
-    assertThat(ctl("status").exits(ExitCode.OK).out()).startsWith("Group entities-0:");
+  }
+
+  @Test
+  @DisplayName("without --group, status, groups, explain and snapshot cover all groups")
+  void coversAllGroups() throws Exception {
+    createEntity("othello");
+    kit.createTestProbe()
+        .awaitAssert(
+            Duration.ofSeconds(20),
+            () ->
+                assertThat(ctl("status").exits(ExitCode.OK).out())
+                    .startsWith("All groups are available")
+                    .containsPattern("local +up +- +9 +3")
+                    .containsPattern("Show +[0-9.]+"));
+
+    assertThat(ctl("groups", "--json").exits(ExitCode.OK).out().lines()).hasSize(3);
+    assertThat(ctl("explain").exits(ExitCode.OK).out()).contains("All 3 groups make progress.");
+    assertThat(ctl("snapshot", "--json").exits(ExitCode.OK).json().fieldNames())
+        .toIterable()
+        .containsExactly("entities-0", "entities-1", "raft-placement");
+  }
+
+  @Test
+  @DisplayName("events --follow prints each event once, also those written after its start")
+  void followsEvents() throws Exception {
+    createEntity("lear");
+    var out = new ByteArrayOutputStream();
+    var follower =
+        new Thread(
+            () -> Shell.run(out, "ctl", "-e", endpoint, "events", "Show", "lear", "-f", "--json"));
+    follower.start();
+    try {
+      var probe = kit.createTestProbe();
+      probe.awaitAssert(Duration.ofSeconds(20), () -> assertThat(out.toString()).contains("A1"));
+      await(
+          RaftSharding.get(kit.system())
+              .entityRefFor(TicketOffice.KEY, "lear")
+              .<Reply>ask(replyTo -> new Buy("B2", "bob", replyTo), Duration.ofSeconds(20)));
+
+      probe.awaitAssert(
+          Duration.ofSeconds(20),
+          () -> assertThat(out.toString()).contains("\"seat\":\"B2\"").hasLineCount(2));
+    } finally {
+      while (follower.isAlive()) {
+        follower.interrupt();
+        follower.join(100);
+      }
+    }
   }
 
   @Test
@@ -139,11 +187,13 @@ class EntityCommandsTest {
                 .json()
                 .has("unreadable"))
         .isTrue();
+    assertThat(ctl("types", "--count").exits(ExitCode.OK).out()).containsPattern("Old +1200");
     assertThat(ctl("remove-type", "Old").exits(ExitCode.FAILED).err()).contains("now 1200");
 
     assertThat(ctl("remove-type", "Old", "--yes").exits(ExitCode.OK).out()).contains("1200");
 
     assertThat(ctl("entities", "Old").exits(ExitCode.OK).out()).isEmpty();
+    assertThat(ctl("types").exits(ExitCode.OK).out()).doesNotContain("Old");
     assertThat(ctl("remove-type", "Show", "--yes").exits(ExitCode.FAILED).err())
         .contains("this node runs");
   }

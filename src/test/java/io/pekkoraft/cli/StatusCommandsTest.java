@@ -24,7 +24,8 @@ class StatusCommandsTest {
           }
         };
     // The status is larger than the output's buffers, so the write fails before the flush.
-    var status = "{\"configuration\": {}, \"group\": \"" + "g".repeat(100_000) + "\"}";
+    var status =
+        "{\"groups\": [], \"configuration\": {}, \"group\": \"" + "g".repeat(100_000) + "\"}";
     try (var server = StubServer.start(() -> 200, status)) {
       var watch =
           Shell.run(failsOnce, "ctl", "-e", server.endpoint(), "watch", "-n", "2", "-i", "50");

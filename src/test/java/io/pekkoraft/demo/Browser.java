@@ -4,7 +4,12 @@ import static org.assertj.core.api.Assertions.fail;
 import static org.junit.jupiter.api.Assumptions.abort;
 
 import java.io.File;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Base64;
 import java.util.List;
 import java.util.Map;
 import java.util.logging.Level;
@@ -94,6 +99,35 @@ final class Browser implements AutoCloseable {
             1,
             "mobile",
             width < MIN_DESKTOP_WIDTH_PIXELS));
+  }
+
+  /** Sets the system's color scheme: {@code light} or {@code dark}. */
+  void preferColors(String scheme) {
+    driver.executeCdpCommand(
+        "Emulation.setEmulatedMedia",
+        Map.of("features", List.of(Map.of("name", "prefers-color-scheme", "value", scheme))));
+  }
+
+  /** Saves a picture of the whole page, if the property {@code screenshots} names a directory. */
+  void saveScreenshot(String name) {
+    var directory = System.getProperty("screenshots");
+    if (directory == null) {
+      return;
+    }
+    var area =
+        run(
+            "const { scrollWidth: width, scrollHeight: height } = document.documentElement; return"
+                + " { x: 0, y: 0, width, height, scale: 1 }");
+    var png =
+        driver.executeCdpCommand(
+            "Page.captureScreenshot", Map.of("captureBeyondViewport", true, "clip", area));
+    try {
+      Files.write(
+          Files.createDirectories(Path.of(directory)).resolve(name + ".png"),
+          Base64.getDecoder().decode((String) png.get("data")));
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
   }
 
   WebElement find(String css) {

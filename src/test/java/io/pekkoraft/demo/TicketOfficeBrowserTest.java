@@ -148,6 +148,7 @@ class TicketOfficeBrowserTest {
     assertThat(browser.text(".bar[data-variant=replicated] .long")).matches("\\d+\\.\\d+ s *");
     browser.click(seatSelector("D5"));
     browser.await("D5 is mine", () -> isMarked("D5", "mine"));
+    browser.saveScreenshot("ticket-office");
     browser.click("[data-node=n2] button");
     browser.await(
         "n2 is up", () -> "up".equals(browser.find("[data-node=n2]").getAttribute("data-state")));
