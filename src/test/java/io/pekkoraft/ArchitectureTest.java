@@ -86,11 +86,13 @@ class ArchitectureTest {
    */
   private static final String[] NONDETERMINISTIC_PACKAGES = {
     "io.pekkoraft",
+    "io.pekkoraft.backup..",
     "io.pekkoraft.cli",
     "io.pekkoraft.dashboard",
     "io.pekkoraft.demo",
     "io.pekkoraft.health",
     "io.pekkoraft.http",
+    "io.pekkoraft.internal.backup",
     "io.pekkoraft.internal.entity",
     "io.pekkoraft.internal.events.client",
     "io.pekkoraft.internal.files",
@@ -363,9 +365,11 @@ class ArchitectureTest {
       noClasses()
           .that()
           .resideOutsideOfPackages(
+              "io.pekkoraft.backup..",
               "io.pekkoraft.cli",
               "io.pekkoraft.demo",
               "io.pekkoraft.http",
+              "io.pekkoraft.internal.backup",
               "io.pekkoraft.internal.files",
               "io.pekkoraft.internal.journal",
               "io.pekkoraft.internal.runtime",
@@ -431,6 +435,7 @@ class ArchitectureTest {
           .resideOutsideOfPackages(
               "io.pekkoraft.demo",
               "io.pekkoraft.http",
+              "io.pekkoraft.internal.backup",
               "io.pekkoraft.internal.entity",
               "io.pekkoraft.internal.migration",
               "io.pekkoraft.internal.persistence",
@@ -547,6 +552,9 @@ class ArchitectureTest {
           .that()
           .areDeclaredInClassesThat()
           .resideInAPackage("io.pekkoraft..")
+          .and()
+          .areDeclaredInClassesThat()
+          .areNotAssignableTo(java.net.http.HttpResponse.BodySubscriber.class)
           .and()
           .areDeclaredInClassesThat()
           .areNotAssignableTo(IVersionProvider.class)

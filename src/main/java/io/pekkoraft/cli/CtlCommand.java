@@ -51,6 +51,7 @@ import picocli.CommandLine.Spec;
       PlacementCommands.DeclareLost.class,
       RecoverCommand.class,
       EntityCommands.Types.class,
+      BackupCommand.Create.class,
       EntityCommands.Entities.class,
       EntityCommands.Events.class,
       EntityCommands.Delete.class,

@@ -9,6 +9,7 @@ import com.fasterxml.jackson.databind.node.MissingNode;
 import io.pekkoraft.internal.util.Causes;
 import io.pekkoraft.internal.util.PrintableText;
 import java.io.IOException;
+import java.io.InputStream;
 import java.net.ConnectException;
 import java.net.SocketException;
 import java.net.URI;
@@ -18,6 +19,7 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
+import java.net.http.HttpResponse.BodySubscribers;
 import java.net.http.HttpTimeoutException;
 import java.nio.channels.UnresolvedAddressException;
 import java.nio.charset.StandardCharsets;
@@ -196,10 +198,7 @@ final class Endpoints {
       if (endpointRequest.isAnsweredBy(response)) {
         return response;
       }
-      throw new NoResponseException(
-          endpoint,
-          "the response with status " + response.status() + " does not come from a Pekko Raft node",
-          isChange);
+      throw new NoResponseException(endpoint, notFromNode(response), isChange);
     } catch (IOException e) {
       throw new NoResponseException(endpoint, reason(e), isChange && !isNotSent(e));
     } catch (InterruptedException e) {
@@ -208,6 +207,47 @@ final class Endpoints {
           "The command was interrupted."
               + (isChange ? " The change may have taken effect. Check before you repeat it." : ""));
     }
+  }
+
+  /**
+   * Sends a POST that changes nothing to one endpoint after the other, until a node responds.
+   *
+   * @return the content, whose reads fail after the timeout if nothing arrives
+   * @throws CommandException when no node responds, or a node refuses the request
+   */
+  InputStream download(String path, String mediaType) {
+    var request = new EndpointRequest(Method.POST, path, new byte[0], Map.of(), any -> false);
+    var failures = new ArrayList<String>();
+    for (var endpoint : endpoints) {
+      var download = new Download(timeout);
+      try {
+        var response =
+            new Response(
+                client.send(
+                    request(endpoint, request),
+                    head ->
+                        head.headers().allValues("Content-Type").contains(mediaType)
+                            ? download.subscriber()
+                            : BodySubscribers.ofByteArray()));
+        if (download.hasBegun()) {
+          return download;
+        } else if (response.isProblem()) {
+          requireOk(response);
+        }
+        failures.add(endpoint + ": " + notFromNode(response));
+      } catch (IOException e) {
+        failures.add(endpoint + ": " + reason(e));
+      } catch (InterruptedException e) {
+        throw new CommandException(ExitCode.FAILED, "The command was interrupted.");
+      }
+    }
+    throw noResponse(failures, false);
+  }
+
+  private static String notFromNode(Response response) {
+    return "the response with status "
+        + response.status()
+        + " does not come from a Pekko Raft node";
   }
 
   private HttpRequest request(URI endpoint, EndpointRequest endpointRequest) {

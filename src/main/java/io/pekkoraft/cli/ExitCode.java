@@ -17,7 +17,7 @@ final class ExitCode {
   /** It is unknown whether the request took effect. */
   static final int UNKNOWN = 4;
 
-  /** A data directory is damaged. */
+  /** A data directory or a backup is damaged. */
   static final int DAMAGED = 5;
 
   /** The cluster has downed the node, which has to be restarted. */

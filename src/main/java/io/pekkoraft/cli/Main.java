@@ -28,6 +28,7 @@ import picocli.CommandLine.ScopeType;
       DemoCommand.class,
       NodeCommand.class,
       CtlCommand.class,
+      BackupCommand.class,
       JournalCommand.class,
       MigrateCommand.class,
       AutoComplete.GenerateCompletion.class
@@ -52,7 +53,7 @@ import picocli.CommandLine.ScopeType;
       "2:The command line is invalid.",
       "3:No node answered, or no leader was available for a read. The request had no effect.",
       "4:It is unknown whether the request took effect.",
-      "5:The data directory is damaged.",
+      "5:The data directory or the backup is damaged.",
       "6:The node was removed from the cluster and has to be restarted.",
       "7:The output could not be written; the request may have taken effect."
     })

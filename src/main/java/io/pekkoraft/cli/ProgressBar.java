@@ -34,7 +34,14 @@ final class ProgressBar implements AutoCloseable {
   void addToCompleted(long amount, String name) {
     completed += amount;
     var percent = (int) Math.min(100, total == 0 ? 100 : completed * 100 / total);
-    if (isShown && percent != shownPercent) {
+    if (percent != shownPercent) {
+      show(percent, name);
+    }
+  }
+
+  /** Draws the bar, for work whose total is not known. */
+  void show(int percent, String name) {
+    if (isShown) {
       shownPercent = percent;
       var filled = BAR_WIDTH * percent / 100;
       out.printf(

@@ -50,6 +50,7 @@ public final class NodeRoutes extends AllDirectives {
         concat(
             path(PathMatchers.segment("raft").slash("cluster"), this::cluster),
             RaftRoutes.ofAllGroups(system),
+            BackupRoute.of(system),
             pages,
             new MonitoringRoute(system).route(),
             pathPrefixTest(PathMatchers.segment("raft").slash("placement"), this::entities),

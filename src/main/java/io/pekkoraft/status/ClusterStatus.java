@@ -1,5 +1,6 @@
 package io.pekkoraft.status;
 
+import io.pekkoraft.backup.BackupInfo;
 import io.pekkoraft.sharding.PlacementStatus;
 import java.time.Duration;
 import java.time.Instant;
@@ -17,7 +18,7 @@ import java.util.Optional;
  * @param moves the replicas that are being moved
  * @param paused whether moving replicas and leaders is paused
  * @param traffic of the nodes that answer, sorted by type
- * @param lastBackup the latest complete backup that a node which answers knows of
+ * @param lastBackup as returned by {@code Backups.last}
  */
 public record ClusterStatus(
     Instant time,
@@ -27,7 +28,7 @@ public record ClusterStatus(
     List<PlacementStatus.Move> moves,
     boolean paused,
     List<Traffic> traffic,
-    Optional<Backup> lastBackup) {
+    Optional<BackupInfo> lastBackup) {
 
   public ClusterStatus {
     nodes = List.copyOf(nodes);
@@ -126,13 +127,6 @@ public record ClusterStatus(
       double failuresPerSecond,
       Optional<Duration> median,
       Optional<Duration> p99) {}
-
-  /**
-   * A complete backup.
-   *
-   * @param time when it began; it holds all writes that were acknowledged before
-   */
-  public record Backup(Instant time, long bytes, String location) {}
 
   public List<Group> unavailableGroups() {
     return groupsIn(GroupState.UNAVAILABLE);

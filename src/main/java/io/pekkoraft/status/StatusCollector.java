@@ -4,6 +4,7 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.pekkoraft.PeerId;
 import io.pekkoraft.RaftStatus;
+import io.pekkoraft.backup.javadsl.Backups;
 import io.pekkoraft.internal.runtime.GroupPeers;
 import io.pekkoraft.internal.transport.node.RaftNode;
 import io.pekkoraft.internal.util.RaftDispatchers;
@@ -153,7 +154,7 @@ final class StatusCollector {
         placement.map(PlacementStatus::moves).orElse(List.of()),
         placement.filter(PlacementStatus::paused).isPresent(),
         TrafficWindow.sum(usages.values().stream().map(NodeUsage::traffic).toList()),
-        Optional.empty());
+        Backups.get(system).last());
   }
 
   private void locate(Store store) {

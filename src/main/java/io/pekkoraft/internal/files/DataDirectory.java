@@ -9,9 +9,13 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.FileAttribute;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.util.function.Function;
 
 /** Creates and syncs the directories in which the library stores its data. */
 public final class DataDirectory {
+  /** The subdirectory in which a restore prepares the content of a data directory. */
+  public static final String UNFINISHED_RESTORE = "unfinished-restore";
+
   private static final boolean WINDOWS = File.separatorChar == '\\';
 
   private DataDirectory() {}
@@ -40,6 +44,17 @@ public final class DataDirectory {
       // Another thread or process has created the directory since the check above.
     }
     sync(parent);
+  }
+
+  /** Throws an exception if a restore is writing to the directory, or was interrupted there. */
+  public static void requireNoRestore(String directory, Function<String, RuntimeException> error) {
+    if (Files.exists(Path.of(directory, UNFINISHED_RESTORE))) {
+      throw error.apply(
+          "A restore into ["
+              + directory
+              + "] is running or was interrupted. Wait for it, or empty all its data directories"
+              + " and repeat it.");
+    }
   }
 
   private static FileAttribute<?>[] ownerOnly(Path path) {

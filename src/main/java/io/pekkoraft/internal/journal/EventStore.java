@@ -76,6 +76,8 @@ final class EventStore implements AutoCloseable {
               + "] are gone; mount or restore the directory",
           null);
     }
+    DataDirectory.requireNoRestore(
+        directory.toString(), problem -> new JournalException.NotOpened(problem, null));
     DirectoryLock lock = lock(directory);
     try {
       LogScan scan = LogScan.requireIntact(directory);

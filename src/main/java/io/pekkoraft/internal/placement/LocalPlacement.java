@@ -36,7 +36,11 @@ public final class LocalPlacement implements Placement {
   public LocalPlacement(ActorSystem<?> system, Placement.Setup setup) {
     this.system = system;
     this.setup = setup;
-    this.peers = IntStream.rangeClosed(1, setup.replicas()).mapToObj(LocalPlacement::peer).toList();
+    this.peers = peersOfEachGroup(setup.replicas());
+  }
+
+  public static List<PeerId> peersOfEachGroup(int replicas) {
+    return IntStream.rangeClosed(1, replicas).mapToObj(LocalPlacement::peer).toList();
   }
 
   private static PeerId peer(int number) {
@@ -67,7 +71,10 @@ public final class LocalPlacement implements Placement {
             .mapToObj(number -> spawn(Placement.groupName(number), setup.machine()))
             .toList();
     StartupRequest.untilAnswered(
-            system, () -> placementGroup.propose(new PlacementStateMachine.Replace(firstTable())))
+            system,
+            () ->
+                placementGroup.propose(
+                    new PlacementStateMachine.Replace(firstTable(setup.groups()))))
         .whenComplete(this::checkGroupCount);
     return groups;
   }
@@ -76,8 +83,8 @@ public final class LocalPlacement implements Placement {
     return RaftGroup.spawn(system, name, Set.copyOf(peers), machine, setup.raft());
   }
 
-  private PlacementTable firstTable() {
-    return PlacementRules.firstTable("local", List.of(), setup.groups(), 0).withVersion(1);
+  public static PlacementTable firstTable(int groups) {
+    return PlacementRules.firstTable("local", List.of(), groups, 0).withVersion(1);
   }
 
   private void checkGroupCount(PlacementTable stored, Throwable failure) {

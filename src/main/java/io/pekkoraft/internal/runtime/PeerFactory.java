@@ -100,6 +100,7 @@ public final class PeerFactory {
     }
     var network =
         FaultInjection.get(system).around(group, id, PeerRegistry.get(system).networkOf(group, id));
+    SnapshotExports.get(system).register(group, id, settings);
     var simulated = SimulatedRuntime.of(system);
     var environment =
         new PeerEnvironment(

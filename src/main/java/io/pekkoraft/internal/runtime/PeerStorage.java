@@ -55,7 +55,7 @@ public final class PeerStorage {
     return usesEmbeddedJournal(settings) ? () -> JournalExtension.lastLoss(system) : () -> 0;
   }
 
-  private static Path snapshotDirectory(String group, PeerId id, RaftSettings settings) {
+  static Path snapshotDirectory(String group, PeerId id, RaftSettings settings) {
     return Path.of(settings.snapshots().directory(), group, id.value());
   }
 

@@ -4,10 +4,13 @@ import com.typesafe.config.ConfigValueFactory;
 import io.pekkoraft.RaftSettings;
 import io.pekkoraft.health.Health;
 import io.pekkoraft.health.ReadinessProblem;
+import io.pekkoraft.internal.backup.BackupNode;
+import io.pekkoraft.internal.backup.EntityData;
 import io.pekkoraft.internal.entity.EntityEnvironment;
-import io.pekkoraft.internal.events.EventGroup;
 import io.pekkoraft.internal.events.client.EventClient;
+import io.pekkoraft.internal.events.writer.EventWriter;
 import io.pekkoraft.internal.events.writer.EventWriters;
+import io.pekkoraft.internal.files.DataDirectory;
 import io.pekkoraft.internal.placement.ClusterPlacement;
 import io.pekkoraft.internal.placement.LocalPlacement;
 import io.pekkoraft.internal.placement.Placement;
@@ -77,6 +80,8 @@ public final class EntityGroups implements Extension {
 
   private EntityGroups(ActorSystem<?> system) {
     this.system = system;
+    DataDirectory.requireNoRestore(
+        system.settings().config().getString("pekko-raft.journal.dir"), IllegalStateException::new);
     var settings = ShardingSettings.create(system);
     var raft = raftSettings(system);
     var setup =
@@ -95,10 +100,11 @@ public final class EntityGroups implements Extension {
     var writers = EventWriters.start(system, names, raft, System::currentTimeMillis);
     this.region = spawnRegion(spawnProcessors(writers, settings));
     this.commands = EntityRegion.batcherFor(region);
-    this.client = new EventRouter(system, placement, writers);
+    this.client = new EventRouter(system, placement, List.copyOf(writers));
     this.traffic = EntityTraffic.get(system);
     this.toldCommands = new ToldCommands(system);
     this.groups = placement.start();
+    BackupNode.get(system).include(new EntityData(placement, groups, writers, settings.replicas()));
     observeStart();
     ClusterMonitor.get(system)
         .include(
@@ -138,7 +144,7 @@ public final class EntityGroups implements Extension {
   }
 
   private List<ActorRef<GroupProcessor.Message>> spawnProcessors(
-      List<EventGroup> writers, ShardingSettings settings) {
+      List<EventWriter> writers, ShardingSettings settings) {
     var limits = new EntityLimits(settings, MemoryBudget.get(system).max() / 2);
     // Groups share executors, so that a thread that wakes up finds several tasks.
     var executors =

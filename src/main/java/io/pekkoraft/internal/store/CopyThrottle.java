@@ -5,8 +5,8 @@ import java.util.function.IntConsumer;
 import java.util.function.LongConsumer;
 import java.util.function.LongSupplier;
 
-/** Limits the rate at which all copies of a node together read from the store. Thread-safe. */
-final class CopyThrottle implements IntConsumer {
+/** Limits the rate at which copies, or a backup, read from the store. Thread-safe. */
+public final class CopyThrottle implements IntConsumer {
   /** Unused time is saved up to this limit, so that the work between two pauses counts too. */
   private static final long MAX_CREDIT_NANOS = Duration.ofMillis(50).toNanos();
 
@@ -15,7 +15,7 @@ final class CopyThrottle implements IntConsumer {
   private final LongConsumer sleep;
   private long busyUntil;
 
-  CopyThrottle(long bytesPerSecond, LongSupplier nanoTime, LongConsumer sleep) {
+  public CopyThrottle(long bytesPerSecond, LongSupplier nanoTime, LongConsumer sleep) {
     this.bytesPerSecond = bytesPerSecond;
     this.nanoTime = nanoTime;
     this.sleep = sleep;

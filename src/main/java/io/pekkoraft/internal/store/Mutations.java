@@ -50,7 +50,7 @@ public record Mutations(Bytes bytes) {
   /**
    * @throws IllegalArgumentException if a length does not fit the bytes
    */
-  Mutations requireWellFormed() {
+  public Mutations requireWellFormed() {
     var buffer = bytes.buffer();
     while (buffer.hasRemaining()) {
       var keyLength = buffer.remaining() < OVERHEAD ? -1 : buffer.getInt();

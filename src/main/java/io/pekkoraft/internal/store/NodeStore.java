@@ -110,6 +110,15 @@ public final class NodeStore implements Extension, AutoCloseable {
     return find(group, peer);
   }
 
+  /**
+   * Fixes the data of a replica after all batches that its peer has applied. Blocks.
+   *
+   * @throws StoreException if the replica does not run on this node, or the disk fails
+   */
+  public ReplicaExport export(String group, PeerId peer) {
+    return find(group, peer).export();
+  }
+
   private synchronized Replica find(String group, PeerId peer) {
     return replicas.computeIfAbsent(group + "/" + peer, name -> new Replica(name, environment));
   }

@@ -68,6 +68,10 @@ final class Replica implements ReplicaStore {
     return result;
   }
 
+  ReplicaExport export() {
+    return new ReplicaExport(attachment.orElseThrow(this::absent).view(true));
+  }
+
   private StoreException absent() {
     return new StoreException("Replica " + name + " does not run on this node.");
   }

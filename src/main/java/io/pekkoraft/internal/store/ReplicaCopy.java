@@ -9,7 +9,6 @@ import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.NavigableMap;
-import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.BiConsumer;
 import java.util.function.IntConsumer;
@@ -26,7 +25,6 @@ import java.util.zip.CRC32C;
  * </pre>
  */
 final class ReplicaCopy implements DiskState.Copy {
-  private static final int PAGE_BYTES = 256 * 1024;
 
   /** The distance between indexed pages. The index takes about 10 KiB for each GiB. */
   private static final int INDEX_DISTANCE = 16 << 20;
@@ -80,18 +78,9 @@ final class ReplicaCopy implements DiskState.Copy {
   }
 
   private Page readPage(long offset, byte[] from) {
-    var puts = Mutations.builder();
-    var last = new byte[][] {from};
-    view.scan(
-        from,
-        Optional.empty(),
-        (key, value) -> {
-          last[0] = key;
-          return puts.put(key, value).size() < PAGE_BYTES;
-        });
-    throttle.accept(puts.size());
-    return new Page(
-        offset, frames(puts.build().bytes()), Arrays.copyOf(last[0], last[0].length + 1));
+    var page = view.page(from);
+    throttle.accept(page.puts().size());
+    return new Page(offset, frames(page.puts().bytes()), page.nextKey());
   }
 
   private static byte[] frames(Bytes... contents) {

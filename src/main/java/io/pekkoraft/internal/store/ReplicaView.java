@@ -1,12 +1,15 @@
 package io.pekkoraft.internal.store;
 
 import io.pekkoraft.internal.store.kv.KeyValueStore;
+import java.util.Arrays;
 import java.util.Optional;
 import java.util.function.BiPredicate;
 import java.util.function.Consumer;
 
 /** One replica's part of a view of the key-value store. */
 final class ReplicaView implements StoreView, AutoCloseable {
+  private static final int PAGE_BYTES = 256 * 1024;
+
   private final KeyValueStore.View view;
   private final Consumer<StoreException> onFailure;
   private final StoredReplica stored;
@@ -58,6 +61,26 @@ final class ReplicaView implements StoreView, AutoCloseable {
     } catch (KeyValueStore.Failure e) {
       throw report(e);
     }
+  }
+
+  /**
+   * @param puts empty after the last key
+   * @param nextKey the smallest key that the next page can have
+   */
+  record Page(Mutations puts, byte[] nextKey) {}
+
+  /** Reads about 256 KiB of keys and values, without displacing cached data. */
+  Page page(byte[] from) {
+    var puts = Mutations.builder();
+    var last = new byte[][] {from};
+    scan(
+        from,
+        Optional.empty(),
+        (key, value) -> {
+          last[0] = key;
+          return puts.put(key, value).size() < PAGE_BYTES;
+        });
+    return new Page(puts.build(), Arrays.copyOf(last[0], last[0].length + 1));
   }
 
   private StoreException report(KeyValueStore.Failure cause) {

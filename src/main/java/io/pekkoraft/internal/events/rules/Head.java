@@ -77,6 +77,11 @@ public record Head(
     return new Head(highest, to, sweptTo, erasedAt, firstOffset, revision, exists);
   }
 
+  Head withOffsetRaisedBy(long distance) {
+    var raised = firstOffset == 0 ? 0 : firstOffset + distance;
+    return new Head(highest, deletedTo, sweptTo, erasedAt, raised, revision, exists);
+  }
+
   Head withSweptTo(long sequenceNr) {
     return new Head(highest, deletedTo, sequenceNr, erasedAt, firstOffset, revision, exists);
   }

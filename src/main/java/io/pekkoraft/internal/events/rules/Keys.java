@@ -24,6 +24,8 @@ import java.util.Arrays;
  * n                       the last offset that the group has assigned
  * u                       the blob whose pieces are being written
  * </pre>
+ *
+ * <p>{@link Regrouping} must know each kind of key, and each value that has an offset.
  */
 final class Keys {
   static final int MAX_NAME_BYTES = 4096;
@@ -98,6 +100,16 @@ final class Keys {
   /** The number at the end of the key of an event or an index entry. */
   static long numberOf(byte[] key) {
     return ByteBuffer.wrap(key).getLong(key.length - Long.BYTES);
+  }
+
+  /** The key of an index entry, with another offset. */
+  static byte[] withNumber(byte[] key, long number) {
+    return ByteBuffer.wrap(key.clone()).putLong(key.length - Long.BYTES, number).array();
+  }
+
+  /** The slice in a key that has one. */
+  static int sliceOf(byte[] key) {
+    return ByteBuffer.wrap(key).getShort(1);
   }
 
   static long sequenceNrOfSnapshot(byte[] key) {

@@ -118,8 +118,12 @@ final class Epoch {
     return hasEnded() && pipeline.hasInFlight();
   }
 
+  boolean hasInFlight() {
+    return pipeline.hasInFlight();
+  }
+
   /** Decides the ready requests, and starts the reads and proposals that they need. */
-  void advance() {
+  void advance(boolean mayPropose) {
     while (jobs.hasReady()) {
       var job = jobs.takeReady();
       if (job.request.waits()) {
@@ -128,7 +132,9 @@ final class Epoch {
       decideFromCache(job)
           .ifPresentOrElse(decision -> apply(job, decision), () -> reads.waiting.add(job));
     }
-    pipeline.send(this::propose);
+    if (mayPropose) {
+      pipeline.send(this::propose);
+    }
     reads.start(MAX_JOBS_PER_READ, this::read);
     confirmations.start(Integer.MAX_VALUE, this::confirm);
   }

@@ -7,6 +7,8 @@ import io.pekkoraft.internal.events.rules.Handover;
 import io.pekkoraft.internal.store.Fence;
 import io.pekkoraft.internal.store.StoreCommand;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
@@ -41,6 +43,17 @@ public final class EventWriter implements EventGroup {
   private @Nullable Object claim;
 
   private boolean isAdvanceQueued;
+
+  private final List<Pause> pauses = new ArrayList<>();
+
+  private static final class Pause {
+    /** Null once it has run. */
+    @Nullable Runnable onDrained;
+
+    Pause(Runnable onDrained) {
+      this.onDrained = onDrained;
+    }
+  }
 
   /**
    * @param maxBatchBytes the maximum size of the mutations of a batch, at least 63 KiB
@@ -84,12 +97,42 @@ public final class EventWriter implements EventGroup {
         });
   }
 
+  /**
+   * Proposes no further batch for a while. Writes wait meanwhile; reads of other ids go on.
+   * Thread-safe.
+   *
+   * @param limit the pause ends by itself after this time
+   * @param onDrained runs when no batch is in flight, unless the pause ends first; must not block
+   * @return ends the pause
+   */
+  public Runnable pause(Duration limit, Runnable onDrained) {
+    var pause = new Pause(onDrained);
+    host.execute(
+        () -> {
+          pauses.add(pause);
+          host.schedule(limit, () -> pauses.remove(pause));
+        });
+    return () -> host.execute(() -> pauses.remove(pause));
+  }
+
+  private void reportDrained() {
+    for (var pause : pauses) {
+      if (pause.onDrained != null) {
+        pause.onDrained.run();
+        pause.onDrained = null;
+      }
+    }
+  }
+
   private void advance() {
     isAdvanceQueued = false;
+    if (!pauses.isEmpty() && (epoch == null || !epoch.hasInFlight())) {
+      reportDrained();
+    }
     if (replica == null) {
       jobs.refuseReady(new NotLeader(Optional.empty()));
     } else if (epoch != null && !epoch.hasEnded()) {
-      epoch.advance();
+      epoch.advance(pauses.isEmpty());
     } else {
       if (epoch != null && epoch.isInDoubt() && polled != epoch) {
         polled = epoch;

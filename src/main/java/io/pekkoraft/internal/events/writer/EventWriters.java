@@ -4,7 +4,6 @@ import io.pekkoraft.PeerId;
 import io.pekkoraft.RaftEvent.RoleChanged;
 import io.pekkoraft.RaftSettings;
 import io.pekkoraft.RaftStatus;
-import io.pekkoraft.internal.events.EventGroup;
 import io.pekkoraft.internal.store.StoreStateMachine;
 import io.pekkoraft.internal.util.RaftDispatchers;
 import java.util.LinkedHashMap;
@@ -27,7 +26,7 @@ public final class EventWriters {
    * @param wallClock returns milliseconds since 1970
    * @return the writers, in the order of {@code groups}
    */
-  public static List<EventGroup> start(
+  public static List<EventWriter> start(
       ActorSystem<?> system, List<String> groups, RaftSettings raft, LongSupplier wallClock) {
     var timeout = raft.client().timeout();
     var writers = new LinkedHashMap<String, EventWriter>();

@@ -12,7 +12,6 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import org.apache.pekko.actor.Address;
-import org.apache.pekko.actor.AddressFromURIString;
 
 /**
  * Tracks for how long stores have been away. Every node does so, so that a new placement driver
@@ -67,7 +66,7 @@ public final class ClusterObserver {
     return store.state().isLost()
         || away.compareTo(DEPARTED_AFTER) >= 0
             && !members.isEmpty()
-            && !members.contains(AddressFromURIString.parse(store.address()));
+            && store.lastAddress().filter(members::contains).isEmpty();
   }
 
   private Set<Integer> restartedDrainedStores(PlacementTable table, NodeDirectory directory) {

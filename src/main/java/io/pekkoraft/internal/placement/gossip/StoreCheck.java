@@ -82,14 +82,21 @@ public final class StoreCheck {
             || savedAddress.isEmpty()
             || hasSearched && hasWitness && !directory.isReachedByOthers(store.id())
         ? new Decision.Open()
-        : new Decision.Wait(
-            "Store "
-                + store.id()
-                + " was last used at "
-                + savedAddress.get()
-                + ". This node starts its replicas when another node confirms that the store is not"
-                + " in use. If this lasts, stop the node at that address, and check"
-                + " pekko.cluster.seed-nodes.");
+        : waitForWitness(store, savedAddress.get());
+  }
+
+  private static Decision waitForWitness(Store store, String savedAddress) {
+    return new Decision.Wait(
+        "Store "
+            + store.id()
+            + (savedAddress.isEmpty()
+                ? " was restored from a backup. This node starts its replicas when it finds another"
+                    + " node of the same restore. If this lasts, check pekko.cluster.seed-nodes."
+                : " was last used at "
+                    + savedAddress
+                    + ". This node starts its replicas when another node confirms that the store"
+                    + " is not in use. If this lasts, stop the node at that address, and check"
+                    + " pekko.cluster.seed-nodes."));
   }
 
   /** Only a table with most of its stores prevails, so that one foreign disk stops no cluster. */

@@ -9,7 +9,6 @@ import java.util.Optional;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import org.apache.pekko.actor.Address;
-import org.apache.pekko.actor.AddressFromURIString;
 
 /** Lists the addresses at which a node looks for other nodes. */
 final class Contacts {
@@ -32,7 +31,7 @@ final class Contacts {
     table.stream()
         .flatMap(current -> current.stores().values().stream())
         .filter(store -> !present.containsKey(store.id()) || directory.self().hasStore(store.id()))
-        .forEach(store -> contacts.add(AddressFromURIString.parse(store.address())));
+        .forEach(store -> store.lastAddress().ifPresent(contacts::add));
     members.stream()
         .filter(ClusterMember::mayHaveStore)
         .forEach(member -> contacts.add(member.address()));

@@ -54,6 +54,10 @@ public record PlacementSettings(
 
   /** The directory of the {@link StoreFiles}, by the section {@code pekko-raft}. */
   public static String directoryOf(Config raft) {
-    return raft.getString("journal.dir") + "/sharding";
+    return directoryIn(raft.getString("journal.dir"));
+  }
+
+  public static String directoryIn(String dataDirectory) {
+    return dataDirectory + "/sharding";
   }
 }

@@ -12,6 +12,8 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
+import org.apache.pekko.actor.Address;
+import org.apache.pekko.actor.AddressFromURIString;
 
 /**
  * Maps each group to the stores that have its replicas. The table is the state of the placement
@@ -99,10 +101,17 @@ public record PlacementTable(
    * @param node the name of its node
    * @param zone the zone of its node; may be empty
    * @param capacity how many replicas it should have, relative to other stores
-   * @param address the last known address of its node
+   * @param address the last known address of its node; empty until a restored store has started
    */
   public record Store(
       String id, String node, String zone, int capacity, String address, StoreState state) {
+    /** The parsed {@link #address}, if the store has one. */
+    public Optional<Address> lastAddress() {
+      return address.isEmpty()
+          ? Optional.empty()
+          : Optional.of(AddressFromURIString.parse(address));
+    }
+
     public Store withState(StoreState next) {
       return new Store(id, node, zone, capacity, address, next);
     }

@@ -91,6 +91,40 @@ class EventWriterTest {
   }
 
   @Test
+  @DisplayName(
+      "a paused writer reports when its batches have ended, and proposes none until resumed")
+  void pause() {
+    var inFlight = propose("A|1");
+    var drained = new CompletableFuture<Done>();
+    var resume = one.writer.pause(Duration.ofSeconds(1), () -> drained.complete(Done.done()));
+    var held = propose("A|2");
+    assertThat(drained).isNotDone();
+
+    group.settle();
+    assertThat(inFlight).isDone();
+    assertThat(drained).isDone();
+    assertThat(one.run(new Describe("A|1"))).isCompleted();
+    assertThat(held).isNotDone();
+
+    resume.run();
+    group.settle();
+    assertThat(held).isCompletedWithValue(Done.done());
+  }
+
+  @Test
+  @DisplayName("a pause that is never ended lasts only for its limit")
+  void pauseLimit() {
+    one.writer.pause(Duration.ofSeconds(1), () -> {});
+    var held = propose("A|1");
+    group.settle();
+    assertThat(held).isNotDone();
+
+    group.host.pass(Duration.ofSeconds(1));
+    group.settle();
+    assertThat(held).isCompletedWithValue(Done.done());
+  }
+
+  @Test
   @DisplayName("a deposed writer learns which of its batches were committed")
   void resolves() {
     var kept = propose("A|1");

@@ -1,0 +1,31 @@
+package io.pekkoraft.backup;
+
+import io.pekkoraft.PeerId;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+
+/**
+ * The cluster that a restore has founded. Configure its nodes accordingly.
+ *
+ * @param groups the value for {@code pekko-raft.sharding.groups}; 0 without entities
+ * @param replicas the value for {@code pekko-raft.sharding.replicas}; 0 without entities
+ * @param cluster whether the entities must run on Pekko Cluster, or must run without it
+ * @param peers the peers of each plain group, in the order of the directories
+ */
+public record RestoreResult(
+    BackupInfo backup, int groups, int replicas, boolean cluster, Map<String, List<PeerId>> peers) {
+
+  public RestoreResult {
+    peers = Collections.unmodifiableMap(new TreeMap<>(peers));
+  }
+
+  /**
+   * Whether projections continue from the offsets that they had at the time of the backup.
+   * Otherwise queries refuse all earlier offsets, and projections must start again.
+   */
+  public boolean keepsOffsets() {
+    return groups == backup.entityGroups();
+  }
+}

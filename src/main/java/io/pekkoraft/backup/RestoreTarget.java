@@ -1,0 +1,75 @@
+package io.pekkoraft.backup;
+
+import io.pekkoraft.PeerId;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import org.apache.pekko.annotation.InternalApi;
+
+/**
+ * The cluster that a restore founds. Create it with {@link #of}; whatever is not set is taken from
+ * the backup.
+ *
+ * @param directories one data directory ({@code pekko-raft.journal.dir}) for each node
+ * @param groups see {@link #withGroups}
+ * @param replicas see {@link #withReplicas}
+ * @param cluster see {@link #withCluster}
+ * @param peers see {@link #withPeers}
+ */
+public record RestoreTarget(
+    List<Path> directories,
+    Optional<Integer> groups,
+    Optional<Integer> replicas,
+    Optional<Boolean> cluster,
+    List<PeerId> peers) {
+
+  @InternalApi
+  public RestoreTarget {
+    directories = List.copyOf(directories);
+    peers = List.copyOf(peers);
+    if (directories.isEmpty()) {
+      throw new IllegalArgumentException("directories must not be empty");
+    }
+  }
+
+  /**
+   * @param directories one data directory for each node; each must be new or empty
+   * @throws IllegalArgumentException if the list is empty
+   */
+  public static RestoreTarget of(List<Path> directories) {
+    return new RestoreTarget(
+        directories, Optional.empty(), Optional.empty(), Optional.empty(), List.of());
+  }
+
+  /**
+   * Sets the number of entity groups, from 1 to 1024. With another number than that of the backup,
+   * the offsets of projections become invalid.
+   */
+  public RestoreTarget withGroups(int count) {
+    return new RestoreTarget(directories, Optional.of(count), replicas, cluster, peers);
+  }
+
+  /**
+   * Sets the number of replicas of each entity group, from 1 to 9. In a cluster, the number of
+   * nodes is the limit, and also lowers the default.
+   */
+  public RestoreTarget withReplicas(int count) {
+    return new RestoreTarget(directories, groups, Optional.of(count), cluster, peers);
+  }
+
+  /**
+   * Sets whether the entities will run on Pekko Cluster, or with all replicas in one actor system.
+   * Several directories are always a cluster.
+   */
+  public RestoreTarget withCluster(boolean isCluster) {
+    return new RestoreTarget(directories, groups, replicas, Optional.of(isCluster), peers);
+  }
+
+  /**
+   * Sets the peers of the plain groups: one for each directory, in the same order, or any number
+   * for a single directory. The default is each group's former voters, sorted by id.
+   */
+  public RestoreTarget withPeers(List<PeerId> ids) {
+    return new RestoreTarget(directories, groups, replicas, cluster, ids);
+  }
+}

@@ -1,0 +1,121 @@
+package io.pekkoraft.backup.javadsl;
+
+import static java.util.Objects.requireNonNull;
+
+import io.pekkoraft.backup.BackupException;
+import io.pekkoraft.backup.BackupInfo;
+import io.pekkoraft.backup.BackupProgress;
+import io.pekkoraft.backup.RestoreResult;
+import io.pekkoraft.backup.RestoreTarget;
+import io.pekkoraft.internal.backup.BackupDirectory;
+import io.pekkoraft.internal.backup.BackupNode;
+import io.pekkoraft.internal.backup.BackupWriter;
+import io.pekkoraft.internal.backup.Restore;
+import io.pekkoraft.internal.util.Ask;
+import io.pekkoraft.internal.util.Causes;
+import io.pekkoraft.internal.util.RaftDispatchers;
+import java.nio.file.Path;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import org.apache.pekko.actor.typed.ActorSystem;
+
+/**
+ * Backs up a running cluster, verifies backups, and founds a new cluster from one. Thread-safe.
+ *
+ * <p>A backup has all entity groups as they were at one instant, and each plain group that has a
+ * peer on this node as it was at an instant of its own. It includes every write that was
+ * acknowledged before the backup began.
+ */
+public final class Backups {
+  /** The default limit of a backup's bandwidth: 32 MiB/s. */
+  public static final long DEFAULT_BYTES_PER_SECOND = 32 << 20;
+
+  private final ActorSystem<?> system;
+  private final BackupNode node;
+
+  private Backups(ActorSystem<?> system) {
+    this.system = system;
+    this.node = BackupNode.get(system);
+  }
+
+  /** The backups of the cluster that {@code system} belongs to. Starts no group. */
+  public static Backups get(ActorSystem<?> system) {
+    return new Backups(requireNonNull(system, "system must not be null"));
+  }
+
+  /** Like {@link #create(Path, long, Consumer)}, with {@link #DEFAULT_BYTES_PER_SECOND}. */
+  public CompletableFuture<BackupInfo> create(Path directory) {
+    return create(directory, DEFAULT_BYTES_PER_SECOND, progress -> {});
+  }
+
+  /**
+   * Writes a backup to a directory on this node, while the cluster keeps running. Writes to
+   * entities wait for one or two round trips at the start, and at most 0.8 s at a time.
+   *
+   * @param directory must be new or empty
+   * @param bytesPerSecond the limit of the bandwidth, at least 1 MiB/s
+   * @param progress called after each 256 KiB or so, on the thread that writes the backup
+   * @return completes when the backup is durable; fails with a {@link BackupException}. Cancelling
+   *     it stops the backup, and deletes its files shortly afterwards
+   * @throws IllegalArgumentException if {@code bytesPerSecond} is too low
+   */
+  public CompletableFuture<BackupInfo> create(
+      Path directory, long bytesPerSecond, Consumer<BackupProgress> progress) {
+    requireNonNull(directory, "directory must not be null");
+    requireNonNull(progress, "progress must not be null");
+    var result = new CompletableFuture<BackupInfo>();
+    var writer = new BackupWriter(directory, bytesPerSecond, progress, result::isCancelled);
+    CompletableFuture.supplyAsync(() -> writer.write(node::stream), RaftDispatchers.clients(system))
+        .thenCompose(backup -> node.announce(backup).thenApply(done -> backup))
+        .whenCompleteAsync(
+            (backup, failure) -> Ask.completing(result).accept(backup, Causes.unwrapped(failure)),
+            RaftDispatchers.clients(system));
+    return result;
+  }
+
+  /**
+   * The last complete backup of the cluster, whichever node or command has made it. Does not block.
+   * A node that was away at that time learns of it from the others, shortly after a call of this
+   * method. The value says nothing about what has happened to the files since.
+   */
+  public Optional<BackupInfo> last() {
+    return node.last();
+  }
+
+  /** Like {@link #verify(Path, Consumer)}, without progress. */
+  public static BackupInfo verify(Path backup) {
+    return verify(backup, progress -> {});
+  }
+
+  /**
+   * Reads a whole backup, and checks that it is complete and matches its checksums. Blocks.
+   *
+   * @throws BackupException if the backup can't be restored
+   */
+  public static BackupInfo verify(Path backup, Consumer<BackupProgress> progress) {
+    requireNonNull(backup, "backup must not be null");
+    requireNonNull(progress, "progress must not be null");
+    return BackupDirectory.open(backup).verify(progress);
+  }
+
+  /** Like {@link #restore(Path, RestoreTarget, Consumer)}, without progress. */
+  public static RestoreResult restore(Path backup, RestoreTarget target) {
+    return restore(backup, target, progress -> {});
+  }
+
+  /**
+   * Verifies a backup, and writes the data directories of a new cluster from it. Start one node on
+   * each directory afterwards. Blocks; an exception from {@code progress} cancels the restore.
+   *
+   * @throws BackupException if the backup is damaged, or the target has data or does not suit the
+   *     backup. Nothing is changed then
+   */
+  public static RestoreResult restore(
+      Path backup, RestoreTarget target, Consumer<BackupProgress> progress) {
+    requireNonNull(backup, "backup must not be null");
+    requireNonNull(target, "target must not be null");
+    requireNonNull(progress, "progress must not be null");
+    return new Restore(BackupDirectory.open(backup), target).run(progress);
+  }
+}

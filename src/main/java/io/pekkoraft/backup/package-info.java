@@ -1,0 +1,9 @@
+/**
+ * Value types and errors of backups. The entry point is in {@code io.pekkoraft.backup.javadsl}.
+ *
+ * <p>May depend on {@code io.pekkoraft} and {@code internal.util}.
+ */
+@NullMarked
+package io.pekkoraft.backup;
+
+import org.jspecify.annotations.NullMarked;
