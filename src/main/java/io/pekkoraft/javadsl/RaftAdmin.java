@@ -211,7 +211,7 @@ public final class RaftAdmin {
   /**
    * Makes a peer take a snapshot of its state now, and discard log entries that the snapshot
    * includes (§7). Peers do this automatically; call this method if you need a current snapshot,
-   * for example before a backup.
+   * for example to shorten a restart.
    *
    * @param timeout how long to wait for the snapshot. After a timeout the peer continues to write
    *     the snapshot, and publishes {@link RaftEvent.SnapshotTaken} when the snapshot is on disk

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests the backup and restore procedure in docs/operations/backup.md. */
+/** Tests the copies of data directories that are described in docs/operations/backup.md. */
 class BackupTest {
   @TempDir Path directory;
 
