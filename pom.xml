@@ -20,6 +20,8 @@
   <properties>
     <maven.compiler.release>17</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
+    <!-- The time of all entries in the jars, so that two builds of a commit give the same bytes. -->
+    <project.build.outputTimestamp>2026-12-27T00:00:00Z</project.build.outputTimestamp>
     <!-- The main class for `mvn exec:java`; override it with -Dexec.mainClass=... -->
     <exec.mainClass>io.pekkoraft.cli.Main</exec.mainClass>
     <scala.binary.version>2.13</scala.binary.version>
@@ -280,9 +282,70 @@
         <tests.compiler>-XX:+TieredCompilation</tests.compiler>
       </properties>
     </profile>
+    <profile>
+      <!-- mvn -Prelease package adds the jars with the sources and the Javadoc. -->
+      <id>release</id>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-source-plugin</artifactId>
+            <version>3.3.1</version>
+            <executions>
+              <execution>
+                <goals><goal>jar-no-fork</goal></goals>
+                <configuration>
+                  <excludes>
+                    <exclude>io/pekkoraft/cli/**</exclude>
+                    <exclude>io/pekkoraft/demo/**</exclude>
+                    <exclude>application.conf</exclude>
+                    <exclude>logback.xml</exclude>
+                    <exclude>ticket-office*.conf</exclude>
+                    <exclude>META-INF/licenses/**</exclude>
+                  </excludes>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-javadoc-plugin</artifactId>
+            <version>3.11.2</version>
+            <executions>
+              <execution>
+                <goals><goal>jar</goal></goals>
+                <configuration>
+                  <excludePackageNames>io.pekkoraft.internal:io.pekkoraft.internal.*:io.pekkoraft.cli:io.pekkoraft.demo</excludePackageNames>
+                  <doclint>all,-missing</doclint>
+                  <notimestamp>true</notimestamp>
+                  <quiet>true</quiet>
+                  <additionalOptions>
+                    <!-- RaftSettings names this record. Javadoc 17 fails on its nested types unless it documents them. -->
+                    <option>"${project.build.sourceDirectory}/io/pekkoraft/internal/util/InternalLimits.java"</option>
+                  </additionalOptions>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
   </profiles>
 
   <build>
+    <resources>
+      <resource>
+        <directory>src/main/resources</directory>
+      </resource>
+      <resource>
+        <directory>${project.basedir}</directory>
+        <targetPath>META-INF</targetPath>
+        <includes>
+          <include>LICENSE</include>
+          <include>THIRD-PARTY.md</include>
+        </includes>
+      </resource>
+    </resources>
     <plugins>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
@@ -375,6 +438,28 @@
       </plugin>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-dependency-plugin</artifactId>
+        <version>3.8.1</version>
+        <executions>
+          <execution>
+            <!-- A directory for each dependency in the executable jar, where files of the same name would replace each other. -->
+            <id>licenses</id>
+            <phase>prepare-package</phase>
+            <goals><goal>unpack-dependencies</goal></goals>
+            <configuration>
+              <includeScope>runtime</includeScope>
+              <includes>LICENSE*,NOTICE*,META-INF/*LICENSE*,META-INF/NOTICE*,META-INF/COPYING*</includes>
+              <outputDirectory>${project.build.outputDirectory}/META-INF/licenses</outputDirectory>
+              <useSubDirectoryPerArtifact>true</useSubDirectoryPerArtifact>
+              <stripVersion>true</stripVersion>
+              <stripType>true</stripType>
+              <overWriteReleases>true</overWriteReleases>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-jar-plugin</artifactId>
         <version>3.4.2</version>
         <configuration>
@@ -400,6 +485,7 @@
               <includes>
                 <include>io/pekkoraft/testkit/**</include>
                 <include>simulation.conf</include>
+                <include>META-INF/LICENSE</include>
               </includes>
             </configuration>
           </execution>
@@ -480,6 +566,7 @@
                     <exclude>application.conf</exclude>
                     <exclude>logback.xml</exclude>
                     <exclude>ticket-office*.conf</exclude>
+                    <exclude>META-INF/licenses/**</exclude>
                   </excludes>
                 </filter>
               </filters>

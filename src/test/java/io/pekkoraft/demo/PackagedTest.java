@@ -2,6 +2,7 @@ package io.pekkoraft.demo;
 
 import static io.pekkoraft.Futures.awaitUntil;
 import static io.pekkoraft.Futures.awaitValue;
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.typesafe.config.ConfigFactory;
@@ -15,6 +16,7 @@ import io.pekkoraft.testkit.TestEntityRef;
 import java.io.File;
 import java.io.IOException;
 import java.io.InputStreamReader;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -80,6 +82,28 @@ class PackagedTest {
     try (var jar = new JarFile(JAR.toFile())) {
       assertThat(jar.getEntry("META-INF/LICENSE")).isNotNull();
       assertThat(jar.getEntry("META-INF/NOTICE")).isNotNull();
+    }
+  }
+
+  @Test
+  @DisplayName("the jar keeps the licences of its dependencies, and THIRD-PARTY.md names each one")
+  void containsThirdPartyLicences() throws IOException {
+    try (var jar = new JarFile(JAR.toFile());
+        var bundled = Files.list(Path.of("target", "classes", "META-INF", "licenses"))) {
+      assertThat(jar.getEntry("META-INF/licenses/slf4j-api/META-INF/LICENSE.txt")).isNotNull();
+      var list =
+          new String(
+              jar.getInputStream(jar.getEntry("META-INF/THIRD-PARTY.md")).readAllBytes(), UTF_8);
+      var patterns =
+          Pattern.compile("`([\\w.*-]+)`")
+              .matcher(list)
+              .results()
+              .map(name -> name.group(1).replace("*", ".*"))
+              .toList();
+      assertThat(bundled.map(directory -> directory.getFileName().toString()))
+          .hasSizeGreaterThan(50)
+          .filteredOn(artifact -> patterns.stream().noneMatch(artifact::matches))
+          .isEmpty();
     }
   }
 
