@@ -53,7 +53,7 @@ public sealed interface RaftEvent {
 
     @Override
     public boolean isRoutine() {
-      return role == RaftStatus.Role.PRE_CANDIDATE;
+      return role != RaftStatus.Role.LEADER && leader.isEmpty();
     }
   }
 

@@ -3,6 +3,7 @@ package io.pekkoraft.internal.peer;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.RaftEvent;
 import io.pekkoraft.RaftStatus;
+import io.pekkoraft.internal.storage.OnDiskStateMachine;
 import io.pekkoraft.internal.util.PrintableText;
 import java.util.List;
 import java.util.function.Supplier;
@@ -52,11 +53,29 @@ public final class PeerEventLog {
     setup.environment().events().accept(event);
   }
 
-  private static Level levelOf(RaftEvent event) {
+  private Level levelOf(RaftEvent event) {
     if (event.isWarning()) {
       return Level.WARN;
     }
-    return event.isRoutine() ? Level.DEBUG : Level.INFO;
+    if (endsProblem(event)) {
+      return Level.INFO;
+    }
+    return event.isRoutine() ? Level.DEBUG : levelOfChanges();
+  }
+
+  private static boolean endsProblem(RaftEvent event) {
+    return event instanceof RaftEvent.QuorumRegained
+        || event instanceof RaftEvent.DiskRecovered
+        || event instanceof RaftEvent.DataRepaired
+        || event instanceof RaftEvent.ApplyResumed;
+  }
+
+  /**
+   * The level for ordinary changes, such as a new leader. It is DEBUG in entity groups, the only
+   * ones with a state on disk: a node has many of them, and logs a summary instead.
+   */
+  Level levelOfChanges() {
+    return setup.machine() instanceof OnDiskStateMachine ? Level.DEBUG : Level.INFO;
   }
 
   /**

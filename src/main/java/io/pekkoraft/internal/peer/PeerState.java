@@ -30,7 +30,6 @@ import io.pekkoraft.internal.storage.StoreEvent.VoteCast;
 import io.pekkoraft.internal.storage.StoreWriter;
 import java.util.SortedSet;
 import java.util.TreeSet;
-import org.slf4j.event.Level;
 
 /**
  * The state of a peer that survives a restart (Figure 2): its identity, term and vote, log,
@@ -165,7 +164,7 @@ public final class PeerState {
     peerEventLog.publish(new RaftEvent.ConfigurationChanged(group(), id(), latest, committed));
     if (committed && !latest.configuration().contains(id())) {
       peerEventLog.log(
-          Level.INFO,
+          peerEventLog.levelOfChanges(),
           "is not in the committed configuration of its group ({}). This is normal while the peer"
               + " is being added, and after it was removed. If the peer should be a member, add it"
               + " to the group.",

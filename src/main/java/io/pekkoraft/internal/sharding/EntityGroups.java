@@ -103,6 +103,7 @@ public final class EntityGroups implements Extension {
     this.client = new EventRouter(system, placement, List.copyOf(writers));
     this.traffic = EntityTraffic.get(system);
     this.toldCommands = new ToldCommands(system);
+    system.systemActorOf(LeadershipLog.create(names), "raft-leadership-log", RaftDispatchers.PEERS);
     this.groups = placement.start();
     BackupNode.get(system).include(new EntityData(placement, groups, writers, settings.replicas()));
     observeStart();
@@ -226,6 +227,8 @@ public final class EntityGroups implements Extension {
                         + " lasts, see `pekko-raft ctl placement` and `pekko-raft ctl explain`.",
                     silent,
                     groups.size());
+              } else {
+                LOG.info("Entities have started: all {} groups answer.", groups.size());
               }
               return Done.done();
             });

@@ -242,19 +242,21 @@ public final class PlacementDriver extends AbstractBehavior<PlacementDriver.Mess
 
   private void logStoreChanges(PlacementTable next) {
     var before = table.map(PlacementTable::stores).orElseGet(TreeMap::new);
-    next.stores()
-        .forEach(
-            (number, store) -> {
-              if (!store.equals(before.get(number))) {
-                getContext()
-                    .getLog()
-                    .info(
-                        "Store {} on node {} has the state {} in the placement table",
-                        number,
-                        store.node(),
-                        store.state());
-              }
-            });
+    var changes =
+        next.stores().entrySet().stream()
+            .filter(store -> !store.getValue().equals(before.get(store.getKey())))
+            .map(
+                store ->
+                    "store "
+                        + store.getKey()
+                        + " on node "
+                        + store.getValue().node()
+                        + " is "
+                        + store.getValue().state())
+            .toList();
+    if (!changes.isEmpty()) {
+      getContext().getLog().info("In the placement table, {}.", String.join(", ", changes));
+    }
   }
 
   // Moves.
