@@ -5,12 +5,15 @@ import io.micrometer.core.instrument.MultiGauge;
 import io.micrometer.core.instrument.MultiGauge.Row;
 import io.micrometer.core.instrument.Tags;
 import io.pekkoraft.RaftEvent;
+import io.pekkoraft.RaftEvent.RoleChanged;
 import io.pekkoraft.RaftEvent.SnapshotInstalled;
 import io.pekkoraft.RaftEvent.SnapshotTaken;
 import io.pekkoraft.RaftStatus;
 import io.pekkoraft.RaftStatus.Role;
 import io.pekkoraft.internal.runtime.LocalPeerStatus;
 import io.pekkoraft.internal.runtime.PeerRegistry;
+import io.pekkoraft.status.ClusterMonitor;
+import io.pekkoraft.status.ClusterStatus;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.EnumMap;
@@ -25,10 +28,11 @@ import org.apache.pekko.actor.typed.eventstream.EventStream;
 import org.apache.pekko.actor.typed.javadsl.ActorContext;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
+import org.jspecify.annotations.Nullable;
 
 /**
  * An actor that counts the warnings and snapshots of the peers on this node, and polls their status
- * to update the gauges.
+ * and that of the cluster to update the gauges.
  */
 final class MetricsCollector {
   private final ActorContext<Message> context;
@@ -36,6 +40,9 @@ final class MetricsCollector {
   private final MeterRegistration meterRegistration;
   private final Duration interval;
   private final PeerStatusGauges gauges;
+  private final ClusterGauges clusterGauges;
+  private final LeaderChanges leaderChanges = new LeaderChanges();
+  private final MultiGauge maxLeaderChanges;
 
   sealed interface Message {}
 
@@ -44,6 +51,10 @@ final class MetricsCollector {
   private record Poll() implements Message {}
 
   private record Polled(List<LocalPeerStatus.PeerReport> reports) implements Message {}
+
+  private record PollCluster() implements Message {}
+
+  private record ClusterPolled(@Nullable ClusterStatus status) implements Message {}
 
   private MetricsCollector(
       ActorContext<Message> context,
@@ -55,6 +66,8 @@ final class MetricsCollector {
     this.meterRegistration = meterRegistration;
     this.interval = interval;
     this.gauges = new PeerStatusGauges(meterRegistration.registry(), meterRegistration::admit);
+    this.clusterGauges = new ClusterGauges(meterRegistration.registry());
+    this.maxLeaderChanges = RaftMeter.LEADER_CHANGES_MAX.gauges(meterRegistration.registry());
   }
 
   static Behavior<Message> create(MeterRegistration meterRegistration, Duration interval) {
@@ -74,10 +87,13 @@ final class MetricsCollector {
             new EventStream.Subscribe<>(
                 RaftEvent.class, context.messageAdapter(RaftEvent.class, EventPublished::new)));
     context.getSelf().tell(new Poll());
+    context.getSelf().tell(new PollCluster());
     return Behaviors.receive(Message.class)
         .onMessage(EventPublished.class, eventPublished -> count(eventPublished.event()))
         .onMessage(Poll.class, poll -> poll())
         .onMessage(Polled.class, polled -> update(polled.reports()))
+        .onMessage(PollCluster.class, poll -> pollCluster())
+        .onMessage(ClusterPolled.class, polled -> updateCluster(polled.status()))
         .build();
   }
 
@@ -88,7 +104,9 @@ final class MetricsCollector {
       var name = event.getClass().getSimpleName();
       RaftMeter.WARNINGS.counter(registry, tags.and("event", name)).increment();
     }
-    if (event instanceof SnapshotTaken taken) {
+    if (event instanceof RoleChanged changed) {
+      leaderChanges.record(changed, System.nanoTime());
+    } else if (event instanceof SnapshotTaken taken) {
       countSnapshot(tags.and("action", "taken"), taken.length());
     } else if (event instanceof SnapshotInstalled installed) {
       countSnapshot(tags.and("action", "installed"), installed.length());
@@ -118,7 +136,28 @@ final class MetricsCollector {
 
   private Behavior<Message> update(List<LocalPeerStatus.PeerReport> reports) {
     gauges.update(reports);
+    maxLeaderChanges.register(
+        List.of(Row.of(Tags.empty(), leaderChanges.max(System.nanoTime()))), true);
     timers.startSingleTimer(new Poll(), interval);
+    return Behaviors.same();
+  }
+
+  /** A poll of its own, because it waits for other nodes. */
+  private Behavior<Message> pollCluster() {
+    if (!PeerRegistry.isUsed(context.getSystem())) {
+      return updateCluster(null);
+    }
+    context.pipeToSelf(
+        ClusterMonitor.get(context.getSystem()).status(),
+        (status, failure) -> new ClusterPolled(status));
+    return Behaviors.same();
+  }
+
+  private Behavior<Message> updateCluster(@Nullable ClusterStatus status) {
+    if (status != null) {
+      clusterGauges.update(status);
+    }
+    timers.startSingleTimer(new PollCluster(), interval);
     return Behaviors.same();
   }
 
@@ -141,6 +180,7 @@ final class MetricsCollector {
     private final MultiGauge peers;
     private final MultiGauge damaged;
     private final MultiGauge lag;
+    private final MultiGauge maxLag;
     private final Map<RaftMeter, MultiGauge> gauges = new EnumMap<>(RaftMeter.class);
 
     /**
@@ -151,6 +191,7 @@ final class MetricsCollector {
       this.peers = RaftMeter.PEERS.gauges(registry);
       this.damaged = RaftMeter.DAMAGED.gauges(registry);
       this.lag = RaftMeter.FOLLOWER_LAG.gauges(registry);
+      this.maxLag = RaftMeter.FOLLOWER_LAG_MAX.gauges(registry);
       VALUES.keySet().forEach(meter -> gauges.put(meter, meter.gauges(registry)));
     }
 
@@ -160,6 +201,15 @@ final class MetricsCollector {
           Arrays.stream(Role.values()).map(role -> peersInRole(role, statuses)).toList(), true);
       var damagedCount = statuses.stream().filter(status -> status.dataLoss().isPresent()).count();
       damaged.register(List.of(Row.of(Tags.empty(), damagedCount)), true);
+      var lags =
+          statuses.stream()
+              .flatMap(
+                  leader ->
+                      leader.followers().values().stream()
+                          .map(
+                              follower ->
+                                  leader.lastIndex().value() - follower.matchIndex().value()));
+      maxLag.register(List.of(Row.of(Tags.empty(), lags.reduce(0L, Math::max))), true);
       var admittedStatuses =
           statuses.stream().filter(status -> isAdmitted.test(status.group())).toList();
       gauges.forEach(

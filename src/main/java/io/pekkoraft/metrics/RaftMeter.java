@@ -61,6 +61,32 @@ public enum RaftMeter {
       "Bytes of the snapshots taken or installed.",
       "action"),
 
+  CLUSTER_GROUPS(
+      "cluster.groups", Kind.NODE_GAUGE, "Groups by state, as this node sees them.", "state"),
+  CLUSTER_NODES(
+      "cluster.nodes",
+      Kind.NODE_GAUGE,
+      "Nodes with replicas by state, as this node sees them.",
+      "state"),
+  CLUSTER_MOVES("cluster.moves", Kind.NODE_GAUGE, "Replicas that are being moved."),
+  CLUSTER_TOLERATED_FAILURES(
+      "cluster.tolerated.failures",
+      Kind.NODE_GAUGE,
+      "Further nodes that may fail before a group loses its quorum."),
+  CLUSTER_BACKUP_TIME(
+      "cluster.backup.time",
+      Kind.NODE_GAUGE,
+      Unit.SECONDS,
+      "Time of the last complete backup, in seconds since 1970."),
+  DATA_SIZE("data.size", Kind.NODE_GAUGE, Unit.BYTES, "Size of this node's data directory."),
+  LEADER_CHANGES_MAX(
+      "leader.changes.max",
+      Kind.NODE_GAUGE,
+      "Most new leaders that one group of this node has had in the last 15 minutes."),
+  FOLLOWER_LAG_MAX(
+      "follower.lag.max",
+      Kind.NODE_GAUGE,
+      "Most entries that a follower has not acknowledged to a leader on this node."),
   PEERS("peers", Kind.NODE_GAUGE, "Peers on this node in all groups, by role.", "role"),
   LEADER("leader", Kind.GAUGE, "1 for a peer that leads, 0 for one that does not."),
   TERM("term", Kind.GAUGE, "Current term of a peer."),
@@ -142,7 +168,8 @@ public enum RaftMeter {
 
   private enum Unit {
     NONE(null),
-    BYTES("bytes");
+    BYTES("bytes"),
+    SECONDS("seconds");
 
     private final @Nullable String baseUnit;
 

@@ -1,12 +1,12 @@
 /**
- * Micrometer meters for peers, nodes and the journal, and their export to Prometheus. {@code
- * RaftMeter} lists every meter.
+ * Micrometer meters for the cluster, entity types, peers, nodes and the journal, and their export
+ * to Prometheus. {@code RaftMeter} lists every meter.
  *
  * <p>Micrometer is an optional dependency, which no other package uses.
  *
  * <p>May depend on the value types in {@code io.pekkoraft}, and on {@code io.pekkoraft.journal},
- * {@code internal.runtime}, {@code internal.storage}, {@code internal.transport} and {@code
- * internal.util}.
+ * {@code io.pekkoraft.status}, {@code internal.runtime}, {@code internal.storage}, {@code
+ * internal.transport} and {@code internal.util}.
  */
 @NullMarked
 package io.pekkoraft.metrics;

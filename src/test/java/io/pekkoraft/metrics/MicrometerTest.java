@@ -11,12 +11,15 @@ import io.micrometer.core.instrument.Tags;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.RaftEvent.QuorumLost;
+import io.pekkoraft.RaftEvent.RoleChanged;
+import io.pekkoraft.RaftStatus.Role;
 import io.pekkoraft.Term;
 import io.pekkoraft.demo.KeyValue;
 import io.pekkoraft.javadsl.RaftGroup;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.DoubleSupplier;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.junit.jupiter.api.DisplayName;
@@ -118,6 +121,27 @@ class MicrometerTest {
       assertThat(meters.tags("third", PeerId.of("p1")))
           .doesNotContainAnyElementsOf(Tags.of("group", "other"));
     }
+  }
+
+  @Test
+  @DisplayName("leader changes are those of the most unstable group, in the last 15 minutes")
+  void leaderChanges() {
+    var changes = new LeaderChanges();
+    var leader = Optional.of(PeerId.of("p1"));
+    for (var term = 1; term <= 3; term++) {
+      for (var peer : PeerId.setOf("p2", "p3")) {
+        changes.record(
+            new RoleChanged("unstable", peer, Role.FOLLOWER, Term.of(term), leader), term);
+      }
+      changes.record(
+          new RoleChanged("stable-" + term, PeerId.of("p1"), Role.LEADER, Term.of(term), leader),
+          term);
+    }
+    changes.record(
+        new RoleChanged("unstable", PeerId.of("p2"), Role.CANDIDATE, Term.of(4), Optional.empty()),
+        4);
+    assertThat(changes.max(4)).isEqualTo(3);
+    assertThat(changes.max(LeaderChanges.WINDOW.toNanos() + 3)).isEqualTo(1);
   }
 
   @Test

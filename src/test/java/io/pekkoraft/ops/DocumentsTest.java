@@ -28,7 +28,6 @@ class DocumentsTest {
   private static final Pattern SETTING =
       Pattern.compile("^(pekko(?:-raft)?\\.[a-z0-9.-]*[a-z0-9])(?: *=.*)?$");
   private static final Pattern METER = Pattern.compile("^pekko\\.raft\\.[a-z.]+$");
-  private static final Pattern PROMETHEUS_METRIC = Pattern.compile("\\bpekko_raft_[a-z_]+");
   private static final Pattern FILE =
       Pattern.compile("\\b(?:tools|ops|docs)/[A-Za-z0-9_./-]*[A-Za-z0-9]");
 
@@ -75,18 +74,6 @@ class DocumentsTest {
     var meters = Arrays.stream(RaftMeter.values()).map(RaftMeter::meterName).toList();
     assertThat(codeSpans(MONITORING).filter(name -> METER.matcher(name).matches()).distinct())
         .containsExactlyInAnyOrderElementsOf(meters);
-  }
-
-  @Test
-  @DisplayName("every Prometheus name in monitoring.md belongs to a metric of the code")
-  void prometheusNames() throws IOException {
-    var names =
-        Arrays.stream(RaftMeter.values())
-            .map(meter -> meter.meterName().replace('.', '_'))
-            .toList();
-    assertThat(matches(PROMETHEUS_METRIC, Files.readString(MONITORING)))
-        .hasSizeGreaterThan(5)
-        .allSatisfy(metric -> assertThat(names).anyMatch(metric::startsWith));
   }
 
   private static boolean mayNeedAction(Class<?> event) {

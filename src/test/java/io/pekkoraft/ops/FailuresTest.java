@@ -28,7 +28,7 @@ import org.junit.jupiter.api.Test;
 
 /**
  * Checks that docs/operations/failures.md matches the code's messages and the alerts of
- * monitoring.md.
+ * ops/prometheus.
  */
 class FailuresTest {
   private static final Pattern CODE_SPAN = Pattern.compile("`([^`]+)`");
@@ -111,14 +111,14 @@ class FailuresTest {
 
   private static Set<String> alerts() throws IOException {
     return ALERT
-        .matcher(Files.readString(Path.of("docs/operations/monitoring.md")))
+        .matcher(Files.readString(AlertsTest.RULES))
         .results()
         .map(found -> found.group(1))
         .collect(toSet());
   }
 
   @Test
-  @DisplayName("failures.md lists every alert of monitoring.md")
+  @DisplayName("failures.md lists every alert of ops/prometheus")
   void alertsAreListed() throws IOException {
     assertThat(alerts()).isNotEmpty();
     assertThat(listedMessagesAndAlerts()).containsAll(alerts());

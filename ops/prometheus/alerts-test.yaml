@@ -1,0 +1,200 @@
+# Tests of alerts.yaml: promtool test rules ops/prometheus/alerts-test.yaml
+# Each test compares all alerts that fire, so it also fails if an alert fires that should not.
+rule_files: [alerts.yaml]
+evaluation_interval: 30s
+tests:
+  - name: a healthy cluster with an election and a restart
+    interval: 1m
+    input_series:
+      - series: 'pekko_raft_cluster_groups{job="shop", instance="n1", state="healthy"}'
+        values: 129+0x30
+      - series: 'pekko_raft_cluster_groups{job="shop", instance="n1", state="unavailable"}'
+        values: 0 0 0 0 0 0
+      - series: 'pekko_raft_cluster_groups{job="shop", instance="n1", state="under_replicated"}'
+        values: 0 129 129 0+0x27
+      - series: 'pekko_raft_cluster_nodes{job="shop", instance="n1", state="down"}'
+        values: 0 1 0+0x28
+      - series: 'pekko_raft_leader{job="shop", instance="n1", group="raft-placement", peer="s1"}'
+        values: 0+0x30
+      - series: 'pekko_raft_peers{job="shop", instance="n1", role="leader"}'
+        values: 43+0x30
+      - series: 'pekko_raft_cluster_backup_time_seconds{job="shop", instance="n1"}'
+        values: NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN
+      - series: 'pekko_raft_leader_changes_max{job="shop", instance="n1"}'
+        values: 3+0x30
+      - series: 'pekko_raft_follower_lag_max{job="shop", instance="n1"}'
+        values: 200000 200000 0+0x28
+      - series: 'pekko_raft_journal_free_bytes{job="shop", instance="n1"}'
+        values: 50000000000+0x30
+      - series: 'pekko_raft_journal_failures_total{job="shop", instance="n1"}'
+        values: 0+0x30
+      - series: 'pekko_raft_damaged{job="shop", instance="n1"}'
+        values: 1 0+0x29
+      - series: 'pekko_raft_warnings_total{job="shop", instance="n1", event="QuorumLost"}'
+        values: 1+1x30
+      - series: 'pekko_raft_journal_sync_seconds_bucket{job="shop", instance="n1", le="0.064"}'
+        values: 0+999x30
+      - series: 'pekko_raft_journal_sync_seconds_bucket{job="shop", instance="n1", le="4.096"}'
+        values: 0+1000x30
+      - series: 'pekko_raft_journal_sync_seconds_bucket{job="shop", instance="n1", le="+Inf"}'
+        values: 0+1000x30
+    promql_expr_test:
+      - expr: count by (alertname, instance, type, event) (ALERTS{alertstate="firing"})
+        eval_time: 2m
+        exp_samples: []
+      - expr: count by (alertname, instance, type, event) (ALERTS{alertstate="firing"})
+        eval_time: 20m
+        exp_samples: []
+
+  - name: one group of 1000 is unavailable, and only one node has a peer of it
+    interval: 1m
+    input_series:
+      - series: 'pekko_raft_cluster_groups{job="shop", instance="n1", state="unavailable"}'
+        values: 0 1+0x10
+      - series: 'pekko_raft_cluster_groups{job="shop", instance="n2", state="unavailable"}'
+        values: 0+0x11
+    promql_expr_test:
+      - expr: count by (alertname, instance, type, event) (ALERTS{alertstate="firing"})
+        eval_time: 1m
+        exp_samples: []
+      - expr: count by (alertname, instance, type, event) (ALERTS{alertstate="firing"})
+        eval_time: 2m
+        exp_samples:
+          - {labels: '{alertname="RaftGroupsUnavailable"}', value: 1}
+
+  - name: a node stays down
+    interval: 1m
+    input_series:
+      - series: 'pekko_raft_cluster_nodes{job="shop", instance="n1", state="down"}'
+        values: 1+0x10
+      - series: 'pekko_raft_cluster_groups{job="shop", instance="n1", state="under_replicated"}'
+        values: 129+0x10
+    promql_expr_test:
+      - expr: count by (alertname, instance, type, event) (ALERTS{alertstate="firing"})
+        eval_time: 3m
+        exp_samples:
+          - {labels: '{alertname="RaftNodeDown"}', value: 1}
+      - expr: count by (alertname, instance, type, event) (ALERTS{alertstate="firing"})
+        eval_time: 6m
+        exp_samples:
+          - {labels: '{alertname="RaftNodeDown"}', value: 1}
+          - {labels: '{alertname="RaftGroupsUnderReplicated"}', value: 1}
+
+  - name: all nodes stop
+    interval: 1m
+    input_series:
+      - series: 'pekko_raft_peers{job="shop", instance="n1", role="leader"}'
+        values: 5 5 stale
+      - series: 'pekko_raft_peers{job="shop", instance="n2", role="leader"}'
+        values: 5+0x5 stale
+    promql_expr_test:
+      - expr: count by (alertname, instance, type, event) (ALERTS{alertstate="firing"})
+        eval_time: 5m
+        exp_samples: []
+      - expr: count by (alertname, instance, type, event) (ALERTS{alertstate="firing"})
+        eval_time: 8m
+        exp_samples:
+          - {labels: '{alertname="RaftClusterSilent"}', value: 1}
+
+  - name: one group is unstable, and one follower stays behind
+    interval: 1m
+    input_series:
+      - series: 'pekko_raft_leader_changes_max{job="shop", instance="n1"}'
+        values: 6+0x10
+      - series: 'pekko_raft_follower_lag_max{job="shop", instance="n1"}'
+        values: 200000+0x10
+    promql_expr_test:
+      - expr: count by (alertname, instance, type, event) (ALERTS{alertstate="firing"})
+        eval_time: 6m
+        exp_samples:
+          - {labels: '{alertname="RaftLeaderChangesOften"}', value: 1}
+          - {labels: '{alertname="RaftFollowerBehind"}', value: 1}
+
+  - name: backups stop
+    interval: 1m
+    input_series:
+      - series: 'pekko_raft_cluster_backup_time_seconds{job="shop", instance="n1"}'
+        values: -90000+0x70
+    promql_expr_test:
+      - expr: count by (alertname, instance, type, event) (ALERTS{alertstate="firing"})
+        eval_time: 55m
+        exp_samples: []
+      - expr: count by (alertname, instance, type, event) (ALERTS{alertstate="firing"})
+        eval_time: 70m
+        exp_samples:
+          - {labels: '{alertname="RaftBackupOld"}', value: 1}
+
+  - name: one type fails, and another is slow
+    interval: 1m
+    input_series:
+      - series: 'pekko_raft_entity_commands_seconds_count{job="shop", instance="n1", type="Cart"}'
+        values: 0+1000x30
+      - series: 'pekko_raft_entity_failures_total{job="shop", instance="n1", type="Cart"}'
+        values: 0+100x30
+      - series: 'pekko_raft_entity_commands_seconds_count{job="shop", instance="n1", type="Order"}'
+        values: 0+1000x30
+      - series: 'pekko_raft_entity_failures_total{job="shop", instance="n1", type="Order"}'
+        values: 0+10x30
+      - series: 'pekko_raft_entity_commands_seconds_bucket{job="shop", instance="n1", type="Cart", le="0.064"}'
+        values: 0+999x30
+      - series: 'pekko_raft_entity_commands_seconds_bucket{job="shop", instance="n1", type="Cart", le="4.096"}'
+        values: 0+1000x30
+      - series: 'pekko_raft_entity_commands_seconds_bucket{job="shop", instance="n1", type="Cart", le="+Inf"}'
+        values: 0+1000x30
+      - series: 'pekko_raft_entity_commands_seconds_bucket{job="shop", instance="n1", type="Order", le="0.064"}'
+        values: 0+900x30
+      - series: 'pekko_raft_entity_commands_seconds_bucket{job="shop", instance="n1", type="Order", le="4.096"}'
+        values: 0+1000x30
+      - series: 'pekko_raft_entity_commands_seconds_bucket{job="shop", instance="n1", type="Order", le="+Inf"}'
+        values: 0+1000x30
+    promql_expr_test:
+      - expr: count by (alertname, instance, type, event) (ALERTS{alertstate="firing"})
+        eval_time: 3m
+        exp_samples: []
+      - expr: count by (alertname, instance, type, event) (ALERTS{alertstate="firing"})
+        eval_time: 15m
+        exp_samples:
+          - {labels: '{alertname="RaftCommandsFail", type="Cart"}', value: 1}
+          - {labels: '{alertname="RaftCommandsSlow", type="Order"}', value: 1}
+
+  - name: a disk is slow, full and damaged
+    interval: 1m
+    input_series:
+      - series: 'pekko_raft_journal_sync_seconds_bucket{job="shop", instance="n1", le="0.064"}'
+        values: 0+900x30
+      - series: 'pekko_raft_journal_sync_seconds_bucket{job="shop", instance="n1", le="4.096"}'
+        values: 0+1000x30
+      - series: 'pekko_raft_journal_sync_seconds_bucket{job="shop", instance="n1", le="+Inf"}'
+        values: 0+1000x30
+      - series: 'pekko_raft_journal_free_bytes{job="shop", instance="n1"}'
+        values: 1000000000+0x30
+      - series: 'pekko_raft_journal_failures_total{job="shop", instance="n1"}'
+        values: 0+1x30
+      - series: 'pekko_raft_damaged{job="shop", instance="n1"}'
+        values: 1+0x30
+    promql_expr_test:
+      - expr: count by (alertname, instance, type, event) (ALERTS{alertstate="firing"})
+        eval_time: 10m
+        exp_samples:
+          - {labels: '{alertname="RaftDiskSlow", instance="n1"}', value: 1}
+          - {labels: '{alertname="RaftDiskAlmostFull", instance="n1"}', value: 1}
+          - {labels: '{alertname="RaftJournalWriteFailed", instance="n1"}', value: 1}
+          - {labels: '{alertname="RaftPeerNotRepaired", instance="n1"}', value: 1}
+
+  - name: the first and a later event of a group beyond max-groups
+    interval: 1m
+    input_series:
+      - series: 'pekko_raft_warnings_total{job="shop", instance="n1", group="(other)", peer="(other)", event="ApplyFailed"}'
+        values: _x10 1+0x14 2+0x10
+    promql_expr_test:
+      - expr: count by (alertname, instance, type, event) (ALERTS{alertstate="firing"})
+        eval_time: 11m
+        exp_samples:
+          - {labels: '{alertname="RaftPeerNeedsOperator", instance="n1", event="ApplyFailed"}', value: 1}
+      - expr: count by (alertname, instance, type, event) (ALERTS{alertstate="firing"})
+        eval_time: 20m
+        exp_samples: []
+      - expr: count by (alertname, instance, type, event) (ALERTS{alertstate="firing"})
+        eval_time: 26m
+        exp_samples:
+          - {labels: '{alertname="RaftPeerNeedsOperator", instance="n1", event="ApplyFailed"}', value: 1}

@@ -1,0 +1,102 @@
+# Alerting rules for Pekko Raft. docs/operations/failures.md has the cause and the remedy for each.
+#
+# The rules take one Prometheus job for one cluster. They hold for any number of groups, because
+# none of them uses a gauge that pekko-raft.metrics.max-groups limits. Each node reports the cluster
+# as it sees it, and the rules take the worst report.
+groups:
+  - name: pekko-raft-cluster
+    rules:
+      - alert: RaftGroupsUnavailable
+        expr: max by (job) (pekko_raft_cluster_groups{state="unavailable"}) > 0
+        for: 30s
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $value }} groups serve no requests, as seen from at least one node."
+      - alert: RaftGroupsUnderReplicated
+        expr: max by (job) (pekko_raft_cluster_groups{state="under_replicated"}) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $value }} groups have fewer healthy replicas than they should have."
+      - alert: RaftNodeDown
+        expr: max by (job) (pekko_raft_cluster_nodes{state="down"}) > 0
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $value }} nodes do not answer."
+      - alert: RaftClusterSilent
+        expr: count by (job) (last_over_time(pekko_raft_peers[1d])) unless count by (job) (pekko_raft_peers)
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "No node reports metrics any more."
+      - alert: RaftLeaderChangesOften
+        expr: max by (job) (pekko_raft_leader_changes_max) > 5
+        labels: {severity: warning}
+        annotations:
+          summary: "A group has had {{ $value }} new leaders in 15 minutes."
+      - alert: RaftFollowerBehind
+        expr: max by (job) (pekko_raft_follower_lag_max) > 100000
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "A follower is {{ $value }} entries behind its leader."
+      - alert: RaftBackupOld
+        # Silent until the first backup. Adapt the age to your schedule.
+        expr: time() - max by (job) (pekko_raft_cluster_backup_time_seconds) > 26 * 3600
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The last complete backup is more than 26 hours old."
+
+  - name: pekko-raft-entities
+    rules:
+      - alert: RaftCommandsFail
+        expr: >
+          sum by (job, type) (rate(pekko_raft_entity_failures_total[5m]))
+          / sum by (job, type) (rate(pekko_raft_entity_commands_seconds_count[5m])) > 0.05
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $value | humanizePercentage }} of the commands to {{ $labels.type }} fail."
+      - alert: RaftCommandsSlow
+        expr: histogram_quantile(0.99, sum by (job, type, le) (rate(pekko_raft_entity_commands_seconds_bucket[5m]))) > 1
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "More than 1% of the commands to {{ $labels.type }} take longer than 1 s."
+
+  - name: pekko-raft-nodes
+    rules:
+      - alert: RaftDiskSlow
+        expr: histogram_quantile(0.99, sum by (job, instance, le) (rate(pekko_raft_journal_sync_seconds_bucket[5m]))) > 0.1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "More than 1% of the syncs on {{ $labels.instance }} take longer than 100 ms."
+      - alert: RaftDiskAlmostFull
+        expr: pekko_raft_journal_free_bytes < 5e9
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} has less than 5 GB of free disk space."
+      - alert: RaftJournalWriteFailed
+        expr: increase(pekko_raft_journal_failures_total[5m]) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "A write to the disk of {{ $labels.instance }} has failed."
+      - alert: RaftPeerNotRepaired
+        expr: pekko_raft_damaged > 0
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $value }} peers on {{ $labels.instance }} have lost data and wait for their repair."
+      - alert: RaftPeerNeedsOperator
+        # The second part catches the first event: its counter appears with the value 1, which increase() ignores.
+        expr: >
+          sum by (job, instance, event) (
+            increase(pekko_raft_warnings_total{event=~"DataLost|IncarnationMismatch|PeerFailed|ApplyFailed|StateDiverged"}[5m]) > 0
+            or (pekko_raft_warnings_total{event=~"DataLost|IncarnationMismatch|PeerFailed|ApplyFailed|StateDiverged"}
+                unless last_over_time(pekko_raft_warnings_total[1h] offset 5m)))
+        labels: {severity: critical}
+        annotations:
+          summary: "A peer on {{ $labels.instance }} has reported {{ $labels.event }}."

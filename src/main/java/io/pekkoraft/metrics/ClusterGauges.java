@@ -1,0 +1,68 @@
+package io.pekkoraft.metrics;
+
+import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.core.instrument.MultiGauge;
+import io.micrometer.core.instrument.MultiGauge.Row;
+import io.micrometer.core.instrument.Tags;
+import io.pekkoraft.status.ClusterStatus;
+import io.pekkoraft.status.ClusterStatus.GroupState;
+import java.util.Arrays;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * Gauges for the {@link ClusterStatus} as this node sees it. The number of their time series does
+ * not depend on the number of groups or nodes.
+ */
+final class ClusterGauges {
+  private final MeterRegistry registry;
+  private final Map<RaftMeter, MultiGauge> gauges = new EnumMap<>(RaftMeter.class);
+
+  ClusterGauges(MeterRegistry registry) {
+    this.registry = registry;
+  }
+
+  void update(ClusterStatus status) {
+    setRows(
+        RaftMeter.CLUSTER_GROUPS,
+        Arrays.stream(GroupState.values())
+            .map(
+                state ->
+                    inState(
+                        state.name().toLowerCase(Locale.ROOT),
+                        status.groups().stream().filter(group -> group.state() == state).count()))
+            .toList());
+    var up = status.nodes().stream().filter(node -> !node.isDown() && node.replicas() > 0);
+    setRows(
+        RaftMeter.CLUSTER_NODES,
+        List.of(inState("up", up.count()), inState("down", status.downNodes().size())));
+    set(RaftMeter.CLUSTER_MOVES, Optional.of(status.moves().size()));
+    set(RaftMeter.CLUSTER_TOLERATED_FAILURES, Optional.of(status.toleratedFailures()));
+    set(
+        RaftMeter.CLUSTER_BACKUP_TIME,
+        status.lastBackup().map(backup -> backup.time().getEpochSecond()));
+    set(
+        RaftMeter.DATA_SIZE,
+        status.nodes().stream()
+            .filter(node -> node.name().equals(status.self()))
+            .findFirst()
+            .flatMap(ClusterStatus.Node::disk)
+            .map(ClusterStatus.Disk::dataBytes));
+  }
+
+  private static Row<Number> inState(String state, long count) {
+    return Row.of(Tags.of("state", state), count);
+  }
+
+  /** An unknown value is exported as NaN. */
+  private void set(RaftMeter meter, Optional<Number> value) {
+    setRows(meter, List.of(Row.of(Tags.empty(), value.orElse(Double.NaN))));
+  }
+
+  private void setRows(RaftMeter meter, List<Row<Number>> rows) {
+    gauges.computeIfAbsent(meter, it -> it.gauges(registry)).register(rows, true);
+  }
+}
