@@ -19,7 +19,8 @@ final class KeyValueService implements DemoService {
   private static final String USAGE =
       """
         %1$s/kv/{key}      PUT, GET, DELETE, on any node
-        %1$s/raft/status   the leader's status; see also /raft/members, /raft/explain, /raft/transfer
+        %1$s/console       the nodes and the group, in a browser
+      %1$s/raft/status   the leader's status; see also /raft/members, /raft/explain, /raft/transfer
       """;
 
   @Override

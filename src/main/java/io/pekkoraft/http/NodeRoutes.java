@@ -67,7 +67,7 @@ public final class NodeRoutes extends AllDirectives {
                   if (!ROOTS.contains(path.replaceFirst("^/", "").split("/", -1)[0])) {
                     return reject();
                   }
-                  return AdminGuard.guards(request) ? routes : guarded;
+                  return AdminGuard.guards(request) && !readOnly ? routes : guarded;
                 }));
   }
 

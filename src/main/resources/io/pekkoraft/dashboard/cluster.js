@@ -15,7 +15,7 @@ export function drawCluster(status) {
   redraw($('nodes').tBodies[0], status.nodes, (nodes) => nodes.map(nodeRow));
   redraw($('groups'), status.groups, (groups) => groups.map(tile));
   $('groups').classList.toggle('dense', status.groups.length > MAX_LABELED_GROUPS);
-  text($('groups-sum'), `${number(status.groups.length)}; select one to see its peers`);
+  text($('groups-sum'), 'select one to see its peers');
   redraw($('risks'), risks(status.groups), (lines) => lines.map((line) => el('li', {}, line)));
   $('moves-card').hidden = !status.moves.length && !status.paused;
   $('paused').hidden = !status.paused;
@@ -38,7 +38,8 @@ function outlook({ condition, groups, nodes, toleratedFailures }) {
       ? 'Their data is neither read nor written until a quorum is back. Start the nodes that are down.'
       : 'If no election ends this within seconds, ctl explain tells why.';
   }
-  const available = condition === 'degraded' ? 'All data can still be read. ' : '';
+  const continues = nodes.some((node) => node.disk?.full) ? 'Reads continue. ' : 'Reads and writes continue. ';
+  const available = condition === 'degraded' ? continues : '';
   if (nodes.length === 1) {
     return `${available}All replicas are on this one node.`;
   }
@@ -113,7 +114,7 @@ function risks(groups) {
       affected.set(cause, [...affected.get(cause) ?? [], group.name]);
     }
   }
-  const lines = [...affected].map(([cause, names]) => `${cause} in ${names.length > 2 ? `${names.length} groups` : names.join(' and ')}.`);
+  const lines = [...affected].sort(([, some], [, others]) => others.length - some.length).map(([cause, names]) => `${cause} in ${names.length > 2 ? `${names.length} groups` : names.join(' and ')}.`);
   return lines.length > MAX_RISKS ? [...lines.slice(0, MAX_RISKS), 'ctl groups lists the others.'] : lines;
 }
 

@@ -4,35 +4,41 @@ import { $, el, redraw, text } from './dom.js';
 import { getJson, post } from './api.js';
 
 const PAGE = 50;
-const TYPES_MILLIS = 30_000;
 
-let typesAskedAt = 0;
+const types = new Set();
+let listedAt = null; // The cluster's condition at the last listing of the types.
 let lookups = 0; // Identifies the latest look-up, so that a late answer to an earlier one is dropped.
 
 /** Shows the form only where it works. */
-export function offerEntities({ entities, access, traffic }) {
+export function offerEntities({ entities, access, traffic, condition }) {
   $('entities-card').hidden = !entities;
   $('lookup').hidden = !access.payloads;
   if (!access.payloads) {
     text($('lookup-note'), 'This server shows entities only with an admin token. Set pekko-raft.http.admin-token on the node.');
-  } else if (entities && Date.now() - typesAskedAt > TYPES_MILLIS / (traffic.length > $('type').length ? 10 : 1)) {
-    loadTypes();
+  } else if (entities) {
+    // Names in parentheses stand for several types, or none.
+    addTypes(traffic.map(({ type }) => type).filter((type) => !type.startsWith('(')));
+    if (condition !== listedAt) { // A listing wakes all groups, so it is not repeated regularly.
+      listedAt = condition;
+      listTypes();
+    }
   }
 }
 
-async function loadTypes() {
-  typesAskedAt = Date.now();
+function addTypes(names) {
+  names.forEach((name) => types.add(name));
+  const chosen = $('type').value;
+  redraw($('type'), [...types].sort(), (sorted) => sorted.map((type) => el('option', { value: type, selected: type === chosen }, type)));
+  if (!lookups) {
+    text($('lookup-note'), types.size ? 'Look up an entity to read its events.' : 'No type is known yet.');
+  }
+}
+
+async function listTypes() {
   try {
-    const { types } = await getJson('raft/entities/types');
-    const chosen = $('type').value;
-    redraw($('type'), types, () => types.map((type) => el('option', { value: type, selected: type === chosen }, type)));
-    if (!lookups) {
-      text($('lookup-note'), types.length ? 'Look up an entity to read its events.' : 'No entity is stored yet.');
-    }
-  } catch (failure) {
-    if (!lookups) {
-      text($('lookup-note'), `The types can't be listed. ${failure.message}`);
-    }
+    addTypes((await getJson('raft/entities/types')).types);
+  } catch {
+    // A group is unavailable. The types with traffic can still be looked up.
   }
 }
 

@@ -7,7 +7,7 @@ export const UNKNOWN = '\u2013';
 /** One decimal below 10, none above. */
 export const rounded = (value) => number(value >= 10 ? Math.round(value) : Number(value.toFixed(1)));
 
-export const millis = (value) => (value === null ? UNKNOWN : `${rounded(value)} ms`);
+export const millis = (value) => (value === null ? UNKNOWN : value < 1000 ? `${rounded(value)} ms` : `${rounded(value / 1000)} s`);
 
 export function bytes(count) {
   const units = ['B', 'KiB', 'MiB', 'GiB', 'TiB'];

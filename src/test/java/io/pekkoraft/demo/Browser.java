@@ -58,6 +58,7 @@ final class Browser implements AutoCloseable {
         "--disable-gpu",
         "--disable-dev-shm-usage",
         "--no-first-run",
+        "--hide-scrollbars",
         "--disable-quic",
         "--disable-background-networking",
         "--disable-component-update",

@@ -21,6 +21,7 @@ import io.pekkoraft.internal.events.EventRequest.DeleteSnapshots;
 import io.pekkoraft.internal.events.EventRequest.DeleteState;
 import io.pekkoraft.internal.events.EventRequest.Describe;
 import io.pekkoraft.internal.events.EventRequest.ListIds;
+import io.pekkoraft.internal.events.EventRequest.ListTypes;
 import io.pekkoraft.internal.events.EventRequest.LoadSnapshot;
 import io.pekkoraft.internal.events.EventRequest.LoadState;
 import io.pekkoraft.internal.events.EventRequest.Purge;
@@ -95,6 +96,7 @@ class GroupRequestsTest implements EventTransport {
                 new LoadState("A|1"),
                 new DeleteState("A|1", 2, 6),
                 new ListIds(0, 1023, "A|", "", 5),
+                new ListTypes(0, 1023),
                 new DeleteEntity("A|1", 2),
                 new Purge("A|1"))
             .<CompletableFuture<?>>map(this::ask)

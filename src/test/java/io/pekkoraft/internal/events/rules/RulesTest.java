@@ -21,6 +21,7 @@ import io.pekkoraft.internal.events.EventRequest.DeleteEvents;
 import io.pekkoraft.internal.events.EventRequest.DeleteSnapshots;
 import io.pekkoraft.internal.events.EventRequest.DeleteState;
 import io.pekkoraft.internal.events.EventRequest.Describe;
+import io.pekkoraft.internal.events.EventRequest.ListTypes;
 import io.pekkoraft.internal.events.EventRequest.Load;
 import io.pekkoraft.internal.events.EventRequest.LoadSnapshot;
 import io.pekkoraft.internal.events.EventRequest.LoadState;
@@ -67,6 +68,20 @@ class RulesTest {
         new byte[] {-1},
         (key, value) -> lines.add(hex.formatHex(key) + " " + hex.formatHex(value)));
     return lines;
+  }
+
+  @Test
+  @DisplayName("a type is listed once, unless all its entities are deleted")
+  void types() {
+    for (var id = 0; id < 300; id++) {
+      for (var type : List.of("Cart|", "Carton|", "Car|", "untyped-")) {
+        store.execute(append(type + id, 1, 1));
+      }
+    }
+    store.execute(append("Gone|1", 1, 1));
+    store.execute(new DeleteEntity("Gone|1", 1));
+
+    assertThat(store.execute(new ListTypes(0, 1023))).containsExactly("Car", "Cart", "Carton");
   }
 
   @Test
