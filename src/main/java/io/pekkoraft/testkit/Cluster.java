@@ -598,10 +598,11 @@ public final class Cluster {
 
   /**
    * Ends all network faults, disk faults and {@link #slowHandler} delays. Then starts all peers and
-   * waits for a leader.
+   * waits for a leader. A process that stops later because of an earlier disk failure is restarted.
    */
   public void recover() {
     endFaults();
+    processes.restartAfterEarlierFailures();
     await(
         "all peers run and one leads",
         () -> {

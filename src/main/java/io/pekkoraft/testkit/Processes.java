@@ -19,9 +19,11 @@ import io.pekkoraft.internal.storage.MemoryBudget;
 import io.pekkoraft.internal.storage.StoreEvent;
 import io.pekkoraft.internal.store.NodeStore;
 import java.time.Duration;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicReference;
@@ -62,6 +64,7 @@ final class Processes {
   private final Map<PeerId, Integer> uids = new TreeMap<>();
   private final Map<PeerId, Node> nodes = new TreeMap<>();
   private final Map<PeerId, ObservedStateMachine<?>> machines = new TreeMap<>();
+  private final Set<Node> restartedIfTheyStop = new HashSet<>();
   private Optional<Consumer<Node>> application = Optional.empty();
 
   Processes(
@@ -224,8 +227,20 @@ final class Processes {
         () -> {
           if (node.isAlive()) {
             kill(node.peer());
+            if (restartedIfTheyStop.remove(node)) {
+              start(node.peer());
+            }
           }
         });
+  }
+
+  /**
+   * A paused or busy process may learn that its disk has failed long after the disk works again.
+   */
+  void restartAfterEarlierFailures() {
+    nodes.values().stream()
+        .filter(node -> disks.get(node.peer()).hasFailedWriteBy(node))
+        .forEach(restartedIfTheyStop::add);
   }
 
   /**
