@@ -17,7 +17,10 @@ import io.pekkoraft.internal.placement.Placement;
 import io.pekkoraft.internal.placement.PlacementOperations;
 import io.pekkoraft.internal.placement.node.StoreDirectory;
 import io.pekkoraft.internal.placement.node.StoreDirectory.Saved;
+import io.pekkoraft.internal.placement.plan.PlacementRules;
 import io.pekkoraft.internal.placement.plan.PlacementTable;
+import io.pekkoraft.internal.placement.plan.PlacementTable.Store;
+import io.pekkoraft.internal.placement.plan.PlacementTable.StoreState;
 import io.pekkoraft.internal.runtime.SimulatedRuntime;
 import io.pekkoraft.internal.snapshot.SnapshotStore;
 import io.pekkoraft.internal.transport.PeerKey;
@@ -164,6 +167,16 @@ final class Host {
       hosts.world().fail(new AssertionError(text));
     }
     return Behaviors.same();
+  }
+
+  /** Writes a table of version 0 to the disk of this stopped host. */
+  void saveFirstTable(String id, List<Host> members) {
+    var stores = members.stream().map(Host::store).toList();
+    volume.save(new Saved(PlacementRules.firstTable(id, stores, Hosts.GROUPS, 3), new TreeSet<>()));
+  }
+
+  private Store store() {
+    return new Store(storeId(), name.value(), "", 1, address.toString(), StoreState.UP);
   }
 
   void kill() {

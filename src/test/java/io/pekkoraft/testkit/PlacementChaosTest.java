@@ -10,6 +10,8 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /**
  * Runs the placement in the simulator. The {@link AvailabilityOracle} watches each story. {@code
@@ -150,6 +152,23 @@ class PlacementChaosTest {
                   .orElseThrow();
 
           founder.loseDisk();
+
+          hosts.settle();
+        });
+  }
+
+  @ParameterizedTest
+  @CsvSource({"a, b", "b, a"})
+  @DisplayName("the groups form although their founders have saved two different first tables")
+  void twoFirstTables(String firstId, String secondId) {
+    Hosts.run(
+        1,
+        4,
+        hosts -> {
+          // n1 failed when only n2 had its table, and n3 created another one without n1.
+          var all = hosts.all();
+          all.subList(0, 2).forEach(host -> host.saveFirstTable(firstId, all));
+          all.subList(2, 4).forEach(host -> host.saveFirstTable(secondId, all.subList(1, 4)));
 
           hosts.settle();
         });

@@ -34,6 +34,20 @@ public record NodeDirectory(NodeReport self, List<NodeReport> others) {
     return present().keySet().containsAll(table.expectedStoreIds());
   }
 
+  /**
+   * Whether this node's first table can never be stored, because a founder of its placement group
+   * has a first table that outranks it. That founder has never taken part in the founding: a node
+   * gives up a first table only under this condition, and only for one that outranks it.
+   */
+  public boolean isFoundingBlocked(PlacementTable table) {
+    return table.storesOf(PlacementTable.GROUP).stream()
+        .map(founder -> table.stores().get(founder).id())
+        .anyMatch(
+            id ->
+                others.stream()
+                    .anyMatch(node -> node.hasStore(id) && node.table().outranks(self.table())));
+  }
+
   /** Whether another node of this table reaches a store. */
   boolean isReachedByOthers(String storeId) {
     return sharingTable().stream()

@@ -171,7 +171,7 @@ public final class NodeGossip {
   private boolean needsTable(NodeReport receiver) {
     return self.store().isPresent()
         && (receiver.store().isPresent()
-            ? self.table().supersedes(receiver.table())
+            ? self.table().supersedes(receiver.table()) || self.table().outranks(receiver.table())
             : !self.table().equals(receiver.table()));
   }
 

@@ -55,6 +55,14 @@ public record NodeReport(
     public boolean supersedes(TableSummary other) {
       return version > other.version && !isForeignTo(other);
     }
+
+    /**
+     * Orders two first tables, which exist if a node fails right after it has created one. See
+     * {@link NodeDirectory#isFoundingBlocked}.
+     */
+    public boolean outranks(TableSummary other) {
+      return version == 0 && other.version == 0 && id.compareTo(other.id) > 0;
+    }
   }
 
   /**

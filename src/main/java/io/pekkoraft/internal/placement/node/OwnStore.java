@@ -85,9 +85,13 @@ public final class OwnStore {
     return saved.table();
   }
 
-  /** See {@link SavedPlacement#save}. */
+  /** See {@link SavedPlacement#save}. A replaced first table had other founders. */
   void save(PlacementTable table) {
+    var replacesFirstTable = savedTable().filter(old -> !old.id().equals(table.id())).isPresent();
     saved.save(table);
+    if (replacesFirstTable) {
+      stopPeers();
+    }
   }
 
   /**

@@ -335,7 +335,7 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
 
   /** Saves and uses a table, unless this node has a better one. Returns whether it has done so. */
   private boolean adopt(PlacementTable next) {
-    if (isRefused() || !TableSummary.of(next).supersedes(summary()) && !isTableAbandoned()) {
+    if (isRefused() || !isBetter(TableSummary.of(next))) {
       return false;
     }
     try {
@@ -356,6 +356,12 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
     }
     table = Optional.of(next);
     return true;
+  }
+
+  private boolean isBetter(TableSummary next) {
+    return next.supersedes(summary())
+        || next.outranks(summary()) && directory.isFoundingBlocked(table.orElseThrow())
+        || isTableAbandoned();
   }
 
   /** A node without a store follows the stores when they were emptied or restored from a backup. */

@@ -75,7 +75,10 @@ final class SavedPlacement {
    */
   void save(PlacementTable next) {
     var removed = removedNames();
-    table().ifPresent(before -> removed.addAll(peersIn(before)));
+    // No group could confirm the removal of a peer of a first table that has been replaced.
+    table()
+        .filter(before -> before.id().equals(next.id()))
+        .ifPresent(before -> removed.addAll(peersIn(before)));
     removed.removeAll(peersIn(next));
     save(new Saved(next, removed));
   }
