@@ -11,10 +11,13 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @ExtendWith(WithoutLogging.class)
 class EntitiesInChaosTest {
   private static final int SEEDS = Integer.getInteger("sim.entities.seeds", 8);
+  private static final long FIRST_SEED = Long.getLong("sim.entities.first-seed", 1);
 
   private static LongStream seeds() {
     var singleSeed = Long.getLong("sim.seed");
-    return singleSeed == null ? LongStream.rangeClosed(1, SEEDS) : LongStream.of(singleSeed);
+    return singleSeed == null
+        ? LongStream.range(FIRST_SEED, FIRST_SEED + SEEDS)
+        : LongStream.of(singleSeed);
   }
 
   @Test
