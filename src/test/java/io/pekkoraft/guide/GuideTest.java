@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import ch.qos.logback.classic.LoggerContext;
 import ch.qos.logback.classic.joran.JoranConfigurator;
-import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.FreePorts;
 import io.pekkoraft.PeerId;
@@ -225,43 +224,18 @@ class GuideTest {
     EntityExamples.inSimulator();
   }
 
-  /** A node's configuration as shown in entities.md, but with the given ports. */
-  private Config accountNodeConfig(int node, List<Integer> ports) throws IOException {
-    var text = codeBlocks(Path.of("docs", "guide", "entities.md"), "hocon").get(0);
-    for (var seed = 1; seed <= 3; seed++) {
-      text = text.replace("127.0.0.1:740" + seed, "127.0.0.1:" + ports.get(seed - 1));
-    }
-    return ConfigFactory.parseString(text.replace("740${NODE}", "" + ports.get(node - 1)))
-        .resolveWith(ConfigFactory.parseMap(Map.of("NODE", node)))
-        .withValue("pekko-raft.journal.dir", fromAnyRef(directory.resolve("n" + node).toString()))
-        .withValue("pekko.cluster.jmx.enabled", fromAnyRef(false))
-        .withValue("pekko.coordinated-shutdown.run-by-actor-system-terminate", fromAnyRef(false))
-        .withFallback(ConfigFactory.load("in-memory-long-timeouts"));
-  }
-
   @Test
-  @DisplayName("three nodes with accounts share the replicas, and a fourth one gets its share")
-  void accountNodes() throws Exception {
-    var ports = Stream.generate(FreePorts::next).distinct().limit(4).toList();
-    var configs = new ArrayList<Config>();
-    for (var node = 1; node <= 4; node++) {
-      configs.add(accountNodeConfig(node, ports));
-    }
-    var systems = new ArrayList<ActorSystem<?>>();
-    try {
-      // The nodes share the 48 replicas of the 16 groups equally.
-      awaitOutput(
-          "",
-          () -> configs.subList(0, 3).forEach(config -> systems.add(AccountNode.start(config))),
-          "alice has 1 cents; ",
-          "n1 has 16 replicas, n2 has 16 replicas, n3 has 16 replicas");
-      awaitOutput(
-          "",
-          () -> systems.add(AccountNode.start(configs.get(3))),
-          "n1 has 12 replicas, n2 has 12 replicas, n3 has 12 replicas, n4 has 12 replicas");
-    } finally {
-      terminate(systems);
-    }
+  @DisplayName("the settings of a node in entities.md are those that the sample runs with")
+  void nodeSettings() throws IOException {
+    var node = ConfigFactory.parseMap(Map.of("NODE", 1));
+    var documented = codeBlocks(Path.of("docs", "guide", "entities.md"), "hocon").get(0);
+    var sample = Path.of("samples", "src", "main", "resources", "application.conf");
+    assertThat(
+            ConfigFactory.parseString(Files.readString(sample))
+                .withFallback(node)
+                .resolve()
+                .entrySet())
+        .containsAll(ConfigFactory.parseString(documented).withFallback(node).resolve().entrySet());
   }
 
   private static void terminate(List<? extends ActorSystem<?>> systems) {
