@@ -34,6 +34,8 @@ import java.util.stream.IntStream;
 final class RestoredEntities {
   private static final LogPosition FIRST_ENTRY = new LogPosition(Term.of(1), LogIndex.of(1));
 
+  private static final int DEFAULT_CAPACITY = 100;
+
   private final RestoreResult plan;
   private final List<Path> directories;
   private final PlacementTable table;
@@ -66,7 +68,7 @@ final class RestoredEntities {
                         FIRST_ENTRY)));
   }
 
-  /** A store gets its name, zone and address when its node starts. */
+  /** A store gets its name, zone, capacity and address when its node starts. */
   private PlacementTable placeOnStores() {
     var files =
         directories.stream()
@@ -75,7 +77,8 @@ final class RestoredEntities {
     var stores = new ArrayList<Store>();
     for (var store : files) {
       var name = "restored-" + (stores.size() + 1);
-      stores.add(new Store(store.id(), name, "", 1, "", PlacementTable.StoreState.UP));
+      stores.add(
+          new Store(store.id(), name, "", DEFAULT_CAPACITY, "", PlacementTable.StoreState.UP));
     }
     var placed =
         PlacementRules.firstTable(

@@ -49,6 +49,11 @@ public interface PeerLocator {
       }
 
       @Override
+      public SortedSet<PeerId> peers(String group) {
+        return PeerId.sorted(nodesByPeer.keySet());
+      }
+
+      @Override
       public Set<Address> nodes() {
         return allNodes;
       }

@@ -152,7 +152,7 @@ class NodeTransportFaultsTest {
     assertThat(receiver.counters())
         .returns(1L, NodeCounters::malformed)
         .returns(2L, NodeCounters::failed);
-    assertThat(receiver.peersOf("kv")).isEmpty();
+    assertThat(receiver.peersOf("kv")).isEqualTo(nodes.addresses().keySet());
   }
 
   @Test
