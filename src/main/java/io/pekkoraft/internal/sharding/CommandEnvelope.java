@@ -22,6 +22,8 @@ import org.apache.pekko.serialization.SerializationExtension;
  */
 record CommandEnvelope(
     CommandStream stream, String persistenceId, Optional<Asker> asker, Bytes command) {
+  private static final int USUAL_HEADER_BYTES = 128;
+
   /** The node and the name of a {@code ReplyRef}. */
   record Asker(Address node, String name) {}
 
@@ -44,7 +46,7 @@ record CommandEnvelope(
   }
 
   byte[] toBytes() {
-    var bytes = new ByteArrayOutputStream();
+    var bytes = new ByteArrayOutputStream(USUAL_HEADER_BYTES + command.size());
     try (var out = new DataOutputStream(bytes)) {
       out.writeLong(stream.id());
       out.writeBoolean(stream.isFirstCommand());
@@ -72,7 +74,7 @@ record CommandEnvelope(
           new CommandStream(in.readLong(), in.readBoolean()),
           in.readUTF(),
           in.readBoolean() ? Optional.of(readAsker(in, self)) : Optional.empty(),
-          Bytes.wrap(in.readAllBytes()));
+          new Bytes(bytes, bytes.length - in.available(), in.available()));
     } catch (IOException e) {
       throw new IllegalArgumentException(
           "A serialized command of " + bytes.length + " bytes is damaged.", e);

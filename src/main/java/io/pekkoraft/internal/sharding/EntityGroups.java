@@ -27,6 +27,7 @@ import io.pekkoraft.internal.util.ExtensionKey;
 import io.pekkoraft.internal.util.MessageBatcher;
 import io.pekkoraft.internal.util.RaftDispatchers;
 import io.pekkoraft.internal.util.SettingsReader;
+import io.pekkoraft.internal.util.Slices;
 import io.pekkoraft.javadsl.RaftGroup;
 import io.pekkoraft.sharding.Entity;
 import io.pekkoraft.sharding.ShardingSettings;
@@ -73,6 +74,7 @@ public final class EntityGroups implements Extension {
   private final List<RaftGroup> groups;
   private final ActorRef<EntityRegion.Message> region;
   private final MessageBatcher<CommandDelivery> commands;
+  private final List<AskAdmission> admissions;
   private final ToldCommands toldCommands;
   private final EntityTraffic traffic;
   private final EventClient client;
@@ -101,6 +103,7 @@ public final class EntityGroups implements Extension {
     this.region = spawnRegion(spawnProcessors(writers, settings));
     this.commands = EntityRegion.batcherFor(region);
     this.client = new EventRouter(system, placement, List.copyOf(writers));
+    this.admissions = Stream.generate(AskAdmission::new).limit(settings.groups()).toList();
     this.traffic = EntityTraffic.get(system);
     this.toldCommands = new ToldCommands(system);
     system.systemActorOf(LeadershipLog.create(names), "raft-leadership-log", RaftDispatchers.PEERS);
@@ -312,6 +315,11 @@ public final class EntityGroups implements Extension {
 
   public ActorRef<EntityRegion.Message> region() {
     return region;
+  }
+
+  /** The admission control for this node's asks to the group of an entity. */
+  public AskAdmission admissionOf(String persistenceId) {
+    return admissions.get(Slices.groupOf(persistenceId, admissions.size()));
   }
 
   /** Sends a command to the leader of its group. The delivery's listener gets the outcome. */

@@ -31,6 +31,12 @@ final class StoreRuntime {
   private static final long MIB = 1 << 20;
   private static final long CHECK_INTERVAL_MILLIS = 250;
 
+  /**
+   * How long applied batches gather for one write. No reply waits for it: the journal has made them
+   * durable, and a reader that needs them writes them itself.
+   */
+  private static final long LINGER_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
+
   /** Journals whose content ends with the actor system. The store must not outlive them. */
   private static final Set<String> JOURNALS_IN_MEMORY =
       Set.of("pekko.persistence.journal.inmem", "pekko.persistence.testkit.journal");
@@ -72,7 +78,7 @@ final class StoreRuntime {
         new NodeStore(
             () -> open(budget),
             new NodeStore.Environment(
-                pool("writer", 1),
+                lingering(pool("writer", 1)),
                 pool("reader", readers),
                 Math.min(budget / 32, 4 * MIB),
                 () -> spareBytes,
@@ -113,6 +119,15 @@ final class StoreRuntime {
             (task, stopped) -> task.run());
     pools.add(pool);
     return pool;
+  }
+
+  private static Executor lingering(Executor writer) {
+    return write ->
+        writer.execute(
+            () -> {
+              LockSupport.parkNanos(LINGER_NANOS);
+              write.run();
+            });
   }
 
   private void repeat(String name, Runnable task) {

@@ -189,10 +189,10 @@ public final class NodeMessageSerializer extends ManifestSerializer {
               manifest.equals(CLIENT_REQUEST) ? GroupId.of(in.readLong()) : GroupId.NONE,
               readPeerId(in),
               in.readLong(),
-              in.readAllBytes());
+              readRest(in));
       case SERVICE_REQUEST ->
-          new ServiceRequest(from, readId(in), in.readUTF(), in.readLong(), in.readAllBytes());
-      case REPLY -> new Reply(from, readId(in), in.readAllBytes());
+          new ServiceRequest(from, readId(in), in.readUTF(), in.readLong(), readRest(in));
+      case REPLY -> new Reply(from, readId(in), readRest(in));
       case PING -> new Ping(from, in.readLong(), in.readLong());
       case PONG -> new Pong(from, in.readLong(), in.readLong());
       case NODE_LEAVING -> new NodeLeaving(from, in.readLong());
@@ -236,6 +236,11 @@ public final class NodeMessageSerializer extends ManifestSerializer {
     return new Envelope(group, readPeerMessage(manifest, bytes));
   }
 
+  /** {@code readAllBytes} would allocate 8 KiB for each message. */
+  private static byte[] readRest(DataInputStream in) throws IOException {
+    return in.readNBytes(in.available());
+  }
+
   private static RequestId readId(DataInputStream in) throws IOException {
     return new RequestId(in.readLong(), in.readLong());
   }
@@ -247,7 +252,7 @@ public final class NodeMessageSerializer extends ManifestSerializer {
   private Envelope readEnvelope(DataInputStream in) throws IOException {
     var group = GroupId.of(in.readLong());
     var manifest = in.readUTF();
-    return new Envelope(group, readPeerMessage(manifest, in.readAllBytes()));
+    return new Envelope(group, readPeerMessage(manifest, readRest(in)));
   }
 
   private PeerMessage readPeerMessage(String manifest, byte[] bytes) throws IOException {

@@ -1,5 +1,6 @@
 package io.pekkoraft.sharding.javadsl;
 
+import io.pekkoraft.RaftException.Overloaded;
 import io.pekkoraft.internal.pekko.AskableRef;
 import io.pekkoraft.internal.pekko.ReplyRef;
 import io.pekkoraft.internal.sharding.AskListener;
@@ -51,6 +52,11 @@ record RegionEntityRef<Command>(
     var delivery = CommandDelivery.of(persistenceId, message.apply(replyTo), listener, timeout);
     var counters = groups.traffic().of(typeKey.name());
     var start = System.nanoTime();
+    var admission = groups.admissionOf(persistenceId);
+    if (!admission.tryAdmit(persistenceId, timeout, start)) {
+      counters.completed(start, true);
+      return refusal();
+    }
     var result = new CompletableFuture<Reply>();
     var onReplyOrFailure =
         Ask.in(system)
@@ -59,6 +65,7 @@ record RegionEntityRef<Command>(
                 hasDirectCallbacks ? Runnable::run : RaftDispatchers.clients(system),
                 (received, failure) -> {
                   replyRef.stop();
+                  admission.ended(persistenceId);
                   counters.completed(start, failure != null);
                   if (failure == null) {
                     result.complete(received);
@@ -68,6 +75,19 @@ record RegionEntityRef<Command>(
                 });
     replyRef.whenComplete(onReplyOrFailure);
     groups.send(delivery);
+    return result;
+  }
+
+  /** Fails like any other ask, off the caller's stack, so that a callback may ask again. */
+  private <Reply> CompletionStage<Reply> refusal() {
+    var result = new CompletableFuture<Reply>();
+    var reason =
+        new Overloaded(
+            "The command to entity "
+                + persistenceId
+                + " was not started: its group gets more commands than it can handle within their"
+                + " timeouts. Send fewer at once, or allow a longer timeout.");
+    RaftDispatchers.clients(system).execute(() -> result.completeExceptionally(reason));
     return result;
   }
 

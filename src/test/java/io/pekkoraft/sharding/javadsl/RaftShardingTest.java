@@ -4,6 +4,7 @@ import static io.pekkoraft.Futures.await;
 import static io.pekkoraft.Futures.callbackThread;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
 import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.RaftException;
@@ -14,16 +15,21 @@ import io.pekkoraft.internal.sharding.Account.Get;
 import io.pekkoraft.internal.sharding.Account.Throw;
 import io.pekkoraft.internal.sharding.Account.Unserializable;
 import io.pekkoraft.internal.sharding.Account.Withdraw;
+import io.pekkoraft.internal.util.Slices;
 import io.pekkoraft.sharding.Entity;
 import io.pekkoraft.sharding.EntityTypeKey;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
+import org.apache.pekko.Done;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
+import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.DisplayName;
@@ -76,6 +82,41 @@ class RaftShardingTest {
     await(deposit(sharding.entityRefFor(key, "a"), 5));
 
     assertThat(balance(sharding.entityRefFor(key, "b"))).isEqualTo(new Balance(0, 0));
+  }
+
+  @Test
+  @DisplayName("an ask is refused while its group has a backlog, and admitted when that has ended")
+  void overload() throws Exception {
+    var key = start("Busy");
+    var accounts =
+        IntStream.range(0, 100_000)
+            .mapToObj(Integer::toString)
+            .filter(id -> Slices.groupOf("Busy|" + id, sharding.groups().size()) == 0)
+            .limit(32)
+            .map(id -> sharding.entityRefFor(key, id))
+            .toList();
+    var withheld = new ArrayList<ActorRef<Done>>();
+    var backlog =
+        accounts.stream()
+            .map(
+                account ->
+                    account.<Done>ask(
+                        replyTo -> {
+                          withheld.add(replyTo);
+                          return new Get(kit.system().ignoreRef());
+                        },
+                        TIMEOUT))
+            .toList();
+    Callable<Balance> hurried =
+        () -> await(accounts.get(0).<Balance>askWithStatus(Get::new, Duration.ofNanos(4)));
+
+    assertThatThrownBy(hurried::call).hasMessageContaining("gets more commands than it can handle");
+
+    withheld.forEach(replyTo -> replyTo.tell(Done.done()));
+    for (var ask : backlog) {
+      await(ask);
+    }
+    assertThat(String.valueOf(catchThrowable(hurried::call))).doesNotContain("gets more commands");
   }
 
   @Test

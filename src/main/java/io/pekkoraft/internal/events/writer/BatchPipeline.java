@@ -17,8 +17,11 @@ import java.util.function.Consumer;
  * @param <W> a write that waits for its batch
  */
 final class BatchPipeline<W> {
-  /** Bounds the bytes in flight. While the window is full, the next batch grows. */
+  /** Bounds the bytes in flight. */
   static final int MAX_IN_FLIGHT = 4;
+
+  /** A group is busy while so many writes are in flight. With fewer, latency matters more. */
+  static final int BUSY_WRITES = 3;
 
   private final long epoch;
   private final int maxStepBytes;
@@ -70,9 +73,12 @@ final class BatchPipeline<W> {
     unsent.getLast().lastOffset = lastOffset;
   }
 
-  /** Proposes as many batches as the window allows. */
+  /**
+   * Proposes the batches that the window allows. In a busy group, the last one keeps growing,
+   * because a batch costs the replicas several times as much as a write in it.
+   */
   void send(Consumer<StoreCommand.Batch> propose) {
-    while (!unsent.isEmpty() && sent.size() < MAX_IN_FLIGHT) {
+    while (unsent.size() > (isBusy() ? 1 : 0) && sent.size() < MAX_IN_FLIGHT) {
       var batch = unsent.remove();
       if (batch.lastOffset > 0) {
         Handover.putLastOffset(batch.mutations, batch.lastOffset);
@@ -80,6 +86,14 @@ final class BatchPipeline<W> {
       sent.add(new Sent<>(++lastSent, batch.writes));
       propose.accept(new StoreCommand.Batch(epoch, lastSent, batch.mutations.build()));
     }
+  }
+
+  private boolean isBusy() {
+    var writes = 0;
+    for (var batch : sent) {
+      writes += batch.writes().size();
+    }
+    return writes >= BUSY_WRITES;
   }
 
   /** Removes and returns the writes that the fence has accepted. */

@@ -19,6 +19,7 @@ import io.pekkoraft.internal.events.EventRequest.Load;
 import io.pekkoraft.internal.events.EventRequest.Replay;
 import io.pekkoraft.internal.events.EventRequest.SaveSnapshot;
 import io.pekkoraft.internal.events.SequenceConflict;
+import io.pekkoraft.internal.events.TestEvents;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -32,6 +33,9 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
 class EventWriterTest {
+  /** Two events of this size need two batches, so that several batches are in flight. */
+  private static final int HALF_A_BATCH = TestEvents.MAX_BATCH_BYTES / 2;
+
   private final ScriptedGroup group = new ScriptedGroup();
   private final ScriptedGroup.Node one = group.new Node();
   private final ScriptedGroup.Node two = group.new Node();
@@ -64,6 +68,20 @@ class EventWriterTest {
 
     assertThat(reads).allSatisfy(read -> assertThat(read).isCompletedWithValue(Done.done()));
     assertThat(group.fenceReads).isEqualTo(1);
+  }
+
+  @Test
+  @DisplayName("a few writes leave at once, and further ones gather in the next batch")
+  void gathering() {
+    var writes = IntStream.range(0, 10).mapToObj(id -> propose("A|" + id)).toList();
+    assertThat(group.uncommitted).hasSize(BatchPipeline.BUSY_WRITES);
+
+    for (var batch = 0; batch <= BatchPipeline.BUSY_WRITES; batch++) {
+      group.commitOne();
+      group.decide();
+    }
+
+    assertThat(writes).allSatisfy(write -> assertThat(write).isCompletedWithValue(Done.done()));
   }
 
   @Test
@@ -230,7 +248,8 @@ class EventWriterTest {
       if (choice < 15) {
         var id = "A|" + random.nextInt(8);
         var highest = group.data.execute(new Describe(id)).highestSequenceNr();
-        var write = new Append(id, highest, List.of(event(highest + 1, "w" + step, 1)));
+        var size = random.nextBoolean() ? 1 : HALF_A_BATCH;
+        var write = new Append(id, highest, List.of(event(highest + 1, "w" + step, size)));
         writes.put(write, node.submit(write));
       } else if (choice < 16) {
         group.elect(node, random.nextInt(3));
