@@ -97,6 +97,7 @@
           <compilerArgs>
             <arg>-Xlint:all,-serial,-processing</arg>
             <arg>-Werror</arg>
+            <arg>-parameters</arg>
           </compilerArgs>
         </configuration>
       </plugin>

@@ -32,6 +32,7 @@ import picocli.CommandLine.Spec;
     showDefaultValues = true,
     description = {
       "Compares Raft systems on this machine, or measures a scenario of Pekko Raft alone.",
+      "`bench/run application --help` describes the main benchmark, which measures entities.",
       "`bench/run micro [OPTIONS OF JMH]` runs the benchmarks of single rules and formats."
     })
 final class Benchmark implements Callable<Integer> {

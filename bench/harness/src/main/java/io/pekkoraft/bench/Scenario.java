@@ -14,8 +14,7 @@ enum Scenario {
   COMPARE,
   /** Our library: 1 to 1000 groups at the same total load. */
   GROUPS,
-  /** Our library: replicated entities beside a plain group. */
-  ENTITIES,
+
   /** Our library: 3, 5 and 7 peers. */
   CLUSTER_SIZE,
   /** Our library: commands of 16 B to 1 MiB. */
@@ -34,7 +33,7 @@ enum Scenario {
 
   /** Whether the first system is compared with the others. */
   boolean compares() {
-    return this == COMPARE || this == ENTITIES;
+    return this == COMPARE;
   }
 
   /** The systems to measure; only {@link #COMPARE} lets the user choose. */
@@ -50,10 +49,7 @@ enum Scenario {
                           .withConfig("groups.conf")
                           .withProperty("bench.groups", "" + groups))
               .toList();
-      case ENTITIES ->
-          List.of(
-              RaftSystem.PEKKO_RAFT_ENTITIES.withName("entities"),
-              RaftSystem.PEKKO_RAFT.withName("plain group"));
+
       case CLUSTER_SIZE ->
           Stream.of(3, 5, 7)
               .map(count -> RaftSystem.PEKKO_RAFT.withName(count + " peers").withPeers(count))
@@ -77,7 +73,7 @@ enum Scenario {
         yield workloads;
       }
       case GROUPS -> List.of(Workload.of(Operation.WRITE, payload).withInFlight(TOTAL_IN_FLIGHT));
-      case ENTITIES, CLUSTER_SIZE -> writes(parameters);
+      case CLUSTER_SIZE -> writes(parameters);
       case PAYLOAD_SIZE ->
           Stream.of(16, 256, 4 << 10, 64 << 10, 1 << 20)
               .map(bytes -> Workload.of(Operation.WRITE, bytes).withInFlight(16))

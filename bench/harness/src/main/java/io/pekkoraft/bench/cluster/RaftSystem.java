@@ -34,8 +34,9 @@ public record RaftSystem(
   /** Our library over its own TCP connections, with a process for each peer. */
   public static final RaftSystem PEKKO_RAFT = system(OWN_MODULE, "PekkoRaftPeer");
 
-  public static final RaftSystem PEKKO_RAFT_ENTITIES =
-      system(OWN_MODULE, "PekkoRaftEntityPeer").withName("pekko-raft-entities");
+  /** With raw bytes as commands and callbacks on the leader's thread, like the other systems. */
+  public static final RaftSystem PEKKO_RAFT_TUNED =
+      PEKKO_RAFT.withProperty("bench.tuned", "true").withName("pekko-raft-tuned");
 
   public static final RaftSystem SOFAJRAFT = system("sofajraft", "SofaJRaftPeer");
   public static final RaftSystem JGROUPS_RAFT = system("jgroups-raft", "JGroupsRaftPeer");
@@ -47,6 +48,7 @@ public record RaftSystem(
   private static final List<RaftSystem> ALL =
       List.of(
           PEKKO_RAFT,
+          PEKKO_RAFT_TUNED,
           PEKKO_RAFT.withConfig("pekko-raft-artery.conf").withName("pekko-raft-artery"),
           system(OWN_MODULE, "PekkoRaftOneJvmPeer")
               .withName("pekko-raft-one-jvm")

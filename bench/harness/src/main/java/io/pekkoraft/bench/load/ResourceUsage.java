@@ -21,14 +21,14 @@ import java.util.function.ToLongFunction;
  * @param diskSyncs the flushes of all disks of this machine, also those that other processes have
  *     caused
  */
-record ResourceUsage(
+public record ResourceUsage(
     long wallNanos, long cpuNanos, long compilerNanos, long contextSwitches, long diskSyncs) {
   private static final long CLOCK_TICK_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
   /** The column of {@code /proc/diskstats} with the number of completed flushes. */
   private static final int FLUSHES = 18;
 
-  static ResourceUsage of(Collection<Long> pids) {
+  public static ResourceUsage of(Collection<Long> pids) {
     return new ResourceUsage(
         System.nanoTime(),
         pids.stream().mapToLong(pid -> cpuNanos(Path.of("/proc/" + pid))).sum(),
@@ -37,7 +37,7 @@ record ResourceUsage(
         allDiskSyncs());
   }
 
-  ResourceUsage minus(ResourceUsage earlier) {
+  public ResourceUsage minus(ResourceUsage earlier) {
     return new ResourceUsage(
         wallNanos - earlier.wallNanos,
         cpuNanos - earlier.cpuNanos,

@@ -15,7 +15,7 @@ import java.util.Optional;
 public record Summary(List<Run> runs, String subject, Collection<String> others) {
   /** The median and the range of a metric over all runs of one system and workload. */
   public record Spread(double median, double lowest, double highest) {
-    static Spread of(double[] sorted) {
+    public static Spread of(double[] sorted) {
       var middle = sorted.length / 2;
       var median =
           sorted.length % 2 == 1 ? sorted[middle] : (sorted[middle - 1] + sorted[middle]) / 2;

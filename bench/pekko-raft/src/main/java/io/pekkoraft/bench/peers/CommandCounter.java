@@ -1,6 +1,7 @@
 package io.pekkoraft.bench.peers;
 
 import io.pekkoraft.CborSerializable;
+import io.pekkoraft.Command;
 import io.pekkoraft.CommandHandler;
 import io.pekkoraft.Query;
 import io.pekkoraft.QueryHandler;
@@ -8,6 +9,8 @@ import io.pekkoraft.StateMachine;
 
 /** Counts the commands. */
 public class CommandCounter extends StateMachine<Long> {
+  record Add(byte[] content) implements Command<Long>, CborSerializable {}
+
   record GetCount() implements Query<Long>, CborSerializable {}
 
   @Override

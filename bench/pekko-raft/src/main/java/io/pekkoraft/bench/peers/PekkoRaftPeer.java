@@ -18,6 +18,9 @@ import org.apache.pekko.actor.Address;
 public final class PekkoRaftPeer implements RaftPeer {
   private static final int GROUPS = Integer.getInteger("bench.groups", 1);
 
+  /** As in the other systems, commands are raw bytes and callbacks run on the leader's thread. */
+  private static final boolean IS_TUNED = Boolean.getBoolean("bench.tuned");
+
   private final AtomicInteger next = new AtomicInteger();
   private RaftGroup[] groups;
   private BenchSystem system;
@@ -42,8 +45,7 @@ public final class PekkoRaftPeer implements RaftPeer {
                         nodes,
                         CommandCounter::new,
                         settings))
-            // As in the other systems, the callbacks run on the leader's thread.
-            .map(RaftGroup::withDirectCallbacks)
+            .map(group -> IS_TUNED ? group.withDirectCallbacks() : group)
             .toArray(RaftGroup[]::new);
     for (var group : groups) {
       while (isRecovering(group, self)) {
@@ -70,7 +72,7 @@ public final class PekkoRaftPeer implements RaftPeer {
   @Override
   public void propose(byte[] command, Callback callback) {
     group()
-        .propose(new BytesCommand(command))
+        .propose(IS_TUNED ? new BytesCommand(command) : new CommandCounter.Add(command))
         .whenComplete((count, failure) -> callback.completed(failure));
   }
 

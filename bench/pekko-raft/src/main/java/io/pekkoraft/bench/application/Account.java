@@ -1,0 +1,92 @@
+package io.pekkoraft.bench.application;
+
+import io.pekkoraft.CborSerializable;
+import io.pekkoraft.sharding.RaftEntity;
+import org.apache.pekko.actor.typed.ActorRef;
+import org.apache.pekko.persistence.typed.PersistenceId;
+import org.apache.pekko.persistence.typed.javadsl.CommandHandlerWithReply;
+import org.apache.pekko.persistence.typed.javadsl.EventHandler;
+import org.apache.pekko.persistence.typed.javadsl.EventSourcedBehaviorWithEnforcedReplies;
+
+/** One account, written for both APIs. It keeps every event and saves no snapshots. */
+public final class Account {
+  private Account() {}
+
+  public sealed interface Command extends CborSerializable {}
+
+  public record Deposit(long cents, String memo, ActorRef<Balance> replyTo) implements Command {}
+
+  public record Get(ActorRef<Balance> replyTo) implements Command {}
+
+  public record Deposited(long cents, String memo) implements CborSerializable {}
+
+  public record Balance(long cents, String lastMemo) implements CborSerializable {
+    Balance after(Deposited event) {
+      return new Balance(cents + event.cents(), event.memo());
+    }
+  }
+
+  static final class Replicated extends RaftEntity<Command, Deposited, Balance> {
+
+    @Override
+    public Balance emptyState() {
+      return new Balance(0, "");
+    }
+
+    @Override
+    public CommandHandlerWithReply<Command, Deposited, Balance> commandHandler() {
+      return newCommandHandlerWithReplyBuilder()
+          .forAnyState()
+          .onCommand(
+              Deposit.class,
+              (balance, deposit) ->
+                  Effect()
+                      .persist(new Deposited(deposit.cents(), deposit.memo()))
+                      .thenReply(deposit.replyTo(), after -> after))
+          .onCommand(Get.class, (balance, get) -> Effect().reply(get.replyTo(), balance))
+          .build();
+    }
+
+    @Override
+    public EventHandler<Balance, Deposited> eventHandler() {
+      return newEventHandlerBuilder()
+          .forAnyState()
+          .onEvent(Deposited.class, (balance, event) -> balance.after(event))
+          .build();
+    }
+  }
+
+  static final class EventSourced
+      extends EventSourcedBehaviorWithEnforcedReplies<Command, Deposited, Balance> {
+    EventSourced(String id) {
+      super(PersistenceId.of("Account", id));
+    }
+
+    @Override
+    public Balance emptyState() {
+      return new Balance(0, "");
+    }
+
+    @Override
+    public CommandHandlerWithReply<Command, Deposited, Balance> commandHandler() {
+      return newCommandHandlerWithReplyBuilder()
+          .forAnyState()
+          .onCommand(
+              Deposit.class,
+              (balance, deposit) ->
+                  Effect()
+                      .persist(new Deposited(deposit.cents(), deposit.memo()))
+                      .thenReply(deposit.replyTo(), after -> after))
+          .onCommand(Get.class, (balance, get) -> Effect().reply(get.replyTo(), balance))
+          .build();
+    }
+
+    @Override
+    public EventHandler<Balance, Deposited> eventHandler() {
+      return newEventHandlerBuilder()
+          .forAnyState()
+          .onEvent(Deposited.class, (balance, event) -> balance.after(event))
+          .build();
+    }
+  }
+}

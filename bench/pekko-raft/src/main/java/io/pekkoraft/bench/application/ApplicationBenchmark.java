@@ -1,0 +1,194 @@
+package io.pekkoraft.bench.application;
+
+import io.pekkoraft.bench.load.SyncedWrite;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.List;
+import java.util.concurrent.Callable;
+import picocli.CommandLine;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+
+/** The command {@code bench/run application}. */
+@Command(
+    name = "bench/run application",
+    mixinStandardHelpOptions = true,
+    sortOptions = false,
+    showDefaultValues = true,
+    description =
+        "Measures entities on three nodes as an application runs them, beside PostgreSQL.")
+public final class ApplicationBenchmark implements Callable<Integer> {
+  /** The processor time of the compilers at which the nodes are warm, in percent of one core. */
+  private static final double WARM_COMPILERS = 10;
+
+  private static final int WARM_UP_SLICE_MILLIS = 10_000;
+  private static final int SETTLE_MILLIS = 500;
+
+  @Option(
+      names = "--systems",
+      split = ",",
+      paramLabel = "NAME",
+      description = "${COMPLETION-CANDIDATES}")
+  private List<Backend> backends = List.of(Backend.values());
+
+  @Option(
+      names = "--cases",
+      split = ",",
+      paramLabel = "NAME",
+      description = "${COMPLETION-CANDIDATES}")
+  private List<Case> cases = List.of(Case.values());
+
+  @Option(
+      names = "--windows",
+      paramLabel = "COUNT",
+      description = "Measurements of each case, in one cluster")
+  private int windows = 3;
+
+  @Option(names = "--seconds", paramLabel = "SECONDS", description = "Duration of a window")
+  private int seconds = 10;
+
+  @Option(
+      names = "--warm-up",
+      paramLabel = "SECONDS",
+      description = "Longest warm-up. It ends earlier when the compilers need a tenth of a core.")
+  private int warmUp = 600;
+
+  @Option(
+      names = "--jvm",
+      paramLabel = "OPTION",
+      description =
+          "For the nodes, such as --jvm=-XX:StartFlightRecording or"
+              + " --jvm=-Dpekko-raft.sharding.groups=8")
+  private List<String> jvmOptions = List.of();
+
+  @Option(
+      names = "--data",
+      paramLabel = "DIRECTORY",
+      description =
+          "On the disk to measure. If root runs the benchmark, the user postgres needs access.")
+  private Path data = Path.of("/var/tmp");
+
+  @Option(
+      names = "--output",
+      paramLabel = "DIRECTORY",
+      description = "Earlier results in it are kept")
+  private Path output =
+      Path.of(
+          System.getProperty("bench.home", "."),
+          "target/results",
+          Instant.now().truncatedTo(ChronoUnit.SECONDS).toString().replace(":", ""));
+
+  private ApplicationBenchmark() {}
+
+  public static void main(String[] arguments) {
+    System.exit(new CommandLine(new ApplicationBenchmark()).execute(arguments));
+  }
+
+  @Override
+  public Integer call() throws Exception {
+    if (backends.contains(Backend.POSTGRES) && !Postgres.isInstalled()) {
+      return refuse(
+          "PostgreSQL is missing: apt-get install postgresql, or choose other --systems.");
+    }
+    if (windows < 1 || seconds < 1) {
+      return refuse("--windows and --seconds must be at least 1.");
+    }
+    if (cases.contains(Case.OVERLOAD) && !cases.contains(Case.WRITES_2048)) {
+      return refuse("The case overload needs the case writes-2048, which finds the capacity.");
+    }
+    var logs = Files.createDirectories(output.resolve("logs"));
+    var report = new Report(output);
+    System.out.printf(
+        "%d processors, Java %s. A synced write takes %.2f ms.%n%s",
+        Runtime.getRuntime().availableProcessors(),
+        Runtime.version(),
+        SyncedWrite.medianMillis(data, 256, Duration.ofSeconds(1)),
+        Report.header());
+    var isCorrect = true;
+    for (var backend : backends) {
+      try (var trial = new Trial(data, logs)) {
+        run(backend, trial, report);
+        isCorrect &= backend == Backend.NO_JOURNAL || trial.audit();
+        if (backend == Backend.RAFT_ENTITY || backend == Backend.RAFT_JOURNAL) {
+          System.out.printf(
+              "%s: an event takes %d bytes on each node%n", backend, trial.storedBytesPerEvent());
+        }
+      }
+    }
+    System.out.printf("%n%s%nWritten to %s%n", report.write(), output);
+    return isCorrect ? 0 : 1;
+  }
+
+  private static int refuse(String problem) {
+    System.err.println(problem);
+    return CommandLine.ExitCode.USAGE;
+  }
+
+  private void run(Backend backend, Trial trial, Report report) throws Exception {
+    var began = Instant.now();
+    trial.start(backend, jvmOptions);
+    System.out.printf("%s: first reply after %d s%n", backend, secondsSince(began));
+    if (cases.contains(Case.FIRST_MINUTE)) {
+      report.add(trial.measure(Case.FIRST_MINUTE, Case.FIRST_MINUTE.load));
+    }
+    if (cases.contains(Case.MILLION)) {
+      var created =
+          trial.measure(Case.MILLION, Load.onceEach(Load.Kind.WRITE, Load.Accounts.MILLION));
+      System.out.printf(
+          "%s: created a million accounts, %.0f per second%n", backend, created.perSecond());
+    }
+    warmUp(trial);
+    measureWindows(trial, report);
+    if (backend == Backend.POSTGRES) {
+      trial.addStandby();
+      measureWindows(trial, report);
+    }
+    if (cases.contains(Case.OVERLOAD)) {
+      var rate = (int) (2 * report.bestWrites(trial.system()));
+      System.out.printf("%s: %d writes arrive per second%n", trial.system(), rate);
+      report.add(trial.measure(Case.OVERLOAD, Case.OVERLOAD.load.atRate(rate)));
+    }
+  }
+
+  private List<Case> windowed() {
+    return cases.stream().filter(Case::hasWindows).toList();
+  }
+
+  /** Runs the first case for most of the time, and the others briefly, so that all are compiled. */
+  private void warmUp(Trial trial) throws Exception {
+    var began = Instant.now();
+    while (!windowed().isEmpty() && secondsSince(began) < warmUp) {
+      for (var other : windowed().subList(1, windowed().size())) {
+        trial.measure(other, other.load.lasting(SETTLE_MILLIS));
+      }
+      var first = windowed().get(0);
+      var window = trial.measure(first, first.load.lasting(WARM_UP_SLICE_MILLIS));
+      System.out.printf(
+          "%s: warm-up for %d s, %.0f commands/s, compilers at %.0f %% of a core%s%n",
+          trial.system(),
+          secondsSince(began),
+          window.perSecond(),
+          window.compilers(),
+          window.failures().isEmpty() ? "" : ", " + window.failures());
+      if (window.compilers() <= WARM_COMPILERS) {
+        return;
+      }
+    }
+  }
+
+  /** The cases take turns, so that a slow period of the machine does not fall on one of them. */
+  private void measureWindows(Trial trial, Report report) throws Exception {
+    for (var round = 0; round < windows; round++) {
+      for (var measured : windowed()) {
+        report.add(trial.measure(measured, measured.load.lasting(seconds * 1000)));
+      }
+    }
+  }
+
+  private static long secondsSince(Instant began) {
+    return Duration.between(began, Instant.now()).toSeconds();
+  }
+}

@@ -1,0 +1,44 @@
+package io.pekkoraft.bench.application;
+
+/**
+ * The commands that all three nodes send together.
+ *
+ * @param inFlight the constant number of unanswered commands, unless there is a rate
+ * @param perSecond the fixed arrival rate, or 0
+ * @param millis the duration; 0 to visit each account once
+ */
+record Load(Kind kind, Accounts accounts, int inFlight, int perSecond, int millis) {
+  enum Kind {
+    WRITE,
+    READ
+  }
+
+  /** A set of accounts. The sets do not overlap. */
+  enum Accounts {
+    ONE(1),
+    TEN_THOUSAND(10_000),
+    MILLION(1_000_000);
+
+    final int count;
+
+    Accounts(int count) {
+      this.count = count;
+    }
+
+    String id(int number) {
+      return (char) ('a' + ordinal()) + Integer.toString(number);
+    }
+  }
+
+  static Load onceEach(Kind kind, Accounts accounts) {
+    return new Load(kind, accounts, 256, 0, 0);
+  }
+
+  Load lasting(int newMillis) {
+    return new Load(kind, accounts, inFlight, perSecond, newMillis);
+  }
+
+  Load atRate(int newPerSecond) {
+    return new Load(kind, accounts, 0, newPerSecond, millis);
+  }
+}
