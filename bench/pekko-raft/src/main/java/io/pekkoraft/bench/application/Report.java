@@ -15,7 +15,24 @@ import java.util.function.ToDoubleFunction;
 /** The windows in a directory of results, as a table and a plot. Further runs add to them. */
 final class Report {
   private static final int BAR_PITCH = 34;
-  private static final int MAX_BAR_WIDTH = 460;
+  private static final int MAX_BAR_WIDTH = 420;
+  private static final List<Case> PLOTTED =
+      List.of(Case.WRITES_16, Case.WRITES_256, Case.WRITES_2048, Case.READS_256);
+  private static final String SVG_HEAD =
+      """
+      <svg xmlns="http://www.w3.org/2000/svg" width="860" height="%d" font-family="sans-serif" font-size="14">
+      <rect width="100%%" height="100%%" fill="white"/>
+      <text x="12" y="24" font-weight="bold">Commands per second to 10 000 entities on three nodes (median and range)</text>
+      """;
+  private static final String SVG_BAR =
+      """
+      <g transform="translate(360 %d)">
+      <text x="-10" y="17" text-anchor="end">%s</text>
+      <rect width="%.0f" height="24" fill="%s"/>
+      <path d="M%.0f 12H%.0f" stroke="black"/>
+      <text x="%.0f" y="17">%s</text>
+      </g>
+      """;
 
   private final ObjectMapper json = new ObjectMapper();
   private final Path file;
@@ -65,7 +82,7 @@ final class Report {
       systems(measured).forEach(system -> table.append(row(of(system, measured))));
     }
     Files.writeString(file.resolveSibling("results.md"), table);
-    Files.writeString(file.resolveSibling("writes.svg"), plot(Case.WRITES_256));
+    Files.writeString(file.resolveSibling("throughput.svg"), plot());
     return table.toString();
   }
 
@@ -113,42 +130,29 @@ final class Report {
         failures.isEmpty() ? "0" : failures);
   }
 
-  /** A bar for each system's median, with a line from its lowest to its highest window. */
-  private String plot(Case measured) {
-    var systems = systems(measured);
+  /** A bar for each median, with a line from the lowest to the highest window. */
+  private String plot() {
+    var bars =
+        PLOTTED.stream()
+            .flatMap(measured -> systems(measured).stream().map(system -> of(system, measured)))
+            .toList();
     var scale =
         MAX_BAR_WIDTH
-            / windows.stream()
-                .filter(window -> window.measured() == measured)
-                .mapToDouble(Window::perSecond)
-                .max()
-                .orElse(1);
-    var svg =
-        new StringBuilder(
-            format(
-                """
-                <svg xmlns="http://www.w3.org/2000/svg" width="860" height="%d" font-family="sans-serif" font-size="14">
-                <rect width="100%%" height="100%%" fill="white"/>
-                <text x="12" y="24" font-weight="bold">Writes per second to 10 000 entities on three nodes, 256 in flight (median and range)</text>
-                """,
-                50 + BAR_PITCH * systems.size()));
-    for (var i = 0; i < systems.size(); i++) {
-      var system = systems.get(i);
-      var rate = spread(of(system, measured), Window::perSecond);
+            / bars.stream().flatMap(List::stream).mapToDouble(Window::perSecond).max().orElse(1);
+    var svg = new StringBuilder(format(SVG_HEAD, 50 + BAR_PITCH * bars.size()));
+    for (var i = 0; i < bars.size(); i++) {
+      var first = bars.get(i).get(0);
+      var rate = spread(bars.get(i), Window::perSecond);
+      var inFlight =
+          first.measured().load.inFlight()
+              + (first.measured().load.kind() == Load.Kind.READ ? " reads" : " writes");
       svg.append(
           format(
-              """
-              <g transform="translate(320 %d)">
-              <text x="-10" y="17" text-anchor="end">%s</text>
-              <rect width="%.0f" height="24" fill="%s"/>
-              <path d="M%.0f 12H%.0f" stroke="black"/>
-              <text x="%.0f" y="17">%s</text>
-              </g>
-              """,
+              SVG_BAR,
               42 + BAR_PITCH * i,
-              label(system),
+              label(first.system()) + ", " + inFlight + " in flight",
               rate.median() * scale,
-              system.startsWith("raft") ? "#56B4E9" : "#BBBBBB",
+              first.system().startsWith("raft") ? "#56B4E9" : "#BBBBBB",
               rate.lowest() * scale,
               rate.highest() * scale,
               rate.highest() * scale + 8,
@@ -159,11 +163,11 @@ final class Report {
 
   private static String label(String system) {
     return switch (system) {
-      case "raft-entity" -> "RaftEntity, 3 copies";
-      case "raft-journal" -> "Cluster Sharding, Pekko Raft, 3 copies";
-      case "postgres" -> "Cluster Sharding, PostgreSQL, 1 copy";
-      case "postgres-standby" -> "Cluster Sharding, PostgreSQL, 2 copies";
-      case "no-journal" -> "Cluster Sharding, nothing stored";
+      case "raft-entity" -> "RaftEntity";
+      case "raft-journal" -> "replicated journal";
+      case "postgres" -> "PostgreSQL";
+      case "postgres-standby" -> "PostgreSQL with standby";
+      case "no-journal" -> "no journal";
       default -> system;
     };
   }
