@@ -112,7 +112,6 @@ final class MigrateCommand {
     @Option(
         names = "--url",
         paramLabel = "JDBC-URL",
-        defaultValue = "${env:PEKKO_RAFT_JDBC_URL}",
         description = "The database. With a password, prefer the variable PEKKO_RAFT_JDBC_URL.")
     private String url;
 
@@ -147,6 +146,9 @@ final class MigrateCommand {
 
     @Override
     public void run() {
+      if (url == null) { // As the option's default value, each $$ in a password would become $.
+        url = System.getenv("PEKKO_RAFT_JDBC_URL");
+      }
       if (url == null || !url.startsWith("jdbc:postgresql:")) {
         throw new CommandException(
             ExitCode.USAGE,

@@ -12,10 +12,15 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.logging.Level;
+import java.util.logging.Logger;
 import org.apache.pekko.Done;
 
 /** Runs statements, on as many connections as there are concurrent callers. Thread-safe. */
 public final class Database implements AutoCloseable {
+  /** The driver logs a URL that it can't parse, with its password. The field keeps the level. */
+  private static final Logger DRIVER_LOG = Logger.getLogger("org.postgresql");
+
   private final String url;
   private final Queue<Connection> idle = new ConcurrentLinkedQueue<>();
 
@@ -25,6 +30,7 @@ public final class Database implements AutoCloseable {
 
   public Database(String url) {
     this.url = url;
+    DRIVER_LOG.setLevel(Level.OFF);
   }
 
   <T> List<T> query(String sql, SqlFunction<ResultSet, T> readRow, Object... parameters) {

@@ -4,6 +4,7 @@ import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import com.typesafe.config.ConfigResolveOptions;
 import io.pekkoraft.internal.persistence.OffsetSerializer;
+import io.pekkoraft.tls.ArteryTls;
 import java.util.List;
 import org.apache.pekko.actor.AddressFromURIString;
 import org.apache.pekko.actor.typed.ActorSystem;
@@ -29,24 +30,29 @@ public record MigrationNode(ActorSystem<Void> system) implements AutoCloseable {
    * @throws IllegalArgumentException if they are for a cluster without seed nodes
    */
   public static MigrationNode start(Config application) {
+    var config = settingsFor(application);
+    var name = isCluster(config) ? systemName(config.getStringList(SEED_NODES)) : "migration";
+    return new MigrationNode(ActorSystem.create(Behaviors.empty(), name, config));
+  }
+
+  static Config settingsFor(Config application) {
     var given =
         application
             .withFallback(ConfigFactory.defaultReferenceUnresolved())
             .resolve(ConfigResolveOptions.defaults().setAllowUnresolved(true));
     var config = ConfigFactory.parseResources("pekko-raft-persistence.conf");
-    var name = "migration";
-    if (given.getString(PROVIDER).contains("cluster")) {
+    if (isCluster(given)) {
       config = config.withFallback(ConfigFactory.parseResources("pekko-raft-cluster.conf"));
-      name = systemName(given.getStringList(SEED_NODES));
     }
     for (var path : ADOPTED_SETTINGS) {
       config = given.withOnlyPath(path).withoutPath(METRICS_CLASS).withFallback(config);
     }
-    return new MigrationNode(
-        ActorSystem.create(
-            Behaviors.empty(),
-            name,
-            config.withFallback(ConfigFactory.defaultReferenceUnresolved()).resolve()));
+    return ArteryTls.configure(
+        config.withFallback(ConfigFactory.defaultReferenceUnresolved()).resolve());
+  }
+
+  private static boolean isCluster(Config config) {
+    return config.getString(PROVIDER).contains("cluster");
   }
 
   private static String systemName(List<String> seedNodes) {
