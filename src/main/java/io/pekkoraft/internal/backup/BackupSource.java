@@ -5,7 +5,10 @@ import io.pekkoraft.PeerId;
 import io.pekkoraft.internal.placement.Placement;
 import io.pekkoraft.internal.placement.plan.PlacementTable;
 import io.pekkoraft.internal.runtime.SnapshotExports;
+import io.pekkoraft.internal.store.kv.KeyValueStore;
 import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
@@ -51,7 +54,9 @@ final class BackupSource implements AutoCloseable {
     if (entities.isPresent()) {
       names.remove(PlacementTable.GROUP);
       entities.get().groups().forEach(group -> names.remove(group.admin().name()));
-    } else if (names.isEmpty() || names.contains(PlacementTable.GROUP)) {
+    } else if (names.contains(PlacementTable.GROUP) || hasStateStore(system)) {
+      throw new IllegalStateException("This node has entities, but has not started them yet.");
+    } else if (names.isEmpty()) {
       throw new IllegalStateException("This node has not started any entities or groups yet.");
     }
     var plainGroups = new ArrayList<BackupManifest.PlainGroup>();
@@ -73,6 +78,11 @@ final class BackupSource implements AutoCloseable {
             entities.map(EntityData::replicas).orElse(0),
             entities.isPresent() && Placement.isClusterNode(system),
             plainGroups);
+  }
+
+  private static boolean hasStateStore(ActorSystem<?> system) {
+    var directory = system.settings().config().getString("pekko-raft.journal.dir");
+    return Files.isDirectory(Path.of(directory, KeyValueStore.DIRECTORY));
   }
 
   /** Before it is placed, this node may be configured for fewer groups than the cluster has. */

@@ -15,7 +15,7 @@ import java.nio.ByteBuffer;
  *
  * <pre>
  *   stream := WAITING*, MANIFEST, (DATA*, END_OF_FILE) for each file of the manifest
- *   frame  := kind (1 byte), length (4 bytes), CRC-32C (4 bytes), content
+ *   frame  := kind (1 byte), length (4 bytes), CRC-32C of kind and content (4 bytes), content
  * </pre>
  *
  * <p>{@code FAILURE} may take the place of any frame, and ends the stream.
@@ -42,9 +42,19 @@ record Frame(Kind kind, Bytes content) {
 
   ByteBuffer encode() {
     var buffer = ByteBuffer.allocate(HEADER_BYTES + content.size());
-    buffer.put((byte) kind.ordinal()).putInt(content.size()).putInt(Checksum.of(content));
+    buffer
+        .put((byte) kind.ordinal())
+        .putInt(content.size())
+        .putInt(checksum(kind.ordinal(), content));
     content.copyTo(buffer);
     return buffer.flip();
+  }
+
+  private static int checksum(int kind, Bytes content) {
+    return new Checksum()
+        .add(new byte[] {(byte) kind}, 0, 1)
+        .add(content.array(), content.offset(), content.size())
+        .value();
   }
 
   /**
@@ -59,7 +69,7 @@ record Frame(Kind kind, Bytes content) {
       if (content.size() < length) {
         throw new EOFException();
       }
-      if (kind >= Kind.values().length || Checksum.of(content) != checksum) {
+      if (kind >= Kind.values().length || checksum(kind, content) != checksum) {
         throw new IOException("a checksum is wrong");
       }
       if (kind == Kind.FAILURE.ordinal()) {

@@ -46,9 +46,9 @@ class BackupWriterTest {
       "a stream that ends early or has a wrong byte fails the backup, which leaves no files")
   void brokenStream() {
     var whole = stream(20);
-    for (var at = 0; at < whole.length; at += 7) {
+    for (var at = 0; at < whole.length; at++) {
       var damaged = whole.clone();
-      damaged[at] ^= 0x10;
+      damaged[at] ^= 1;
       for (var broken : List.of(Arrays.copyOf(whole, at), damaged)) {
         assertThatThrownBy(() -> write(broken)).hasMessageContaining("broke off");
         assertThat(directory).isEmptyDirectory();

@@ -3,6 +3,7 @@ package io.pekkoraft.internal.backup;
 import static io.pekkoraft.Futures.await;
 import static io.pekkoraft.Futures.awaitValue;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.FreePorts;
@@ -11,7 +12,9 @@ import io.pekkoraft.RaftSettings;
 import io.pekkoraft.SumMachine;
 import io.pekkoraft.backup.RestoreTarget;
 import io.pekkoraft.backup.javadsl.Backups;
+import io.pekkoraft.internal.store.kv.KeyValueStore;
 import io.pekkoraft.javadsl.RaftGroup;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -88,5 +91,15 @@ class PlainGroupBackupTest {
     assertThat(await(restored.propose(new SumMachine.Add(4)))).isEqualTo(7);
     assertThat(awaitValue(() -> await(restored.admin().status()).values(), all -> all.size() == 3))
         .noneMatch(status -> status.groupId().equals(leader.groupId()));
+  }
+
+  @Test
+  @DisplayName("a node that has stored entities, but has only started a plain group, refuses")
+  void entitiesNotStarted() throws Exception {
+    await(start("a").get(0).propose(new SumMachine.Add(1)));
+    Files.createDirectory(directory.resolve("a").resolve(KeyValueStore.DIRECTORY));
+
+    assertThatThrownBy(() -> await(Backups.get(systems.get(0)).create(directory.resolve("backup"))))
+        .hasMessageContaining("has entities, but has not started them");
   }
 }
