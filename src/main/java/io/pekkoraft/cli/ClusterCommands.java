@@ -168,7 +168,9 @@ final class ClusterCommands {
               .json();
       explanations.add(explanation);
       addProblems(group, explanation, groupsByProblem);
-      if (!explanation.path("progressing").asBoolean()) {
+      // A leader notices the loss of its quorum later than the cluster's status does.
+      if (!explanation.path("progressing").asBoolean()
+          || group.path("state").asText().equals("unavailable")) {
         stuck.add(group);
       }
     }
