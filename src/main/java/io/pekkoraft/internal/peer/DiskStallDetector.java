@@ -13,6 +13,9 @@ import java.time.Duration;
 public final class DiskStallDetector {
   private static final SelfMessage CHECK = new SelfMessage.CheckDisk();
 
+  /** A write and its confirmation wait for a thread this many times, a timer only once. */
+  private static final int QUEUES_PER_WRITE = 6;
+
   private final PeerContext context;
   private final PeerState state;
   private final StoreWriter store;
@@ -21,8 +24,8 @@ public final class DiskStallDetector {
   private boolean isTimerRunning;
   private boolean isStalled;
 
-  /** Whether the current write has been given more time because the timer was late. */
-  private boolean isExtended;
+  /** The further time that the current write has been given because the timer was late. */
+  private long extensionNanos;
 
   DiskStallDetector(PeerContext context, PeerState state, StoreWriter store) {
     this.context = context;
@@ -57,8 +60,8 @@ public final class DiskStallDetector {
   }
 
   /**
-   * Handles the timer's message. If the timer is late, the disk's confirmation may still be in the
-   * peer's mailbox, so the peer checks again later. It does so once for each write, because the
+   * Handles the timer's message. If the timer is late, the write may be waiting for a thread rather
+   * than for the disk, so the peer checks again later. It does so once for each write, because the
    * next timer may be late as well.
    *
    * @return whether the disk has just been found to be stalled
@@ -69,11 +72,11 @@ public final class DiskStallDetector {
     if (!store.isWriting() || isStalled) {
       return false;
     }
-    var remainingNanos = timeoutNanos - writingFor().toNanos();
-    if (remainingNanos <= 0 && !isExtended) {
-      isExtended = true;
-      remainingNanos = timerDelayNanos;
+    var overdueNanos = writingFor().toNanos() - timeoutNanos;
+    if (overdueNanos >= 0 && extensionNanos == 0) {
+      extensionNanos = QUEUES_PER_WRITE * timerDelayNanos;
     }
+    var remainingNanos = extensionNanos - overdueNanos;
     if (remainingNanos > 0) {
       scheduleCheck(remainingNanos);
       return false;
@@ -84,7 +87,7 @@ public final class DiskStallDetector {
   }
 
   public void writeConfirmed() {
-    isExtended = false;
+    extensionNanos = 0;
     if (isStalled) {
       isStalled = false;
       context.publish(new RaftEvent.DiskRecovered(state.group(), state.id(), writingFor()));

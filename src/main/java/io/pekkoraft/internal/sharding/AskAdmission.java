@@ -3,13 +3,14 @@ package io.pekkoraft.internal.sharding;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.OptionalLong;
 
 /**
  * Admission control for the asks of one node to one group. Without it, an overloaded cluster would
  * spend its time on commands whose senders have given up. Thread-safe.
  *
- * <p>An ask may wait for a quarter of its timeout. It is refused if a backlog has lasted that long,
- * and if the asks before it would take longer at their recent rate (Little's law). So a burst is
+ * <p>An ask is refused if a backlog has lasted for a quarter of its timeout, and if the asks before
+ * it would take more than a tenth of its timeout at their recent rate (Little's law). So a burst is
  * admitted, and a standing queue is cut, as in CoDel (Nichols and Jacobson, 2012).
  */
 public final class AskAdmission {
@@ -19,7 +20,8 @@ public final class AskAdmission {
    */
   static final int BACKLOG_ENTITIES = 32;
 
-  private static final int TIMEOUT_PER_WAIT = 4;
+  private static final int TIMEOUT_PER_BURST = 4;
+  private static final int TIMEOUT_PER_WAIT = 10;
 
   /** The rate is measured over one to two of these periods. */
   private static final long PERIOD_NANOS = Duration.ofSeconds(1).toNanos();
@@ -28,6 +30,7 @@ public final class AskAdmission {
   private long unanswered;
   private long ended;
   private long backlogSince;
+  private OptionalLong lastRefusal = OptionalLong.empty();
   private Sample older = new Sample(0, 0);
   private Sample newer = older;
 
@@ -40,12 +43,17 @@ public final class AskAdmission {
    * @param now a monotonic clock, in nanoseconds
    */
   public synchronized boolean tryAdmit(String persistenceId, Duration timeout, long now) {
-    if (unansweredById.size() < BACKLOG_ENTITIES) {
+    if (unansweredById.size() >= BACKLOG_ENTITIES) {
+      if (wouldWaitLongerThan(timeout.toNanos() / TIMEOUT_PER_WAIT, now)
+          && now - backlogSince > timeout.toNanos() / TIMEOUT_PER_BURST) {
+        lastRefusal = OptionalLong.of(now);
+        return false;
+      }
+    } else if (lastRefusal.isEmpty() || now - lastRefusal.getAsLong() > PERIOD_NANOS) {
+      // A queue that is short only because of refusals does not end the backlog.
       backlogSince = now;
       newer = new Sample(now, ended);
       older = newer;
-    } else if (wouldWaitLongerThan(timeout.toNanos() / TIMEOUT_PER_WAIT, now)) {
-      return false;
     }
     unansweredById.merge(persistenceId, 1, Integer::sum);
     unanswered++;
@@ -57,9 +65,8 @@ public final class AskAdmission {
       older = newer;
       newer = new Sample(now, ended);
     }
-    return now - backlogSince > maxNanos
-        && (double) unanswered * (now - older.nanos())
-            > (double) maxNanos * (ended - older.ended());
+    return (double) unanswered * (now - older.nanos())
+        > (double) maxNanos * (ended - older.ended());
   }
 
   /** Called once for each admitted ask, whatever its outcome. */

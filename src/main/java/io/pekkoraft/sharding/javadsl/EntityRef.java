@@ -57,7 +57,7 @@ public interface EntityRef<Command> extends RecipientRef<Command> {
    *
    * @param message creates the command from the actor reference to which the entity must reply
    * @param timeout how long to wait for the reply. An overloaded cluster refuses the command at
-   *     once if it would wait for more than a quarter of this time
+   *     once if it would wait for more than a tenth of this time
    * @return the reply. The future fails with a {@link RaftException}, whose type tells whether the
    *     command took effect, or with a {@link TimeoutException} if processing of the command has
    *     begun and its outcome is unknown

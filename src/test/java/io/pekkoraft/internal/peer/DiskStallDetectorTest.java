@@ -116,6 +116,19 @@ class DiskStallDetectorTest {
   }
 
   @Test
+  @DisplayName("a peer whose threads are overloaded does not blame its disk")
+  void overloadedThreads() {
+    var leader = given().replicatingLeader();
+    leader.diskStalls();
+    leader.receivesProposal("x");
+
+    checksDiskAfter(leader, Duration.ofMillis(1300));
+    checksDiskAfter(leader, Duration.ofMillis(1200));
+
+    assertThat(leader.events(DiskStalled.class)).isEmpty();
+  }
+
+  @Test
   @DisplayName("a late timer postpones the report only once, even if every timer is late")
   void lateTimers() {
     var leader = given().replicatingLeader();

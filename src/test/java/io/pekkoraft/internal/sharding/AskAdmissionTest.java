@@ -24,11 +24,26 @@ class AskAdmissionTest {
 
   @Test
   void atTwiceTheCapacityTheGroupStaysBusyAndNoAskNearsItsTimeout() {
-    run(60_000, 2, number -> "e" + number);
+    run(5_000, 2, number -> "e" + number);
+    assertThat(longestWaitMillis).isBetween(900L, 1_100L);
+    longestWaitMillis = 0;
+    run(55_000, 2, number -> "e" + number);
 
     assertThat(answered).isEqualTo(60_000);
     assertThat(refused).isGreaterThan(58_000);
-    assertThat(longestWaitMillis).isBetween(900L, 1_100L);
+    assertThat(longestWaitMillis).isBetween(350L, 450L);
+  }
+
+  @Test
+  void aBriefLullInAnOverloadAdmitsNoFurtherBurst() {
+    run(10_000, 2, number -> "e" + number);
+    run(450, 0, number -> "");
+    assertThat(queue).isEmpty();
+    longestWaitMillis = 0;
+
+    run(5_000, 3, number -> "e" + number);
+
+    assertThat(longestWaitMillis).isLessThan(450);
   }
 
   @Test
