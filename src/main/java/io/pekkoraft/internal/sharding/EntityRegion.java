@@ -380,7 +380,7 @@ public final class EntityRegion extends AbstractBehavior<EntityRegion.Message> {
 
   private void buffer(GroupRoute group, CommandDelivery delivery, SendResult reason) {
     delivery.waitsFor(
-        reason == SendResult.WAIT_FOR_LEADER
+        reason == SendResult.WAIT_FOR_LEADER || !group.hasLeader()
             ? DeliveryState.WAITS_FOR_LEADER
             : DeliveryState.WAITS_FOR_EARLIER);
     if (!commandBuffer.add(group.number(), delivery)) {

@@ -591,6 +591,26 @@ class EntityRegionTest {
   }
 
   @Test
+  @DisplayName("a command that a leader without a quorum has returned times out with NotLeader")
+  void timeoutAfterLossOfQuorum() throws Exception {
+    becomeLeader(1);
+    route("old", Duration.ofSeconds(20));
+    var old = nextDelivery();
+    router.disconnect(R2, R3);
+
+    var steppedDown =
+        new RoleChanged(prefix(regionCount) + 0, R1, Role.FOLLOWER, Term.of(1), Optional.empty());
+    kit.system().eventStream().tell(new EventStream.Publish<>(steppedDown));
+    assertThat(processor.receiveMessage()).isInstanceOf(GroupProcessor.LeadershipLost.class);
+    region.tell(new EntityRegion.CommandsReturned(0, Set.of("a")));
+    region.tell(new EntityRegion.Route(old));
+    region.tell(new EntityRegion.Released(0, "a"));
+    requireNothingSent();
+
+    assertThat(old.cancel()).containsInstanceOf(NotLeader.class);
+  }
+
+  @Test
   @DisplayName("a command that times out after it was sent fails with OutcomeUnknown")
   void timeoutAfterSending() throws Exception {
     route("lost", Duration.ofSeconds(10));
