@@ -102,10 +102,10 @@ final class BackupCommand {
     backup.plainGroups().forEach(group -> parts.add("group " + group));
     return String.format(
         Locale.ROOT,
-        "%s as of %s, %.1f MiB",
+        "%s as of %s, %s",
         String.join(", ", parts),
         backup.time().truncatedTo(ChronoUnit.SECONDS),
-        (double) backup.bytes() / MIB);
+        ClusterCommands.bytes(backup.bytes()));
   }
 
   private static String count(int number, String noun) {

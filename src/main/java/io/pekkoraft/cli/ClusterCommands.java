@@ -47,6 +47,9 @@ final class ClusterCommands {
     if (atRisk.size() > MAX_GROUPS_AT_RISK) {
       ctl.println("`ctl groups` lists " + (atRisk.size() - MAX_GROUPS_AT_RISK) + " more.");
     }
+    if (atRisk.stream().anyMatch(ClusterCommands::isUnavailableEntityGroup)) {
+      ctl.println(RecoverCommand.ADVICE);
+    }
     if (!cluster.path("moves").isEmpty()) {
       printSection(ctl, PlacementCommands.moves(cluster.path("moves")));
     }
@@ -58,6 +61,10 @@ final class ClusterCommands {
       ctl.println("Moves are paused. Continue with `ctl placement resume`.");
     }
     ctl.println("Last backup: " + backup(cluster.path("lastBackup")) + ".");
+  }
+
+  private static boolean isUnavailableEntityGroup(JsonNode group) {
+    return group.path("state").asText().equals("unavailable") && group.path("placed").asBoolean();
   }
 
   private static void printSection(CtlCommand ctl, Table table) {
@@ -136,10 +143,12 @@ final class ClusterCommands {
   }
 
   private static String bytes(JsonNode count) {
-    if (!count.isNumber()) {
-      return "";
-    }
-    var value = count.asDouble();
+    return count.isNumber() ? bytes(count.asLong()) : "";
+  }
+
+  /** As in {@code 1.5 MiB}. */
+  static String bytes(long count) {
+    double value = count;
     var unit = 0;
     for (; value >= 1024 && unit < BYTE_UNITS.size() - 1; unit++) {
       value /= 1024;

@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import io.pekkoraft.internal.placement.plan.PlacementTable;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -59,6 +60,8 @@ final class RecoverCommand extends CtlCommand.Subcommand {
     }
     var table = new Table("GROUP", "CONTINUES ON", "MAY LOSE");
     plan.path("groups")
+        .valueStream()
+        .sorted(Comparator.comparing(group -> group.path("group").asText().length()))
         .forEach(
             group ->
                 table.row(group.path("group").asText(), group.path("node").asText(), loss(group)));

@@ -208,7 +208,18 @@ public final class ClusterPlacement implements Placement {
 
   private Optional<ReadinessProblem> unreachableGroupProblem() {
     return QuorumCondition.problem(
-        IntStream.range(0, entities.groups()).mapToObj(this::peers).toList(), this::isReachable);
+        IntStream.range(0, entities.groups()).mapToObj(this::peers).toList(),
+        this::isReachable,
+        this::nodeName);
+  }
+
+  private String nodeName(PeerId peer) {
+    return placementView.table().stream()
+        .flatMap(table -> table.stores().entrySet().stream())
+        .filter(store -> PlacementTable.peerOn(store.getKey()).equals(peer))
+        .map(store -> store.getValue().node())
+        .findAny()
+        .orElse(peer.value());
   }
 
   private boolean isReachable(PeerId peer) {

@@ -4,6 +4,7 @@ import io.pekkoraft.PeerId;
 import io.pekkoraft.health.ReadinessProblem;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Function;
 import java.util.function.Predicate;
 
 /**
@@ -21,7 +22,7 @@ final class QuorumCondition {
    * @param isReachable whether a peer runs on this node, or its node answers
    */
   static Optional<ReadinessProblem> problem(
-      List<List<PeerId>> groups, Predicate<PeerId> isReachable) {
+      List<List<PeerId>> groups, Predicate<PeerId> isReachable, Function<PeerId, String> nodeName) {
     var unavailable = groups.stream().filter(peers -> !isMajority(peers, isReachable)).count();
     var stores = groups.stream().flatMap(List::stream).distinct().sorted().toList();
     if (unavailable == 0 || unavailable < groups.size() && isMajority(stores, isReachable)) {
@@ -33,8 +34,8 @@ final class QuorumCondition {
                 + unavailable
                 + " of the "
                 + groups.size()
-                + " entity groups. Check the nodes of the peers "
-                + stores.stream().filter(isReachable.negate()).toList()
+                + " entity groups. Check the nodes "
+                + stores.stream().filter(isReachable.negate()).map(nodeName).toList()
                 + ", and the network."));
   }
 

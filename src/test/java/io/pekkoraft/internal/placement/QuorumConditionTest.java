@@ -14,7 +14,8 @@ class QuorumConditionTest {
         Stream.of(groups)
             .map(group -> Stream.of(group.split("")).map(PeerId::of).toList())
             .toList();
-    return QuorumCondition.problem(peers, peer -> reachable.contains(peer.value())).isEmpty();
+    return QuorumCondition.problem(peers, peer -> reachable.contains(peer.value()), PeerId::value)
+        .isEmpty();
   }
 
   @Test
