@@ -186,14 +186,16 @@ final class Host {
     start();
   }
 
-  /** Restarts the node, and reports the time until it has accepted a write. */
+  /** Restarts the node three times, and reports each time until it has accepted a write. */
   void measureRestart(String kind, Callable<Boolean> write) throws Exception {
-    kill();
-    var began = System.nanoTime();
-    start();
-    awaitUntil(() -> get("/health/alive").status() != 0 && write.call());
-    Network.report(
-        "a restarted node with %s answers after %.1f s", kind, Network.secondsSince(began));
+    for (var round = 0; round < 3; round++) {
+      kill();
+      var began = System.nanoTime();
+      start();
+      awaitUntil(() -> get("/health/alive").status() != 0 && write.call());
+      Network.report(
+          "a restarted node with %s answers after %.1f s", kind, Network.secondsSince(began));
+    }
   }
 
   void signal(String name) {

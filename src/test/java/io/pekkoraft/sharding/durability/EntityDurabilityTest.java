@@ -15,6 +15,7 @@ import java.util.Objects;
 import java.util.Random;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -153,6 +154,8 @@ class EntityDurabilityTest {
       var load =
           startLoad(
               () -> {
+                // An unlimited load would leave a restarting node too little of two cores.
+                new CompletableFuture<>().completeOnTimeout(null, 10, TimeUnit.MILLISECONDS).join();
                 var number = sent.getAndIncrement();
                 client.write(number / (active * writesPerLedger) * active + number % active);
               });
@@ -161,6 +164,9 @@ class EntityDurabilityTest {
       for (var kills = 1; kills <= Integer.getInteger("durability.projection-kills"); kills++) {
         var due = loadBegan + Duration.ofSeconds(20L * kills).toNanos();
         Futures.awaitUntil(() -> System.nanoTime() - due >= 0);
+        assertThat(Duration.ofNanos(System.nanoTime() - due))
+            .as("the delay of kill %d behind its schedule", kills)
+            .isLessThan(Duration.ofSeconds(20));
         var victim = random.nextInt(3);
         kill(victim);
         report(
