@@ -11,6 +11,7 @@ import io.pekkoraft.backup.RestoreTarget;
 import io.pekkoraft.backup.javadsl.Backups;
 import io.pekkoraft.internal.sharding.Account.Balance;
 import io.pekkoraft.internal.transport.node.RaftNode;
+import io.pekkoraft.internal.util.RaftDispatchers;
 import io.pekkoraft.internal.util.Slices;
 import io.pekkoraft.sharding.PlacementStatus;
 import io.pekkoraft.sharding.javadsl.RaftSharding;
@@ -25,6 +26,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import org.apache.pekko.Done;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
@@ -123,6 +125,16 @@ class BackupOverNodesTest {
     nodes.close();
   }
 
+  /** Delays the views of one node. Otherwise all views are taken within the time of one write. */
+  private void stall(String node, int millis) {
+    var system = nodes.system(node);
+    var threads = "pekko-raft.blocking-dispatcher.thread-pool-executor.fixed-pool-size";
+    var end = new CompletableFuture<>().completeOnTimeout(null, millis, TimeUnit.MILLISECONDS);
+    for (var i = 0; i < system.settings().config().getInt(threads); i++) {
+      RaftDispatchers.blocking(system).execute(end::join);
+    }
+  }
+
   private Path backup(int number) {
     return directory.resolve("backup-" + number);
   }
@@ -174,6 +186,8 @@ class BackupOverNodesTest {
       }
       clients.forEach(client -> counts.putAll(client.counts));
       acknowledged.add(counts);
+      // A short stall is within the pause of the writers, a long one outlasts it.
+      stall(NODES.get((number + 1) % 3), number % 2 == 0 ? 300 : 1200);
       await(Backups.get(nodes.system(NODES.get(number % 3))).create(backup(number)));
     }
     clients.forEach(client -> client.isStopped = true);
