@@ -82,6 +82,8 @@ public record ResourceUsage(
   private static long sumOfThreads(long pid, ToLongFunction<Path> value) {
     try (var threads = Files.list(Path.of("/proc/" + pid + "/task"))) {
       return threads.mapToLong(value).sum();
+    } catch (NoSuchFileException ended) {
+      return 0; // PostgreSQL's workers come and go.
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
