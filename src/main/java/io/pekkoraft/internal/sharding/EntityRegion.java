@@ -122,7 +122,7 @@ public final class EntityRegion extends AbstractBehavior<EntityRegion.Message> {
   record RemoteOutcome(
       int group,
       PeerId receiver,
-      long stream,
+      CommandStream stream,
       CommandDelivery delivery,
       StatusReply<byte[]> status,
       Throwable failure)

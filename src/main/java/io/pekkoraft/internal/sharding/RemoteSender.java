@@ -101,7 +101,7 @@ final class RemoteSender {
             (status, failure) ->
                 onOutcome.accept(
                     new RemoteOutcome(
-                        group.number(), receiver.get(), stream.id(), delivery, status, failure)));
+                        group.number(), receiver.get(), stream, delivery, status, failure)));
     return SendResult.DONE;
   }
 
@@ -114,12 +114,23 @@ final class RemoteSender {
   boolean finished(GroupRoute group, RemoteOutcome outcome) {
     inFlight--;
     inFlightCommands.finished(outcome.delivery().persistenceId());
-    if (!group.isCurrent(outcome.stream())) {
+    if (!group.hasLeader() && hasOpenedStream(outcome)) {
+      // Otherwise commands that take longer than the OPENING_TIMEOUT would never find a leader.
+      group.streamOpened(outcome.stream().id());
+    }
+    if (!group.isCurrent(outcome.stream().id())) {
       return false;
     }
     var previousLeader = group.leaderCache().known();
     updateLeader(group, outcome);
     return previousLeader.isEmpty() || !previousLeader.equals(group.leaderCache().known());
+  }
+
+  /** Such a stream has had no other command, so it can be continued without breaking the order. */
+  private static boolean hasOpenedStream(RemoteOutcome outcome) {
+    return outcome.stream().isFirstCommand()
+        && outcome.failure() == null
+        && outcome.status().isSuccess();
   }
 
   private void updateLeader(GroupRoute group, RemoteOutcome outcome) {

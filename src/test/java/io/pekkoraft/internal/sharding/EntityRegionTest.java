@@ -344,6 +344,23 @@ class EntityRegionTest {
   }
 
   @Test
+  @DisplayName("a slow command shows the leader, although the search has gone on meanwhile")
+  void slowCommandFindsLeader() throws Exception {
+    learnLeader(1, R2);
+    route("a", "slow", Duration.ofSeconds(20));
+    var slow = router.next();
+    route("b", "next probe", Duration.ofSeconds(20));
+    assertThat(router.next().to()).isEqualTo(R3);
+
+    slow.handled();
+    route("c", "later", Duration.ofSeconds(20));
+
+    var later = router.next();
+    assertThat(later.to()).isEqualTo(R2);
+    assertThat(later.stream()).isEqualTo(new CommandStream(slow.stream().id(), false));
+  }
+
+  @Test
   @DisplayName("a command that a former leader returns late is sent before later ones")
   void returnedLate() throws Exception {
     learnLeader(1, R2);
