@@ -6,12 +6,13 @@ import java.util.Map;
 import java.util.OptionalLong;
 
 /**
- * Admission control for the asks of one node to one group. Without it, an overloaded cluster would
- * spend its time on commands whose senders have given up. Thread-safe.
+ * Admission control for the asks of one node to one entity type in one group. Without it, an
+ * overloaded cluster would spend its time on commands whose senders have given up. Thread-safe.
  *
- * <p>An ask is refused if a backlog has lasted for a quarter of its timeout, and if the asks before
- * it would take more than a tenth of its timeout at their recent rate (Little's law). So a burst is
- * admitted, and a standing queue is cut, as in CoDel (Nichols and Jacobson, 2012).
+ * <p>Refusals begin when a backlog has lasted for a quarter of an ask's timeout, and the earlier
+ * asks would take another quarter at their recent rate (Little's law). They then keep the wait at a
+ * tenth of the timeout. So a burst is admitted, and a standing queue is cut, as in CoDel (Nichols
+ * and Jacobson, 2012).
  */
 public final class AskAdmission {
   /**
@@ -43,13 +44,15 @@ public final class AskAdmission {
    * @param now a monotonic clock, in nanoseconds
    */
   public synchronized boolean tryAdmit(String persistenceId, Duration timeout, long now) {
+    var isRefusing = lastRefusal.isPresent() && now - lastRefusal.getAsLong() <= PERIOD_NANOS;
     if (unansweredById.size() >= BACKLOG_ENTITIES) {
-      if (wouldWaitLongerThan(timeout.toNanos() / TIMEOUT_PER_WAIT, now)
-          && now - backlogSince > timeout.toNanos() / TIMEOUT_PER_BURST) {
+      var burstNanos = timeout.toNanos() / TIMEOUT_PER_BURST;
+      if (wouldWaitLongerThan(isRefusing ? timeout.toNanos() / TIMEOUT_PER_WAIT : burstNanos, now)
+          && now - backlogSince > burstNanos) {
         lastRefusal = OptionalLong.of(now);
         return false;
       }
-    } else if (lastRefusal.isEmpty() || now - lastRefusal.getAsLong() > PERIOD_NANOS) {
+    } else if (!isRefusing) {
       // A queue that is short only because of refusals does not end the backlog.
       backlogSince = now;
       newer = new Sample(now, ended);

@@ -35,9 +35,11 @@ import io.pekkoraft.status.ClusterMonitor;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -74,7 +76,7 @@ public final class EntityGroups implements Extension {
   private final List<RaftGroup> groups;
   private final ActorRef<EntityRegion.Message> region;
   private final MessageBatcher<CommandDelivery> commands;
-  private final List<AskAdmission> admissions;
+  private final Map<String, List<AskAdmission>> admissionsByType = new ConcurrentHashMap<>();
   private final ToldCommands toldCommands;
   private final EntityTraffic traffic;
   private final EventClient client;
@@ -103,7 +105,6 @@ public final class EntityGroups implements Extension {
     this.region = spawnRegion(spawnProcessors(writers, settings));
     this.commands = EntityRegion.batcherFor(region);
     this.client = new EventRouter(system, placement, List.copyOf(writers));
-    this.admissions = Stream.generate(AskAdmission::new).limit(settings.groups()).toList();
     this.traffic = EntityTraffic.get(system);
     this.toldCommands = new ToldCommands(system);
     system.systemActorOf(LeadershipLog.create(names), "raft-leadership-log", RaftDispatchers.PEERS);
@@ -317,9 +318,11 @@ public final class EntityGroups implements Extension {
     return region;
   }
 
-  /** The admission control for this node's asks to the group of an entity. */
-  public AskAdmission admissionOf(String persistenceId) {
-    return admissions.get(Slices.groupOf(persistenceId, admissions.size()));
+  /** Each type has its own admission control, so that a slow type does not shut out the others. */
+  public AskAdmission admissionOf(String type, String persistenceId) {
+    return admissionsByType
+        .computeIfAbsent(type, absent -> groups.stream().map(group -> new AskAdmission()).toList())
+        .get(Slices.groupOf(persistenceId, groups.size()));
   }
 
   /** Sends a command to the leader of its group. The delivery's listener gets the outcome. */

@@ -52,7 +52,7 @@ record RegionEntityRef<Command>(
     var delivery = CommandDelivery.of(persistenceId, message.apply(replyTo), listener, timeout);
     var counters = groups.traffic().of(typeKey.name());
     var start = System.nanoTime();
-    var admission = groups.admissionOf(persistenceId);
+    var admission = groups.admissionOf(typeKey.name(), persistenceId);
     if (!admission.tryAdmit(persistenceId, timeout, start)) {
       counters.completed(start, true);
       return refusal();
@@ -85,8 +85,9 @@ record RegionEntityRef<Command>(
         new Overloaded(
             "The command to entity "
                 + persistenceId
-                + " was not started: its group gets more commands than it can handle within their"
-                + " timeouts. Send fewer at once, or allow a longer timeout.");
+                + " was not started: too many earlier commands to its group are unanswered. Send"
+                + " fewer at once, or allow a longer timeout. If none are answered, check the"
+                + " group's quorum with `pekko-raft ctl status`.");
     RaftDispatchers.clients(system).execute(() -> result.completeExceptionally(reason));
     return result;
   }

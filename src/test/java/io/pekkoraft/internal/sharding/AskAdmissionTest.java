@@ -65,6 +65,16 @@ class AskAdmissionTest {
   }
 
   @Test
+  void aBusyGroupThatKeepsUpAdmitsABurst() {
+    run(1, 100, number -> "e" + number);
+    run(10_000, 1, number -> "e" + number);
+
+    run(1, 800, number -> "e" + number);
+
+    assertThat(refused).isZero();
+  }
+
+  @Test
   void aFewEntitiesWithLongQueuesDoNotShutOutTheOthers() {
     run(10_000, 2, number -> "e" + number % (AskAdmission.BACKLOG_ENTITIES - 1));
 
