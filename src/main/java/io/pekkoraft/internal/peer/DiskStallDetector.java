@@ -78,7 +78,8 @@ public final class DiskStallDetector {
     }
     var remainingNanos = extensionNanos - overdueNanos;
     if (remainingNanos > 0) {
-      scheduleCheck(remainingNanos);
+      // The timer may outlast this write, and must then be on time for the next one.
+      scheduleCheck(Math.min(remainingNanos, timeoutNanos));
       return false;
     }
     isStalled = true;

@@ -129,6 +129,18 @@ class DiskStallDetectorTest {
   }
 
   @Test
+  @DisplayName("the further time for one write does not delay the check of the next write")
+  void extensionEndsWithItsWrite() {
+    var leader = given().replicatingLeader();
+    leader.diskStalls();
+    leader.receivesProposal("x");
+
+    checksDiskAfter(leader, Duration.ofSeconds(2));
+
+    assertThat(leader.timerDelays(new CheckDisk())).last().isEqualTo(Duration.ofSeconds(1));
+  }
+
+  @Test
   @DisplayName("a late timer postpones the report only once, even if every timer is late")
   void lateTimers() {
     var leader = given().replicatingLeader();
