@@ -71,7 +71,9 @@ final class MonitoringRoute extends AllDirectives {
             () ->
                 Problem.of(
                         StatusCodes.NOT_FOUND,
-                        "Metrics for Prometheus are disabled. Set pekko-raft.monitoring.metrics ="
+                        "Metrics for Prometheus are disabled. Add"
+                            + " io.micrometer:micrometer-registry-prometheus, and set"
+                            + " pekko-raft.monitoring.metrics ="
                             + " io.pekkoraft.metrics.MicrometerRaftMetrics and"
                             + " pekko-raft.metrics.registry = prometheus.")
                     .response());

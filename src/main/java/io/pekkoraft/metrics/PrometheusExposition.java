@@ -1,5 +1,6 @@
 package io.pekkoraft.metrics;
 
+import io.pekkoraft.internal.journal.FactorySetting;
 import java.util.Optional;
 import org.apache.pekko.actor.typed.ActorSystem;
 
@@ -15,14 +16,8 @@ public final class PrometheusExposition {
 
   /** The current metrics; empty if metrics are disabled or use Micrometer's global registry. */
   public static Optional<String> of(ActorSystem<?> system) {
-    var config = system.settings().config();
-    var isEnabled =
-        config
-                .getString("pekko-raft.monitoring.metrics")
-                .equals(MicrometerRaftMetrics.class.getName())
-            || config
-                .getString("pekko-raft.journal.metrics")
-                .equals(MicrometerJournalMetrics.class.getName());
-    return isEnabled ? MeterRegistration.get(system).scrape() : Optional.empty();
+    return FactorySetting.usesMicrometer(system)
+        ? MeterRegistration.get(system).scrape()
+        : Optional.empty();
   }
 }

@@ -79,6 +79,7 @@ class RaftManagementTest {
 
     await(RaftGroup.spawn(system, "kv", PeerId.setOf("p1"), KeyValue::new).admin().members());
     assertThat(Shell.run("ctl", "-e", url, "members").exits(0).out()).contains("p1");
+    assertThat(get(url + "/metrics").body()).contains("pekko_raft_");
 
     RaftSharding.get(system).groups();
     assertThat(post(url + "/raft/entities/list", SHOWS)).isEqualTo(200);

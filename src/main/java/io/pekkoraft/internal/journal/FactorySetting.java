@@ -1,15 +1,42 @@
 package io.pekkoraft.internal.journal;
 
+import java.util.Map;
 import java.util.Optional;
 import org.apache.pekko.actor.ClassicActorSystemProvider;
 import org.apache.pekko.actor.ExtendedActorSystem;
 
-/** Instantiates a class, such as a metrics factory, whose name is the value of a setting. */
+/** Instantiates a metrics factory, whose class name is the value of a setting. */
 public final class FactorySetting {
+  private static final String PROMETHEUS_REGISTRY =
+      "io.micrometer.prometheusmetrics.PrometheusMeterRegistry";
+  private static final Map<String, String> MICROMETER_FACTORIES =
+      Map.of(
+          "pekko-raft.monitoring.metrics", "io.pekkoraft.metrics.MicrometerRaftMetrics",
+          "pekko-raft.journal.metrics", "io.pekkoraft.metrics.MicrometerJournalMetrics");
+
   private FactorySetting() {}
 
+  /** Whether the peers or the journal record their metrics with Micrometer. */
+  public static boolean usesMicrometer(ClassicActorSystemProvider system) {
+    return MICROMETER_FACTORIES.keySet().stream()
+        .anyMatch(key -> className(system, key).equals(MICROMETER_FACTORIES.get(key)));
+  }
+
+  private static String className(ClassicActorSystemProvider system, String key) {
+    var classic = (ExtendedActorSystem) system.classicSystem();
+    var config = classic.settings().config();
+    var configured = config.getString(key);
+    if (!configured.equals("auto")) {
+      return configured;
+    }
+    var isServed = !config.getString("pekko-raft.http.port").equals("off");
+    return isServed && classic.dynamicAccess().classIsOnClasspath(PROMETHEUS_REGISTRY)
+        ? MICROMETER_FACTORIES.get(key)
+        : "";
+  }
+
   /**
-   * Returns a new instance of the configured class; empty if the setting is the empty string.
+   * Returns a new instance of the configured class; empty if the setting names none.
    *
    * @param key the path of the setting
    * @param type the interface that the class must implement
@@ -18,7 +45,7 @@ public final class FactorySetting {
    */
   public static <T> Optional<T> create(
       ClassicActorSystemProvider system, String key, Class<T> type) {
-    var className = system.classicSystem().settings().config().getString(key);
+    var className = className(system, key);
     if (className.isEmpty()) {
       return Optional.empty();
     }
