@@ -16,10 +16,12 @@ import org.jfree.chart.JFreeChart;
 import org.jfree.chart.StandardChartTheme;
 import org.jfree.chart.axis.LogAxis;
 import org.jfree.chart.axis.NumberAxis;
+import org.jfree.chart.labels.StandardCategoryItemLabelGenerator;
 import org.jfree.chart.plot.PlotOrientation;
 import org.jfree.chart.plot.XYPlot;
 import org.jfree.chart.renderer.category.StandardBarPainter;
 import org.jfree.chart.renderer.xy.XYLineAndShapeRenderer;
+import org.jfree.data.category.CategoryDataset;
 import org.jfree.data.category.DefaultCategoryDataset;
 import org.jfree.data.xy.XYSeries;
 import org.jfree.data.xy.XYSeriesCollection;
@@ -57,6 +59,19 @@ public final class Plots {
 
   private static void write(Path directory, Metric metric, JFreeChart chart) throws IOException {
     ChartUtils.saveChartAsPNG(directory.resolve(metric.fileName()).toFile(), chart, 900, 520);
+  }
+
+  /** Writes a PNG file with a group of bars for each column, and a color for each row. */
+  public static void writeBars(String title, CategoryDataset values, Path file) throws IOException {
+    var chart = styled(ChartFactory.createBarChart(title, null, null, values));
+    var renderer = chart.getCategoryPlot().getRenderer();
+    for (var i = 0; i < values.getRowCount(); i++) {
+      renderer.setSeriesPaint(i, new Color(COLORS[i % COLORS.length]));
+    }
+    renderer.setDefaultItemLabelGenerator(new StandardCategoryItemLabelGenerator());
+    renderer.setDefaultItemLabelsVisible(true);
+    chart.getCategoryPlot().getRangeAxis().setUpperMargin(0.1);
+    ChartUtils.saveChartAsPNG(file.toFile(), chart, 900, 420);
   }
 
   private JFreeChart lines(Metric metric, List<Workload> writes) {

@@ -107,11 +107,9 @@ public final class ApplicationBenchmark implements Callable<Integer> {
         Runtime.version(),
         SyncedWrite.medianMillis(data, 256, Duration.ofSeconds(1)),
         Report.header());
-    var isCorrect = true;
     for (var backend : backends) {
       try (var trial = new Trial(data, logs)) {
         run(backend, trial, report);
-        isCorrect &= backend == Backend.NO_JOURNAL || trial.audit();
         if (backend == Backend.RAFT_ENTITY || backend == Backend.RAFT_JOURNAL) {
           System.out.printf(
               "%s: an event takes %d bytes on each node%n", backend, trial.storedBytesPerEvent());
@@ -119,7 +117,7 @@ public final class ApplicationBenchmark implements Callable<Integer> {
       }
     }
     System.out.printf("%n%s%nWritten to %s%n", report.write(), output);
-    return isCorrect ? 0 : 1;
+    return CommandLine.ExitCode.OK;
   }
 
   private static int refuse(String problem) {
@@ -134,27 +132,50 @@ public final class ApplicationBenchmark implements Callable<Integer> {
     if (cases.contains(Case.FIRST_MINUTE)) {
       report.add(trial.measure(Case.FIRST_MINUTE, Case.FIRST_MINUTE.load));
     }
-    if (cases.contains(Case.MILLION)) {
-      var created =
-          trial.measure(Case.MILLION, Load.onceEach(Load.Kind.WRITE, Load.Accounts.MILLION));
-      System.out.printf(
-          "%s: created a million accounts, %.0f per second%n", backend, created.perSecond());
-    }
     warmUp(trial);
-    measureWindows(trial, report);
+    measureWindows(windowed(), trial, report);
     if (backend == Backend.POSTGRES) {
       trial.addStandby();
-      measureWindows(trial, report);
+      warmUp(trial);
+      measureWindows(windowed(), trial, report);
     }
+    audit(backend, trial); // The unknown outcomes of an overload could hide an error.
     if (cases.contains(Case.OVERLOAD)) {
-      var rate = (int) (2 * report.bestWrites(trial.system()));
-      System.out.printf("%s: %d writes arrive per second%n", trial.system(), rate);
-      report.add(trial.measure(Case.OVERLOAD, Case.OVERLOAD.load.atRate(rate)));
+      measureOverload(trial, report);
+      audit(backend, trial);
+    }
+    if (cases.contains(Case.MILLION)) { // Last, because its entities fill the heaps.
+      measureMillion(trial, report);
+      audit(backend, trial);
     }
   }
 
+  private static void audit(Backend backend, Trial trial) throws Exception {
+    if (backend != Backend.NO_JOURNAL) {
+      trial.audit();
+    }
+  }
+
+  private static void measureOverload(Trial trial, Report report) throws Exception {
+    var rate = (int) (2 * report.bestWrites(trial.system()));
+    var began = Instant.now();
+    report.add(trial.measure(Case.OVERLOAD, Case.OVERLOAD.load.atRate(rate)));
+    System.out.printf(
+        "%s: %d writes were due each second; all had ended after %d s%n",
+        trial.system(), rate, secondsSince(began));
+  }
+
+  private void measureMillion(Trial trial, Report report) throws Exception {
+    System.out.printf("%s: creating a million accounts, which takes minutes%n", trial.system());
+    var created =
+        trial.measure(Case.MILLION, Load.onceEach(Load.Kind.WRITE, Load.Accounts.MILLION));
+    System.out.printf("%s: created %.0f per second%n", trial.system(), created.perSecond());
+    trial.measure(Case.MILLION, Case.MILLION.load.lasting(WARM_UP_SLICE_MILLIS));
+    measureWindows(List.of(Case.MILLION), trial, report);
+  }
+
   private List<Case> windowed() {
-    return cases.stream().filter(Case::hasWindows).toList();
+    return cases.stream().filter(each -> each.hasWindows() && each != Case.MILLION).toList();
   }
 
   /** Runs the first case for most of the time, and the others briefly, so that all are compiled. */
@@ -180,9 +201,9 @@ public final class ApplicationBenchmark implements Callable<Integer> {
   }
 
   /** The cases take turns, so that a slow period of the machine does not fall on one of them. */
-  private void measureWindows(Trial trial, Report report) throws Exception {
+  private void measureWindows(List<Case> chosen, Trial trial, Report report) throws Exception {
     for (var round = 0; round < windows; round++) {
-      for (var measured : windowed()) {
+      for (var measured : chosen) {
         report.add(trial.measure(measured, measured.load.lasting(seconds * 1000)));
       }
     }

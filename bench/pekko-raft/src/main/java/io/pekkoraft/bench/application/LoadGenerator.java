@@ -34,6 +34,9 @@ final class LoadGenerator {
   /** The latencies of the successful commands. */
   final Histogram micros = new AtomicHistogram(TimeUnit.MINUTES.toMicros(10), 2);
 
+  /** The successful commands that ended within the load's duration. */
+  final LongAdder inTime = new LongAdder();
+
   /** The number of failures, by the name of their class. */
   final Map<String, Long> failures = new ConcurrentHashMap<>();
 
@@ -144,6 +147,7 @@ final class LoadGenerator {
   private void record(long beganNanos, Balance balance, Throwable failure) {
     if (failure == null) {
       micros.recordValue(TimeUnit.NANOSECONDS.toMicros(System.nanoTime() - beganNanos));
+      inTime.add(System.nanoTime() - endNanos <= 0 ? 1 : 0);
       cents.add(balance.cents());
       return;
     }

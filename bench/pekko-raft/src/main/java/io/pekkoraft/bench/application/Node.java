@@ -39,6 +39,7 @@ public final class Node {
    */
   record Outcome(
       byte[] micros,
+      long inTime,
       Map<String, Long> failures,
       long unknown,
       long cents,
@@ -83,6 +84,7 @@ public final class Node {
           json.writeValueAsString(
               new Outcome(
                   Arrays.copyOf(micros.array(), length),
+                  generator.inTime.sum(),
                   generator.failures,
                   generator.unknown.sum(),
                   generator.cents.sum(),

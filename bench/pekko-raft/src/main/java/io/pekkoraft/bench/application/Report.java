@@ -1,6 +1,7 @@
 package io.pekkoraft.bench.application;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.pekkoraft.bench.results.Plots;
 import io.pekkoraft.bench.results.Summary.Spread;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -11,28 +12,12 @@ import java.util.List;
 import java.util.Locale;
 import java.util.TreeMap;
 import java.util.function.ToDoubleFunction;
+import org.jfree.data.category.DefaultCategoryDataset;
 
 /** The windows in a directory of results, as a table and a plot. Further runs add to them. */
 final class Report {
-  private static final int BAR_PITCH = 34;
-  private static final int MAX_BAR_WIDTH = 420;
   private static final List<Case> PLOTTED =
-      List.of(Case.WRITES_16, Case.WRITES_256, Case.WRITES_2048, Case.READS_256);
-  private static final String SVG_HEAD =
-      """
-      <svg xmlns="http://www.w3.org/2000/svg" width="860" height="%d" font-family="sans-serif" font-size="14">
-      <rect width="100%%" height="100%%" fill="white"/>
-      <text x="12" y="24" font-weight="bold">Commands per second to 10 000 entities on three nodes (median and range)</text>
-      """;
-  private static final String SVG_BAR =
-      """
-      <g transform="translate(360 %d)">
-      <text x="-10" y="17" text-anchor="end">%s</text>
-      <rect width="%.0f" height="24" fill="%s"/>
-      <path d="M%.0f 12H%.0f" stroke="black"/>
-      <text x="%.0f" y="17">%s</text>
-      </g>
-      """;
+      List.of(Case.WRITES_16, Case.WRITES_256, Case.READS_256);
 
   private final ObjectMapper json = new ObjectMapper();
   private final Path file;
@@ -82,7 +67,7 @@ final class Report {
       systems(measured).forEach(system -> table.append(row(of(system, measured))));
     }
     Files.writeString(file.resolveSibling("results.md"), table);
-    Files.writeString(file.resolveSibling("throughput.svg"), plot());
+    plot(file.resolveSibling("throughput.png"));
     return table.toString();
   }
 
@@ -130,35 +115,18 @@ final class Report {
         failures.isEmpty() ? "0" : failures);
   }
 
-  /** A bar for each median, with a line from the lowest to the highest window. */
-  private String plot() {
-    var bars =
-        PLOTTED.stream()
-            .flatMap(measured -> systems(measured).stream().map(system -> of(system, measured)))
-            .toList();
-    var scale =
-        MAX_BAR_WIDTH
-            / bars.stream().flatMap(List::stream).mapToDouble(Window::perSecond).max().orElse(1);
-    var svg = new StringBuilder(format(SVG_HEAD, 50 + BAR_PITCH * bars.size()));
-    for (var i = 0; i < bars.size(); i++) {
-      var first = bars.get(i).get(0);
-      var rate = spread(bars.get(i), Window::perSecond);
-      var inFlight =
-          first.measured().load.inFlight()
-              + (first.measured().load.kind() == Load.Kind.READ ? " reads" : " writes");
-      svg.append(
-          format(
-              SVG_BAR,
-              42 + BAR_PITCH * i,
-              label(first.system()) + ", " + inFlight + " in flight",
-              rate.median() * scale,
-              first.system().startsWith("raft") ? "#56B4E9" : "#BBBBBB",
-              rate.lowest() * scale,
-              rate.highest() * scale,
-              rate.highest() * scale + 8,
-              format("%,.0f", rate.median()).replace(',', ' ')));
+  private void plot(Path image) throws IOException {
+    var bars = new DefaultCategoryDataset();
+    for (var measured : PLOTTED) {
+      var kind = measured.load.kind() == Load.Kind.READ ? " reads" : " writes";
+      for (var system : systems(measured)) {
+        bars.addValue(
+            Math.round(spread(of(system, measured), Window::perSecond).median()),
+            label(system),
+            measured.load.inFlight() + kind + " in flight");
+      }
     }
-    return svg.append("</svg>\n").toString();
+    Plots.writeBars("Commands per second to 10 000 entities on three nodes", bars, image);
   }
 
   private static String label(String system) {

@@ -82,7 +82,9 @@ final class Trial implements AutoCloseable {
     return new Window(
         system,
         measured,
-        micros.getTotalCount() / seconds,
+        load.millis() == 0
+            ? micros.getTotalCount() / seconds
+            : 1e3 * sum(outcomes, Outcome::inTime) / load.millis(),
         micros.getValueAtPercentile(50) / 1e3,
         micros.getValueAtPercentile(99) / 1e3,
         used.cpuNanos() / 1e3 / commands,
@@ -96,9 +98,12 @@ final class Trial implements AutoCloseable {
         outcomes.stream().mapToLong(Outcome::heapBytes).max().orElseThrow() >> 20);
   }
 
-  /** Reads every account, and returns whether the balances add up to the deposits. */
-  boolean audit() throws IOException {
-    var isCorrect = true;
+  /**
+   * Reads every account. Deposits that have taken effect count as acknowledged from then on.
+   *
+   * @throws IllegalStateException unless the balances add up to the deposits
+   */
+  void audit() throws IOException {
     for (var accounts : acknowledged.keySet()) {
       var cents = sum(nodes.run(Load.onceEach(Kind.READ, accounts)), Outcome::cents);
       var surplus = cents - acknowledged.get(accounts);
@@ -112,9 +117,12 @@ final class Trial implements AutoCloseable {
           acknowledged.get(accounts),
           unknown.get(accounts),
           addsUp ? "correct" : "WRONG");
-      isCorrect &= addsUp;
+      if (!addsUp) {
+        throw new IllegalStateException(system + " has lost or doubled deposits.");
+      }
+      acknowledged.put(accounts, cents);
+      unknown.merge(accounts, -surplus, Long::sum);
     }
-    return isCorrect;
   }
 
   /** The size of one node's state store, divided by the acknowledged deposits. */
