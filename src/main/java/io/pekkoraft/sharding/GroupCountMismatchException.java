@@ -18,6 +18,6 @@ public final class GroupCountMismatchException extends IllegalStateException {
             + configured
             + ". Set pekko-raft.sharding.groups = "
             + existing
-            + ": the number can't be changed later.");
+            + ": only the restore of a backup can change the number.");
   }
 }
