@@ -85,9 +85,9 @@ record RegionEntityRef<Command>(
         new Overloaded(
             "The command to entity "
                 + persistenceId
-                + " was not started: too many earlier commands to its group are unanswered. Send"
-                + " fewer at once, or allow a longer timeout. If none are answered, check the"
-                + " group's quorum with `pekko-raft ctl status`.");
+                + " was not started: its group gets more commands than it can handle within their"
+                + " timeouts. Send fewer at once, or allow a longer timeout. If none are answered,"
+                + " check the group's quorum with `pekko-raft ctl status`.");
     RaftDispatchers.clients(system).execute(() -> result.completeExceptionally(reason));
     return result;
   }
