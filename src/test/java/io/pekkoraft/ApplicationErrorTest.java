@@ -31,6 +31,7 @@ class ApplicationErrorTest {
       ActorTestKit.create(
           // A fatal error that reached Pekko would exit the JVM.
           ConfigFactory.parseString("pekko.jvm-exit-on-fatal-error = on")
+              .withFallback(ConfigFactory.parseResources("long-timeouts.conf"))
               .withFallback(ConfigFactory.load()));
 
   @AfterAll
