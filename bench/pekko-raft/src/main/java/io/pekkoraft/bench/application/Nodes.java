@@ -25,6 +25,10 @@ final class Nodes implements AutoCloseable {
       // A compiler thread that ends would take its processor time out of the results.
       var command =
           new ArrayList<>(List.of("java", "-Xmx1g", "-XX:-UseDynamicNumberOfCompilerThreads"));
+      if (Runtime.getRuntime().availableProcessors() <= 2) {
+        // Otherwise Pekko's Java ask starts a thread for each reply, to RaftEntity's advantage.
+        command.add("-Djava.util.concurrent.ForkJoinPool.common.parallelism=2");
+      }
       command.addAll(jvmOptions);
       command.addAll(
           List.of(
