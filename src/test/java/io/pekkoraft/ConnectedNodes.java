@@ -16,11 +16,8 @@ import org.apache.pekko.actor.typed.javadsl.Behaviors;
  * unless the settings name another plugin.
  */
 public final class ConnectedNodes implements AutoCloseable {
-  /** Sends all messages over Pekko's remoting, like {@code pekko-raft-artery.conf}. */
-  public static final String OVER_ARTERY =
-      """
-      pekko-raft { node.transport = artery, dispatcher.executor = fork-join-executor }
-      """;
+  /** Sends all messages over Pekko's remoting. */
+  public static final String OVER_ARTERY = "include classpath(\"pekko-raft-artery.conf\")\n";
 
   private final Map<PeerId, ActorSystem<Void>> systems = new LinkedHashMap<>();
   private final Map<PeerId, Address> addresses = new LinkedHashMap<>();

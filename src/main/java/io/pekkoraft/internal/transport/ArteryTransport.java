@@ -62,7 +62,7 @@ public final class ArteryTransport implements NodeTransport {
               + " = "
               + max
               + ": after a restart, a node could lose the messages of other nodes until it is"
-              + " restarted again. Set it to off, as include \"pekko-raft-node\" does.");
+              + " restarted again. Set it to off, as include \"pekko-raft-artery\" does.");
     }
   }
 

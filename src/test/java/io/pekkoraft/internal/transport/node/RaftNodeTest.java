@@ -106,7 +106,7 @@ class RaftNodeTest {
                     "pekko.remote.artery.canonical { hostname = 127.0.0.1, port = "
                         + FreePorts.next()
                         + " }")
-                .withFallback(ConfigFactory.parseString(settings + "\n" + OVER_ARTERY))
+                .withFallback(ConfigFactory.parseString(OVER_ARTERY + settings))
                 .withFallback(ConfigFactory.parseResources("pekko-raft-node.conf"))
                 .withFallback(ConfigFactory.load("in-memory.conf")));
     try {
