@@ -160,7 +160,7 @@ public final class LeadershipSoak {
   }
 
   private static void signal(Process process, String signal) throws Exception {
-    new ProcessBuilder("kill", "-" + signal, "" + process.pid()).start().waitFor();
+    new ProcessBuilder("sh", "-c", "kill -" + signal + " " + process.pid()).start().waitFor();
   }
 
   private void killAll() throws InterruptedException {

@@ -1,8 +1,5 @@
 package io.pekkoraft;
 
-import static org.junit.jupiter.api.Assertions.fail;
-import static org.junit.jupiter.api.Assumptions.abort;
-
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import java.io.File;
@@ -62,15 +59,12 @@ public final class Postgres implements AutoCloseable {
   }
 
   private static Path findPrograms() {
-    var missing = "PostgreSQL is missing: apt-get install postgresql";
-    return Stream.concat(
-            Stream.ofNullable(VERSIONS.listFiles())
-                .flatMap(Stream::of)
-                .map(version -> version.toPath().resolve("bin")),
-            Stream.of(System.getenv("PATH").split(File.pathSeparator)).map(Path::of))
+    return Stream.ofNullable(VERSIONS.listFiles())
+        .flatMap(Stream::of)
+        .map(version -> version.toPath().resolve("bin"))
         .filter(bin -> Files.isExecutable(bin.resolve("initdb")))
         .findFirst()
-        .orElseGet(() -> System.getenv("PEKKO_RAFT_CI") == null ? abort(missing) : fail(missing));
+        .orElseGet(() -> Programs.require("postgresql", "initdb").getParent());
   }
 
   /** The JDBC URL, which includes the user. */

@@ -17,7 +17,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.http.javadsl.server.Directives;
-import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
@@ -32,7 +32,10 @@ class CtlTlsTest {
   private static final String TOKEN = "a-token-of-more-than-thirty-two-characters";
 
   @TempDir static Path directory;
+
+  @AutoClose("shutdownTestKit")
   private ActorTestKit kit;
+
   private TlsFiles alice;
   private String endpoint;
 
@@ -55,11 +58,6 @@ class CtlTlsTest {
             .toCompletableFuture()
             .join();
     endpoint = "https://127.0.0.1:" + binding.localAddress().getPort();
-  }
-
-  @AfterAll
-  void stop() {
-    kit.shutdownTestKit();
   }
 
   private Outcome asAlice(String... arguments) {

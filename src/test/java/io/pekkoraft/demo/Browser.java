@@ -1,9 +1,6 @@
 package io.pekkoraft.demo;
 
-import static org.assertj.core.api.Assertions.fail;
-import static org.junit.jupiter.api.Assumptions.abort;
-
-import java.io.File;
+import io.pekkoraft.Programs;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -13,7 +10,6 @@ import java.util.Base64;
 import java.util.List;
 import java.util.Map;
 import java.util.logging.Level;
-import java.util.stream.Stream;
 import org.openqa.selenium.By;
 import org.openqa.selenium.WebDriverException;
 import org.openqa.selenium.WebElement;
@@ -41,12 +37,8 @@ final class Browser implements AutoCloseable {
   }
 
   static Browser open() {
-    var chromium = findExecutable("chromium", "google-chrome");
-    var chromedriver = findExecutable("chromedriver");
-    if (chromium == null || chromedriver == null) {
-      var missing = "Chromium or its driver is missing: apt-get install chromium chromium-driver";
-      return System.getenv("PEKKO_RAFT_CI") == null ? abort(missing) : fail(missing);
-    }
+    var chromium = Programs.require("chromium", "chromium", "google-chrome").toFile();
+    var chromedriver = Programs.require("chromium-driver", "chromedriver").toFile();
     var logs = new LoggingPreferences();
     logs.enable(LogType.BROWSER, Level.ALL);
     var options = new ChromeOptions();
@@ -71,17 +63,6 @@ final class Browser implements AutoCloseable {
     var browser = new Browser(new ChromeDriver(service, options));
     browser.resize(1280, 900);
     return browser;
-  }
-
-  private static File findExecutable(String... names) {
-    return Stream.of(names)
-        .flatMap(
-            name ->
-                Stream.of("/usr/bin", "/usr/local/bin", "/usr/lib/chromium")
-                    .map(directory -> new File(directory, name)))
-        .filter(File::canExecute)
-        .findFirst()
-        .orElse(null);
   }
 
   void visit(String url) {

@@ -1,8 +1,8 @@
 package io.pekkoraft.demo;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.pekkoraft.Programs;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -111,7 +111,7 @@ class GuideCommandsTest {
   }
 
   private static void skipWithoutCurl() {
-    assumeTrue(Files.isExecutable(Path.of("/usr/bin/curl")), "This test needs /usr/bin/curl.");
+    Programs.require("curl", "curl");
   }
 
   @Test

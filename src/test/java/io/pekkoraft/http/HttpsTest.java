@@ -23,7 +23,7 @@ import javax.net.ssl.TrustManagerFactory;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.http.javadsl.server.Directives;
 import org.apache.pekko.http.javadsl.server.Route;
-import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
@@ -38,7 +38,10 @@ class HttpsTest {
 
   @TempDir static Path directory;
   private Certificates certificates;
+
+  @AutoClose("shutdownTestKit")
   private ActorTestKit kit;
+
   private int port;
 
   @BeforeAll
@@ -63,11 +66,6 @@ class HttpsTest {
     Route route() {
       return path("change", () -> adminPost(() -> complete("changed")));
     }
-  }
-
-  @AfterAll
-  void stop() {
-    kit.shutdownTestKit();
   }
 
   private static HttpClient client(SSLContext context) {

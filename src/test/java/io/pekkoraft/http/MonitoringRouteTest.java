@@ -22,7 +22,7 @@ import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.http.javadsl.server.Directives;
-import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
@@ -35,7 +35,10 @@ class MonitoringRouteTest {
   private static final long MAX_BODY_BYTES = 1024;
 
   @TempDir static Path directory;
+
+  @AutoClose("shutdownTestKit")
   private ActorTestKit kit;
+
   private final int probesPort = FreePorts.next();
 
   @BeforeAll
@@ -53,11 +56,6 @@ class MonitoringRouteTest {
     RaftHttp.bind(kit.system(), "127.0.0.1", 0, Directives.complete("secret"), MAX_BODY_BYTES)
         .toCompletableFuture()
         .join();
-  }
-
-  @AfterAll
-  void stop() {
-    kit.shutdownTestKit();
   }
 
   private HttpResponse<String> get(String path) throws Exception {

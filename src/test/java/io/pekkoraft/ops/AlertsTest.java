@@ -2,10 +2,9 @@ package io.pekkoraft.ops;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assertions.fail;
-import static org.junit.jupiter.api.Assumptions.abort;
 
 import io.pekkoraft.PeerId;
+import io.pekkoraft.Programs;
 import io.pekkoraft.RaftEvent.DataLost;
 import io.pekkoraft.metrics.ScrapedNode;
 import io.pekkoraft.metrics.ScrapedNode.Sample;
@@ -31,15 +30,11 @@ class AlertsTest {
         .toList();
   }
 
-  private static Process promtool() {
-    try {
-      return new ProcessBuilder("promtool", "test", "rules", TESTS.toString())
-          .redirectErrorStream(true)
-          .start();
-    } catch (IOException e) {
-      var missing = "promtool is missing: apt-get install prometheus";
-      return System.getenv("PEKKO_RAFT_CI") == null ? abort(missing) : fail(missing);
-    }
+  private static Process promtool() throws IOException {
+    var program = Programs.require("prometheus", "promtool");
+    return new ProcessBuilder(program.toString(), "test", "rules", TESTS.toString())
+        .redirectErrorStream(true)
+        .start();
   }
 
   @Test

@@ -1,13 +1,13 @@
 package io.pekkoraft.ops;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import com.typesafe.config.ConfigResolveOptions;
+import io.pekkoraft.Programs;
 import io.pekkoraft.RaftSettings;
 import io.pekkoraft.sharding.PlacementStatus;
 import java.io.IOException;
@@ -294,7 +294,7 @@ class KubernetesTest {
       "an application pod receives replicas after a scale-up, and is drained by a scale-down but"
           + " not by a restart")
   void scaling(@TempDir Path directory) throws Exception {
-    assumeTrue(Files.isExecutable(Path.of("/usr/bin/curl")), "This test needs /usr/bin/curl.");
+    Programs.require("curl", "curl");
     try (var pods =
         new ShopPods(directory, readObjects("application.yaml").get("ConfigMap/shop"))) {
       pods.scale(3);

@@ -2,6 +2,7 @@ package io.pekkoraft.tls;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.pekkoraft.Programs;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -29,6 +30,7 @@ public final class Certificates {
   record Run(int exitCode, String output) {}
 
   static Run run(Path directory, String... options) {
+    Programs.require("openssl", "openssl");
     var command = new ArrayList<>(List.of("tools/make-certificates", directory.toString()));
     command.addAll(List.of(options));
     try {

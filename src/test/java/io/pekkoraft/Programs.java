@@ -1,0 +1,34 @@
+package io.pekkoraft;
+
+import static org.junit.jupiter.api.Assertions.fail;
+import static org.junit.jupiter.api.Assumptions.abort;
+
+import java.io.File;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/** Programs outside the JDK. A test that lacks one is skipped, but fails in CI. */
+public final class Programs {
+  private Programs() {}
+
+  /** The first of these programs that is on the {@code PATH}. */
+  public static Path require(String debianPackage, String... names) {
+    return Stream.of(names)
+        .flatMap(name -> find(name).stream())
+        .findFirst()
+        .orElseGet(() -> missing(names[0] + " is missing: apt-get install " + debianPackage));
+  }
+
+  private static Optional<Path> find(String name) {
+    return Stream.of(System.getenv("PATH").split(File.pathSeparator))
+        .map(directory -> Path.of(directory, name))
+        .filter(Files::isExecutable)
+        .findFirst();
+  }
+
+  private static Path missing(String message) {
+    return System.getenv("PEKKO_RAFT_CI") == null ? abort(message) : fail(message);
+  }
+}
