@@ -2,6 +2,7 @@ package io.pekkoraft.testkit;
 
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
+import com.typesafe.config.ConfigResolveOptions;
 import com.typesafe.config.ConfigUtil;
 import com.typesafe.config.ConfigValueFactory;
 import java.util.Set;
@@ -27,16 +28,28 @@ public final class NodeConfig {
   private NodeConfig() {}
 
   /**
-   * Extracts the application's serialization settings. Simulated nodes ignore its other settings.
+   * Extracts the application's serializers, and the settings that they may read. Simulated nodes
+   * ignore its other settings of Pekko and Pekko Raft.
    */
   static Config serialization(Config application) {
-    return Stream.of(
-            "pekko.actor.serializers",
-            "pekko.actor.serialization-bindings",
-            "pekko.actor.serialization-identifiers",
-            "pekko.serialization")
-        .map(application::withOnlyPath)
+    var serializers =
+        Stream.of(
+                "pekko.actor.serializers",
+                "pekko.actor.serialization-bindings",
+                "pekko.actor.serialization-identifiers",
+                "pekko.serialization",
+                "pekko-raft.persistence.query")
+            .map(application::withOnlyPath);
+    return Stream.concat(serializers, otherSections(application))
         .reduce(ConfigFactory.empty(), Config::withFallback);
+  }
+
+  /** Leaves out sections that need a variable which only a real node has. */
+  private static Stream<Config> otherSections(Config application) {
+    var resolved = application.resolve(ConfigResolveOptions.defaults().setAllowUnresolved(true));
+    return resolved.root().withoutKey("pekko").withoutKey("pekko-raft").entrySet().stream()
+        .map(section -> section.getValue().atKey(section.getKey()))
+        .filter(Config::isResolved);
   }
 
   /**

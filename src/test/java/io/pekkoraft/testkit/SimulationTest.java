@@ -42,12 +42,13 @@ class SimulationTest {
   }
 
   @Test
-  @DisplayName("one seed gives the same run in another process")
+  @DisplayName("one seed gives the same run in another process, which uses the replicated journal")
   void deterministicOverProcesses() throws Exception {
     var process =
         new ProcessBuilder(
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                 "-XX:+UseSerialGC",
+                "-Dconfig.resource=pekko-raft-persistence.conf",
                 "-cp",
                 System.getProperty("java.class.path"),
                 SimulationTest.class.getName())
@@ -214,5 +215,21 @@ class SimulationTest {
     assertThat(NodeConfig.serialization(application))
         .isEqualTo(application.withoutPath("pekko.actor.provider"));
     assertThat(NodeConfig.serialization(ConfigFactory.empty()).isEmpty()).isTrue();
+  }
+
+  @Test
+  @DisplayName("a serializer finds its own settings, even if others lack a variable")
+  void settingsOfSerializers() {
+    var application =
+        ConfigFactory.parseString(
+            """
+            include "pekko-raft-cluster"
+            include "pekko-raft-persistence"
+            pekko-raft.journal.dir = ${NO_SUCH_VARIABLE}
+            database.password = ${NO_SUCH_VARIABLE}
+            own-serializer.buffer = 64
+            """);
+    assertThat(NodeConfig.serialization(application).resolve().getInt("own-serializer.buffer"))
+        .isEqualTo(64);
   }
 }
