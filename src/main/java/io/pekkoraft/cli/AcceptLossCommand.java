@@ -114,7 +114,7 @@ final class AcceptLossCommand extends JournalCommand.DirectoryCommand {
               + directory
               + "] has a state store, which may contain the lost writes and would then ignore new"
               + " ones. Nothing was changed. Start the other nodes, or see `pekko-raft ctl recover"
-              + " --help`.");
+              + " --help`. Without a Pekko Cluster, restore a backup.");
     }
   }
 }

@@ -29,7 +29,7 @@ final class RepairCommand extends JournalCommand.DirectoryCommand {
       """
       If a line above mentions a version, a newer release may have written the data: verify it with that release first.
       Damaged data may have been acknowledged, so it can't be removed safely.
-      If only the end of the journal or a snapshot is lost, start the node: its group repairs it.
+      If only the end of the journal or a snapshot is lost, start the node: peers on other nodes repair it.
       If only the state store is damaged, first move the subdirectory `state` away.
       Otherwise, if the other peers of the group are healthy, replace this peer:
         1. Move this directory away, or copy it.
@@ -37,8 +37,8 @@ final class RepairCommand extends JournalCommand.DirectoryCommand {
         3. Start this node with an empty directory.
         4. pekko-raft ctl add PEER         the leader sends it all data
       A node with entities on a Pekko Cluster needs only steps 1 and 3.
-      If the other peers are not healthy, restore the whole directory from a backup.
-      If this is the last copy, `pekko-raft journal force-new-group --salvage-to` keeps its usable part.\
+      If the other peers are not healthy, or are in this directory too, restore the whole directory from a backup.
+      If this is the last copy, `pekko-raft journal force-new-group --salvage-to` keeps its usable part, except entities.\
       """;
 
   @Option(names = "--yes", description = "Makes the changes.")

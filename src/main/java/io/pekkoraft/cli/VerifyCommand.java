@@ -45,7 +45,7 @@ final class VerifyCommand extends JournalCommand.DirectoryCommand {
     var table =
         new Table(
             "GROUP", "PEER", "TERM", "VOTE", "FIRST", "LAST", "SNAPSHOT", "EVENTS", "BYTES", "");
-    report.peers().forEach(peer -> addRow(table, peer));
+    report.peers().forEach(peer -> addRow(table, peer, verdictOn(peer, report)));
     if (!report.peers().isEmpty()) {
       table.print(out);
     }
@@ -71,7 +71,18 @@ final class VerifyCommand extends JournalCommand.DirectoryCommand {
     out.println("The data directory [" + directory + "] is " + verdict);
   }
 
-  private static void addRow(Table table, Peer peer) {
+  private static String verdictOn(Peer peer, Report report) {
+    if (!peer.damages().isEmpty()) {
+      return "damaged";
+    }
+    if (peer.isIncomplete()) {
+      return "incomplete";
+    }
+    // Damage to the files that all peers share may concern any of them.
+    return report.damages().isEmpty() ? "intact" : "unknown";
+  }
+
+  private static void addRow(Table table, Peer peer, String verdict) {
     var summary = peer.recovered();
     table.styledRow(
         peer.damages().isEmpty() ? "" : "red",
@@ -84,7 +95,7 @@ final class VerifyCommand extends JournalCommand.DirectoryCommand {
         summary.flatMap(Summary::snapshot).map(each -> each.position().toString()).orElse(null),
         peer.events(),
         peer.journalBytes() + peer.snapshotBytes(),
-        peer.damages().isEmpty() ? (peer.isIncomplete() ? "incomplete" : "intact") : "damaged");
+        verdict);
   }
 
   static ObjectNode json(Report report) {

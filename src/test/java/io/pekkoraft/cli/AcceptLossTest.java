@@ -74,6 +74,7 @@ class AcceptLossTest {
     startAndPut("lost-key");
     journal("accept-loss", "--yes").exits(ExitCode.FAILED);
     CutJournal.at("lost-key", data);
+    assertThat(journal("verify").exits(ExitCode.DAMAGED).out()).doesNotContain("intact");
     journal("accept-loss", "--yes").exits(ExitCode.DAMAGED);
     startAndAwaitReport();
 
