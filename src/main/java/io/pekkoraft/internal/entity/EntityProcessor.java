@@ -112,7 +112,7 @@ public final class EntityProcessor {
 
   private void onLoaded(EntityInstance<?, ?, ?> loaded) {
     instance = loaded;
-    confirmedThrough = attempt.lastArrived();
+    confirmedThrough = 0;
     submitInOrder(
         loaded.lacksSnapshot() ? snapshotRequests(Retention.DISABLED) : List.of(), this::start);
   }

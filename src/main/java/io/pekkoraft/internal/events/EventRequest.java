@@ -88,7 +88,8 @@ public sealed interface EventRequest<R> {
   record Describe(String persistenceId) implements IdRequest<IdSummary> {}
 
   /**
-   * Reads what a recovery begins with.
+   * Reads what a recovery begins with. The result is committed, but may be outdated: only the
+   * following write or {@link Confirm} proves it current.
    *
    * @param maxSnapshotBytes a snapshot above this size, which counts in pieces of 32 KiB, is
    *     refused as too large without being read

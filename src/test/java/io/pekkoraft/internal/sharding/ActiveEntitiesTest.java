@@ -210,6 +210,17 @@ class ActiveEntitiesTest {
   }
 
   @Test
+  @DisplayName("a read does not trust the load before it, which a deposed leader may have served")
+  void outdatedLoad() {
+    otherWriterAppends(1, "x");
+    send(A, "");
+    submitted.remove().answer(new InMemoryEventGroup(1 << 20, () -> 1));
+    runTasks();
+    answerAll();
+    assertThat(outcomes).containsExactly("[x]");
+  }
+
+  @Test
   @DisplayName("a failed command leaves no trace in a mutable state, and later commands go on")
   void failedCommand() {
     send(A, "x");

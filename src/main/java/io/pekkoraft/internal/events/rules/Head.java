@@ -19,6 +19,7 @@ import io.pekkoraft.internal.store.StoreView;
  * @param firstOffset of the id's entry in {@link Index#IDS}; 0 if it has none
  * @param revision of the durable state, or 0
  * @param exists whether anything was written since the entity was last deleted as a whole
+ * @param mayHaveSnapshots false if no snapshot was saved since then, which spares a load a seek
  */
 public record Head(
     long highest,
@@ -27,9 +28,10 @@ public record Head(
     long erasedAt,
     long firstOffset,
     long revision,
-    boolean exists) {
+    boolean exists,
+    boolean mayHaveSnapshots) {
   /** The head of an id that has no keys. */
-  static final Head NONE = new Head(0, 0, 0, 0, 0, 0, false);
+  static final Head NONE = new Head(0, 0, 0, 0, 0, 0, false, false);
 
   static Head read(StoreView view, String persistenceId) {
     return view.get(new Keys(persistenceId).head()).map(Head::decode).orElse(NONE);
@@ -38,7 +40,14 @@ public record Head(
   static Head decode(byte[] value) {
     var in = new RecordInput(value);
     return new Head(
-        in.number(), in.number(), in.number(), in.number(), in.number(), in.number(), in.flag());
+        in.number(),
+        in.number(),
+        in.number(),
+        in.number(),
+        in.number(),
+        in.number(),
+        in.flag(),
+        in.isAtEnd() || in.flag()); // Earlier versions wrote no such flag.
   }
 
   byte[] encode() {
@@ -50,6 +59,7 @@ public record Head(
         .number(firstOffset)
         .number(revision)
         .flag(exists)
+        .flag(mayHaveSnapshots)
         .toArray();
   }
 
@@ -61,35 +71,47 @@ public record Head(
         erasedAt,
         firstOffset == 0 ? offset : firstOffset,
         revision,
-        true);
+        true,
+        mayHaveSnapshots);
   }
 
   Head existing() {
-    return new Head(highest, deletedTo, sweptTo, erasedAt, firstOffset, revision, true);
+    return new Head(
+        highest, deletedTo, sweptTo, erasedAt, firstOffset, revision, true, mayHaveSnapshots);
+  }
+
+  Head withSnapshot() {
+    return new Head(highest, deletedTo, sweptTo, erasedAt, firstOffset, revision, true, true);
   }
 
   Head withRevision(long newRevision) {
-    return new Head(highest, deletedTo, sweptTo, erasedAt, firstOffset, newRevision, exists);
+    return new Head(
+        highest, deletedTo, sweptTo, erasedAt, firstOffset, newRevision, exists, mayHaveSnapshots);
   }
 
   Head withEventsDeletedTo(long sequenceNr) {
     var to = Math.max(deletedTo, Math.min(sequenceNr, highest));
-    return new Head(highest, to, sweptTo, erasedAt, firstOffset, revision, exists);
+    return new Head(
+        highest, to, sweptTo, erasedAt, firstOffset, revision, exists, mayHaveSnapshots);
   }
 
   Head withOffsetRaisedBy(long distance) {
     var raised = firstOffset == 0 ? 0 : firstOffset + distance;
-    return new Head(highest, deletedTo, sweptTo, erasedAt, raised, revision, exists);
+    return new Head(
+        highest, deletedTo, sweptTo, erasedAt, raised, revision, exists, mayHaveSnapshots);
   }
 
   Head withSweptTo(long sequenceNr) {
-    return new Head(highest, deletedTo, sequenceNr, erasedAt, firstOffset, revision, exists);
+    return new Head(
+        highest, deletedTo, sequenceNr, erasedAt, firstOffset, revision, exists, mayHaveSnapshots);
   }
 
   /** An application that uses only the snapshot store has snapshots above {@link #highest}. */
   Head erased(long newestSnapshot) {
     var tombstone = Math.max(highest, newestSnapshot) + 1;
-    return exists ? new Head(tombstone, tombstone, sweptTo, tombstone, 0, revision, false) : this;
+    return exists
+        ? new Head(tombstone, tombstone, sweptTo, tombstone, 0, revision, false, false)
+        : this;
   }
 
   IdSummary summary(String persistenceId) {

@@ -63,8 +63,8 @@ final class Snapshots {
                   blob,
                   snapshot.metadata())
               .encode());
-      if (!head.exists()) {
-        change.putHead(keys, head.existing());
+      if (!head.equals(head.withSnapshot())) {
+        change.putHead(keys, head.withSnapshot());
       }
       return Done.done();
     };
@@ -72,7 +72,7 @@ final class Snapshots {
 
   static Optional<SnapshotRecord> load(
       String persistenceId, SnapshotCriteria criteria, long maxBytes, Head head, StoreView view) {
-    if (!head.exists()) {
+    if (!head.mayHaveSnapshots()) {
       return Optional.empty();
     }
     return newest(new Keys(persistenceId), criteria, view)

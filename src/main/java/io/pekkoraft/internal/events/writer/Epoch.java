@@ -7,6 +7,7 @@ import io.pekkoraft.RaftException.OutcomeUnknown;
 import io.pekkoraft.RaftException.Overloaded;
 import io.pekkoraft.internal.events.EventRequest.IdRequest;
 import io.pekkoraft.internal.events.EventRequest.Insertion;
+import io.pekkoraft.internal.events.EventRequest.Load;
 import io.pekkoraft.internal.events.FeedPage;
 import io.pekkoraft.internal.events.rules.Change;
 import io.pekkoraft.internal.events.rules.Decision;
@@ -32,7 +33,8 @@ import org.jspecify.annotations.Nullable;
  * Executes requests from one claim until the first failure. While the epoch is the group's current
  * one, the store has no other writer, so the local replica and the cached heads are up to date. A
  * write proves this by passing the fence. A read or refusal waits for a linearizable read of the
- * fence that begins after it was decided; one such read confirms many requests.
+ * fence that begins after it was decided; one such read confirms many requests. A {@link Load} does
+ * not wait.
  */
 final class Epoch {
   private static final int MAX_CACHED_HEADS = 4096;
@@ -178,7 +180,6 @@ final class Epoch {
         requireDiskSpace();
       }
     } catch (RuntimeException refusal) {
-
       confirmations.waiting.add(new Answer(job, null, refusal));
       return;
     }
@@ -188,6 +189,8 @@ final class Epoch {
       } else {
         jobs.end(job, result, null);
       }
+    } else if (job.request instanceof Load) {
+      jobs.end(job, result, null);
     } else if (steps.isEmpty()) {
       confirmations.waiting.add(new Answer(job, result, null));
     } else {

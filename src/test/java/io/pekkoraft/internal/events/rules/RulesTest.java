@@ -112,7 +112,7 @@ class RulesTest {
             "540001620000000000000001 03417c3101",
             "640336417c31 0201070901740121014d023972000000",
             "6503360003417c310000000000000001 010107017721014d0239720276320121014d01730201610162",
-            "680336417c31 01000000010101",
+            "680336417c31 0100000001010101",
             "6e 02",
             "7303360003417c31fffffffffffffffe 6521014d02397200000000");
   }
@@ -172,6 +172,17 @@ class RulesTest {
         .isEqualTo(append(ID, 5, 6).events());
     assertThat(store.execute(new Replay(ID, 5, 9, 2)).events())
         .isEqualTo(append(ID, 5, 6).events());
+  }
+
+  @Test
+  @DisplayName("a head rules out snapshots until one is saved, unless an earlier version wrote it")
+  void headKnowsOfSnapshots() {
+    store.execute(append(ID, 1, 1));
+    assertThat(Head.read(store, ID).mayHaveSnapshots()).isFalse();
+    store.execute(new SaveSnapshot(ID, snapshot(1, 10)));
+    store.execute(append(ID, 2, 2));
+    assertThat(Head.read(store, ID).mayHaveSnapshots()).isTrue();
+    assertThat(Head.decode(new byte[] {1, 0, 0, 0, 1, 0, 1}).mayHaveSnapshots()).isTrue();
   }
 
   @Test
