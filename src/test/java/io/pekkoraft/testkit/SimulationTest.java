@@ -44,6 +44,10 @@ class SimulationTest {
   @Test
   @DisplayName("one seed gives the same run in another process, which uses the replicated journal")
   void deterministicOverProcesses() throws Exception {
+    assertThat(outputOf(SimulationTest.class)).contains("hash " + story(7).hash());
+  }
+
+  private static String outputOf(Class<?> program) throws Exception {
     var process =
         new ProcessBuilder(
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
@@ -51,12 +55,12 @@ class SimulationTest {
                 "-Dconfig.resource=pekko-raft-persistence.conf",
                 "-cp",
                 System.getProperty("java.class.path"),
-                SimulationTest.class.getName())
+                program.getName())
             .redirectErrorStream(true)
             .start();
     var output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
     assertThat(process.waitFor()).as(output).isZero();
-    assertThat(output).contains("hash " + story(7).hash());
+    return output;
   }
 
   @Test
@@ -170,26 +174,35 @@ class SimulationTest {
   @Test
   @DisplayName(
       "five peers without faults simulate at least 200 virtual seconds per second of CPU time")
-  void simulationSpeed() {
-    // The simulation runs on this thread, whose CPU time excludes other load on the machine.
-    var thread = ManagementFactory.getThreadMXBean();
-    var best = 0.0;
-    for (var round = 1; round <= 5; round++) {
-      var began = thread.getCurrentThreadCpuTime();
-      var run =
-          Simulation.of(CountingStateMachine::new)
-              .peers(5)
-              .seed(round)
-              .run(
-                  cluster -> {
-                    cluster.awaitLeader();
-                    cluster.runFor(Duration.ofMinutes(10));
-                  });
-      best =
-          Math.max(best, run.virtualSeconds() * 1e9 / (thread.getCurrentThreadCpuTime() - began));
+  void simulationSpeed() throws Exception {
+    System.out.print(outputOf(Speed.class));
+  }
+
+  /** Runs in its own process, because that of the tests lacks the optimizing compiler. */
+  static final class Speed {
+    private Speed() {}
+
+    public static void main(String[] args) {
+      // The simulation runs on this thread, whose CPU time excludes other load on the machine.
+      var thread = ManagementFactory.getThreadMXBean();
+      var best = 0.0;
+      for (var round = 1; round <= 5; round++) {
+        var began = thread.getCurrentThreadCpuTime();
+        var run =
+            Simulation.of(CountingStateMachine::new)
+                .peers(5)
+                .seed(round)
+                .run(
+                    cluster -> {
+                      cluster.awaitLeader();
+                      cluster.runFor(Duration.ofMinutes(10));
+                    });
+        best =
+            Math.max(best, run.virtualSeconds() * 1e9 / (thread.getCurrentThreadCpuTime() - began));
+      }
+      System.out.printf("steady state of five peers: %.0f virtual seconds per second%n", best);
+      assertThat(best).as("virtual seconds per second of CPU time").isGreaterThan(200);
     }
-    System.out.printf("steady state of five peers: %.0f virtual seconds per second%n", best);
-    assertThat(best).as("virtual seconds per second of CPU time").isGreaterThan(200);
   }
 
   @Test
