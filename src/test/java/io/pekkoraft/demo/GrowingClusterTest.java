@@ -141,6 +141,7 @@ class GrowingClusterTest {
   }
 
   @Test
+  @EnabledIfSystemProperty(named = "nodes.long", matches = "true")
   @DisplayName(
       "three nodes are added and the three initial nodes are stopped permanently, while each"
           + " request is answered and each seat is sold once")

@@ -20,7 +20,8 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Injects faults into nodes that run in separate processes, while clients send requests to all
- * nodes. {@link #faultAfterFault} runs only if its duration is set, for example with {@code
+ * nodes. {@link #linearizableUnderFaults} takes minutes, and needs {@code -Dnodes.long=true}.
+ * {@link #faultAfterFault} runs only if its duration is set, for example with {@code
  * -Dnodes.seconds=60}.
  */
 class NodeProcessTest {
@@ -30,6 +31,7 @@ class NodeProcessTest {
   @TempDir private Path data;
 
   @Test
+  @EnabledIfSystemProperty(named = "nodes.long", matches = "true")
   @DisplayName(
       "all operations are linearizable while nodes are paused, killed, restarted or added, or lose"
           + " their disk")
