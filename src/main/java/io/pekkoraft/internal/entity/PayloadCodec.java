@@ -8,7 +8,7 @@ import io.pekkoraft.RaftException.CommandRefused;
 import io.pekkoraft.internal.digest.ReadBackComparison;
 import io.pekkoraft.internal.events.Payload;
 import io.pekkoraft.internal.pekko.JacksonSerializers;
-import io.pekkoraft.internal.serialization.ReadBackCheck;
+import io.pekkoraft.internal.serialization.Deserializer;
 import io.pekkoraft.internal.util.ApplicationCode;
 import io.pekkoraft.internal.util.ApplicationCode.ApplicationFailure;
 import java.io.IOException;
@@ -28,12 +28,12 @@ import scala.jdk.javaapi.OptionConverters;
 /** Serializes events and states, which may contain {@code ActorRef}s. Thread-safe. */
 public final class PayloadCodec {
   private final Serialization serialization;
-  private final ReadBackCheck readBackCheck;
+  private final Deserializer deserializer;
   private final Set<Class<?>> unmeasurable = ConcurrentHashMap.newKeySet();
 
   public PayloadCodec(ActorSystem<?> system) {
     this.serialization = SerializationExtension.get(system);
-    this.readBackCheck = new ReadBackCheck(serialization);
+    this.deserializer = Deserializer.of(serialization);
   }
 
   /**
@@ -63,9 +63,9 @@ public final class PayloadCodec {
   private Payload write(Object value) {
     var serializer = serialization.findSerializerFor(value);
     var bytes = serializer.toBinary(value);
-    readBackCheck.requireReadable(value, serializer, bytes);
-    return new Payload(
-        serializer.identifier(), Serializers.manifestFor(serializer, value), Bytes.wrap(bytes));
+    var manifest = Serializers.manifestFor(serializer, value);
+    deserializer.requireReadable(bytes, serializer, manifest);
+    return new Payload(serializer.identifier(), manifest, Bytes.wrap(bytes));
   }
 
   /** Describes how a value comes back from its payload, if it differs in a way that can be seen. */
@@ -78,7 +78,7 @@ public final class PayloadCodec {
   public Object decode(Payload payload) {
     var bytes = new byte[payload.bytes().size()];
     payload.bytes().buffer().get(bytes);
-    return serialization.deserialize(bytes, payload.serializerId(), payload.manifest()).get();
+    return deserializer.read(bytes, payload.serializerId(), payload.manifest());
   }
 
   /** The payload as JSON, with all digits of its numbers; empty unless Jackson has written it. */

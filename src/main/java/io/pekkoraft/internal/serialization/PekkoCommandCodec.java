@@ -31,12 +31,12 @@ public final class PekkoCommandCodec implements CommandCodec {
   private static final int MAX_MANIFEST_BYTES = 0xFFFF;
 
   private final Serialization serialization;
-  private final ReadBackCheck readBackCheck;
+  private final Deserializer deserializer;
   private final ManifestCache manifests = new ManifestCache();
 
   public PekkoCommandCodec(Serialization serialization) {
     this.serialization = serialization;
-    this.readBackCheck = new ReadBackCheck(serialization);
+    this.deserializer = Deserializer.of(serialization);
   }
 
   @Override
@@ -62,7 +62,8 @@ public final class PekkoCommandCodec implements CommandCodec {
       return Bytes.EMPTY;
     }
     var serializer = serialization.findSerializerFor(value);
-    var manifest = Serializers.manifestFor(serializer, value).getBytes(StandardCharsets.UTF_8);
+    var manifestText = Serializers.manifestFor(serializer, value);
+    var manifest = manifestText.getBytes(StandardCharsets.UTF_8);
     if (manifest.length > MAX_MANIFEST_BYTES) {
       throw new IllegalArgumentException(
           "The manifest of "
@@ -81,7 +82,7 @@ public final class PekkoCommandCodec implements CommandCodec {
             .put(manifest)
             .put(bytes);
     if (mustReadBack) {
-      readBackCheck.requireReadable(value, serializer, bytes);
+      deserializer.requireReadable(bytes, serializer, manifestText);
     }
     return Bytes.wrap(payload.array());
   }
@@ -101,7 +102,7 @@ public final class PekkoCommandCodec implements CommandCodec {
     buffer.get(manifest);
     var bytes = new byte[buffer.remaining()];
     buffer.get(bytes);
-    return serialization.deserialize(bytes, serializerId, manifests.decode(manifest)).get();
+    return deserializer.read(bytes, serializerId, manifests.decode(manifest));
   }
 
   /**
