@@ -12,12 +12,16 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeSet;
 import java.util.function.Predicate;
+import java.util.stream.LongStream;
 import org.apache.pekko.Done;
 
 /** Appends and replays the events of one persistence id. */
 final class Events {
   /** A page ends with the event that reaches this size. */
   static final int PAGE_BYTES = 64 << 10;
+
+  /** So few events are looked up one by one, because a scan can't use the store's Bloom filters. */
+  private static final int MAX_LOOKUPS = 2;
 
   private Events() {}
 
@@ -99,7 +103,12 @@ final class Events {
     var page = new Page(request.max());
     if (from <= to && request.max() > 0) {
       var keys = new Keys(request.persistenceId());
-      view.scan(keys.event(from), Keys.after(keys.event(to)), (key, value) -> page.offer(value));
+      if (to - from < MAX_LOOKUPS) {
+        LongStream.rangeClosed(from, to)
+            .forEach(number -> view.get(keys.event(number)).ifPresent(page::offer));
+      } else {
+        view.scan(keys.event(from), Keys.after(keys.event(to)), (key, value) -> page.offer(value));
+      }
     }
     return new EventPage(
         page.events, page.hasMore, head.highest(), head.deletedTo(), head.erasedAt());

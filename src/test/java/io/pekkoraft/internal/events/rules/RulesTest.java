@@ -175,6 +175,27 @@ class RulesTest {
   }
 
   @Test
+  @DisplayName("a replay of any range, short or long, skips gaps and stops at its limit")
+  void replaysEachRange() {
+    var stored = List.of(1L, 2L, 4L, 5L);
+    store.execute(append(ID, 1, 2));
+    store.execute(new Append(ID, Append.ANY, append(ID, 4, 5).events()));
+
+    for (var from = 1; from <= 6; from++) {
+      for (var to = from; to <= 6; to++) {
+        var inRange = LongStream.rangeClosed(from, to).boxed().filter(stored::contains).toList();
+        for (var max = 1; max <= 3; max++) {
+          var page = store.execute(new Replay(ID, from, to, max));
+          assertThat(page.events())
+              .extracting(event -> event.sequenceNr())
+              .isEqualTo(inRange.stream().limit(max).toList());
+          assertThat(page.hasMore()).isEqualTo(inRange.size() > max);
+        }
+      }
+    }
+  }
+
+  @Test
   @DisplayName("a head rules out snapshots until one is saved, unless an earlier version wrote it")
   void headKnowsOfSnapshots() {
     store.execute(append(ID, 1, 1));
