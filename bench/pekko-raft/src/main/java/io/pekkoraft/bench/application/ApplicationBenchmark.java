@@ -132,11 +132,11 @@ public final class ApplicationBenchmark implements Callable<Integer> {
     if (cases.contains(Case.FIRST_MINUTE)) {
       report.add(trial.measure(Case.FIRST_MINUTE, Case.FIRST_MINUTE.load));
     }
-    warmUp(trial);
+    warmUp(windowed(), trial);
     measureWindows(windowed(), trial, report);
     if (backend == Backend.POSTGRES) {
       trial.addStandby();
-      warmUp(trial);
+      warmUp(windowed(), trial);
       measureWindows(windowed(), trial, report);
     }
     audit(backend, trial); // The unknown outcomes of an overload could hide an error.
@@ -170,7 +170,7 @@ public final class ApplicationBenchmark implements Callable<Integer> {
     var created =
         trial.measure(Case.MILLION, Load.onceEach(Load.Kind.WRITE, Load.Accounts.MILLION));
     System.out.printf("%s: created %.0f per second%n", trial.system(), created.perSecond());
-    trial.measure(Case.MILLION, Case.MILLION.load.lasting(WARM_UP_SLICE_MILLIS));
+    warmUp(List.of(Case.MILLION), trial);
     measureWindows(List.of(Case.MILLION), trial, report);
   }
 
@@ -179,13 +179,13 @@ public final class ApplicationBenchmark implements Callable<Integer> {
   }
 
   /** Runs the first case for most of the time, and the others briefly, so that all are compiled. */
-  private void warmUp(Trial trial) throws Exception {
+  private void warmUp(List<Case> chosen, Trial trial) throws Exception {
     var began = Instant.now();
-    while (!windowed().isEmpty() && secondsSince(began) < warmUp) {
-      for (var other : windowed().subList(1, windowed().size())) {
+    while (!chosen.isEmpty() && secondsSince(began) < warmUp) {
+      for (var other : chosen.subList(1, chosen.size())) {
         trial.measure(other, other.load.lasting(SETTLE_MILLIS));
       }
-      var first = windowed().get(0);
+      var first = chosen.get(0);
       var window = trial.measure(first, first.load.lasting(WARM_UP_SLICE_MILLIS));
       System.out.printf(
           "%s: warm-up for %d s, %.0f commands/s, compilers at %.0f %% of a core%s%n",
