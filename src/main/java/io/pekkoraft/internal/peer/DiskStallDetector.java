@@ -9,12 +9,15 @@ import java.time.Duration;
 /**
  * Detects that the peer's own disk is stalled: a write has taken longer than {@code disk-timeout}.
  * The timer is not restarted for each write, because most writes end long before it expires.
+ *
+ * <p>The time by which the timer is late does not count: the JVM was paused or its threads were
+ * busy, so the write may not have been waiting for the disk.
  */
 public final class DiskStallDetector {
   private static final SelfMessage CHECK = new SelfMessage.CheckDisk();
 
-  /** A write and its confirmation wait for a thread this many times, a timer only once. */
-  private static final int QUEUES_PER_WRITE = 6;
+  /** More than the six times that a write and its confirmation wait for a thread. */
+  private static final int CHECKS_PER_TIMEOUT = 10;
 
   private final PeerContext context;
   private final PeerState state;
@@ -53,33 +56,30 @@ public final class DiskStallDetector {
     }
   }
 
-  private void scheduleCheck(long nanos) {
+  private void scheduleCheck(long remainingNanos) {
+    var delay = Duration.ofNanos(Math.min(remainingNanos, timeoutNanos / CHECKS_PER_TIMEOUT));
     isTimerRunning = true;
-    context.timers().startSingleTimer(CHECK, CHECK, Duration.ofNanos(nanos));
-    clock.timerSet(Duration.ofNanos(nanos));
+    context.timers().startSingleTimer(CHECK, CHECK, delay);
+    clock.timerSet(delay);
   }
 
   /**
-   * Handles the timer's message. If the timer is late, the write may be waiting for a thread rather
-   * than for the disk, so the peer checks again later. It does so once for each write, because the
-   * next timer may be late as well.
+   * Handles the timer's message.
    *
    * @return whether the disk has just been found to be stalled
    */
   public boolean check() {
     isTimerRunning = false;
-    var timerDelayNanos = Math.min(clock.timerFired().toNanos(), timeoutNanos);
+    var timerDelayNanos = clock.timerFired().toNanos();
     if (!store.isWriting() || isStalled) {
       return false;
     }
-    var overdueNanos = writingFor().toNanos() - timeoutNanos;
-    if (overdueNanos >= 0 && extensionNanos == 0) {
-      extensionNanos = QUEUES_PER_WRITE * timerDelayNanos;
-    }
-    var remainingNanos = extensionNanos - overdueNanos;
+    var writingNanos = writingFor().toNanos();
+    // The timer may have become late before this write began.
+    extensionNanos = Math.min(extensionNanos + timerDelayNanos, writingNanos);
+    var remainingNanos = timeoutNanos + extensionNanos - writingNanos;
     if (remainingNanos > 0) {
-      // The timer may outlast this write, and must then be on time for the next one.
-      scheduleCheck(Math.min(remainingNanos, timeoutNanos));
+      scheduleCheck(remainingNanos);
       return false;
     }
     isStalled = true;

@@ -30,11 +30,18 @@ class DiskStallDetectorTest {
     peer.receives(new CheckDisk());
   }
 
+  /** Lets time pass in which each timer is punctual. */
+  private static void checksDiskFor(PeerUnderTest peer, Duration duration) {
+    for (var left = duration.toMillis(); left > 0; left -= 100) {
+      checksDiskAfter(peer, Duration.ofMillis(Math.min(left, 100)));
+    }
+  }
+
   private static PeerUnderTest leaderWithDiskStalledForOneSecond() {
     var leader = given().replicatingLeader();
     leader.diskStalls();
     leader.receivesProposal("x");
-    checksDiskAfter(leader, Duration.ofSeconds(1));
+    checksDiskFor(leader, Duration.ofSeconds(1));
     return leader;
   }
 
@@ -44,10 +51,10 @@ class DiskStallDetectorTest {
     var leader = given().replicatingLeader();
     leader.diskStalls();
     leader.receivesProposal("x");
-    checksDiskAfter(leader, Duration.ofMillis(600));
+    checksDiskFor(leader, Duration.ofMillis(600));
     assertThat(leader.events(DiskStalled.class)).isEmpty();
 
-    checksDiskAfter(leader, Duration.ofMillis(400));
+    checksDiskFor(leader, Duration.ofMillis(400));
     assertThat(leader.events(DiskStalled.class)).hasSize(1);
   }
 
@@ -77,8 +84,11 @@ class DiskStallDetectorTest {
     var leader = given().replicatingLeader();
     leader.diskStalls();
     leader.receivesProposal("x");
-    leader.heartbeatsFor(Duration.ofSeconds(1), accepted(P2, 1), accepted(P3, 1));
-    leader.receives(new CheckDisk());
+    for (var check = 0; check < 10; check++) {
+      leader.heartbeatsFor(Duration.ofMillis(100), accepted(P2, 1), accepted(P3, 1));
+      leader.receives(new CheckDisk());
+    }
+
     leader.heartbeatsFor(Duration.ofMillis(400), accepted(P2, 1), accepted(P3, 1));
     assertThat(leader.role()).isEqualTo(Role.FOLLOWER);
   }
@@ -90,7 +100,7 @@ class DiskStallDetectorTest {
     peer.receives(append(1, P2, at(term(0), index(0))));
     peer.diskStalls();
     peer.receives(append(1, P2, at(term(0), index(0)), entry(1, "x")));
-    checksDiskAfter(peer, Duration.ofSeconds(1));
+    checksDiskFor(peer, Duration.ofSeconds(1));
     peer.electionTimerExpires();
     assertThat(peer.role()).isEqualTo(Role.FOLLOWER);
 
@@ -109,9 +119,9 @@ class DiskStallDetectorTest {
     var leader = given().leader();
     leader.diskStalls();
     leader.receivesProposal("x");
-    checksDiskAfter(leader, Duration.ofMillis(999));
+    checksDiskFor(leader, Duration.ofMillis(999));
     leader.diskRecovers();
-    checksDiskAfter(leader, Duration.ofMillis(999));
+    checksDiskFor(leader, Duration.ofMillis(999));
     assertThat(leader.events(DiskStalled.class)).isEmpty();
   }
 
@@ -137,20 +147,58 @@ class DiskStallDetectorTest {
 
     checksDiskAfter(leader, Duration.ofSeconds(2));
 
-    assertThat(leader.timerDelays(new CheckDisk())).last().isEqualTo(Duration.ofSeconds(1));
+    leader.diskRecovers();
+    leader.diskStalls();
+    leader.receivesProposal("y");
+    checksDiskFor(leader, Duration.ofSeconds(1));
+
+    assertThat(leader.events(DiskStalled.class)).hasSize(1);
   }
 
   @Test
-  @DisplayName("a late timer postpones the report only once, even if every timer is late")
+  @DisplayName("a pause of the JVM does not count, even if it ends before the disk timeout")
+  void pauseDuringWrite() {
+    var leader = given().replicatingLeader();
+    leader.diskStalls();
+    leader.receivesProposal("x");
+
+    checksDiskAfter(leader, Duration.ofMillis(900));
+    checksDiskFor(leader, Duration.ofMillis(800));
+    assertThat(leader.status().diskStalled()).isFalse();
+
+    checksDiskFor(leader, Duration.ofMillis(100));
+    assertThat(leader.status().diskStalled()).isTrue();
+  }
+
+  @Test
+  @DisplayName("a pause before a write gives it no further time")
+  void pauseBeforeWrite() {
+    var leader = given().replicatingLeader();
+    leader.receivesProposal("x");
+    leader.advanceTime(Duration.ofSeconds(5));
+    leader.diskStalls();
+    leader.receivesProposal("y");
+
+    checksDiskAfter(leader, Duration.ZERO);
+    checksDiskFor(leader, Duration.ofSeconds(1));
+
+    assertThat(leader.status().diskStalled()).isTrue();
+  }
+
+  @Test
+  @DisplayName("a stalled disk is reported within ten checks, even if every timer is late")
   void lateTimers() {
     var leader = given().replicatingLeader();
     leader.diskStalls();
     leader.receivesProposal("x");
 
-    checksDiskAfter(leader, Duration.ofMillis(1020));
+    for (var check = 0; check < 8; check++) {
+      checksDiskAfter(leader, Duration.ofMillis(500));
+    }
     assertThat(leader.status().diskStalled()).isFalse();
 
-    checksDiskAfter(leader, Duration.ofMillis(30));
+    checksDiskAfter(leader, Duration.ofMillis(500));
+    checksDiskAfter(leader, Duration.ofMillis(500));
     assertThat(leader.status().diskStalled()).isTrue();
 
     leader.diskRecovers();
