@@ -3,6 +3,7 @@ package io.pekkoraft.bench.application;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.sun.management.ThreadMXBean;
 import io.pekkoraft.RaftEvent.RoleChanged;
+import io.pekkoraft.RaftException.Overloaded;
 import io.pekkoraft.RaftStatus;
 import io.pekkoraft.sharding.Entity;
 import io.pekkoraft.sharding.EntityTypeKey;
@@ -14,6 +15,8 @@ import java.util.Arrays;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Scanner;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import org.apache.pekko.actor.typed.ActorSystem;
@@ -51,7 +54,7 @@ public final class Node {
     var number = Integer.getInteger("NODE") - 1;
     var system = ActorSystem.create(Behaviors.empty(), "bank");
     var elections = countElections(system);
-    var bank = start(system, Backend.valueOf(arguments[0]), number);
+    var bank = limitAsks(start(system, Backend.valueOf(arguments[0]), number));
     while (bank.ask("first", Account.Get::new)
         .handle((balance, failure) -> failure != null)
         .toCompletableFuture()
@@ -116,6 +119,19 @@ public final class Node {
         org.apache.pekko.cluster.sharding.typed.javadsl.Entity.of(
             key, context -> new Account.EventSourced(context.getEntityId())));
     return (id, command) -> sharding.entityRefFor(key, id).ask(command::apply, TIMEOUT);
+  }
+
+  /** With {@code -DMAX_ASKS}, the application itself refuses commands, as the guide advises. */
+  private static LoadGenerator.Bank limitAsks(LoadGenerator.Bank bank) {
+    var limit = Integer.getInteger("MAX_ASKS");
+    if (limit == null) {
+      return bank;
+    }
+    var permits = new Semaphore(limit);
+    return (id, command) ->
+        permits.tryAcquire()
+            ? bank.ask(id, command).whenComplete((balance, failure) -> permits.release())
+            : CompletableFuture.failedFuture(new Overloaded("MAX_ASKS are in flight."));
   }
 
   /** A snapshot of any group flushes the whole state store of its node. */
