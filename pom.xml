@@ -23,7 +23,7 @@
     <!-- The time of all entries in the jars, so that two builds of a commit give the same bytes. -->
     <project.build.outputTimestamp>2026-12-27T00:00:00Z</project.build.outputTimestamp>
     <!-- The main class for `mvn exec:java`; override it with -Dexec.mainClass=... -->
-    <exec.mainClass>io.pekkoraft.cli.Main</exec.mainClass>
+    <exec.mainClass>io.pekkoraft.tool.cli.Main</exec.mainClass>
     <scala.binary.version>2.13</scala.binary.version>
 
     <pekko.version>1.7.0</pekko.version>
@@ -41,6 +41,8 @@
     <pekko-management.version>1.1.1</pekko-management.version>
 
     <sim.soak>false</sim.soak>
+    <tests.full>false</tests.full>
+    <tests.excluded>full</tests.excluded>
     <!-- Most tests are so short that the optimizing compiler would take longer than it saves. -->
     <tests.compiler>-XX:TieredStopAtLevel=1</tests.compiler>
     <junit.version>5.13.4</junit.version>
@@ -274,6 +276,22 @@
 
   <profiles>
     <profile>
+      <!-- mvn -Pfull verify adds mutants, processes, the browser and more seeds. CI runs it. -->
+      <id>full</id>
+      <properties>
+        <tests.full>true</tests.full>
+        <tests.excluded>nothing</tests.excluded>
+      </properties>
+    </profile>
+    <profile>
+      <!-- A test that -Dtest=... names runs whatever its tier. -->
+      <id>named-tests</id>
+      <activation><property><name>test</name></property></activation>
+      <properties>
+        <tests.excluded>nothing</tests.excluded>
+      </properties>
+    </profile>
+    <profile>
       <!-- mvn -Psoak verify -Dsim.minutes=M simulates random faults with new seeds. -->
       <id>soak</id>
       <properties>
@@ -296,8 +314,7 @@
                 <goals><goal>jar-no-fork</goal></goals>
                 <configuration>
                   <excludes>
-                    <exclude>io/pekkoraft/cli/**</exclude>
-                    <exclude>io/pekkoraft/demo/**</exclude>
+                    <exclude>io/pekkoraft/tool/**</exclude>
                     <exclude>application.conf</exclude>
                     <exclude>logback.xml</exclude>
                     <exclude>ticket-office*.conf</exclude>
@@ -315,13 +332,13 @@
               <execution>
                 <goals><goal>jar</goal></goals>
                 <configuration>
-                  <excludePackageNames>io.pekkoraft.internal:io.pekkoraft.internal.*:io.pekkoraft.cli:io.pekkoraft.demo</excludePackageNames>
+                  <excludePackageNames>io.pekkoraft.internal:io.pekkoraft.internal.*:io.pekkoraft.tool.*</excludePackageNames>
                   <doclint>all,-missing</doclint>
                   <notimestamp>true</notimestamp>
                   <quiet>true</quiet>
                   <additionalOptions>
                     <!-- RaftSettings names this record. Javadoc 17 fails on its nested types unless it documents them. -->
-                    <option>"${project.build.sourceDirectory}/io/pekkoraft/internal/util/InternalLimits.java"</option>
+                    <option>"${project.build.sourceDirectory}/io/pekkoraft/internal/common/util/InternalLimits.java"</option>
                   </additionalOptions>
                 </configuration>
               </execution>
@@ -394,15 +411,17 @@
           <trimStackTrace>false</trimStackTrace>
           <systemPropertyVariables>
             <sim.soak>${sim.soak}</sim.soak>
+            <tests.full>${tests.full}</tests.full>
             <!-- Timeouts for expected messages. They are long because a busy machine may be slow. -->
             <pekko.actor.testkit.typed.single-expect-default>15s</pekko.actor.testkit.typed.single-expect-default>
             <pekko.actor.testkit.typed.filter-leeway>15s</pekko.actor.testkit.typed.filter-leeway>
             <pekko.actor.testkit.typed.system-shutdown-default>60s</pekko.actor.testkit.typed.system-shutdown-default>
             <!-- Each fork has its own data directory, because tests in several forks may use the same group names. -->
-            <pekko-raft.journal.dir>target/data-${surefire.forkNumber}</pekko-raft.journal.dir>
+            <pekko-raft.data-dir>target/data-${surefire.forkNumber}</pekko-raft.data-dir>
           </systemPropertyVariables>
           <!-- Tests selected with -Dtest=... may belong to one execution only. -->
           <failIfNoSpecifiedTests>false</failIfNoSpecifiedTests>
+          <excludedGroups>${tests.excluded}</excludedGroups>
           <forkCount>2</forkCount>
           <!-- Runs the longest tests early, so that all forks end at about the same time. -->
           <runOrder>alphabetical</runOrder>
@@ -411,7 +430,7 @@
           <execution>
             <id>default-test</id>
             <configuration>
-              <excludedGroups>simulated,packaged</excludedGroups>
+              <excludedGroups>simulated,packaged,${tests.excluded}</excludedGroups>
               <!-- More forks than cores, because these tests also wait for timeouts and other processes. -->
               <forkCount>4</forkCount>
             </configuration>
@@ -537,7 +556,7 @@
                   <file>LICENSE</file>
                 </transformer>
                 <transformer implementation="org.apache.maven.plugins.shade.resource.ManifestResourceTransformer">
-                  <mainClass>io.pekkoraft.cli.Main</mainClass>
+                  <mainClass>io.pekkoraft.tool.cli.Main</mainClass>
                   <manifestEntries>
                     <Implementation-Title>Pekko Raft</Implementation-Title>
                     <Implementation-Version>${project.version}</Implementation-Version>
@@ -561,8 +580,7 @@
                 <filter>
                   <artifact>${project.groupId}:${project.artifactId}</artifact>
                   <excludes>
-                    <exclude>io/pekkoraft/cli/**</exclude>
-                    <exclude>io/pekkoraft/demo/**</exclude>
+                    <exclude>io/pekkoraft/tool/**</exclude>
                     <exclude>application.conf</exclude>
                     <exclude>logback.xml</exclude>
                     <exclude>ticket-office*.conf</exclude>

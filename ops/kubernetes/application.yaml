@@ -26,8 +26,8 @@ data:
     }
     pekko-raft {
       # On the volume of the pod: journal, snapshots and the id of the store.
-      journal.dir = "/data/journal"
-      sharding.node-name = ${POD_NAME}
+      data-dir = "/data/journal"
+      event-store.node-name = ${POD_NAME}
       # Pods share machines and networks with others, so timeouts are longer than the defaults.
       election-timeout { min = 500ms, max = 1s }
       heartbeat-interval = 100ms

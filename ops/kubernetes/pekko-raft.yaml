@@ -20,7 +20,7 @@ data:
         authority = "/secrets/tls/ca.crt"
       }
       monitoring.metrics = "io.pekkoraft.metrics.MicrometerRaftMetrics"
-      journal.metrics = "io.pekkoraft.metrics.MicrometerJournalMetrics"
+      wal.metrics = "io.pekkoraft.metrics.MicrometerJournalMetrics"
     }
 ---
 # Nodes find each other by this Service. It includes pods that are not ready, because none is ready alone.

@@ -42,7 +42,7 @@ class ShopTest {
           pekko.remote.artery.canonical.port = %d
           pekko.cluster { seed-nodes = %s, jmx.enabled = off }
           pekko.cluster { gossip-interval = 200ms, leader-actions-interval = 200ms }
-          pekko-raft { journal.dir = "%s", http.port = off }
+          pekko-raft { data-dir = "%s", http.port = off }
           pekko.coordinated-shutdown.exit-jvm = off
           shop.port = 0
           """

@@ -1,6 +1,6 @@
 package io.pekkoraft;
 
-import io.pekkoraft.internal.util.SettingsReader;
+import io.pekkoraft.internal.common.util.SettingsReader;
 import java.time.Duration;
 import java.util.random.RandomGenerator;
 import org.apache.pekko.annotation.InternalApi;

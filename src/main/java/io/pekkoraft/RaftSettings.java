@@ -1,13 +1,13 @@
 package io.pekkoraft;
 
-import static io.pekkoraft.internal.util.SettingsReader.durationOrOff;
-import static io.pekkoraft.internal.util.SettingsReader.read;
+import static io.pekkoraft.internal.common.util.SettingsReader.durationOrOff;
+import static io.pekkoraft.internal.common.util.SettingsReader.read;
 
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigException;
 import com.typesafe.config.ConfigUtil;
-import io.pekkoraft.internal.util.InternalLimits;
-import io.pekkoraft.internal.util.SettingsReader;
+import io.pekkoraft.internal.common.util.InternalLimits;
+import io.pekkoraft.internal.common.util.SettingsReader;
 import io.pekkoraft.javadsl.RaftClient;
 import io.pekkoraft.javadsl.RaftGroup;
 import java.time.Duration;
@@ -30,7 +30,7 @@ import org.apache.pekko.annotation.InternalApi;
  * @param sessions limits of client sessions
  * @param membership settings of membership changes
  * @param snapshots when a peer takes snapshots, and where it keeps them
- * @param store the journal plugin for the term, the vote and the log
+ * @param wal the journal plugin for the term, the vote and the log
  * @param client timeouts of {@link RaftGroup} and {@link RaftClient}
  * @param leadership which peer should lead, and when a leader transfers leadership
  * @param monitoring settings of events and diagnostics
@@ -45,7 +45,7 @@ public record RaftSettings(
     SessionLimits sessions,
     Membership membership,
     Snapshots snapshots,
-    Store store,
+    Wal wal,
     Client client,
     Leadership leadership,
     Monitoring monitoring,
@@ -146,7 +146,7 @@ public record RaftSettings(
                 Math.min(maxEntries, limits.snapshotMinEntries()),
                 config.getBytes("snapshots.keep-size")),
             config.getBytes("snapshots.max-log-size")),
-        read(Store.class, config, "store"),
+        read(Wal.class, config, "wal"),
         new Client(
             config.getDuration("client.timeout"),
             config.getDuration("client.start-timeout"),
@@ -178,7 +178,7 @@ public record RaftSettings(
 
   private static String snapshotDirectory(Config config) {
     var configured = config.getString("snapshots.dir");
-    return configured.isEmpty() ? config.getString("journal.dir") + "/snapshots" : configured;
+    return configured.isEmpty() ? config.getString("data-dir") + "/snapshots" : configured;
   }
 
   /**
@@ -254,11 +254,11 @@ public record RaftSettings(
   }
 
   /**
-   * The store of a peer's term, vote and log.
+   * Where a peer persists its term, vote and log.
    *
    * @param journalPluginId the id of a Pekko Persistence journal plugin
    */
-  public record Store(String journalPluginId) {}
+  public record Wal(String journalPluginId) {}
 
   /**
    * Timeouts of clients.

@@ -1,6 +1,6 @@
 package io.pekkoraft;
 
-import static io.pekkoraft.internal.util.Records.with;
+import static io.pekkoraft.internal.common.util.Records.with;
 
 import java.util.Collections;
 import java.util.Optional;

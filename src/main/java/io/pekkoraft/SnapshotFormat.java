@@ -1,9 +1,9 @@
 package io.pekkoraft;
 
-import io.pekkoraft.internal.digest.DifferentStateException;
-import io.pekkoraft.internal.digest.ReadBackComparison;
-import io.pekkoraft.internal.digest.StateDigest;
-import io.pekkoraft.internal.util.PrintableText;
+import io.pekkoraft.internal.common.digest.DifferentStateException;
+import io.pekkoraft.internal.common.digest.ReadBackComparison;
+import io.pekkoraft.internal.common.digest.StateDigest;
+import io.pekkoraft.internal.common.util.PrintableText;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;

@@ -5,7 +5,7 @@
  * <p>The entry points are in {@code io.pekkoraft.javadsl}.
  *
  * <p>May depend on the JDK, Typesafe Config, Pekko's actors and serialization, {@code
- * internal.util} and {@code internal.digest}.
+ * internal.common.util} and {@code internal.common.digest}.
  */
 @NullMarked
 package io.pekkoraft;

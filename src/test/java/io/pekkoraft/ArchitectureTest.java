@@ -69,15 +69,15 @@ class ArchitectureTest {
 
   /** Packages with Raft's rules: functions and value classes without actors, I/O and threads. */
   private static final String[] PURE_PACKAGES = {
-    "io.pekkoraft.internal.apply",
-    "io.pekkoraft.internal.diagnosis",
-    "io.pekkoraft.internal.election",
-    "io.pekkoraft.internal.log",
-    "io.pekkoraft.internal.membership",
-    "io.pekkoraft.internal.read",
-    "io.pekkoraft.internal.replication",
-    "io.pekkoraft.internal.session",
-    "io.pekkoraft.internal.snapshot"
+    "io.pekkoraft.internal.raft.rules.apply",
+    "io.pekkoraft.internal.raft.rules.diagnosis",
+    "io.pekkoraft.internal.raft.rules.election",
+    "io.pekkoraft.internal.raft.rules.log",
+    "io.pekkoraft.internal.raft.rules.membership",
+    "io.pekkoraft.internal.raft.rules.read",
+    "io.pekkoraft.internal.raft.rules.replication",
+    "io.pekkoraft.internal.raft.rules.session",
+    "io.pekkoraft.internal.raft.rules.snapshot"
   };
 
   /**
@@ -87,30 +87,30 @@ class ArchitectureTest {
   private static final String[] NONDETERMINISTIC_PACKAGES = {
     "io.pekkoraft",
     "io.pekkoraft.backup..",
-    "io.pekkoraft.cli",
-    "io.pekkoraft.dashboard",
-    "io.pekkoraft.demo",
+    "io.pekkoraft.tool.cli",
+    "io.pekkoraft.internal.admin.console",
+    "io.pekkoraft.tool.demo",
     "io.pekkoraft.health",
-    "io.pekkoraft.http",
-    "io.pekkoraft.internal.backup",
+    "io.pekkoraft.internal.admin.http",
+    "io.pekkoraft.internal.admin.backup",
     "io.pekkoraft.internal.entity",
-    "io.pekkoraft.internal.events.client",
-    "io.pekkoraft.internal.files",
-    "io.pekkoraft.internal.journal",
-    "io.pekkoraft.internal.migration",
-    "io.pekkoraft.internal.persistence",
-    "io.pekkoraft.internal.runtime",
+    "io.pekkoraft.internal.eventstore.client",
+    "io.pekkoraft.internal.common.files",
+    "io.pekkoraft.internal.raft.wal",
+    "io.pekkoraft.tool.migration",
+    "io.pekkoraft.internal.plugin",
+    "io.pekkoraft.internal.group",
     "io.pekkoraft.internal.placement..",
-    "io.pekkoraft.internal.sharding..",
-    "io.pekkoraft.internal.store..",
+    "io.pekkoraft.internal.entity.region..",
+    "io.pekkoraft.internal.eventstore.replica..",
     "io.pekkoraft.internal.transport..",
-    "io.pekkoraft.internal.util",
+    "io.pekkoraft.internal.common.util",
     "io.pekkoraft.javadsl",
     "io.pekkoraft.journal",
     "io.pekkoraft.management",
     "io.pekkoraft.metrics",
     "io.pekkoraft.persistence..",
-    "io.pekkoraft.status",
+    "io.pekkoraft.internal.admin.status",
     "io.pekkoraft.sharding..",
     "io.pekkoraft.tls"
   };
@@ -139,7 +139,7 @@ class ArchitectureTest {
       classes()
           .that()
           .resideOutsideOfPackages(
-              "io.pekkoraft.internal..", "io.pekkoraft.cli", "io.pekkoraft.demo")
+              "io.pekkoraft.internal..", "io.pekkoraft.tool.cli", "io.pekkoraft.tool.demo")
           .and()
           .arePublic()
           .should(
@@ -173,7 +173,7 @@ class ArchitectureTest {
       classes()
           .that()
           .resideOutsideOfPackages(
-              "io.pekkoraft.internal..", "io.pekkoraft.cli", "io.pekkoraft.demo")
+              "io.pekkoraft.internal..", "io.pekkoraft.tool.cli", "io.pekkoraft.tool.demo")
           .should(
               ArchCondition.from(
                   DescribedPredicate.describe(
@@ -210,8 +210,8 @@ class ArchitectureTest {
               "org.apache.pekko..",
               "org.jspecify..",
               "io.pekkoraft",
-              "io.pekkoraft.internal.digest",
-              "io.pekkoraft.internal.util");
+              "io.pekkoraft.internal.common.digest",
+              "io.pekkoraft.internal.common.util");
 
   static final ArchRule PURE_PACKAGES_USE_NO_ACTORS_IO_OR_THREADS =
       noClasses()
@@ -238,31 +238,35 @@ class ArchitectureTest {
                       "java..",
                       "com.fasterxml.jackson.annotation",
                       "io.pekkoraft",
-                      "io.pekkoraft.internal.util")
+                      "io.pekkoraft.internal.common.util")
                   .or(resideInAnyPackage(PURE_PACKAGES)));
 
   static final ArchRule ONLY_THE_RUNTIME_USES_THE_PARTS_OF_A_PEER =
       classes()
           .that()
-          .resideInAnyPackage("..internal.role", "..internal.leader", "..internal.peer")
+          .resideInAnyPackage(
+              "..internal.raft.role", "..internal.raft.leader", "..internal.raft.peer")
           .should()
           .onlyBeAccessed()
           .byAnyPackage(
-              "..internal.runtime", "..internal.role", "..internal.leader", "..internal.peer");
+              "..internal.group",
+              "..internal.raft.role",
+              "..internal.raft.leader",
+              "..internal.raft.peer");
 
   static final ArchRule ONLY_ROLES_KNOW_THE_WHOLE_PEER =
       noClasses()
           .that()
-          .resideInAnyPackage("..internal.leader", "..internal.peer")
+          .resideInAnyPackage("..internal.raft.leader", "..internal.raft.peer")
           .should()
           .dependOnClassesThat()
-          .haveFullyQualifiedName("io.pekkoraft.internal.peer.Peer")
+          .haveFullyQualifiedName("io.pekkoraft.internal.raft.peer.Peer")
           .because("a part gets the other parts that it needs");
 
   static final ArchRule NOTHING_TESTS_THE_CLASS_OF_A_ROLE =
       classes()
           .that()
-          .areAssignableTo("io.pekkoraft.internal.role.Role")
+          .areAssignableTo("io.pekkoraft.internal.raft.role.Role")
           .should(
               ArchCondition.from(
                   DescribedPredicate.describe(
@@ -272,13 +276,13 @@ class ArchitectureTest {
   static final ArchRule ONLY_ROLE_TRANSITIONS_CREATES_ROLES =
       noClasses()
           .that()
-          .doNotHaveFullyQualifiedName("io.pekkoraft.internal.role.RoleTransitions")
+          .doNotHaveFullyQualifiedName("io.pekkoraft.internal.raft.role.RoleTransitions")
           .should()
           .callConstructorWhere(
               DescribedPredicate.describe(
                   "a role is created",
                   call ->
-                      call.getTargetOwner().isAssignableTo("io.pekkoraft.internal.role.Role")
+                      call.getTargetOwner().isAssignableTo("io.pekkoraft.internal.raft.role.Role")
                           && !isSuperConstructorCall(call)));
 
   private static boolean isSuperConstructorCall(JavaConstructorCall call) {
@@ -297,24 +301,24 @@ class ArchitectureTest {
       noClasses()
           .that()
           .resideOutsideOfPackages(
-              "io.pekkoraft.internal.journal",
-              "io.pekkoraft.internal.pekko",
-              "io.pekkoraft.internal.persistence",
-              "io.pekkoraft.internal.storage",
+              "io.pekkoraft.internal.raft.wal",
+              "io.pekkoraft.internal.common.pekko",
+              "io.pekkoraft.internal.plugin",
+              "io.pekkoraft.internal.raft.persistence",
               "io.pekkoraft.persistence..")
           .and()
-          .resideOutsideOfPackage("io.pekkoraft.demo")
+          .resideOutsideOfPackage("io.pekkoraft.tool.demo")
           .should()
           .dependOnClassesThat(
               resideInAPackage("org.apache.pekko.persistence..").and(not(PARTS_OF_ENTITIES)))
           .because(
-              "only RaftStore and the journal plugin persist; the demo is an application of the"
-                  + " plugins");
+              "only PeerPersistence and the journal plugin persist; the demo is an application of"
+                  + " the plugins");
 
   static final ArchRule THE_JOURNAL_DOES_NOT_DEPEND_ON_RAFT =
       noClasses()
           .that()
-          .resideInAnyPackage("io.pekkoraft.journal", "io.pekkoraft.internal.journal")
+          .resideInAnyPackage("io.pekkoraft.journal", "io.pekkoraft.internal.raft.wal")
           .should()
           .dependOnClassesThat(
               resideInAnyPackage("io.pekkoraft..")
@@ -322,13 +326,13 @@ class ArchitectureTest {
                       not(
                           resideInAnyPackage(
                               "io.pekkoraft.journal",
-                              "io.pekkoraft.internal.journal",
-                              "io.pekkoraft.internal.files"))));
+                              "io.pekkoraft.internal.raft.wal",
+                              "io.pekkoraft.internal.common.files"))));
 
   static final ArchRule ONLY_THE_KEY_VALUE_STORE_USES_ROCKSDB =
       noClasses()
           .that()
-          .resideOutsideOfPackage("io.pekkoraft.internal.store.kv")
+          .resideOutsideOfPackage("io.pekkoraft.internal.eventstore.rocksdb")
           .should()
           .dependOnClassesThat()
           .resideInAPackage("org.rocksdb..")
@@ -346,7 +350,7 @@ class ArchitectureTest {
   static final ArchRule ONLY_THE_MIGRATION_USES_SQL =
       noClasses()
           .that()
-          .resideOutsideOfPackage("io.pekkoraft.internal.migration")
+          .resideOutsideOfPackage("io.pekkoraft.tool.migration")
           .should()
           .dependOnClassesThat()
           .resideInAPackage("java.sql..")
@@ -355,10 +359,10 @@ class ArchitectureTest {
   static final ArchRule ONLY_THE_RUNTIME_OPENS_SNAPSHOT_STORES =
       classes()
           .that()
-          .haveFullyQualifiedName("io.pekkoraft.internal.snapshot.file.FileSnapshotStore")
+          .haveFullyQualifiedName("io.pekkoraft.internal.raft.snapshotfile.FileSnapshotStorage")
           .should()
           .onlyBeAccessed()
-          .byAnyPackage("io.pekkoraft.internal.runtime", "io.pekkoraft.internal.snapshot.file")
+          .byAnyPackage("io.pekkoraft.internal.group", "io.pekkoraft.internal.raft.snapshotfile")
           .because("peers use the interface SnapshotStore, which the simulator implements");
 
   static final ArchRule ONLY_IO_PACKAGES_USE_FILES =
@@ -366,16 +370,16 @@ class ArchitectureTest {
           .that()
           .resideOutsideOfPackages(
               "io.pekkoraft.backup..",
-              "io.pekkoraft.cli",
-              "io.pekkoraft.demo",
-              "io.pekkoraft.http",
-              "io.pekkoraft.internal.backup",
-              "io.pekkoraft.internal.files",
-              "io.pekkoraft.internal.journal",
-              "io.pekkoraft.internal.runtime",
+              "io.pekkoraft.tool.cli",
+              "io.pekkoraft.tool.demo",
+              "io.pekkoraft.internal.admin.http",
+              "io.pekkoraft.internal.admin.backup",
+              "io.pekkoraft.internal.common.files",
+              "io.pekkoraft.internal.raft.wal",
+              "io.pekkoraft.internal.group",
               "io.pekkoraft.internal.placement.node",
-              "io.pekkoraft.internal.snapshot.file",
-              "io.pekkoraft.internal.store..",
+              "io.pekkoraft.internal.raft.snapshotfile",
+              "io.pekkoraft.internal.eventstore.replica..",
               "io.pekkoraft.tls")
           .should()
           .dependOnClassesThat()
@@ -384,7 +388,7 @@ class ArchitectureTest {
   static final ArchRule ONLY_THE_FILES_PACKAGE_CREATES_DIRECTORIES =
       noClasses()
           .that()
-          .resideOutsideOfPackage("io.pekkoraft.internal.files")
+          .resideOutsideOfPackage("io.pekkoraft.internal.common.files")
           .should()
           .callMethodWhere(
               DescribedPredicate.describe(
@@ -399,7 +403,8 @@ class ArchitectureTest {
   static final ArchRule ONLY_ONE_PACKAGE_USES_THE_CLUSTER =
       noClasses()
           .that()
-          .resideOutsideOfPackages("io.pekkoraft.demo", "io.pekkoraft.internal.placement.cluster")
+          .resideOutsideOfPackages(
+              "io.pekkoraft.tool.demo", "io.pekkoraft.internal.placement.cluster")
           .should()
           .dependOnClassesThat()
           .resideInAPackage("org.apache.pekko.cluster..")
@@ -409,7 +414,7 @@ class ArchitectureTest {
   static final ArchRule ONLY_ONE_PACKAGE_USES_INTERNAL_CLASSES_OF_PEKKO =
       noClasses()
           .that()
-          .resideOutsideOfPackage("io.pekkoraft.internal.pekko")
+          .resideOutsideOfPackage("io.pekkoraft.internal.common.pekko")
           .should()
           .dependOnClassesThat(
               resideInAPackage("org.apache.pekko..")
@@ -423,7 +428,7 @@ class ArchitectureTest {
   static final ArchRule ONLY_THE_DEMO_USES_PCOLLECTIONS =
       noClasses()
           .that()
-          .resideOutsideOfPackage("io.pekkoraft.demo")
+          .resideOutsideOfPackage("io.pekkoraft.tool.demo")
           .should()
           .dependOnClassesThat()
           .resideInAPackage("org.pcollections..")
@@ -433,21 +438,21 @@ class ArchitectureTest {
       noClasses()
           .that()
           .resideOutsideOfPackages(
-              "io.pekkoraft.demo",
-              "io.pekkoraft.http",
-              "io.pekkoraft.internal.backup",
+              "io.pekkoraft.tool.demo",
+              "io.pekkoraft.internal.admin.http",
+              "io.pekkoraft.internal.admin.backup",
               "io.pekkoraft.internal.entity",
-              "io.pekkoraft.internal.migration",
-              "io.pekkoraft.internal.persistence",
+              "io.pekkoraft.tool.migration",
+              "io.pekkoraft.internal.plugin",
               "io.pekkoraft.internal.placement..",
-              "io.pekkoraft.internal.sharding..",
+              "io.pekkoraft.internal.entity.region..",
               "io.pekkoraft.sharding..",
-              "io.pekkoraft.status")
+              "io.pekkoraft.internal.admin.status")
           .should()
           .dependOnClassesThat()
           .resideInAnyPackage(
               "io.pekkoraft.internal.placement..",
-              "io.pekkoraft.internal.sharding..",
+              "io.pekkoraft.internal.entity.region..",
               "io.pekkoraft.sharding..")
           .because("the dependencies of entities are optional");
 
@@ -455,18 +460,18 @@ class ArchitectureTest {
       noClasses()
           .that()
           .resideOutsideOfPackages(
-              "io.pekkoraft.cli",
-              "io.pekkoraft.dashboard",
-              "io.pekkoraft.demo",
-              "io.pekkoraft.http",
+              "io.pekkoraft.tool.cli",
+              "io.pekkoraft.internal.admin.console",
+              "io.pekkoraft.tool.demo",
+              "io.pekkoraft.internal.admin.http",
               "io.pekkoraft.management")
           .should()
           .dependOnClassesThat()
           .resideInAnyPackage(
-              "io.pekkoraft.cli",
-              "io.pekkoraft.dashboard",
-              "io.pekkoraft.demo",
-              "io.pekkoraft.http",
+              "io.pekkoraft.tool.cli",
+              "io.pekkoraft.internal.admin.console",
+              "io.pekkoraft.tool.demo",
+              "io.pekkoraft.internal.admin.http",
               "io.pekkoraft.management",
               "org.apache.pekko.http..");
 
@@ -482,9 +487,9 @@ class ArchitectureTest {
           .that()
           .resideOutsideOfPackages(NONDETERMINISTIC_PACKAGES)
           .and()
-          .doNotHaveFullyQualifiedName("io.pekkoraft.internal.storage.MemoryBudget")
+          .doNotHaveFullyQualifiedName("io.pekkoraft.internal.raft.persistence.MemoryBudget")
           .and()
-          .doNotHaveFullyQualifiedName("io.pekkoraft.internal.events.writer.PeerReplica")
+          .doNotHaveFullyQualifiedName("io.pekkoraft.internal.eventstore.writer.PeerReplica")
           .should(
               dependOnClassesThat(
                   are(
@@ -532,11 +537,11 @@ class ArchitectureTest {
   static final ArchRule MUTATING_ADMIN_ROUTES_REQUIRE_THE_ADMIN_TOKEN =
       noClasses()
           .that()
-          .doNotHaveFullyQualifiedName("io.pekkoraft.http.AdminDirectives")
+          .doNotHaveFullyQualifiedName("io.pekkoraft.internal.admin.http.AdminDirectives")
           .and()
-          .doNotHaveFullyQualifiedName("io.pekkoraft.demo.KeyValueRoute")
+          .doNotHaveFullyQualifiedName("io.pekkoraft.tool.demo.KeyValueRoute")
           .and()
-          .doNotHaveFullyQualifiedName("io.pekkoraft.demo.ShowsRoute")
+          .doNotHaveFullyQualifiedName("io.pekkoraft.tool.demo.ShowsRoute")
           .should()
           .callMethodWhere(
               DescribedPredicate.describe(
@@ -561,7 +566,7 @@ class ArchitectureTest {
           .and()
           .areDeclaredInClassesThat()
           // Pekko prescribes these names.
-          .resideOutsideOfPackage("io.pekkoraft.internal.persistence")
+          .resideOutsideOfPackage("io.pekkoraft.internal.plugin")
           .and()
           .areDeclaredInClassesThat()
           .areNotAssignableTo(EntityContext.class) // It has the names of Pekko's methods.

@@ -8,7 +8,7 @@ import io.pekkoraft.SumMachine.Add;
 import io.pekkoraft.SumMachine.Get;
 import io.pekkoraft.health.Health;
 import io.pekkoraft.health.HealthReport;
-import io.pekkoraft.internal.util.RaftDispatchers;
+import io.pekkoraft.internal.common.util.RaftDispatchers;
 import io.pekkoraft.javadsl.RaftClient;
 import io.pekkoraft.javadsl.RaftGroup;
 import java.time.Duration;
@@ -25,6 +25,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
+@FullTier
 class BusyApplicationTest {
   private static final int THREADS_PER_DISPATCHER = 2;
 

@@ -5,10 +5,10 @@ import static io.pekkoraft.Futures.awaitUntil;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.SumMachine.Add;
-import io.pekkoraft.internal.protocol.PeerMessage;
-import io.pekkoraft.internal.protocol.PeerMessage.AppendAccepted;
-import io.pekkoraft.internal.protocol.PeerMessage.AppendEntries;
-import io.pekkoraft.internal.runtime.MessageListeners;
+import io.pekkoraft.internal.group.MessageListeners;
+import io.pekkoraft.internal.raft.protocol.PeerMessage;
+import io.pekkoraft.internal.raft.protocol.PeerMessage.AppendAccepted;
+import io.pekkoraft.internal.raft.protocol.PeerMessage.AppendEntries;
 import io.pekkoraft.javadsl.RaftGroup;
 import java.util.ArrayList;
 import java.util.List;
@@ -17,6 +17,7 @@ import java.util.concurrent.atomic.LongAdder;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
+@FullTier
 class HeartbeatsOverNodesTest {
   private static final int GROUPS = 30;
 

@@ -84,7 +84,7 @@ class JournalPluginTest {
   @DisplayName("a group survives a restart on the embedded journal")
   void embedded() throws Exception {
     assertGroupSurvivesRestart(
-        ConfigFactory.parseString("pekko-raft.journal.dir = \"" + directory + "\""), kit -> {});
+        ConfigFactory.parseString("pekko-raft.data-dir = \"" + directory + "\""), kit -> {});
   }
 
   @Test

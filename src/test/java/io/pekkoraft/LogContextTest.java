@@ -105,7 +105,7 @@ class LogContextTest {
 
   @Test
   @DisplayName(
-      "a peer logs under the name PeerEventLog, even if the application used the actor's logger"
+      "a peer logs under the name RaftEventLog, even if the application used the actor's logger"
           + " first")
   void loggerName() throws Exception {
     var lines =
@@ -124,6 +124,6 @@ class LogContextTest {
     assertThat(lines)
         .filteredOn(line -> line.getFormattedMessage().startsWith("named/p1 "))
         .isNotEmpty()
-        .allMatch(line -> line.getLoggerName().endsWith(".PeerEventLog"));
+        .allMatch(line -> line.getLoggerName().endsWith(".RaftEventLog"));
   }
 }

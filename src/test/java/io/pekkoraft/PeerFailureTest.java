@@ -10,8 +10,8 @@ import io.pekkoraft.ClientMessage.Propose;
 import io.pekkoraft.ClientMessage.Read;
 import io.pekkoraft.ClientMessage.ReadRequest;
 import io.pekkoraft.SumMachine.Add;
-import io.pekkoraft.internal.protocol.ReadBatch;
-import io.pekkoraft.internal.util.MessageBatcher;
+import io.pekkoraft.internal.common.util.MessageBatcher;
+import io.pekkoraft.internal.raft.protocol.ReadBatch;
 import io.pekkoraft.javadsl.Raft;
 import io.pekkoraft.javadsl.RaftGroup;
 import java.io.IOException;
@@ -42,7 +42,7 @@ class PeerFailureTest {
       ActorTestKit.create(
           ConfigFactory.parseString(
                   """
-                  pekko-raft.store.journal-plugin-id = "pekko.persistence.testkit.journal"
+                  pekko-raft.wal.journal-plugin-id = "pekko.persistence.testkit.journal"
                   pekko.persistence.testkit.journal {
                     replay-filter.mode = fail
                     circuit-breaker.max-failures = 2147483647
@@ -246,7 +246,7 @@ class PeerFailureTest {
         ActorTestKit.create(
             ConfigFactory.parseString(
                     """
-                    pekko-raft.store.journal-plugin-id = pekko.persistence.journal.inmem
+                    pekko-raft.wal.journal-plugin-id = pekko.persistence.journal.inmem
                     pekko.persistence.journal.inmem.replay-filter.mode = fail
                     """)
                 .withFallback(ConfigFactory.load()));
@@ -314,7 +314,7 @@ class PeerFailureTest {
     var kitWithDefaultFilter =
         ActorTestKit.create(
             ConfigFactory.parseString(
-                    "pekko-raft.store.journal-plugin-id = pekko.persistence.journal.inmem")
+                    "pekko-raft.wal.journal-plugin-id = pekko.persistence.journal.inmem")
                 .withFallback(ConfigFactory.load()));
     try {
       assertThatThrownBy(

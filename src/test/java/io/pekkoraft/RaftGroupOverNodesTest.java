@@ -24,6 +24,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
+@FourEventLoops
 class RaftGroupOverNodesTest {
   private static final PeerId P1 = PeerId.of("p1");
   private static final PeerId P4 = PeerId.of("p4");

@@ -4,7 +4,7 @@ import static io.pekkoraft.Futures.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.typesafe.config.ConfigFactory;
-import io.pekkoraft.internal.storage.MemoryBudget;
+import io.pekkoraft.internal.raft.persistence.MemoryBudget;
 import io.pekkoraft.javadsl.RaftClient;
 import io.pekkoraft.javadsl.RaftGroup;
 import java.nio.file.Path;
@@ -16,6 +16,8 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+@FullTier
+@FourEventLoops
 class SharedBudgetTest {
   private static final int GROUPS = 4;
   private static final int ROUNDS = 15;
@@ -56,7 +58,7 @@ class SharedBudgetTest {
         "budget",
         ConfigFactory.parseString(
                 """
-                pekko-raft.journal.dir = "%s"
+                pekko-raft.data-dir = "%s"
                 pekko-raft.memory-budget = %d
                 pekko-raft.client.timeout = 60s
                 """

@@ -65,7 +65,7 @@ class StateSerializationTest {
   void start(@TempDir Path directory) {
     kit =
         ActorTestKit.create(
-            ConfigFactory.parseMap(Map.of("pekko-raft.journal.dir", directory.toString()))
+            ConfigFactory.parseMap(Map.of("pekko-raft.data-dir", directory.toString()))
                 .withFallback(ConfigFactory.load("long-timeouts.conf")));
     group = RaftGroup.spawn(kit.system(), "queue", Set.of(PEER), QueueMachine::new);
   }

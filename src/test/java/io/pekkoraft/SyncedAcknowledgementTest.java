@@ -64,7 +64,7 @@ class SyncedAcknowledgementTest {
         Files.exists(DISK_STATS) && areSyncsCounted(directory), "Linux does not count these syncs");
     var kit =
         ActorTestKit.create(
-            ConfigFactory.parseMap(Map.of("pekko-raft.journal.dir", directory.resolve("data") + ""))
+            ConfigFactory.parseMap(Map.of("pekko-raft.data-dir", directory.resolve("data") + ""))
                 .withFallback(ConfigFactory.load("long-timeouts.conf")));
     try {
       var ids = List.of("p1", "p2", "p3").subList(0, peers).toArray(String[]::new);

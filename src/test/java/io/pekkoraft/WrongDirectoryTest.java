@@ -20,6 +20,8 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+@FullTier
+@FourEventLoops
 class WrongDirectoryTest {
   private static final PeerId P1 = PeerId.of("p1");
   private static final PeerId P2 = PeerId.of("p2");
@@ -63,8 +65,8 @@ class WrongDirectoryTest {
     var settings =
         """
         pekko-raft {
-          store.journal-plugin-id = "pekko-raft.local-journal"
-          journal.dir = "%s"
+          wal.journal-plugin-id = "pekko-raft.local-journal"
+          data-dir = "%s"
           client.timeout = 20s
         }
         """

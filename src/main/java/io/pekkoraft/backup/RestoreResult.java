@@ -9,8 +9,8 @@ import java.util.TreeMap;
 /**
  * The cluster that a restore has founded. Configure its nodes accordingly.
  *
- * @param groups the value for {@code pekko-raft.sharding.groups}; 0 without entities
- * @param replicas the value for {@code pekko-raft.sharding.replicas}; 0 without entities
+ * @param groups the value for {@code pekko-raft.event-store.groups}; 0 without entities
+ * @param replicas the value for {@code pekko-raft.event-store.replicas}; 0 without entities
  * @param cluster whether the entities must run on Pekko Cluster, or must run without it
  * @param peers the peers of each plain group, in the order of the directories
  */

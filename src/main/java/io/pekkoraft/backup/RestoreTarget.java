@@ -10,7 +10,7 @@ import org.apache.pekko.annotation.InternalApi;
  * The cluster that a restore founds. Create it with {@link #of}; whatever is not set is taken from
  * the backup.
  *
- * @param directories one data directory ({@code pekko-raft.journal.dir}) for each node
+ * @param directories one data directory ({@code pekko-raft.data-dir}) for each node
  * @param groups see {@link #withGroups}
  * @param replicas see {@link #withReplicas}
  * @param cluster see {@link #withCluster}

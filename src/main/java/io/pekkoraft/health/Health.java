@@ -1,10 +1,10 @@
 package io.pekkoraft.health;
 
 import io.pekkoraft.RaftStatus;
-import io.pekkoraft.internal.journal.JournalExtension;
-import io.pekkoraft.internal.runtime.LocalPeerStatus;
-import io.pekkoraft.internal.runtime.PeerRegistry;
-import io.pekkoraft.internal.util.ExtensionKey;
+import io.pekkoraft.internal.common.util.ExtensionKey;
+import io.pekkoraft.internal.group.LocalPeerStatus;
+import io.pekkoraft.internal.group.PeerRegistry;
+import io.pekkoraft.internal.raft.wal.WalExtension;
 import java.time.Duration;
 import java.util.List;
 import java.util.SortedMap;
@@ -109,7 +109,7 @@ public class Health implements Extension {
   }
 
   private List<ReadinessProblem> nodeProblems(List<LocalPeerStatus.PeerReport> reports) {
-    var journalProblem = JournalExtension.problem(system);
+    var journalProblem = WalExtension.problem(system);
     if (journalProblem.isPresent()) {
       return List.of(
           ReadinessProblem.local("The journal is unavailable: " + journalProblem.get() + "."));

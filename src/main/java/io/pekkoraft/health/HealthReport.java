@@ -2,7 +2,7 @@ package io.pekkoraft.health;
 
 import io.pekkoraft.Diagnostic;
 import io.pekkoraft.RaftStatus;
-import io.pekkoraft.internal.runtime.LocalPeerStatus;
+import io.pekkoraft.internal.group.LocalPeerStatus;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;

@@ -7,7 +7,7 @@ import io.pekkoraft.Configuration;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.RaftSettings;
 import io.pekkoraft.StateMachine;
-import io.pekkoraft.internal.runtime.PeerFactory;
+import io.pekkoraft.internal.group.PeerFactory;
 import java.util.Set;
 import java.util.function.Supplier;
 import org.apache.pekko.actor.typed.Behavior;

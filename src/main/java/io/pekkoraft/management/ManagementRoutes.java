@@ -1,6 +1,6 @@
 package io.pekkoraft.management;
 
-import io.pekkoraft.dashboard.Console;
+import io.pekkoraft.internal.admin.console.Console;
 import org.apache.pekko.actor.ExtendedActorSystem;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.javadsl.Adapter;

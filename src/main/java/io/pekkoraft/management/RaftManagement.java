@@ -1,8 +1,8 @@
 package io.pekkoraft.management;
 
-import io.pekkoraft.dashboard.Console;
-import io.pekkoraft.http.NodeRoutes;
-import io.pekkoraft.http.RaftHttp;
+import io.pekkoraft.internal.admin.console.Console;
+import io.pekkoraft.internal.admin.http.NodeRoutes;
+import io.pekkoraft.internal.admin.http.RaftHttp;
 import java.time.Duration;
 import java.util.concurrent.CompletionStage;
 import org.apache.pekko.actor.typed.ActorSystem;

@@ -1,8 +1,8 @@
 package io.pekkoraft.management;
 
-import io.pekkoraft.http.RaftHttp;
-import io.pekkoraft.internal.util.Causes;
-import io.pekkoraft.internal.util.OptionalDependency;
+import io.pekkoraft.internal.admin.http.RaftHttp;
+import io.pekkoraft.internal.common.util.Causes;
+import io.pekkoraft.internal.common.util.OptionalDependency;
 import java.util.concurrent.CompletionException;
 import org.apache.pekko.actor.AbstractExtensionId;
 import org.apache.pekko.actor.ExtendedActorSystem;

@@ -1,8 +1,8 @@
 package io.pekkoraft.metrics;
 
 import com.typesafe.config.Config;
-import io.pekkoraft.internal.util.OptionalDependency;
-import io.pekkoraft.internal.util.SettingsReader;
+import io.pekkoraft.internal.common.util.OptionalDependency;
+import io.pekkoraft.internal.common.util.SettingsReader;
 import java.time.Duration;
 
 /**

@@ -11,7 +11,7 @@ import org.apache.pekko.actor.ClassicActorSystemProvider;
 import org.apache.pekko.actor.typed.javadsl.Adapter;
 
 /**
- * Records journal metrics with Micrometer. To use it, set {@code pekko-raft.journal.metrics} to the
+ * Records journal metrics with Micrometer. To use it, set {@code pekko-raft.wal.metrics} to the
  * name of this class.
  */
 public final class MicrometerJournalMetrics implements JournalMetrics.Factory {

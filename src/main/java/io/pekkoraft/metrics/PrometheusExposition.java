@@ -1,6 +1,6 @@
 package io.pekkoraft.metrics;
 
-import io.pekkoraft.internal.journal.FactorySetting;
+import io.pekkoraft.internal.raft.wal.FactorySetting;
 import java.util.Optional;
 import org.apache.pekko.actor.typed.ActorSystem;
 

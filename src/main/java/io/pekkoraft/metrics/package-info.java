@@ -5,8 +5,8 @@
  * <p>Micrometer is an optional dependency, which no other package uses.
  *
  * <p>May depend on the value types in {@code io.pekkoraft}, and on {@code io.pekkoraft.journal},
- * {@code io.pekkoraft.status}, {@code internal.runtime}, {@code internal.storage}, {@code
- * internal.transport} and {@code internal.util}.
+ * {@code io.pekkoraft.internal.admin.status}, {@code internal.group}, {@code
+ * internal.raft.persistence}, {@code internal.transport} and {@code internal.common.util}.
  */
 @NullMarked
 package io.pekkoraft.metrics;

@@ -1,6 +1,6 @@
 package io.pekkoraft.sharding;
 
-import io.pekkoraft.internal.pekko.FlatEffect;
+import io.pekkoraft.internal.common.pekko.FlatEffect;
 import org.apache.pekko.persistence.typed.javadsl.EffectBuilder;
 import org.apache.pekko.persistence.typed.javadsl.EffectFactories;
 import org.apache.pekko.persistence.typed.javadsl.ReplyEffect;

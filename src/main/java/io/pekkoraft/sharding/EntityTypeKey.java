@@ -1,6 +1,6 @@
 package io.pekkoraft.sharding;
 
-import io.pekkoraft.internal.util.NameRule;
+import io.pekkoraft.internal.common.util.NameRule;
 import java.util.Objects;
 
 /**

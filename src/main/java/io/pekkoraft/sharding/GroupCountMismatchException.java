@@ -3,8 +3,8 @@ package io.pekkoraft.sharding;
 import org.apache.pekko.annotation.InternalApi;
 
 /**
- * Signals that {@code pekko-raft.sharding.groups} differs from the number of groups with which the
- * entities were first started.
+ * Signals that {@code pekko-raft.event-store.groups} differs from the number of groups with which
+ * the entities were first started.
  */
 public final class GroupCountMismatchException extends IllegalStateException {
   private static final long serialVersionUID = 1L;
@@ -16,7 +16,7 @@ public final class GroupCountMismatchException extends IllegalStateException {
             + existing
             + " groups, but this node is configured for "
             + configured
-            + ". Set pekko-raft.sharding.groups = "
+            + ". Set pekko-raft.event-store.groups = "
             + existing
             + ": only the restore of a backup can change the number.");
   }

@@ -8,7 +8,7 @@ import java.util.Optional;
  *
  * @param version increases with each change of the placement
  * @param paused whether moving replicas and leaders is paused
- * @param stores the stores of all nodes, sorted by the names of the nodes
+ * @param dataDirs the data directories of all nodes, sorted by the names of the nodes
  * @param moves the replicas that are being moved
  * @param balanced whether no further moves of replicas and no leadership transfers are needed
  * @param withoutQuorum the groups that have no quorum on the nodes that answer
@@ -16,29 +16,29 @@ import java.util.Optional;
 public record PlacementStatus(
     long version,
     boolean paused,
-    List<Store> stores,
+    List<DataDir> dataDirs,
     List<Move> moves,
     boolean balanced,
     List<String> withoutQuorum) {
   public PlacementStatus {
-    stores = List.copyOf(stores);
+    dataDirs = List.copyOf(dataDirs);
     moves = List.copyOf(moves);
     withoutQuorum = List.copyOf(withoutQuorum);
   }
 
-  /** The state of a store. */
+  /** The state of a data directory. */
   public enum State {
-    /** The store's node answers, and the store can have replicas. */
+    /** The data directory's node answers, and the directory can have replicas. */
     UP,
-    /** The store's replicas are being moved to other stores. */
+    /** The data directory's replicas are being moved to other directories. */
     DRAINING,
-    /** The store has no replicas any more, so its node can be stopped permanently. */
+    /** The data directory has no replicas any more, so its node can be stopped permanently. */
     DRAINED,
-    /** The store's node does not answer. */
+    /** The data directory's node does not answer. */
     AWAY,
     /**
-     * The store's node has not answered for {@code pekko-raft.sharding.lost-after}, or was declared
-     * lost.
+     * The data directory's node has not answered for {@code pekko-raft.event-store.lost-after}, or
+     * was declared lost.
      */
     LOST
   }
@@ -47,12 +47,12 @@ public record PlacementStatus(
    * The data directory of a node.
    *
    * @param node the name of the node
-   * @param peer the peer id that this store's replicas have in their groups
+   * @param peer the peer id that this directory's replicas have in their groups
    * @param zone the zone of the node, if one is configured
-   * @param replicas the number of replicas on the store
+   * @param replicas the number of replicas on the directory
    * @param leaders the number of these replicas that lead their groups
    */
-  public record Store(
+  public record DataDir(
       String node, String peer, State state, Optional<String> zone, int replicas, int leaders) {}
 
   /**

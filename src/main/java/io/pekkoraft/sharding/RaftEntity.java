@@ -1,6 +1,6 @@
 package io.pekkoraft.sharding;
 
-import io.pekkoraft.internal.pekko.PersistenceTyped;
+import io.pekkoraft.internal.common.pekko.PersistenceTyped;
 import java.util.Set;
 import org.apache.pekko.persistence.typed.EventAdapter;
 import org.apache.pekko.persistence.typed.SnapshotAdapter;

@@ -7,7 +7,7 @@ import java.util.Optional;
 /**
  * What a loss-of-quorum recovery would do.
  *
- * @param id changes when the lost stores, the groups or the chosen replicas change
+ * @param id changes when the lost data directories, the groups or the chosen replicas change
  * @param lostNodes the nodes whose data directories are given up
  * @param groups the groups that can never elect a leader again; all others stay as they are
  */

@@ -1,14 +1,14 @@
 package io.pekkoraft.sharding;
 
 import com.typesafe.config.Config;
-import io.pekkoraft.internal.util.SettingsReader;
-import io.pekkoraft.internal.util.Slices;
+import io.pekkoraft.internal.common.util.SettingsReader;
+import io.pekkoraft.internal.common.util.Slices;
 import java.time.Duration;
 import org.apache.pekko.actor.typed.ActorSystem;
 
 /**
  * Settings of replicated entities. {@code reference.conf} describes each of them under {@code
- * pekko-raft.sharding}.
+ * pekko-raft.event-store} and {@code pekko-raft.sharding}.
  *
  * @param groups the number of Raft groups into which the entities are hashed, from 1 to 1024
  * @param replicas the number of peers of each group, from 1 to 9
@@ -23,21 +23,21 @@ public record ShardingSettings(
   private static final int MAX_REPLICAS = 9;
 
   public ShardingSettings {
-    requireInRange("groups", groups, Slices.COUNT);
-    requireInRange("replicas", replicas, MAX_REPLICAS);
+    requireInRange("event-store.groups", groups, Slices.COUNT);
+    requireInRange("event-store.replicas", replicas, MAX_REPLICAS);
     if (passivateIdleAfter.isNegative() || passivateIdleAfter.isZero()) {
       throw new IllegalArgumentException(
           "pekko-raft.sharding.passivate-idle-after = "
               + SettingsReader.text(passivateIdleAfter)
               + ": it must be positive.");
     }
-    requireInRange("max-waiting", maxWaiting, Integer.MAX_VALUE);
+    requireInRange("sharding.max-waiting", maxWaiting, Integer.MAX_VALUE);
   }
 
   private static void requireInRange(String key, int value, int max) {
     if (value < 1 || value > max) {
       throw new IllegalArgumentException(
-          "pekko-raft.sharding." + key + " = " + value + ": it must be from 1 to " + max + ".");
+          "pekko-raft." + key + " = " + value + ": it must be from 1 to " + max + ".");
     }
   }
 
@@ -53,6 +53,10 @@ public record ShardingSettings(
    * @throws IllegalArgumentException if a value is out of range; the message names the setting
    */
   public static ShardingSettings create(Config raft) {
-    return SettingsReader.read(ShardingSettings.class, raft, "sharding");
+    return new ShardingSettings(
+        raft.getInt("event-store.groups"),
+        raft.getInt("event-store.replicas"),
+        raft.getDuration("sharding.passivate-idle-after"),
+        raft.getInt("sharding.max-waiting"));
   }
 }

@@ -5,8 +5,8 @@
  *
  * <p>The entry points are in {@code io.pekkoraft.sharding.javadsl}.
  *
- * <p>May depend on Typesafe Config, Pekko's actors and typed persistence, {@code internal.pekko}
- * and {@code internal.util}.
+ * <p>May depend on Typesafe Config, Pekko's actors and typed persistence, {@code
+ * internal.common.pekko} and {@code internal.common.util}.
  */
 @NullMarked
 package io.pekkoraft.sharding;

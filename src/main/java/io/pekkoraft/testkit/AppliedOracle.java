@@ -7,7 +7,7 @@ import io.pekkoraft.LogPosition;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.SessionId;
 import io.pekkoraft.Term;
-import io.pekkoraft.internal.session.SessionEntry;
+import io.pekkoraft.internal.raft.rules.session.SessionEntry;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.TreeMap;

@@ -8,9 +8,9 @@ import io.pekkoraft.LogPosition;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.Term;
 import io.pekkoraft.VersionedConfiguration;
-import io.pekkoraft.internal.membership.ConfigurationFormat;
-import io.pekkoraft.internal.protocol.PeerMessage.AppendEntries;
-import io.pekkoraft.internal.storage.StoreEvent;
+import io.pekkoraft.internal.raft.persistence.PeerEvent;
+import io.pekkoraft.internal.raft.protocol.PeerMessage.AppendEntries;
+import io.pekkoraft.internal.raft.rules.membership.ConfigurationFormat;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashSet;
@@ -189,17 +189,17 @@ final class ConfigurationOracle {
    * Checks an event that has become durable. Only one group may be founded, and each configuration
    * must be a legal successor of the previous one.
    */
-  void synced(PeerId peer, StoreEvent event) {
-    if (event instanceof StoreEvent.GroupForced forced) {
+  void synced(PeerId peer, PeerEvent event) {
+    if (event instanceof PeerEvent.GroupForced forced) {
       groups.add(forced.identity().group());
-    } else if (event instanceof StoreEvent.GroupJoined joined && groups.add(joined.group())) {
+    } else if (event instanceof PeerEvent.GroupJoined joined && groups.add(joined.group())) {
       violations.require(
           groups.size() == 1,
           "a group is founded once: %s writes %s, so there are the groups %s",
           peer,
           event,
           groups);
-    } else if (event instanceof StoreEvent.EntriesAppended appended) {
+    } else if (event instanceof PeerEvent.EntriesAppended appended) {
       var before = disks.of(peer).configuration();
       for (var entry : appended.entries()) {
         if (entry.kind() == LogEntry.Kind.CONFIGURATION) {

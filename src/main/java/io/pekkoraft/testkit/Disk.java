@@ -2,9 +2,9 @@ package io.pekkoraft.testkit;
 
 import io.pekkoraft.Incarnation;
 import io.pekkoraft.PeerId;
-import io.pekkoraft.internal.membership.PeerIdentity;
-import io.pekkoraft.internal.storage.StoreEvent;
-import io.pekkoraft.internal.store.NodeStore;
+import io.pekkoraft.internal.eventstore.replica.NodeStore;
+import io.pekkoraft.internal.raft.persistence.PeerEvent;
+import io.pekkoraft.internal.raft.rules.membership.PeerIdentity;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -45,8 +45,8 @@ public final class Disk {
   private long fullUntilNanos;
   private Node nodeWithFailedWrite;
   private long nearlyFullUntilNanos;
-  private SimulatedStore stateStore;
-  private Node stateStoreUser;
+  private SimulatedEngine eventStore;
+  private Node eventStoreUser;
 
   /** The records of each synced write, including those that were deleted later. */
   private final List<List<Record>> history = new ArrayList<>();
@@ -153,7 +153,7 @@ public final class Disk {
     this.oracles = oracles;
     this.world = world;
     this.random = world.random();
-    loseStateStore();
+    loseEventStore();
     oracles.ifPresent(checks -> checks.disks().watchSnapshots(peer, snapshots));
   }
 
@@ -175,32 +175,32 @@ public final class Disk {
     fullUntilNanos = Math.max(fullUntilNanos, world.now() + duration.toNanos());
   }
 
-  /** Leaves less than {@code state-store.min-free-space} free for {@code duration}. */
+  /** Leaves less than {@code event-store.min-free-space} free for {@code duration}. */
   public void nearlyFill(Duration duration) {
     nearlyFullUntilNanos = world.now() + duration.toNanos();
   }
 
-  /** Empties the state store of a stopped process. Its journal and snapshots stay. */
-  public void loseStateStore() {
-    stateStore =
-        new SimulatedStore(random, () -> stateStoreFails(isFull()), () -> stateStoreFails(false));
+  /** Empties the event store of a stopped process. Its journal and snapshots stay. */
+  public void loseEventStore() {
+    eventStore =
+        new SimulatedEngine(random, () -> eventStoreFails(isFull()), () -> eventStoreFails(false));
   }
 
-  private boolean stateStoreFails(boolean certainly) {
+  private boolean eventStoreFails(boolean certainly) {
     // A command causes several operations of the store for each write to the journal.
     var fails = certainly || random.nextDouble() < conditions.failureProbability() / 4;
     if (fails) {
-      nodeWithFailedWrite = stateStoreUser;
+      nodeWithFailedWrite = eventStoreUser;
     }
     return fails;
   }
 
-  /** Creates the state store of a process. Its queue may be so short that peers often wait. */
-  NodeStore stateStore(Node node) {
-    stateStoreUser = node;
+  /** Creates the event store of a process. Its queue may be so short that peers often wait. */
+  NodeStore eventStore(Node node) {
+    eventStoreUser = node;
     Executor blocking = work -> runBlocking(node, work);
     return new NodeStore(
-        stateStore::open,
+        eventStore::open,
         new NodeStore.Environment(
             blocking,
             blocking,
@@ -243,7 +243,7 @@ public final class Disk {
   }
 
   /** Adds an event, as an operator's tool does while the peer does not run. */
-  void add(StoreEvent event, Serialization serialization) {
+  void add(PeerEvent event, Serialization serialization) {
     var records = synced.lastEntry().getValue();
     var last = records.get(records.size() - 1);
     var serializer = serialization.findSerializerFor(event);
@@ -263,14 +263,14 @@ public final class Disk {
   PeerIdentity identity() {
     var identity = PeerIdentity.of(Incarnation.of(0));
     for (var record : synced.lastEntry().getValue()) {
-      if (record.event() instanceof StoreEvent.PeerCreated created) {
+      if (record.event() instanceof PeerEvent.PeerCreated created) {
         identity = PeerIdentity.of(created.incarnation());
-      } else if (record.event() instanceof StoreEvent.GroupJoined joined) {
+      } else if (record.event() instanceof PeerEvent.GroupJoined joined) {
         identity =
             new PeerIdentity(identity.incarnation(), joined.group(), joined.initialConfiguration());
-      } else if (record.event() instanceof StoreEvent.GroupForced forced) {
+      } else if (record.event() instanceof PeerEvent.GroupForced forced) {
         identity = forced.identity();
-      } else if (record.event() instanceof StoreEvent.Compacted compacted) {
+      } else if (record.event() instanceof PeerEvent.Compacted compacted) {
         identity = compacted.identity();
       }
     }
@@ -422,9 +422,9 @@ public final class Disk {
         .map(Record::event)
         .anyMatch(
             event ->
-                event instanceof StoreEvent.PeerCreated
-                    || event instanceof StoreEvent.GroupJoined
-                    || event instanceof StoreEvent.GroupForced);
+                event instanceof PeerEvent.PeerCreated
+                    || event instanceof PeerEvent.GroupJoined
+                    || event instanceof PeerEvent.GroupForced);
   }
 
   void detectLoss() {

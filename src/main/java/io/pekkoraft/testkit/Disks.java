@@ -2,7 +2,7 @@ package io.pekkoraft.testkit;
 
 import io.pekkoraft.Configuration;
 import io.pekkoraft.PeerId;
-import io.pekkoraft.internal.storage.StoreEvent;
+import io.pekkoraft.internal.raft.persistence.PeerEvent;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -42,8 +42,8 @@ final class Disks {
   void shortened(PeerId peer, List<Object> events) {
     var state = new PersistentState(founders);
     events.stream()
-        .filter(StoreEvent.class::isInstance)
-        .map(StoreEvent.class::cast)
+        .filter(PeerEvent.class::isInstance)
+        .map(PeerEvent.class::cast)
         .forEach(state::apply);
     state.markIncomplete();
     states.put(peer, state);

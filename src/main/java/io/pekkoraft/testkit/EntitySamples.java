@@ -2,7 +2,7 @@ package io.pekkoraft.testkit;
 
 import io.pekkoraft.Bytes;
 import io.pekkoraft.SnapshotFormat;
-import io.pekkoraft.internal.serialization.PekkoCommandCodec;
+import io.pekkoraft.internal.raft.serialization.PekkoCommandCodec;
 import io.pekkoraft.sharding.RaftEntity;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;

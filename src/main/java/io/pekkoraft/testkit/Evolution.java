@@ -10,7 +10,7 @@ import io.pekkoraft.LogIndex;
 import io.pekkoraft.SnapshotFormat;
 import io.pekkoraft.StateMachine;
 import io.pekkoraft.Term;
-import io.pekkoraft.internal.serialization.PekkoCommandCodec;
+import io.pekkoraft.internal.raft.serialization.PekkoCommandCodec;
 import io.pekkoraft.sharding.RaftEntity;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;

@@ -7,14 +7,14 @@ import io.pekkoraft.LogIndex;
 import io.pekkoraft.LogPosition;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.Term;
-import io.pekkoraft.internal.protocol.PeerMessage;
-import io.pekkoraft.internal.protocol.PeerMessage.AppendAccepted;
-import io.pekkoraft.internal.protocol.PeerMessage.AppendEntries;
-import io.pekkoraft.internal.protocol.PeerMessage.InstallSnapshot;
-import io.pekkoraft.internal.protocol.PeerMessage.InstallSnapshotReply;
-import io.pekkoraft.internal.snapshot.SnapshotAck.Decision;
-import io.pekkoraft.internal.snapshot.SnapshotTransfer;
-import io.pekkoraft.internal.storage.StoreEvent;
+import io.pekkoraft.internal.raft.persistence.PeerEvent;
+import io.pekkoraft.internal.raft.protocol.PeerMessage;
+import io.pekkoraft.internal.raft.protocol.PeerMessage.AppendAccepted;
+import io.pekkoraft.internal.raft.protocol.PeerMessage.AppendEntries;
+import io.pekkoraft.internal.raft.protocol.PeerMessage.InstallSnapshot;
+import io.pekkoraft.internal.raft.protocol.PeerMessage.InstallSnapshotReply;
+import io.pekkoraft.internal.raft.rules.snapshot.SnapshotAck.Decision;
+import io.pekkoraft.internal.raft.rules.snapshot.SnapshotTransfer;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
@@ -153,12 +153,12 @@ final class LogOracle {
 
   // Disks.
 
-  void synced(PeerId peer, StoreEvent event) {
+  void synced(PeerId peer, PeerEvent event) {
     var disk = disks.of(peer);
     var before = disk.term();
-    if (event instanceof StoreEvent.LogTruncated truncated) {
+    if (event instanceof PeerEvent.LogTruncated truncated) {
       requireNotCommitted(peer, disk, truncated.first());
-    } else if (event instanceof StoreEvent.EntriesAppended appended) {
+    } else if (event instanceof PeerEvent.EntriesAppended appended) {
       if (!appended.first().equals(disk.lastIndex().next())) {
         violations.require(
             false, "a log has no gaps: %s appends %s after %s", peer, event, disk.lastIndex());
@@ -200,7 +200,7 @@ final class LogOracle {
    * before it has the same term. By induction, the logs are then equal up to that position.
    */
   private void requireLogMatching(
-      PeerId peer, PersistentState disk, StoreEvent.EntriesAppended appended) {
+      PeerId peer, PersistentState disk, PeerEvent.EntriesAppended appended) {
     var index = appended.first();
     var previousTerm = disk.termAt(index.previous());
     for (var entry : appended.entries()) {

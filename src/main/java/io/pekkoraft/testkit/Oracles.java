@@ -7,14 +7,14 @@ import io.pekkoraft.PeerId;
 import io.pekkoraft.RaftEvent;
 import io.pekkoraft.RaftStatus;
 import io.pekkoraft.Term;
-import io.pekkoraft.internal.protocol.PeerMessage;
-import io.pekkoraft.internal.protocol.PeerMessage.AppendEntries;
-import io.pekkoraft.internal.protocol.PeerMessage.InstallSnapshotReply;
-import io.pekkoraft.internal.protocol.PeerMessage.QuiesceAck;
-import io.pekkoraft.internal.protocol.PeerMessage.Wake;
-import io.pekkoraft.internal.snapshot.SnapshotAck.Decision;
-import io.pekkoraft.internal.storage.StoreEvent;
-import io.pekkoraft.internal.util.ApplicationCode.ApplicationFailure;
+import io.pekkoraft.internal.common.util.ApplicationCode.ApplicationFailure;
+import io.pekkoraft.internal.raft.persistence.PeerEvent;
+import io.pekkoraft.internal.raft.protocol.PeerMessage;
+import io.pekkoraft.internal.raft.protocol.PeerMessage.AppendEntries;
+import io.pekkoraft.internal.raft.protocol.PeerMessage.InstallSnapshotReply;
+import io.pekkoraft.internal.raft.protocol.PeerMessage.QuiesceAck;
+import io.pekkoraft.internal.raft.protocol.PeerMessage.Wake;
+import io.pekkoraft.internal.raft.rules.snapshot.SnapshotAck.Decision;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -252,12 +252,12 @@ final class Oracles {
   }
 
   void synced(PeerId peer, Object stored) {
-    if (stored instanceof StoreEvent event) {
-      if (event instanceof StoreEvent.PeerCreated) {
+    if (stored instanceof PeerEvent event) {
+      if (event instanceof PeerEvent.PeerCreated) {
         incarnations++;
       }
       violations.require(
-          !(event instanceof StoreEvent.Completeness recorded)
+          !(event instanceof PeerEvent.Completeness recorded)
               || recorded.isComplete()
               || disks.of(peer).isIncomplete(),
           "a leader counts only entries that a follower has acknowledged to it: %s lacks such an"

@@ -7,9 +7,9 @@ import io.pekkoraft.LogIndex;
 import io.pekkoraft.LogPosition;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.Term;
-import io.pekkoraft.internal.log.EntryBatch;
-import io.pekkoraft.internal.protocol.Envelope;
-import io.pekkoraft.internal.protocol.PeerMessage;
+import io.pekkoraft.internal.raft.protocol.Envelope;
+import io.pekkoraft.internal.raft.protocol.PeerMessage;
+import io.pekkoraft.internal.raft.rules.log.EntryBatch;
 import java.util.List;
 import java.util.random.RandomGenerator;
 

@@ -8,10 +8,10 @@ import io.pekkoraft.LogIndex;
 import io.pekkoraft.LogPosition;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.Term;
-import io.pekkoraft.internal.log.EntryBatch;
-import io.pekkoraft.internal.membership.ConfigurationFormat;
-import io.pekkoraft.internal.snapshot.SnapshotId;
-import io.pekkoraft.internal.storage.StoreEvent;
+import io.pekkoraft.internal.raft.persistence.PeerEvent;
+import io.pekkoraft.internal.raft.rules.log.EntryBatch;
+import io.pekkoraft.internal.raft.rules.membership.ConfigurationFormat;
+import io.pekkoraft.internal.raft.rules.snapshot.SnapshotId;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -63,34 +63,34 @@ final class PersistentState {
     removed.clear();
   }
 
-  void apply(StoreEvent event) {
-    if (event instanceof StoreEvent.PeerCreated created) {
+  void apply(PeerEvent event) {
+    if (event instanceof PeerEvent.PeerCreated created) {
       incarnation = Optional.of(created.incarnation());
-    } else if (event instanceof StoreEvent.IncarnationMismatch) {
+    } else if (event instanceof PeerEvent.IncarnationMismatch) {
       hasIncarnationMismatch = true;
-    } else if (event instanceof StoreEvent.GroupJoined joined) {
+    } else if (event instanceof PeerEvent.GroupJoined joined) {
       group = joined.group();
       configurations.put(LogIndex.ZERO, joined.initialConfiguration());
-    } else if (event instanceof StoreEvent.GroupForced forced) {
+    } else if (event instanceof PeerEvent.GroupForced forced) {
       group = forced.identity().group();
       configurations.clear();
       configurations.put(base.index(), forced.identity().initialConfiguration());
-    } else if (event instanceof StoreEvent.TermStarted started) {
+    } else if (event instanceof PeerEvent.TermStarted started) {
       term = started.term();
-    } else if (event instanceof StoreEvent.VoteCast cast) {
+    } else if (event instanceof PeerEvent.VoteCast cast) {
       term = cast.term();
       votes.put(term, cast.candidate());
-    } else if (event instanceof StoreEvent.EntriesAppended appended) {
+    } else if (event instanceof PeerEvent.EntriesAppended appended) {
       append(appended.entries());
-    } else if (event instanceof StoreEvent.LogTruncated truncated) {
+    } else if (event instanceof PeerEvent.LogTruncated truncated) {
       for (var index = truncated.first(); lastIndex().isAtLeast(index); index = index.next()) {
         removed.add(new LogPosition(termAt(index), index));
       }
       entries.subList(offsetOf(truncated.first()), entries.size()).clear();
       configurations.tailMap(truncated.first(), true).clear();
-    } else if (event instanceof StoreEvent.Completeness completeness) {
+    } else if (event instanceof PeerEvent.Completeness completeness) {
       isIncomplete = !completeness.isComplete();
-    } else if (event instanceof StoreEvent.Compacted compacted) {
+    } else if (event instanceof PeerEvent.Compacted compacted) {
       snapshot = Optional.of(compacted.snapshot().id());
       compact(compacted.base());
       var included = ConfigurationFormat.decode(group, compacted.snapshot().configuration());

@@ -11,13 +11,13 @@ import io.pekkoraft.RaftMessage;
 import io.pekkoraft.RaftMetrics;
 import io.pekkoraft.RaftSettings;
 import io.pekkoraft.StateMachine;
-import io.pekkoraft.internal.membership.PeerIdentity;
-import io.pekkoraft.internal.peer.PeerSetup.PeerEnvironment;
-import io.pekkoraft.internal.protocol.PeerFailureDetector;
-import io.pekkoraft.internal.runtime.PeerFactory;
-import io.pekkoraft.internal.storage.MemoryBudget;
-import io.pekkoraft.internal.storage.StoreEvent;
-import io.pekkoraft.internal.store.NodeStore;
+import io.pekkoraft.internal.eventstore.replica.NodeStore;
+import io.pekkoraft.internal.group.PeerFactory;
+import io.pekkoraft.internal.raft.peer.PeerSetup.PeerEnvironment;
+import io.pekkoraft.internal.raft.persistence.MemoryBudget;
+import io.pekkoraft.internal.raft.persistence.PeerEvent;
+import io.pekkoraft.internal.raft.protocol.PeerFailureDetector;
+import io.pekkoraft.internal.raft.rules.membership.PeerIdentity;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
@@ -132,7 +132,7 @@ final class Processes {
                     ActorSystemSetup.create(
                         BootstrapSetup.create(NodeConfig.COMPLETE).withClassloader(loader),
                         MAPPERS,
-                        new NodeStore.Provided(() -> node.disk().stateStore(node))))));
+                        new NodeStore.Provided(() -> node.disk().eventStore(node))))));
     node.system(booted.get());
     return booted.get();
   }
@@ -251,7 +251,7 @@ final class Processes {
     var disk = disks.get(id);
     var serialization = SerializationExtension.get(nodes.get(id).system());
     disk.add(
-        new StoreEvent.GroupForced(PeerIdentity.forced(id, disk.identity(), group)), serialization);
+        new PeerEvent.GroupForced(PeerIdentity.forced(id, disk.identity(), group)), serialization);
   }
 
   void kill(PeerId id) {

@@ -3,18 +3,18 @@ package io.pekkoraft.testkit;
 import io.pekkoraft.RaftException;
 import io.pekkoraft.RaftException.CommandRefused;
 import io.pekkoraft.RaftSettings;
-import io.pekkoraft.internal.digest.ReadBackComparison;
+import io.pekkoraft.internal.common.digest.ReadBackComparison;
 import io.pekkoraft.internal.entity.EntityEnvironment;
 import io.pekkoraft.internal.entity.EntityProcessor;
 import io.pekkoraft.internal.entity.PayloadCodec;
-import io.pekkoraft.internal.events.EventGroup;
-import io.pekkoraft.internal.events.EventRecord;
-import io.pekkoraft.internal.events.EventRequest;
-import io.pekkoraft.internal.events.EventRequest.Append;
-import io.pekkoraft.internal.events.Payload;
-import io.pekkoraft.internal.events.rules.InMemoryEventGroup;
-import io.pekkoraft.internal.sharding.EntityGroups;
-import io.pekkoraft.internal.store.StoreStateMachine;
+import io.pekkoraft.internal.entity.region.EntityGroups;
+import io.pekkoraft.internal.eventstore.EventGroup;
+import io.pekkoraft.internal.eventstore.EventRecord;
+import io.pekkoraft.internal.eventstore.EventRequest;
+import io.pekkoraft.internal.eventstore.EventRequest.Append;
+import io.pekkoraft.internal.eventstore.Payload;
+import io.pekkoraft.internal.eventstore.replica.ReplicaStateMachine;
+import io.pekkoraft.internal.eventstore.schema.InMemoryEventGroup;
 import io.pekkoraft.sharding.Entity;
 import io.pekkoraft.sharding.RaftEntity;
 import java.util.ArrayDeque;
@@ -198,7 +198,7 @@ public final class RaftEntityTestKit<Command, Event, State> {
   public void clear() {
     store =
         new InMemoryEventGroup(
-            StoreStateMachine.maxBatchBytes(RaftSettings.create(system)),
+            ReplicaStateMachine.maxBatchBytes(RaftSettings.create(system)),
             System::currentTimeMillis);
     restart();
   }

@@ -100,7 +100,7 @@ final class RandomSettings {
     proposals.max-pending = %d
     reads.max-pending = %d
     max-apply-batch = %d
-    store.max-write-size = %d
+    wal.max-write-size = %d
     """
         .formatted(
             oneOf(random, 1, 40, 1000, 131072),

@@ -1,11 +1,11 @@
 package io.pekkoraft.testkit;
 
-import static io.pekkoraft.internal.util.InternalLimits.DEFAULT;
+import static io.pekkoraft.internal.common.util.InternalLimits.DEFAULT;
 
 import com.typesafe.config.Config;
 import io.pekkoraft.RaftSettings;
-import io.pekkoraft.internal.util.InternalLimits;
-import io.pekkoraft.internal.util.SnapshotTransferLimits;
+import io.pekkoraft.internal.common.util.InternalLimits;
+import io.pekkoraft.internal.common.util.SnapshotTransferLimits;
 import java.time.Duration;
 import org.apache.pekko.annotation.InternalApi;
 
@@ -39,7 +39,7 @@ public final class SettingsWithLimits {
             number("replication.max-in-flight-size", replication.maxInFlightBytes())),
         number("proposals.max-pending-size", DEFAULT.maxPendingBytes()),
         number("reads.max-pending", DEFAULT.maxPendingReads()),
-        number("store.max-write-size", DEFAULT.maxWriteBytes()),
+        number("wal.max-write-size", DEFAULT.maxWriteBytes()),
         number("snapshots.min-entries", DEFAULT.snapshotMinEntries()),
         duration("snapshots.retry-after", DEFAULT.snapshotRetryAfter()),
         new SnapshotTransferLimits(

@@ -4,14 +4,14 @@ import io.pekkoraft.Configuration;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.RaftMessage;
 import io.pekkoraft.RaftMetrics;
-import io.pekkoraft.internal.peer.PeerSetup.PeerEnvironment;
-import io.pekkoraft.internal.protocol.Envelope;
-import io.pekkoraft.internal.protocol.PeerFailureDetector;
-import io.pekkoraft.internal.protocol.PeerNetwork;
-import io.pekkoraft.internal.runtime.PeerFactory;
-import io.pekkoraft.internal.runtime.PeerRegistry;
-import io.pekkoraft.internal.storage.MemoryBudget;
-import io.pekkoraft.internal.store.StoreStateMachine;
+import io.pekkoraft.internal.eventstore.replica.ReplicaStateMachine;
+import io.pekkoraft.internal.group.PeerFactory;
+import io.pekkoraft.internal.group.PeerRegistry;
+import io.pekkoraft.internal.raft.peer.PeerSetup.PeerEnvironment;
+import io.pekkoraft.internal.raft.persistence.MemoryBudget;
+import io.pekkoraft.internal.raft.protocol.Envelope;
+import io.pekkoraft.internal.raft.protocol.PeerFailureDetector;
+import io.pekkoraft.internal.raft.protocol.PeerNetwork;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Consumer;
@@ -20,7 +20,7 @@ import org.apache.pekko.actor.typed.Props;
 import org.apache.pekko.actor.typed.eventstream.EventStream;
 
 /**
- * A further group in the processes of a {@link Cluster}. It shares their disks, state stores and
+ * A further group in the processes of a {@link Cluster}. It shares their disks, event stores and
  * links, and so their faults. Its members never change, and the Raft oracles do not observe it.
  */
 final class SiblingGroup {
@@ -60,7 +60,7 @@ final class SiblingGroup {
             name,
             node.peer(),
             Configuration.of(PeerId.sorted(shared.peers())),
-            new StoreStateMachine(),
+            new ReplicaStateMachine(),
             shared.settings(),
             environment,
             node.disk()::detectedLosses);

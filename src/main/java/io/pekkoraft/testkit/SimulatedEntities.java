@@ -4,16 +4,16 @@ import io.pekkoraft.Command;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.RaftException;
 import io.pekkoraft.RaftException.OutcomeUnknown;
+import io.pekkoraft.internal.common.util.Slices;
 import io.pekkoraft.internal.entity.EntityEnvironment;
-import io.pekkoraft.internal.events.writer.EventWriters;
-import io.pekkoraft.internal.sharding.CommandDelivery;
-import io.pekkoraft.internal.sharding.EntityGroups;
-import io.pekkoraft.internal.sharding.EntityLimits;
-import io.pekkoraft.internal.sharding.GroupProcessor;
-import io.pekkoraft.internal.store.Mutations;
-import io.pekkoraft.internal.store.StoreCommand;
-import io.pekkoraft.internal.store.StoreStateMachine;
-import io.pekkoraft.internal.util.Slices;
+import io.pekkoraft.internal.entity.region.CommandDelivery;
+import io.pekkoraft.internal.entity.region.EntityGroups;
+import io.pekkoraft.internal.entity.region.EntityLimits;
+import io.pekkoraft.internal.entity.region.GroupProcessor;
+import io.pekkoraft.internal.eventstore.replica.Mutations;
+import io.pekkoraft.internal.eventstore.replica.ReplicaCommand;
+import io.pekkoraft.internal.eventstore.replica.ReplicaStateMachine;
+import io.pekkoraft.internal.eventstore.writer.EventWriters;
 import io.pekkoraft.sharding.Entity;
 import io.pekkoraft.sharding.EntityTypeKey;
 import io.pekkoraft.sharding.ShardingSettings;
@@ -72,7 +72,7 @@ public final class SimulatedEntities {
 
   /** A simulation of three processes that can run entities. */
   public static Simulation simulation() {
-    return Simulation.of(StoreStateMachine::new);
+    return Simulation.of(ReplicaStateMachine::new);
   }
 
   /**
@@ -190,7 +190,8 @@ public final class SimulatedEntities {
           /** A batch of a writer that has never claimed the group, which the fence must refuse. */
           @Override
           public Command<?> command(int number, RandomGenerator unused) {
-            return new StoreCommand.Batch(Long.MAX_VALUE, number + 1, Mutations.builder().build());
+            return new ReplicaCommand.Batch(
+                Long.MAX_VALUE, number + 1, Mutations.builder().build());
           }
 
           @Override

@@ -2,12 +2,12 @@ package io.pekkoraft.testkit;
 
 import io.pekkoraft.PeerId;
 import io.pekkoraft.RaftException.OutcomeUnknown;
-import io.pekkoraft.internal.sharding.CommandDelivery;
-import io.pekkoraft.internal.sharding.CommandRouter;
-import io.pekkoraft.internal.sharding.CommandStream;
-import io.pekkoraft.internal.sharding.DeliveryListener;
-import io.pekkoraft.internal.sharding.EntityRegion;
-import io.pekkoraft.internal.sharding.GroupProcessor;
+import io.pekkoraft.internal.entity.region.CommandDelivery;
+import io.pekkoraft.internal.entity.region.CommandRouter;
+import io.pekkoraft.internal.entity.region.CommandStream;
+import io.pekkoraft.internal.entity.region.DeliveryListener;
+import io.pekkoraft.internal.entity.region.EntityRegion;
+import io.pekkoraft.internal.entity.region.GroupProcessor;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;

@@ -2,11 +2,11 @@ package io.pekkoraft.testkit;
 
 import io.pekkoraft.Bytes;
 import io.pekkoraft.LogPosition;
-import io.pekkoraft.internal.snapshot.Checksum;
-import io.pekkoraft.internal.snapshot.SnapshotException;
-import io.pekkoraft.internal.snapshot.SnapshotId;
-import io.pekkoraft.internal.snapshot.SnapshotMeta;
-import io.pekkoraft.internal.snapshot.SnapshotStore;
+import io.pekkoraft.internal.raft.rules.snapshot.Checksum;
+import io.pekkoraft.internal.raft.rules.snapshot.SnapshotException;
+import io.pekkoraft.internal.raft.rules.snapshot.SnapshotId;
+import io.pekkoraft.internal.raft.rules.snapshot.SnapshotMeta;
+import io.pekkoraft.internal.raft.rules.snapshot.SnapshotStorage;
 import java.io.ByteArrayOutputStream;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -22,7 +22,7 @@ import java.util.random.RandomGenerator;
  * The snapshots on a simulated disk. A committed snapshot survives a power loss. A partly received
  * snapshot survives a crash of the process. A partly written snapshot survives neither.
  */
-final class SimulatedSnapshots implements SnapshotStore {
+final class SimulatedSnapshots implements SnapshotStorage {
   private final BooleanSupplier isFull;
   private final TreeMap<SnapshotId, Committed> committed = new TreeMap<>();
   private Optional<Partial> partial = Optional.empty();

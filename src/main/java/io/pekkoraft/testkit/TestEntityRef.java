@@ -1,6 +1,6 @@
 package io.pekkoraft.testkit;
 
-import io.pekkoraft.internal.pekko.AskableRef;
+import io.pekkoraft.internal.common.pekko.AskableRef;
 import io.pekkoraft.sharding.EntityTypeKey;
 import io.pekkoraft.sharding.javadsl.EntityRef;
 import java.time.Duration;

@@ -1,7 +1,7 @@
 package io.pekkoraft.tls;
 
 import com.typesafe.config.Config;
-import io.pekkoraft.internal.util.OptionalDependency;
+import io.pekkoraft.internal.common.util.OptionalDependency;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;

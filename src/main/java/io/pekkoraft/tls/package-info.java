@@ -3,7 +3,7 @@
  * while a node runs.
  *
  * <p>May depend on the JDK, SLF4J, Typesafe Config, Pekko's annotations and PEM decoder, and {@code
- * internal.util}.
+ * internal.common.util}.
  */
 @NullMarked
 package io.pekkoraft.tls;

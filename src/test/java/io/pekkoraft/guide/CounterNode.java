@@ -28,7 +28,7 @@ public class CounterNode {
                 Map.of(
                     "pekko.remote.artery.canonical.hostname", address.getHost().get(),
                     "pekko.remote.artery.canonical.port", address.getPort().get(),
-                    "pekko-raft.journal.dir", "data/" + self))
+                    "pekko-raft.data-dir", "data/" + self))
             .withFallback(ConfigFactory.load());
     return ActorSystem.create(
         Behaviors.setup(

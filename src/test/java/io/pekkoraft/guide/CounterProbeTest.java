@@ -23,7 +23,7 @@ class CounterProbeTest {
   @Test
   @DisplayName("the only peer of a group becomes leader and answers a command")
   void answersCommand(@TempDir Path data) {
-    var config = ConfigFactory.parseMap(Map.of("pekko-raft.journal.dir", data.toString()));
+    var config = ConfigFactory.parseMap(Map.of("pekko-raft.data-dir", data.toString()));
     var kit = ActorTestKit.create(config.withFallback(ConfigFactory.load()));
     try {
       var behavior = Raft.create("counter", PeerId.of("p1"), PeerId.setOf("p1"), Counter::new);

@@ -313,7 +313,7 @@ class GuideTest {
     var page = Path.of("docs", "guide", "snapshots-and-storage.md");
     var documented =
         codeBlocks(page, "hocon").stream()
-            .filter(block -> block.startsWith("pekko-raft.store"))
+            .filter(block -> block.startsWith("pekko-raft.wal"))
             .findFirst()
             .orElseThrow();
     var tested =

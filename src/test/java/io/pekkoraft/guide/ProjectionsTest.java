@@ -5,8 +5,9 @@ import static io.pekkoraft.Futures.awaitValue;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.FreePorts;
+import io.pekkoraft.FullTier;
 import io.pekkoraft.Postgres;
-import io.pekkoraft.internal.persistence.PersistenceSystems;
+import io.pekkoraft.internal.plugin.PersistenceSystems;
 import io.pekkoraft.persistence.javadsl.RaftReadJournal;
 import io.pekkoraft.sharding.Entity;
 import io.pekkoraft.sharding.javadsl.RaftSharding;
@@ -35,6 +36,7 @@ import org.junit.jupiter.api.io.TempDir;
 /**
  * Runs the examples of projections.md, with the default of 16 groups and the stock offset table.
  */
+@FullTier
 class ProjectionsTest {
   private static final int ACCOUNTS = 20;
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
@@ -46,7 +48,7 @@ class ProjectionsTest {
         "node",
         """
         include "pekko-raft-cluster"
-        pekko-raft.sharding { groups = 16, replicas = 1 }
+        pekko-raft.event-store { groups = 16, replicas = 1 }
         pekko.remote.artery.canonical { hostname = 127.0.0.1, port = %1$s }
         pekko.cluster { seed-nodes = ["pekko://app@127.0.0.1:%1$s"], jmx.enabled = off }
         pekko.coordinated-shutdown.run-by-actor-system-terminate = off

@@ -8,7 +8,7 @@ import io.pekkoraft.PeerId;
 import io.pekkoraft.RaftStatus;
 import io.pekkoraft.RaftStatus.Role;
 import io.pekkoraft.VersionedConfiguration;
-import io.pekkoraft.internal.runtime.LocalPeerStatus;
+import io.pekkoraft.internal.group.LocalPeerStatus;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
@@ -119,7 +119,7 @@ class HealthReportTest {
   @DisplayName("the readiness report includes the problems that do not concern a peer")
   void nodeProblem() {
     var entityTypeProblem =
-        ReadinessProblem.local("Entity type Order: set pekko-raft.sharding.groups = 16.");
+        ReadinessProblem.local("Entity type Order: set pekko-raft.event-store.groups = 16.");
     assertThat(
             HealthReport.ofReadiness(List.of(followerOf("p2")), List.of(entityTypeProblem))
                 .problems())

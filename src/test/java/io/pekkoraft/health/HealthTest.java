@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.PeerId;
-import io.pekkoraft.demo.KeyValue;
 import io.pekkoraft.javadsl.RaftGroup;
+import io.pekkoraft.tool.demo.KeyValue;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -101,7 +101,7 @@ class HealthTest {
     var data = temporary.resolve("data");
     var node =
         ActorTestKit.create(
-            ConfigFactory.parseMap(Map.of("pekko-raft.journal.dir", data.toString()))
+            ConfigFactory.parseMap(Map.of("pekko-raft.data-dir", data.toString()))
                 .withFallback(ConfigFactory.load("long-timeouts.conf")));
     try {
       RaftGroup.spawn(node.system(), "kv", PeerId.setOf("p1"), KeyValue::new);

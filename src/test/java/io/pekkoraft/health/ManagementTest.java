@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.PeerId;
-import io.pekkoraft.demo.KeyValue;
 import io.pekkoraft.javadsl.RaftGroup;
+import io.pekkoraft.tool.demo.KeyValue;
 import java.time.Duration;
 import org.apache.pekko.actor.ExtendedActorSystem;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;

@@ -578,7 +578,7 @@ class RaftGroupTest {
   @DisplayName("spawn throws if the journal can't be opened")
   void journalInUse(@TempDir Path directory) throws Exception {
     var config =
-        ConfigFactory.parseString("pekko-raft.journal.dir = \"" + directory + "\"")
+        ConfigFactory.parseString("pekko-raft.data-dir = \"" + directory + "\"")
             .withFallback(ConfigFactory.parseResources("long-timeouts.conf"))
             .withFallback(ConfigFactory.load());
     var first = ActorTestKit.create(config);

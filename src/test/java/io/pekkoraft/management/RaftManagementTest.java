@@ -7,10 +7,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.FreePorts;
 import io.pekkoraft.PeerId;
-import io.pekkoraft.cli.Shell;
-import io.pekkoraft.demo.KeyValue;
 import io.pekkoraft.javadsl.RaftGroup;
 import io.pekkoraft.sharding.javadsl.RaftSharding;
+import io.pekkoraft.tool.cli.Shell;
+import io.pekkoraft.tool.demo.KeyValue;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.URI;
@@ -47,7 +47,7 @@ class RaftManagementTest {
   private ActorSystem<?> start(String settings) {
     var kit =
         ActorTestKit.create(
-            ConfigFactory.parseString("pekko-raft.sharding.groups = 2\n" + settings)
+            ConfigFactory.parseString("pekko-raft.event-store.groups = 2\n" + settings)
                 .withFallback(ConfigFactory.load("in-memory.conf")));
     kits.add(kit);
     return kit.system();

@@ -6,11 +6,11 @@ import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.RaftEvent;
-import io.pekkoraft.demo.KeyValue;
-import io.pekkoraft.demo.KeyValue.Get;
-import io.pekkoraft.demo.KeyValue.Put;
-import io.pekkoraft.internal.runtime.EntityTraffic;
+import io.pekkoraft.internal.group.EntityTraffic;
 import io.pekkoraft.javadsl.RaftGroup;
+import io.pekkoraft.tool.demo.KeyValue;
+import io.pekkoraft.tool.demo.KeyValue.Get;
+import io.pekkoraft.tool.demo.KeyValue.Put;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -53,8 +53,8 @@ public final class ScrapedNode implements AutoCloseable {
   private static Config config(Path directory, String settings) {
     return ConfigFactory.parseString(
             """
-            pekko-raft.journal.dir = "%s"
-            pekko-raft.journal.metrics = "io.pekkoraft.metrics.MicrometerJournalMetrics"
+            pekko-raft.data-dir = "%s"
+            pekko-raft.wal.metrics = "io.pekkoraft.metrics.MicrometerJournalMetrics"
             pekko-raft.monitoring.metrics = "io.pekkoraft.metrics.MicrometerRaftMetrics"
             pekko-raft.metrics.interval = 100ms
             # Long timeouts make elections rare on a busy machine.

@@ -21,16 +21,16 @@ final class DurabilityMutants {
             "thesis §10.2.1",
             Story.CHAOS,
             edit(
-                "internal/role/Follower.java",
-                "request.lastIndex().min(peer.store().durableIndex())",
+                "internal/raft/role/Follower.java",
+                "request.lastIndex().min(peer.persistence().durableIndex())",
                 "request.lastIndex()")),
         mutant(
                 "a follower replies to a heartbeat before its term is on disk",
                 "§5.1",
                 Story.CHAOS,
                 edit(
-                    "internal/role/Follower.java",
-                    "|| !peer.store().isDurable(state.replyBarrier())",
+                    "internal/raft/role/Follower.java",
+                    "|| !peer.persistence().isDurable(state.replyBarrier())",
                     ""))
             .withFirstSeed(222),
         mutant(
@@ -38,17 +38,17 @@ final class DurabilityMutants {
             "thesis §10.2.1",
             Story.CHAOS,
             edit(
-                "internal/peer/Outbox.java",
-                "return message != null && store.isDurable(message.eventNumber());",
+                "internal/raft/peer/Outbox.java",
+                "return message != null && persistence.isDurable(message.eventNumber());",
                 "return message != null;")),
         mutant(
                 "a log truncation is lost when store events are merged",
                 "§5.3",
                 Story.CHAOS,
                 edit(
-                    "internal/storage/StagedEvents.java",
+                    "internal/raft/persistence/StagedEvents.java",
                     "events.add(staged.event());",
-                    "if (!(staged.event() instanceof StoreEvent.LogTruncated)) {"
+                    "if (!(staged.event() instanceof PeerEvent.LogTruncated)) {"
                         + " events.add(staged.event()); }"))
             .withFirstSeed(7),
         mutant(
@@ -56,7 +56,7 @@ final class DurabilityMutants {
                 "§5.3",
                 Story.CHAOS,
                 edit(
-                    "internal/storage/RecoveredState.java",
+                    "internal/raft/persistence/RecoveredState.java",
                     "replayedEntries = replayedEntries.slice(0, (int) keptCount);",
                     ""))
             .withFirstSeed(7),
@@ -65,7 +65,7 @@ final class DurabilityMutants {
             "thesis §10.2.1",
             Story.PAUSED_LEADER,
             edit(
-                "internal/role/Leader.java",
+                "internal/raft/role/Leader.java",
                 "replicator.stageNew(); abandonRequests();",
                 "abandonRequests();")));
   }
@@ -77,25 +77,30 @@ final class DurabilityMutants {
                 "§8",
                 Story.CHAOS,
                 edit(
-                    "internal/peer/PeerContext.java",
+                    "internal/raft/peer/PeerContext.java",
                     "private long lastNumber;",
-                    "public io.pekkoraft.internal.leader.PendingReplies pending; private long"
+                    "public io.pekkoraft.internal.raft.leader.PendingReplies pending; private long"
                         + " lastNumber;"),
                 edit(
-                    "internal/leader/PendingReplies.java",
+                    "internal/raft/leader/PendingReplies.java",
                     "final class PendingReplies",
                     "public final class PendingReplies"),
                 edit(
-                    "internal/leader/PendingReplies.java", "void applied(", "public void applied("),
+                    "internal/raft/leader/PendingReplies.java",
+                    "void applied(",
+                    "public void applied("),
                 edit(
-                    "internal/leader/LeaderCommands.java",
+                    "internal/raft/leader/LeaderCommands.java",
                     "this.pending = new PendingReplies(context.settings().proposals());",
                     "if (context.pending == null) {"
                         + " context.pending = new PendingReplies(context.settings().proposals()); }"
                         + " this.pending = context.pending;"),
-                edit("internal/role/Leader.java", "stageNew(); abandonRequests();", "stageNew();"),
                 edit(
-                    "internal/role/Role.java",
+                    "internal/raft/role/Leader.java",
+                    "stageNew(); abandonRequests();",
+                    "stageNew();"),
+                edit(
+                    "internal/raft/role/Role.java",
                     "void onApplied(LogIndex index, LogEntry entry, Outcome outcome) {}",
                     "void onApplied(LogIndex index, LogEntry entry, Outcome outcome) { "
                         + "if (context.pending != null) { context.pending.applied(index, outcome); "
@@ -106,7 +111,7 @@ final class DurabilityMutants {
                 "§8",
                 Story.CHAOS,
                 edit(
-                    "internal/leader/LeaderCommands.java",
+                    "internal/raft/leader/LeaderCommands.java",
                     "new OutcomeUnknown( state.id() + \" no longer leads term \" + term"
                         + " + \". The command may still take effect.\")",
                     "new RaftException.NotLeader(Optional.empty())"))
@@ -115,7 +120,10 @@ final class DurabilityMutants {
                 "clients of a leader that steps down get no reply",
                 "§8",
                 Story.CHAOS,
-                edit("internal/role/Leader.java", "stageNew(); abandonRequests();", "stageNew();"))
+                edit(
+                    "internal/raft/role/Leader.java",
+                    "stageNew(); abandonRequests();",
+                    "stageNew();"))
             .withFirstSeed(4));
   }
 }

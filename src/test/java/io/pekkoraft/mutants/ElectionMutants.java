@@ -21,11 +21,11 @@ final class ElectionMutants {
                 "§5.2",
                 Story.SHORT_TIMEOUTS,
                 edit(
-                    "internal/role/RoleTransitions.java",
+                    "internal/raft/role/RoleTransitions.java",
                     "new Follower(peer, this, leader),",
                     "new Follower(state.forgetVote(peer), this, leader),"),
                 edit(
-                    "internal/peer/PeerState.java",
+                    "internal/raft/peer/PeerState.java",
                     "Term term() {",
                     "Peer forgetVote(Peer peer) { termAndVote = new TermAndVote(term(), "
                         + "java.util.Optional.empty()); return peer; } public Term term() {"))
@@ -35,7 +35,7 @@ final class ElectionMutants {
             "§5.2",
             Story.SHORT_TIMEOUTS,
             edit(
-                "internal/election/TermAndVote.java",
+                "internal/raft/rules/election/TermAndVote.java",
                 "return votedFor.isEmpty() || votedFor.get().equals(candidate);",
                 "return true;")),
         mutant(
@@ -71,13 +71,13 @@ final class ElectionMutants {
             "a candidate counts duplicate votes of the same voter",
             "§5.2",
             Story.MINORITY,
-            edit("internal/election/VoteTally.java", "granted.add(voter);", "count++;"),
+            edit("internal/raft/rules/election/VoteTally.java", "granted.add(voter);", "count++;"),
             edit(
-                "internal/election/VoteTally.java",
+                "internal/raft/rules/election/VoteTally.java",
                 "return configuration.isQuorum(granted);",
                 "return count > configuration.voters().size() / 2;"),
             edit(
-                "internal/election/VoteTally.java",
+                "internal/raft/rules/election/VoteTally.java",
                 "private final Configuration",
                 "private int count; private final Configuration")),
         mutant(
@@ -85,7 +85,7 @@ final class ElectionMutants {
             "§5.2",
             Story.OVERLAPPING_ELECTIONS,
             edit(
-                "internal/role/Candidate.java",
+                "internal/raft/role/Candidate.java",
                 "return reply.granted() ? count(reply.from()) : this;",
                 "return count(reply.from());")),
         mutant(
@@ -93,7 +93,7 @@ final class ElectionMutants {
             "§5.2",
             Story.OVERLAPPING_ELECTIONS,
             edit(
-                "internal/role/TermCheck.java",
+                "internal/raft/role/TermCheck.java",
                 "|| countsFromOlderTerm(message)",
                 "|| countsFromOlderTerm(message) || message instanceof PeerMessage.VoteReply")),
         mutant(
@@ -106,7 +106,7 @@ final class ElectionMutants {
             "§5.2",
             Story.CHAOS,
             edit(
-                "internal/role/VoteHandler.java",
+                "internal/raft/role/VoteHandler.java",
                 "outbox.sendWhenDurable(request.from(), reply);",
                 "outbox.sendNow(request.from(), reply);")),
         mutant(
@@ -114,7 +114,7 @@ final class ElectionMutants {
             "§5.2",
             Story.CHAOS,
             edit(
-                "internal/role/Candidate.java",
+                "internal/raft/role/Candidate.java",
                 "peer.outbox().sendWhenDurable(other, request)",
                 "peer.outbox().sendNow(other, request)")),
         mutant(
@@ -122,7 +122,7 @@ final class ElectionMutants {
             "§5.2",
             Story.OVERLAPPING_ELECTIONS,
             edit(
-                "internal/storage/RecoveredState.java",
+                "internal/raft/persistence/RecoveredState.java",
                 "votedFor = Optional.of(vote.candidate());",
                 "")));
   }
@@ -133,13 +133,13 @@ final class ElectionMutants {
             "a newer term without a vote is not persisted",
             "§5.1",
             Story.OLD_TERM,
-            edit("internal/peer/PeerState.java", "stage(new TermStarted(newer));", "")),
+            edit("internal/raft/peer/PeerState.java", "stage(new TermStarted(newer));", "")),
         mutant(
             "only a follower accepts a newer term",
             "§5.1",
             Story.CHAOS,
             edit(
-                "internal/role/TermCheck.java",
+                "internal/raft/role/TermCheck.java",
                 "if (message.term().isNewerThan(state.term())) {",
                 "if (message.term().isNewerThan(state.term())"
                     + " && role.name() == io.pekkoraft.RaftStatus.Role.FOLLOWER) {")),
@@ -148,7 +148,7 @@ final class ElectionMutants {
                 "§5.1",
                 Story.CHAOS,
                 edit(
-                    "internal/role/TermCheck.java",
+                    "internal/raft/role/TermCheck.java",
                     "|| countsFromOlderTerm(message)",
                     "|| countsFromOlderTerm(message) || message instanceof"
                         + " PeerMessage.AppendEntries"))
@@ -158,20 +158,20 @@ final class ElectionMutants {
             "thesis §9.6",
             Story.ISOLATED_FOLLOWER,
             edit(
-                "internal/role/PreCandidate.java",
+                "internal/raft/role/PreCandidate.java",
                 "return count(state.id());",
                 "return become.toCandidate();")),
         mutant(
             "a pre-vote is granted while there is a leader",
             "thesis §4.2.3",
             Story.ONE_WAY_LINK,
-            edit("internal/role/VoteHandler.java", "!electionWouldDisrupt &&", "")),
+            edit("internal/raft/role/VoteHandler.java", "!electionWouldDisrupt &&", "")),
         mutant(
             "a heartbeat does not restart the election timer",
             "§5.2",
             Story.WITHOUT_FAULTS,
             edit(
-                "internal/role/Follower.java",
+                "internal/raft/role/Follower.java",
                 "peer.leaderContact().heard(from); peer.electionTimer().restart();",
                 "peer.leaderContact().heard(from);")),
         mutant(
@@ -179,7 +179,7 @@ final class ElectionMutants {
                 "§8",
                 Story.CHAOS,
                 edit(
-                    "internal/role/Leader.java",
+                    "internal/raft/role/Leader.java",
                     "quiescence.scheduleHeartbeat(); replicator.append(LogEntry.noOp(term)); "
                         + "replicator.endBatch();",
                     "quiescence.scheduleHeartbeat(); replicator.endBatch();"))

@@ -39,7 +39,7 @@ final class EntityMutants {
             COMMAND_ORDER,
             Story.ENTITIES,
             edit(
-                "internal/sharding/RemoteSender.java",
+                "internal/entity/region/RemoteSender.java",
                 "if (!inFlightCommands.allows(delivery.persistenceId(), stream.id())) {",
                 "if (false) {")),
         mutant(
@@ -47,14 +47,17 @@ final class EntityMutants {
                 + " processing",
             COMMAND_ORDER,
             Story.ENTITIES,
-            edit("internal/sharding/EntityRegion.java", "if (group.isBusy(id)) {", "if (false) {")),
+            edit(
+                "internal/entity/region/EntityRegion.java",
+                "if (group.isBusy(id)) {",
+                "if (false) {")),
         mutant(
             "a command to an entity is sent to the new leader before the former leader has returned"
                 + " earlier commands",
             COMMAND_ORDER,
             Story.ENTITIES,
             edit(
-                "internal/sharding/EntityRegion.java",
+                "internal/entity/region/EntityRegion.java",
                 "if (started.isEmpty() || group.isChangingLeader()) {",
                 "if (started.isEmpty()) {")));
   }

@@ -19,7 +19,7 @@ final class LeadershipMutants {
             "thesis §6.2",
             Story.LEADER_WITHOUT_REPLIES,
             edit(
-                "internal/role/Leader.java",
+                "internal/raft/role/Leader.java",
                 "return"
                     + " become.toFollowerByQuorumLoss(replicator.silentVoters(peer.leaderContact().electionTimeout().min()),"
                     + " silence);",
@@ -29,25 +29,25 @@ final class LeadershipMutants {
             "own: a stalled disk causes no outage",
             Story.STALLED_DISK,
             edit(
-                "internal/role/Leader.java",
+                "internal/raft/role/Leader.java",
                 "if (peer.diskStallDetector().isStalled() && !transfer.isUnderWay()) { return"
                     + " become.toFollowerByStepDown(); }",
                 ""),
             edit(
-                "internal/role/Leader.java",
+                "internal/raft/role/Leader.java",
                 "transfer.start(Optional.empty(), Cause.DISK_STALLED);",
                 "")),
         mutant(
             "a peer with a stalled disk becomes a candidate",
             "own: a stalled disk causes no outage",
             Story.STALLED_DISK,
-            edit("internal/peer/Peer.java", "&& !diskStallDetector.isStalled();", ";")),
+            edit("internal/raft/peer/Peer.java", "&& !diskStallDetector.isStalled();", ";")),
         mutant(
             "a leadership transfer that times out is never aborted",
             "thesis §3.10",
             Story.FAILED_TRANSFER,
             edit(
-                "internal/leader/LeadershipTransfer.java",
+                "internal/raft/leader/LeadershipTransfer.java",
                 "currentTransfer = Optional.empty(); pendingTransfer.timedOut(limit);",
                 "")),
         mutant(
@@ -55,7 +55,7 @@ final class LeadershipMutants {
             "thesis §3.10",
             Story.TRANSFER,
             edit(
-                "internal/leader/LeadershipTransfer.java",
+                "internal/raft/leader/LeadershipTransfer.java",
                 "&& replicator.match(successor).equals(lastIndex)",
                 "")),
         mutant(
@@ -63,7 +63,7 @@ final class LeadershipMutants {
             "own: a transfer fails no command",
             Story.REPLIES_BEFORE_TRANSFER,
             edit(
-                "internal/leader/LeadershipTransfer.java",
+                "internal/raft/leader/LeadershipTransfer.java",
                 "&& (applier.lastApplied().equals(lastIndex) "
                     + "|| applyRetry.failedEntry().isPresent())",
                 "")),

@@ -27,7 +27,7 @@ final class MembershipMutants {
             "§6",
             Story.REPLACED_PEERS,
             edit(
-                "internal/peer/PeerState.java",
+                "internal/raft/peer/PeerState.java",
                 "return membership.current();",
                 "return membership.at(log.committed()).configuration();")),
         mutant(
@@ -35,13 +35,15 @@ final class MembershipMutants {
             "§6",
             Story.CHANGE_IN_MINORITY,
             edit(
-                "internal/peer/PeerState.java", "membership.truncatedFrom(appended.first());", "")),
+                "internal/raft/peer/PeerState.java",
+                "membership.truncatedFrom(appended.first());",
+                "")),
         mutant(
             "a joint configuration is left without waiting for a commit",
             "§6",
             Story.REPLACED_PEERS,
             edit(
-                "internal/membership/Membership.java",
+                "internal/raft/rules/membership/Membership.java",
                 "return current().isJoint() && committed.isAtLeast(version().max(firstOwnIndex))",
                 "return current().isJoint()")),
         mutant(
@@ -49,7 +51,7 @@ final class MembershipMutants {
             "§6",
             Story.REPLACED_PEERS,
             edit(
-                "internal/leader/LeaderMembership.java",
+                "internal/raft/leader/LeaderMembership.java",
                 "state.membership().afterJoint(state.log().committed(), replicator.firstOwnIndex())"
                     + ".ifPresent(this::append);",
                 "")),
@@ -58,7 +60,7 @@ final class MembershipMutants {
             "thesis §4.1",
             Story.CHANGE_AFTER_ELECTION,
             edit(
-                "internal/membership/Membership.java",
+                "internal/raft/rules/membership/Membership.java",
                 "if (!committed.isAtLeast(firstOwnIndex)) {",
                 "if (false) {")),
         mutant(
@@ -66,7 +68,7 @@ final class MembershipMutants {
             "§6",
             Story.REPLACED_PEERS,
             edit(
-                "internal/membership/Membership.java",
+                "internal/raft/rules/membership/Membership.java",
                 "return current().isJoint() && committed.isAtLeast(version().max(firstOwnIndex))",
                 "return current().isJoint() && committed.isAtLeast(firstOwnIndex)")),
         mutant(
@@ -98,7 +100,7 @@ final class MembershipMutants {
             "§6",
             Story.REMOVED_LEADER,
             edit(
-                "internal/membership/Membership.java",
+                "internal/raft/rules/membership/Membership.java",
                 "return !current().isVoter(leader) && isCommitted(committed);",
                 "return !current().isVoter(leader);")),
         mutant(
@@ -106,7 +108,7 @@ final class MembershipMutants {
             "§6",
             Story.REMOVED_LEADER,
             edit(
-                "internal/role/Leader.java",
+                "internal/raft/role/Leader.java",
                 "return membership.mustStepDown() ? stepDown() : this;",
                 "return this;")),
         mutant(
@@ -114,7 +116,7 @@ final class MembershipMutants {
             "§6",
             Story.UNKNOWN_CANDIDATE,
             edit(
-                "internal/role/Role.java",
+                "internal/raft/role/Role.java",
                 "return mayDepose &&",
                 "return !isMember(request.from()) || mayDepose &&")),
         mutant(
@@ -130,7 +132,7 @@ final class MembershipMutants {
             "own: peers ignore messages of other groups",
             Story.OTHER_GROUP,
             edit(
-                "internal/role/TermCheck.java",
+                "internal/raft/role/TermCheck.java",
                 "!envelope.group().equals(state.groupId())",
                 "false")),
         mutant(
@@ -138,11 +140,11 @@ final class MembershipMutants {
             LOST_DISK_TOLERATED,
             Story.LOST_DISK,
             edit(
-                "internal/role/GroupFormation.java",
+                "internal/raft/role/GroupFormation.java",
                 "new GroupJoined(newGroup, discoveredFounders())",
                 "new GroupJoined(newGroup, founders)"),
             edit(
-                "internal/role/GroupFormation.java",
+                "internal/raft/role/GroupFormation.java",
                 "initialConfiguration.incarnations().get(other)",
                 "discoveryRequests.get(other).incarnation()")),
         mutant(
@@ -150,12 +152,12 @@ final class MembershipMutants {
             "§6",
             Story.REMOVAL_NOTICE,
             edit(
-                "internal/leader/LeaderMembership.java",
+                "internal/raft/leader/LeaderMembership.java",
                 "removedPeers.values().forEach(notifier ->",
                 "List.copyOf(removedPeers.keySet()).forEach(this::forget); "
                     + "removedPeers.values().forEach(notifier ->"),
             edit(
-                "internal/leader/LeaderMembership.java",
+                "internal/raft/leader/LeaderMembership.java",
                 "import java.util.Set;",
                 "import java.util.*;")),
         mutant(
@@ -163,7 +165,7 @@ final class MembershipMutants {
             LOST_DISK_TOLERATED,
             Story.LEARNER_WITHOUT_DISK,
             edit(
-                "internal/leader/LeaderMembership.java",
+                "internal/raft/leader/LeaderMembership.java",
                 "hasAnswered ? replicator.match(newVoter) : LogIndex.ZERO,",
                 "replicator.match(newVoter),")),
         mutant(
@@ -171,11 +173,11 @@ final class MembershipMutants {
             "thesis §4.2.1",
             Story.UNREACHABLE_VOTER,
             edit(
-                "internal/leader/LeaderMembership.java",
+                "internal/raft/leader/LeaderMembership.java",
                 "} else if (verdicts.values().stream().allMatch(Verdict.CAUGHT_UP::equals)) {",
                 "} else {"),
             edit(
-                "internal/leader/LeaderMembership.java",
+                "internal/raft/leader/LeaderMembership.java",
                 "requireQuorum(next, PeerId.setOf());",
                 "")));
   }

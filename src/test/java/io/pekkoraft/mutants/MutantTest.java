@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
+import io.pekkoraft.FullTier;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -34,6 +35,7 @@ import org.slf4j.LoggerFactory;
  * -Dmutants.named=REGEX} selects mutants by name.
  */
 @Tag("simulated")
+@FullTier
 class MutantTest {
   private static final Optional<Long> FIRST_SEED =
       Optional.ofNullable(Long.getLong("mutants.from"));
@@ -112,7 +114,10 @@ class MutantTest {
   void reportsOutdatedMutant() {
     var outdated =
         mutant(
-            "outdated", "", Story.CHAOS, edit("internal/role/Follower.java", "no such code", ""));
+            "outdated",
+            "",
+            Story.CHAOS,
+            edit("internal/raft/role/Follower.java", "no such code", ""));
     assertThatThrownBy(() -> new StoryRunner(outdated))
         .hasMessageContaining("\"outdated\" no longer matches")
         .hasStackTraceContaining("role/Follower.java has this code 0 times");

@@ -24,7 +24,7 @@ final class QuiescenceMutants {
             FEW_MESSAGES,
             Story.QUIESCENT_IDLE,
             edit(
-                "internal/leader/LeaderQuiescence.java",
+                "internal/raft/leader/LeaderQuiescence.java",
                 "state = State.QUIESCENT; scheduleCheck();",
                 "")),
         mutant(
@@ -32,21 +32,21 @@ final class QuiescenceMutants {
             FEW_MESSAGES,
             Story.QUIESCENT_REMOVED_PEER,
             edit(
-                "internal/role/Leader.java",
+                "internal/raft/role/Leader.java",
                 "if (isMember(from)) { quiescence.wake(); }",
                 "quiescence.wake();"),
-            edit("internal/role/Follower.java", "&& isMember(from)", "")),
+            edit("internal/raft/role/Follower.java", "&& isMember(from)", "")),
         mutant(
             "a command does not wake a quiescent leader",
             AVAILABLE,
             Story.QUIESCENT_IDLE,
-            edit("internal/role/Leader.java", "awake(this::onPropose)", "this::onPropose")),
+            edit("internal/raft/role/Leader.java", "awake(this::onPropose)", "this::onPropose")),
         mutant(
             "a quiescent follower ignores that its leader's process has ended",
             AVAILABLE,
             Story.QUIESCENT_CRASHED_LEADER,
             edit(
-                "internal/role/Follower.java",
+                "internal/raft/role/Follower.java",
                 "if (!quiescence.isAboutLeader(report, leader)) {",
                 "if (true) {")),
         mutant(
@@ -54,29 +54,32 @@ final class QuiescenceMutants {
             "thesis §4.2.3",
             Story.QUIESCENT_ONE_WAY_LINK,
             edit(
-                "internal/role/Follower.java",
+                "internal/raft/role/Follower.java",
                 "return quiescence.assumesLeaderIsAlive(leader) ||",
                 "return"),
             edit(
-                "internal/role/Follower.java",
+                "internal/raft/role/Follower.java",
                 "&& quiescence.assumesLeaderIsAlive(leader)) {",
                 "&& false) {")),
         mutant(
             "a quiescent leader ignores messages of peers that are not quiescent",
             AVAILABLE,
             Story.QUIESCENT_COMMAND_TO_FOLLOWER,
-            edit("internal/role/Leader.java", "if (isMember(from)) { quiescence.wake(); }", "")),
+            edit(
+                "internal/raft/role/Leader.java",
+                "if (isMember(from)) { quiescence.wake(); }",
+                "")),
         mutant(
             "a learner that wakes does not look for its leader",
             AVAILABLE,
             Story.QUIESCENT_LEARNER,
-            edit("internal/role/Follower.java", "wakeOtherVoters(); if", "if")),
+            edit("internal/raft/role/Follower.java", "wakeOtherVoters(); if", "if")),
         mutant(
             "a quiescent leader answers reads as if a quorum had just replied",
             OLD_REPLIES,
             Story.QUIESCENT_REPLACED_LEADER,
             edit(
-                "internal/role/Leader.java",
+                "internal/raft/role/Leader.java",
                 "if (reads.isFreshEnough(request.consistency(), transfer.successorMayTakeOver()))"
                     + " {",
                 "if (quiescence.isQuiescent() || reads.isFreshEnough(request.consistency(),"
@@ -86,7 +89,7 @@ final class QuiescenceMutants {
             AVAILABLE,
             Story.QUIESCENT_MEMBERSHIP_CHANGE,
             edit(
-                "internal/leader/LeaderMembership.java",
+                "internal/raft/leader/LeaderMembership.java",
                 "if (quiescence.isAvailabilityUnknown() && deferred.isEmpty()) {",
                 "if (false) {")),
         mutant(
@@ -94,27 +97,27 @@ final class QuiescenceMutants {
             AVAILABLE,
             Story.QUIESCENT_LOST_DISK,
             edit(
-                "internal/role/Leader.java",
+                "internal/raft/role/Leader.java",
                 "if (quiescence.isQuiescent()) { quiescence.wake(); }",
                 "")),
         mutant(
             "a group becomes quiescent before leadership has returned to the preferred leader",
             "own: leadership returns to the preferred leader",
             Story.QUIESCENT_RETURNED_LEADERSHIP,
-            edit("internal/role/Leader.java", "&& !willReturnLeadership()", "")),
+            edit("internal/raft/role/Leader.java", "&& !willReturnLeadership()", "")),
         mutant(
             "a leader that wakes counts the quiescent time as silence of its followers",
             AVAILABLE,
             Story.QUIESCENT_SLOW_REPLIES,
             edit(
-                "internal/role/Leader.java",
+                "internal/raft/role/Leader.java",
                 "replicator.quorumSilentFor(quiescence.awakeSince())",
                 "replicator.quorumSilentFor(Long.MIN_VALUE)")),
         mutant(
             "a group becomes quiescent while a follower lacks an entry",
             FEW_MESSAGES + ", once all followers have the whole log",
             Story.QUIESCENT_LOST_MESSAGE,
-            edit("internal/role/Leader.java", "&& replicator.areAllUpToDate();", ";"),
-            edit("internal/role/FollowerQuiescence.java", "|| !hasCommittedWholeLog", "")));
+            edit("internal/raft/role/Leader.java", "&& replicator.areAllUpToDate();", ";"),
+            edit("internal/raft/role/FollowerQuiescence.java", "|| !hasCommittedWholeLog", "")));
   }
 }

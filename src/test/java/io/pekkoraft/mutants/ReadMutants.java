@@ -16,7 +16,7 @@ final class ReadMutants {
             "thesis §6.4",
             Story.ISOLATED_READ,
             edit(
-                "internal/role/Leader.java",
+                "internal/raft/role/Leader.java",
                 "if (reads.isFreshEnough(request.consistency(), transfer.successorMayTakeOver()))"
                     + " {",
                 "if (true) {")),
@@ -25,7 +25,7 @@ final class ReadMutants {
                 "thesis §6.4",
                 Story.READS,
                 edit(
-                    "internal/leader/LeaderReads.java",
+                    "internal/raft/leader/LeaderReads.java",
                     "state.log().committed().max(replicator.firstOwnIndex())",
                     "state.log().committed()"))
             .withFirstSeed(16),
@@ -34,7 +34,7 @@ final class ReadMutants {
             "thesis §6.4",
             Story.LATE_REPLIES,
             edit(
-                "internal/read/ReadIndex.java",
+                "internal/raft/rules/read/ReadIndex.java",
                 "while (isRoundInProgress() && number >= rounds.peekFirst().number()) {",
                 "while (isRoundInProgress()) {")),
         mutant(
@@ -42,11 +42,11 @@ final class ReadMutants {
             "thesis §6.4",
             Story.DUPLICATE_REPLIES,
             edit(
-                "internal/role/FollowerReads.java",
+                "internal/raft/role/FollowerReads.java",
                 "if (!reads.isRoundInProgress() || reply.number() != reads.lastRound()) {",
                 "if (!reads.isRoundInProgress()) {"),
             edit(
-                "internal/read/ReadIndex.java",
+                "internal/raft/rules/read/ReadIndex.java",
                 "while (isRoundInProgress() && number >= rounds.peekFirst().number()) {",
                 "while (isRoundInProgress()) {")),
         mutant(
@@ -54,7 +54,7 @@ final class ReadMutants {
                 "thesis §6.4",
                 Story.READS,
                 edit(
-                    "internal/role/Follower.java",
+                    "internal/raft/role/Follower.java",
                     "if (reads.isFreshEnough(consistency)) {",
                     "if (consistency instanceof ReadConsistency.Follower) {"))
             .withFirstSeed(3),
@@ -63,7 +63,7 @@ final class ReadMutants {
             "thesis §6.4.1",
             Story.LEASE,
             edit(
-                "internal/replication/HeartbeatRounds.java",
+                "internal/raft/rules/replication/HeartbeatRounds.java",
                 "confirmedRoundStart = roundStart.getValue();",
                 "confirmedRoundStart = roundStart.getValue() + 50_000_000L;")),
         mutant(
@@ -71,7 +71,7 @@ final class ReadMutants {
                 "thesis §6.4.1",
                 Story.RENEWED_LEASE,
                 edit(
-                    "internal/role/Role.java",
+                    "internal/raft/role/Role.java",
                     "&& mayHaveActiveLeader() && !request.transfer();",
                     "&& false;"))
             .withFirstSeed(15),
@@ -79,6 +79,6 @@ final class ReadMutants {
             "a lease continues after the leader has started a transfer",
             "thesis §6.4.1",
             Story.LEASE_DURING_TRANSFER,
-            edit("internal/leader/LeaderReads.java", "&& !successorMayTakeOver", "")));
+            edit("internal/raft/leader/LeaderReads.java", "&& !successorMayTakeOver", "")));
   }
 }

@@ -17,13 +17,13 @@ final class RepairMutants {
             "an incomplete peer votes",
             RULE,
             Story.LOST_END,
-            edit("internal/peer/PeerState.java", "&& !dataLoss.isIncomplete()", "")),
+            edit("internal/raft/peer/PeerState.java", "&& !dataLoss.isIncomplete()", "")),
         mutant(
             "an incomplete peer becomes a candidate",
             RULE,
             Story.LOST_END,
             edit(
-                "internal/peer/Peer.java",
+                "internal/raft/peer/Peer.java",
                 "state.dataLoss().exists()",
                 "state.dataLoss().isSnapshotLost()")),
         mutant(
@@ -31,7 +31,7 @@ final class RepairMutants {
             RULE,
             Story.LOST_END,
             edit(
-                "internal/peer/DataLoss.java",
+                "internal/raft/peer/DataLoss.java",
                 "stage.accept(new Completeness(true, journalLoss));",
                 "")),
         mutant(
@@ -39,13 +39,15 @@ final class RepairMutants {
             RULE,
             Story.FORGOTTEN_TERM,
             edit(
-                "internal/role/Follower.java", "if (repair.awaitsBarrier()) { return this; }", "")),
+                "internal/raft/role/Follower.java",
+                "if (repair.awaitsBarrier()) { return this; }",
+                "")),
         mutant(
             "a leader announces a repair barrier that is not committed",
             RULE,
             Story.FORGOTTEN_TERM,
             edit(
-                "internal/leader/LeaderRepairs.java",
+                "internal/raft/leader/LeaderRepairs.java",
                 "state.log().committed().isAtLeast(barrier.index())",
                 "true")),
         mutant(
@@ -53,7 +55,7 @@ final class RepairMutants {
             RULE,
             Story.FORGOTTEN_TERM,
             edit(
-                "internal/leader/LeaderRepairs.java",
+                "internal/raft/leader/LeaderRepairs.java",
                 "replicator.append(LogEntry.noOp(state.term()))",
                 "state.log().committed()")),
         mutant(
@@ -61,24 +63,26 @@ final class RepairMutants {
             RULE,
             Story.CRASH_DURING_REPAIR,
             edit(
-                "internal/role/FollowerRepair.java", "&& state.log().contains(barrier.get())", "")),
+                "internal/raft/role/FollowerRepair.java",
+                "&& state.log().contains(barrier.get())",
+                "")),
         mutant(
             "an incomplete peer forgets a loss that its leader has found",
             RULE,
             Story.CRASH_DURING_REPAIR,
             edit(
-                "internal/peer/DataLoss.java",
+                "internal/raft/peer/DataLoss.java",
                 "stage.accept(new Completeness(false, journalLoss));",
                 "")),
         mutant(
             "a leader does not repair a follower that runs on an old copy",
             RULE,
             Story.REPAIR_WHILE_IDLE,
-            edit("internal/role/Leader.java", "repairs.checkRejection(reply);", "")),
+            edit("internal/raft/role/Leader.java", "repairs.checkRejection(reply);", "")),
         mutant(
             "a peer applies entries before its lost snapshot is repaired",
             RULE,
             Story.LOST_SNAPSHOTS,
-            edit("internal/peer/ApplyLoop.java", "state.dataLoss().isSnapshotLost() ||", "")));
+            edit("internal/raft/peer/ApplyLoop.java", "state.dataLoss().isSnapshotLost() ||", "")));
   }
 }

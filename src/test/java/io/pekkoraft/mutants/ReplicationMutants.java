@@ -21,7 +21,7 @@ final class ReplicationMutants {
             "§5.3",
             Story.LONG_LOG,
             edit(
-                "internal/log/RaftLog.java",
+                "internal/raft/rules/log/RaftLog.java",
                 "(lastIndex().isAtLeast(position.index())"
                     + " && at(position.index()).equals(position));",
                 "lastIndex().isAtLeast(position.index());")),
@@ -30,7 +30,7 @@ final class ReplicationMutants {
                 "§5.3",
                 Story.CHAOS,
                 edit(
-                    "internal/log/RaftLog.java",
+                    "internal/raft/rules/log/RaftLog.java",
                     "if (next.isAfter(base.index()) && !entry(next).term().equals(entry.term())) {",
                     "if (false) {"))
             .withFirstSeed(7),
@@ -39,7 +39,7 @@ final class ReplicationMutants {
                 "§5.3",
                 Story.CHAOS,
                 edit(
-                    "internal/log/RaftLog.java",
+                    "internal/raft/rules/log/RaftLog.java",
                     "return new Appended(false, index.next(), addAll(batch.drop(alreadyInLog)));",
                     "if (lastIndex().isAfter(index)) { truncateFrom(index.next()); return new"
                         + " Appended(true, index.next(), addAll(batch.drop(alreadyInLog))); }"
@@ -51,7 +51,7 @@ final class ReplicationMutants {
             "thesis §10.2.1",
             Story.CHAOS,
             edit(
-                "internal/role/Follower.java",
+                "internal/raft/role/Follower.java",
                 ".sendWhenDurable(request.from(), acceptance(",
                 ".sendNow(request.from(), acceptance(")),
         mutant(
@@ -60,7 +60,7 @@ final class ReplicationMutants {
             Story.CONFLICTING_TAIL,
             Mutants.PROBE_FROM_MATCH,
             edit(
-                "internal/role/Follower.java",
+                "internal/raft/role/Follower.java",
                 "acceptance(request, request.lastIndex())",
                 "acceptance(request, state.log().lastIndex())")));
   }
@@ -73,7 +73,7 @@ final class ReplicationMutants {
             Story.CONFLICTING_TAIL,
             Mutants.PROBE_FROM_MATCH,
             edit(
-                "internal/role/Follower.java",
+                "internal/raft/role/Follower.java",
                 "commitThrough(request.commitIndex().min(request.lastIndex()))",
                 "commitThrough(request.commitIndex().min(state.log().lastIndex()))")),
         mutant(
@@ -81,7 +81,7 @@ final class ReplicationMutants {
             "§5.3",
             Story.CHAOS,
             edit(
-                "internal/role/Follower.java",
+                "internal/raft/role/Follower.java",
                 "commitThrough(request.commitIndex().min(request.lastIndex()))",
                 "commitThrough(request.commitIndex())")),
         mutant(
@@ -89,7 +89,7 @@ final class ReplicationMutants {
                 "§5.4.2",
                 Story.FIGURE_8,
                 edit(
-                    "internal/replication/CommitRule.java",
+                    "internal/raft/rules/replication/CommitRule.java",
                     "&& log.at(stored).term().equals(term)",
                     ""))
             .withFirstSeed(31),
@@ -98,15 +98,15 @@ final class ReplicationMutants {
             "thesis §10.2.1",
             Story.LOST_TAIL,
             edit(
-                "internal/role/Leader.java",
-                "? peer.store().durableIndex()",
+                "internal/raft/role/Leader.java",
+                "? peer.persistence().durableIndex()",
                 "? state.log().lastIndex()")),
         mutant(
                 "a leader counts an acknowledgement from an older term",
                 "§5.3",
                 Story.LATE_ACKNOWLEDGEMENT,
                 edit(
-                    "internal/role/TermCheck.java",
+                    "internal/raft/role/TermCheck.java",
                     "|| countsFromOlderTerm(message)",
                     "|| countsFromOlderTerm(message) || message instanceof"
                         + " PeerMessage.AppendAccepted"))
@@ -116,7 +116,7 @@ final class ReplicationMutants {
             "§5.3",
             Story.CHAOS,
             edit(
-                "internal/leader/Replicator.java",
+                "internal/raft/leader/Replicator.java",
                 "progress.accepted(reply.matchIndex(), reply.round());",
                 "progress.accepted(progress.next().previous(), reply.round());")),
         mutant(
@@ -124,7 +124,7 @@ final class ReplicationMutants {
             "§5.3",
             Story.CHAOS,
             edit(
-                "internal/apply/Applier.java",
+                "internal/raft/rules/apply/Applier.java",
                 "} return log.committed().isAfter(lastApplied);",
                 "} var more = log.committed().isAfter(lastApplied);"
                     + " if (more) { lastApplied = lastApplied.previous(); } return more;")));
@@ -137,25 +137,31 @@ final class ReplicationMutants {
             "§5.3",
             Story.SHORT_OUTAGE,
             edit(
-                "internal/leader/Replicator.java",
+                "internal/raft/leader/Replicator.java",
                 "followers.values().forEach(Progress::heartbeat);",
                 ""),
             edit(
-                "internal/leader/Replicator.java",
+                "internal/raft/leader/Replicator.java",
                 "} else if (asked.contains(follower)) { send(",
                 "} else if (asked.contains(follower) && progress.maySend()) { send(")),
         mutant(
             "a leader acts on replies to messages that it sent before its current probe",
             "§5.3",
             Story.REORDERED_MESSAGES,
-            edit("internal/replication/Progress.java", "answeredRound < probeRound ||", ""),
-            edit("internal/replication/Progress.java", "&& answeredRound >= probeRound", "")),
+            edit(
+                "internal/raft/rules/replication/Progress.java",
+                "answeredRound < probeRound ||",
+                ""),
+            edit(
+                "internal/raft/rules/replication/Progress.java",
+                "&& answeredRound >= probeRound",
+                "")),
         mutant(
             "an acknowledgement does not name its heartbeat round",
             "§5.3",
             Story.REPLICATING_AGAIN,
             edit(
-                "internal/role/Follower.java",
+                "internal/raft/role/Follower.java",
                 "state.term(), matched, request.round(), state.incarnation())",
                 "state.term(), matched, 0L, state.incarnation())")),
         mutant(
@@ -163,7 +169,7 @@ final class ReplicationMutants {
             "§5.3",
             Story.REORDERED_MESSAGES,
             edit(
-                "internal/replication/InflightWindow.java",
+                "internal/raft/rules/replication/InflightWindow.java",
                 "return inFlight.size() < maxMessages && bytes < maxBytes;",
                 "return true;")),
         mutant(
@@ -171,7 +177,7 @@ final class ReplicationMutants {
             "§5.3",
             Story.SHORT_OUTAGE,
             edit(
-                "internal/replication/InflightWindow.java",
+                "internal/raft/rules/replication/InflightWindow.java",
                 "while (!inFlight.isEmpty() && matched",
                 "while (false && matched")),
         mutant(
@@ -179,7 +185,7 @@ final class ReplicationMutants {
             "§5.3",
             Story.SHORT_OUTAGE,
             edit(
-                "internal/replication/Progress.java",
+                "internal/raft/rules/replication/Progress.java",
                 "if (answeredRound < probeRound || !wasSent || !previous.isAfter(match)) {",
                 "if (true) {")));
   }

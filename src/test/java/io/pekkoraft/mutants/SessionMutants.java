@@ -24,7 +24,7 @@ final class SessionMutants {
             AT_MOST_ONCE_RULE,
             Story.LATE_DUPLICATES,
             edit(
-                "internal/session/SessionTable.java",
+                "internal/raft/rules/session/SessionTable.java",
                 "applyingSession.replies().put(number.sequence(), reply);",
                 "")),
         mutant(
@@ -32,7 +32,7 @@ final class SessionMutants {
             AT_MOST_ONCE_RULE,
             Story.LATE_DUPLICATES,
             edit(
-                "internal/session/SessionTable.java",
+                "internal/raft/rules/session/SessionTable.java",
                 "if (reply != null) {",
                 "if (reply != null && number.sequence() < 0) {")),
         mutant(
@@ -40,7 +40,7 @@ final class SessionMutants {
             AT_MOST_ONCE_RULE,
             Story.LATE_DUPLICATES,
             edit(
-                "internal/session/SessionTable.java",
+                "internal/raft/rules/session/SessionTable.java",
                 "if (number.sequence() < replies.lowest()) {",
                 "if (number.sequence() < 0) {")),
         mutant(
@@ -48,7 +48,7 @@ final class SessionMutants {
                 AT_MOST_ONCE_RULE,
                 Story.EXPIRING_SESSIONS,
                 edit(
-                    "internal/session/SessionTable.java",
+                    "internal/raft/rules/session/SessionTable.java",
                     "if (session == null) { return SessionDecision.EXPIRED; }",
                     "if (session == null) { session = new Session(number.session(), "
                         + "clock, new CachedReplies(number.lowestUnanswered())); "
@@ -59,22 +59,22 @@ final class SessionMutants {
             AT_MOST_ONCE_RULE,
             Story.EXPIRING_SESSIONS,
             edit(
-                "internal/peer/Peer.java",
+                "internal/raft/peer/Peer.java",
                 "new Applier<>(setup.machine(), setup.codec());",
                 "new Applier<>(setup.machine(), setup.codec());"
                     + " this.applier.sessionTime(setup.environment().nanoTime());"),
             edit(
-                "internal/apply/Applier.java",
+                "internal/raft/rules/apply/Applier.java",
                 "public SessionTable sessions() {",
                 "public void sessionTime(java.util.function.LongSupplier own) { "
                     + "sessions.own = own; } public SessionTable sessions() {"),
             edit(
-                "internal/apply/SessionApplier.java",
+                "internal/raft/rules/apply/SessionApplier.java",
                 "private SessionTable sessions = new SessionTable();",
                 "java.util.function.LongSupplier own; private SessionTable "
                     + "sessions = new SessionTable();"),
             edit(
-                "internal/apply/SessionApplier.java",
+                "internal/raft/rules/apply/SessionApplier.java",
                 "sessions.decide(number, command.timestampMillis());",
                 "sessions.decide(number, own.getAsLong() / 1_000_000);")),
         mutant(
@@ -82,7 +82,7 @@ final class SessionMutants {
                 AT_MOST_ONCE_RULE,
                 Story.EXPIRING_SESSIONS,
                 edit(
-                    "internal/apply/Applier.java",
+                    "internal/raft/rules/apply/Applier.java",
                     "sessions.restore(SessionTable.decode(snapshot.sessions()));",
                     "sessions.restore(new SessionTable());"))
             .withFirstSeed(3));
@@ -95,7 +95,7 @@ final class SessionMutants {
                 AT_MOST_ONCE_RULE,
                 Story.EXPIRING_SESSIONS,
                 edit(
-                    "internal/client/ClientCommands.java",
+                    "internal/group/client/ClientCommands.java",
                     "commandSequence.serialNumber(sequence)",
                     "commandSequence.serialNumber(commandSequence.nextSequence())"))
             .withFirstSeed(3),
@@ -103,14 +103,17 @@ final class SessionMutants {
                 "a command that may have taken effect is sent again in a new session",
                 AT_MOST_ONCE_RULE,
                 Story.EXPIRING_SESSIONS,
-                edit("internal/client/ClientCommands.java", "if (hadNoEffect) {", "if (true) {"))
+                edit(
+                    "internal/group/client/ClientCommands.java",
+                    "if (hadNoEffect) {",
+                    "if (true) {"))
             .withFirstSeed(39),
         mutant(
                 "a command that timed out is reported as never sent",
                 "§8",
                 Story.EXPIRING_SESSIONS,
                 edit(
-                    "internal/client/ClientCommands.java",
+                    "internal/group/client/ClientCommands.java",
                     "hadNoEffect ? requests.noEffectError(refusal) :"
                         + " requests.outcomeUnknownError()",
                     "requests.noEffectError(refusal)"))
@@ -120,7 +123,7 @@ final class SessionMutants {
             AT_MOST_ONCE_RULE,
             Story.EVICTED_SESSION,
             edit(
-                "internal/client/PendingRequest.java",
+                "internal/group/client/PendingRequest.java",
                 "void outcomeUnknown(int attempt, long retryAt) {",
                 "void outcomeUnknown(int attempt, long retryAt) { unresolvedAttempts--;")),
         mutant(
@@ -128,7 +131,7 @@ final class SessionMutants {
                 "§8",
                 Story.EXPIRING_SESSIONS,
                 edit(
-                    "internal/client/RequestRetrier.java",
+                    "internal/group/client/RequestRetrier.java",
                     "if (request.isPastDeadline(now)) { pending.remove(number);",
                     "if (request.isPastDeadline(now) && request.asked().isEmpty()) { "
                         + "request.timedOut(); } else if (request.isPastDeadline(now)) { "
@@ -139,7 +142,7 @@ final class SessionMutants {
                 "§8",
                 Story.COMMANDS_WITHOUT_SESSION,
                 edit(
-                    "internal/client/RequestRetrier.java",
+                    "internal/group/client/RequestRetrier.java",
                     "if (request.retry() == Retry.AT_MOST_ONCE) {",
                     "if (false) {"))
             .withFirstSeed(8),
@@ -147,13 +150,16 @@ final class SessionMutants {
             "a read ignores the client's own writes",
             SESSION_READS_RULE,
             Story.READS_OWN_WRITES,
-            edit("internal/client/ClientCommands.java", "reads.recordSeen(reply.index());", "")),
+            edit(
+                "internal/group/client/ClientCommands.java",
+                "reads.recordSeen(reply.index());",
+                "")),
         mutant(
             "a read ignores the client's earlier reads",
             SESSION_READS_RULE,
             Story.MONOTONIC_READS,
             edit(
-                "internal/client/ClientReads.java",
+                "internal/group/client/ClientReads.java",
                 "recordSeen(reply.index()); request",
                 "request")));
   }

@@ -21,21 +21,24 @@ final class SnapshotMutants {
             "§7",
             Story.SNAPSHOTS,
             edit(
-                "internal/storage/EventRetention.java",
+                "internal/raft/persistence/EventRetention.java",
                 "return count - oldest + 1;",
                 "return count - oldest;")),
         mutant(
                 "the cleanup of old snapshots deletes a new one that the peer does not use yet",
                 "§7",
                 Story.SNAPSHOTS,
-                edit("internal/storage/SnapshotWriter.java", "neededIds.addAll(newSnapshots);", ""))
+                edit(
+                    "internal/raft/persistence/SnapshotWriter.java",
+                    "neededIds.addAll(newSnapshots);",
+                    ""))
             .withFirstSeed(16),
         mutant(
                 "the log is discarded beyond the snapshot",
                 "§7",
                 Story.SNAPSHOTS,
                 edit(
-                    "internal/peer/PeerSnapshots.java",
+                    "internal/raft/peer/PeerSnapshots.java",
                     "state.discardThrough(taken.meta().position().index());",
                     "state.discardThrough(state.log().committed());"))
             .withFirstSeed(4));
@@ -48,10 +51,10 @@ final class SnapshotMutants {
                 "§7",
                 Story.SNAPSHOTS,
                 edit(
-                    "internal/peer/PeerSnapshots.java",
+                    "internal/raft/peer/PeerSnapshots.java",
                     "capturedState = applier.captureState(context.format()::freeze);",
                     "var frozen = applier.captureState(context.format()::freeze); capturedState ="
-                        + " new io.pekkoraft.internal.apply.Applier.CapturedState(state.log().last(),"
+                        + " new io.pekkoraft.internal.raft.rules.apply.Applier.CapturedState(state.log().last(),"
                         + " frozen.machineState(), frozen.sessions());"))
             .withFirstSeed(10),
         mutant(
@@ -59,7 +62,7 @@ final class SnapshotMutants {
             "§6",
             Story.RESTARTED_FROM_SNAPSHOTS,
             edit(
-                "internal/peer/PeerSnapshots.java",
+                "internal/raft/peer/PeerSnapshots.java",
                 "ConfigurationFormat.encode(state.groupId(), state.membership().at(index))",
                 "ConfigurationFormat.encode(state.groupId(), "
                     + "io.pekkoraft.VersionedConfiguration.initial(io.pekkoraft.Configuration.NONE))")));
@@ -72,7 +75,7 @@ final class SnapshotMutants {
                 "§7",
                 Story.SNAPSHOTS,
                 edit(
-                    "internal/role/SnapshotInstaller.java",
+                    "internal/raft/role/SnapshotInstaller.java",
                     "outbox.sendWhenDurable(to, reply(ack.get()))",
                     "outbox.sendNow(to, reply(ack.get()))"))
             .withFirstSeed(3),
@@ -81,7 +84,7 @@ final class SnapshotMutants {
             "Figure 13, steps 6 and 7",
             Story.SNAPSHOT_OVER_CONFLICT,
             edit(
-                "internal/log/RaftLog.java",
+                "internal/raft/rules/log/RaftLog.java",
                 "if (contains(snapshot)) {",
                 "if (lastIndex().isAtLeast(snapshot.index())) {")),
         mutant(
@@ -89,7 +92,7 @@ final class SnapshotMutants {
             "§7",
             Story.SNAPSHOT_OVER_CONFLICT,
             edit(
-                "internal/peer/PeerState.java",
+                "internal/raft/peer/PeerState.java",
                 "new LogTruncated(position.index().next())",
                 "new LogTruncated(log.firstIndex())")),
         mutant(
@@ -97,7 +100,7 @@ final class SnapshotMutants {
                 "thesis §10.2.1",
                 Story.SNAPSHOTS,
                 edit(
-                    "internal/peer/PeerState.java",
+                    "internal/raft/peer/PeerState.java",
                     "compact(snapshot); raiseReplyBarrier();",
                     "compact(snapshot);"))
             .withFirstSeed(182),
@@ -106,7 +109,7 @@ final class SnapshotMutants {
                 "§7",
                 Story.SNAPSHOTS,
                 edit(
-                    "internal/peer/PeerSnapshots.java",
+                    "internal/raft/peer/PeerSnapshots.java",
                     "applier.restore(new CapturedState(meta.position(),"
                         + " loaded.machineState(), loaded.sessions()));",
                     ""))
@@ -120,7 +123,7 @@ final class SnapshotMutants {
                 "§7",
                 Story.SNAPSHOTS,
                 edit(
-                    "internal/leader/Replicator.java",
+                    "internal/raft/leader/Replicator.java",
                     "if (result instanceof EntriesNotRead &&"
                         + " request.index().equals(progress.next())) {",
                     "if (result instanceof EntriesNotRead) { return; } if (false) {"))
@@ -130,14 +133,14 @@ final class SnapshotMutants {
             "§5.3",
             Story.RETAINED_ENTRIES,
             edit(
-                "internal/storage/PageReader.java",
+                "internal/raft/persistence/PageReader.java",
                 "if (slot < entries.size()) {",
                 "if (false) {")),
         mutant(
             "a leader discards entries that a follower needs after its snapshot transfer",
             "§7",
             Story.SNAPSHOT_UNDER_LOAD,
-            edit("internal/leader/Replicator.java", "retention.pin(follower);", "")),
+            edit("internal/raft/leader/Replicator.java", "retention.pin(follower);", "")),
         mutant(
             "a log at its size limit does not trigger a snapshot",
             "§7",
@@ -149,7 +152,7 @@ final class SnapshotMutants {
             "§7",
             Story.SLOW_DISKS,
             edit(
-                "internal/leader/LeaderSnapshots.java",
+                "internal/raft/leader/LeaderSnapshots.java",
                 "if (pendingReads.getOrDefault(sender.transfer(), 0) == 0) {",
                 "if (true) {")),
         mutant(
@@ -157,7 +160,7 @@ final class SnapshotMutants {
                 "§7",
                 Story.SNAPSHOTS,
                 edit(
-                    "internal/snapshot/SnapshotSender.java",
+                    "internal/raft/rules/snapshot/SnapshotSender.java",
                     "if (ticksWithoutReply % limits.resendAfterHeartbeats() == 0 && !isInstalled())"
                         + " {",
                     "if (false) {"))

@@ -63,7 +63,7 @@ final class SnapshotStories {
   static void snapshotOverConflict(long seed) {
     simulation(3, seed)
         .settings(FREQUENT_SNAPSHOTS)
-        .settings("store.max-write-size = 1")
+        .settings("wal.max-write-size = 1")
         .run(
             cluster -> {
               cluster.replicate(new Mark("before"), 3);

@@ -5,7 +5,7 @@ import static io.pekkoraft.mutants.Mutant.mutant;
 
 import java.util.stream.Stream;
 
-/** Mutants (deliberate mistakes) in the fence and the checkpoints of the state store. */
+/** Mutants (deliberate mistakes) in the fence and the checkpoints of the event store. */
 final class StoreMutants {
   private static final String FENCE = "own: a batch meets the data from which it was derived";
   private static final String CHECKPOINT = "thesis §5.2";
@@ -18,32 +18,38 @@ final class StoreMutants {
             "a batch of a deposed writer is accepted",
             FENCE,
             Story.OUTDATED_WRITERS,
-            edit("internal/store/Fence.java", "batch.epoch() == epoch", "true")),
+            edit("internal/eventstore/replica/Fence.java", "batch.epoch() == epoch", "true")),
         mutant(
             "a batch is accepted although an earlier one is missing",
             FENCE,
             Story.OUTDATED_WRITERS,
             edit(
-                "internal/store/Fence.java",
+                "internal/eventstore/replica/Fence.java",
                 "batch.number() == lastBatch + 1",
                 "batch.number() > lastBatch")),
         mutant(
             "a peer starts with a store that is behind its checkpoint",
             CHECKPOINT,
             Story.LOST_STORES,
-            edit("internal/store/CheckpointFormat.java", "data.get().requireStored(fence);", "")),
+            edit(
+                "internal/eventstore/replica/CheckpointFormat.java",
+                "data.get().requireStored(fence);",
+                "")),
         mutant(
-            "a checkpoint does not wait for a flush of the state store",
+            "a checkpoint does not wait for a flush of the event store",
             CHECKPOINT,
             Story.CRASHES_AFTER_CHECKPOINTS,
             edit(
-                "internal/storage/SnapshotWriter.java",
+                "internal/raft/persistence/SnapshotWriter.java",
                 "diskState.ifPresent(DiskState::flush);",
                 "")),
         mutant(
             "a checkpoint's flush leaves out the queued batches",
             CHECKPOINT,
             Story.CRASHES_AFTER_CHECKPOINTS,
-            edit("internal/store/Database.java", "writeQueued(); var needed", "var needed")));
+            edit(
+                "internal/eventstore/replica/Database.java",
+                "writeQueued(); var needed",
+                "var needed")));
   }
 }

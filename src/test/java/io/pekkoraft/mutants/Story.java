@@ -1,7 +1,7 @@
 package io.pekkoraft.mutants;
 
-import io.pekkoraft.internal.sharding.EntityStories;
-import io.pekkoraft.internal.store.StoreStories;
+import io.pekkoraft.internal.entity.region.EntityStories;
+import io.pekkoraft.internal.eventstore.replica.StoreStories;
 import java.util.function.LongConsumer;
 import java.util.function.LongFunction;
 

@@ -18,7 +18,7 @@ final class StoryDsl {
    * event per write.
    */
   static final String LOW_LIMITS =
-      "replication { max-batch-size = 1, max-in-flight-messages = 2 }, store.max-write-size = 1,"
+      "replication { max-batch-size = 1, max-in-flight-messages = 2 }, wal.max-write-size = 1,"
           + " max-apply-batch = 3";
 
   private StoryDsl() {}

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import io.pekkoraft.cli.Main;
+import io.pekkoraft.tool.cli.Main;
 import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;

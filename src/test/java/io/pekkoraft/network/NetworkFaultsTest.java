@@ -2,6 +2,7 @@ package io.pekkoraft.network;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.pekkoraft.FullTier;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -16,6 +17,7 @@ import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
  * root, iproute2 and nftables. Each test runs its scenarios in a JVM with network, mount and
  * process namespaces of its own, which end with that JVM. The logs stay in {@code target/network}.
  */
+@FullTier
 class NetworkFaultsTest {
   @Test
   @EnabledIfSystemProperty(named = "network.faults", matches = "true")

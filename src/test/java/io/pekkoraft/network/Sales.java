@@ -4,8 +4,8 @@ import static io.pekkoraft.Futures.awaitValue;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.typesafe.config.ConfigFactory;
-import io.pekkoraft.demo.TicketOffice;
-import io.pekkoraft.internal.util.Slices;
+import io.pekkoraft.internal.common.util.Slices;
+import io.pekkoraft.tool.demo.TicketOffice;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -19,7 +19,8 @@ import java.util.stream.IntStream;
  * Sells a new seat in each entity group of the ticket office, and remembers the confirmed sales.
  */
 final class Sales {
-  static final int GROUPS = ConfigFactory.defaultReference().getInt("pekko-raft.sharding.groups");
+  static final int GROUPS =
+      ConfigFactory.defaultReference().getInt("pekko-raft.event-store.groups");
 
   private static final int SEATS = 100;
   private static final int MAX_WAIT_SECONDS = 120;

@@ -7,6 +7,7 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import com.typesafe.config.ConfigResolveOptions;
+import io.pekkoraft.FullTier;
 import io.pekkoraft.Programs;
 import io.pekkoraft.RaftSettings;
 import io.pekkoraft.sharding.PlacementStatus;
@@ -30,6 +31,7 @@ import org.yaml.snakeyaml.Yaml;
 import org.yaml.snakeyaml.constructor.SafeConstructor;
 
 /** Checks the files in ops/kubernetes without a Kubernetes cluster. */
+@FullTier
 class KubernetesTest {
   private static final List<String> PROBES =
       List.of("startupProbe", "readinessProbe", "livenessProbe");

@@ -10,12 +10,12 @@ import com.sun.net.httpserver.HttpServer;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.FreePorts;
-import io.pekkoraft.demo.TicketOffice;
 import io.pekkoraft.health.Health;
 import io.pekkoraft.management.RaftManagement;
 import io.pekkoraft.sharding.Entity;
 import io.pekkoraft.sharding.PlacementStatus;
 import io.pekkoraft.sharding.javadsl.RaftSharding;
+import io.pekkoraft.tool.demo.TicketOffice;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -130,7 +130,7 @@ final class ShopPods implements AutoCloseable {
             pekko.coordinated-shutdown.exit-jvm = off
             pekko.loglevel = ERROR
             pekko.cluster.jmx.enabled = off
-            pekko-raft.sharding.groups = 4
+            pekko-raft.event-store.groups = 4
             """)
         .withFallback(ConfigFactory.parseString(file("application.conf", pod)))
         .withFallback(ConfigFactory.parseMap(Map.of("POD_NAME", "shop-" + pod)))
@@ -156,13 +156,13 @@ final class ShopPods implements AutoCloseable {
   void awaitReplicas(String podName) throws Exception {
     awaitUntil(
         () ->
-            placement().stores().stream()
+            placement().dataDirs().stream()
                 .anyMatch(store -> store.node().equals(podName) && store.replicas() > 0));
   }
 
   void awaitRemovalFromPlacement(String podName) throws Exception {
     awaitUntil(
-        () -> placement().stores().stream().noneMatch(store -> store.node().equals(podName)));
+        () -> placement().dataDirs().stream().noneMatch(store -> store.node().equals(podName)));
   }
 
   private PlacementStatus placement() throws Exception {
@@ -170,7 +170,7 @@ final class ShopPods implements AutoCloseable {
   }
 
   PlacementStatus.State stateOf(String podName) throws Exception {
-    return placement().stores().stream()
+    return placement().dataDirs().stream()
         .filter(store -> store.node().equals(podName))
         .findFirst()
         .orElseThrow()

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.WithoutLogging;
 import io.pekkoraft.internal.entity.PayloadCodec;
-import io.pekkoraft.internal.events.EventRequest.Load;
+import io.pekkoraft.internal.eventstore.EventRequest.Load;
 import io.pekkoraft.sharding.Ledger.Kind;
 import io.pekkoraft.sharding.Ledger.Options;
 import io.pekkoraft.sharding.Ledger.Order;

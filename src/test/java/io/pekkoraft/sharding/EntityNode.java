@@ -5,10 +5,10 @@ import static io.pekkoraft.Futures.await;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import com.typesafe.config.ConfigValueFactory;
-import io.pekkoraft.internal.events.EventRecord;
-import io.pekkoraft.internal.events.EventRequest;
-import io.pekkoraft.internal.events.EventRequest.Replay;
-import io.pekkoraft.internal.sharding.EntityGroups;
+import io.pekkoraft.internal.entity.region.EntityGroups;
+import io.pekkoraft.internal.eventstore.EventRecord;
+import io.pekkoraft.internal.eventstore.EventRequest;
+import io.pekkoraft.internal.eventstore.EventRequest.Replay;
 import io.pekkoraft.sharding.javadsl.EntityRef;
 import io.pekkoraft.sharding.javadsl.RaftSharding;
 import java.nio.file.Path;
@@ -28,9 +28,9 @@ final class EntityNode implements AutoCloseable {
     this.config =
         ConfigFactory.load(
             ConfigFactory.parseString(
-                    "pekko-raft.sharding { groups = 1, replicas = 1 }\n" + settings)
+                    "pekko-raft.event-store { groups = 1, replicas = 1 }\n" + settings)
                 .withValue(
-                    "pekko-raft.journal.dir", ConfigValueFactory.fromAnyRef(directory.toString())));
+                    "pekko-raft.data-dir", ConfigValueFactory.fromAnyRef(directory.toString())));
     this.kit = ActorTestKit.create("node", config);
   }
 

@@ -9,8 +9,10 @@ import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.AppenderBase;
 import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.CborSerializable;
+import io.pekkoraft.FourEventLoops;
 import io.pekkoraft.FreePorts;
-import io.pekkoraft.internal.runtime.EntityTraffic;
+import io.pekkoraft.FullTier;
+import io.pekkoraft.internal.group.EntityTraffic;
 import io.pekkoraft.metrics.PrometheusExposition;
 import io.pekkoraft.sharding.javadsl.RaftSharding;
 import java.nio.file.Path;
@@ -41,6 +43,8 @@ import org.slf4j.LoggerFactory;
 /** The log and the metrics of three nodes, which have more groups than get gauges of their own. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
+@FullTier
+@FourEventLoops
 class ObservedClusterTest {
   private static final Duration TIMEOUT = Duration.ofSeconds(90);
   private static final EntityTypeKey<Touch> KEY = EntityTypeKey.create(Touch.class, "Lamp");
@@ -123,7 +127,7 @@ class ObservedClusterTest {
           pekko-raft.election-timeout { min = 2s, max = 4s }
           pekko-raft.leadership.disk-timeout = 1 minute
           pekko-raft {
-            journal.dir = "%s"
+            data-dir = "%s"
             monitoring.metrics = "io.pekkoraft.metrics.MicrometerRaftMetrics"
             metrics { max-groups = 2, interval = 500ms }
           }

@@ -113,7 +113,7 @@ final class AvailabilityOracle {
     var members = table.groups().get(group);
     return 2
             * chosen.stream()
-                .flatMap(host -> table.storeNumberOf(host.storeId()).stream())
+                .flatMap(host -> table.dataDirNumberOf(host.dataDirId()).stream())
                 .filter(members::contains)
                 .count()
         > members.size();

@@ -3,6 +3,7 @@ package io.pekkoraft.testkit;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.RaftStatus;
+import io.pekkoraft.Seeds;
 import io.pekkoraft.WithoutLogging;
 import io.pekkoraft.testkit.CountingStateMachine.Mark;
 import java.time.Duration;
@@ -15,7 +16,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @Tag("simulated")
 @ExtendWith(WithoutLogging.class)
 class CatchUpTest {
-  private static final int SEEDS = Integer.getInteger("sim.seeds", 5);
+  private static final int SEEDS = Seeds.count(5);
   private static final String SMALL_MEMORY =
       "snapshots { min-entries = 20, max-entries = 20, max-size = 2000, max-log-size = 2000 }";
 

@@ -2,6 +2,7 @@ package io.pekkoraft.testkit;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.pekkoraft.Seeds;
 import io.pekkoraft.WithoutLogging;
 import io.pekkoraft.testkit.Coverage.Kind;
 import java.lang.management.ManagementFactory;
@@ -25,7 +26,7 @@ class ChaosTest {
   /** With fewer seeds, some faults, role transitions or outcomes may not occur. */
   private static final int SEEDS_FOR_FULL_COVERAGE = 60;
 
-  private static final int SEEDS = Integer.getInteger("sim.seeds", SEEDS_FOR_FULL_COVERAGE);
+  private static final int SEEDS = Seeds.count(SEEDS_FOR_FULL_COVERAGE);
   private static final Duration DURATION = Duration.ofSeconds(30);
   private static final int RUNS_PER_REPORT = 100;
 

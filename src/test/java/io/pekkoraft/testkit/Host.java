@@ -12,20 +12,20 @@ import io.pekkoraft.RaftSettings;
 import io.pekkoraft.StateMachine;
 import io.pekkoraft.health.Health;
 import io.pekkoraft.health.HealthReport;
+import io.pekkoraft.internal.common.util.Ask;
+import io.pekkoraft.internal.group.SimulatedRuntime;
 import io.pekkoraft.internal.placement.ClusterPlacement;
 import io.pekkoraft.internal.placement.Placement;
 import io.pekkoraft.internal.placement.PlacementOperations;
-import io.pekkoraft.internal.placement.node.StoreDirectory;
-import io.pekkoraft.internal.placement.node.StoreDirectory.Saved;
+import io.pekkoraft.internal.placement.node.PlacementStorage;
+import io.pekkoraft.internal.placement.node.PlacementStorage.Saved;
 import io.pekkoraft.internal.placement.plan.PlacementRules;
 import io.pekkoraft.internal.placement.plan.PlacementTable;
-import io.pekkoraft.internal.placement.plan.PlacementTable.Store;
-import io.pekkoraft.internal.placement.plan.PlacementTable.StoreState;
-import io.pekkoraft.internal.runtime.SimulatedRuntime;
-import io.pekkoraft.internal.snapshot.SnapshotStore;
+import io.pekkoraft.internal.placement.plan.PlacementTable.DataDir;
+import io.pekkoraft.internal.placement.plan.PlacementTable.DataDirState;
+import io.pekkoraft.internal.raft.rules.snapshot.SnapshotStorage;
 import io.pekkoraft.internal.transport.PeerKey;
 import io.pekkoraft.internal.transport.node.RaftNode;
-import io.pekkoraft.internal.util.Ask;
 import io.pekkoraft.javadsl.RaftGroup;
 import java.time.Duration;
 import java.util.HashMap;
@@ -49,8 +49,8 @@ import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.serialization.jackson.JacksonObjectMapperProviderSetup;
 
 /**
- * A simulated machine with a store. Its process runs the production placement, node and peers; the
- * groups are counters.
+ * A simulated machine with a data directory. Its process runs the production placement, node and
+ * peers; the groups are counters.
  */
 final class Host {
   private static final JacksonObjectMapperProviderSetup MAPPERS =
@@ -86,10 +86,10 @@ final class Host {
     }
   }
 
-  private final class Volume implements StoreDirectory {
+  private final class Volume implements PlacementStorage {
     private final String id = Integer.toHexString(hosts.random().nextInt());
     private final Disk disk = new Disk(hosts.world(), name, Optional.empty());
-    private final Map<PeerKey, SnapshotStore> snapshots = new HashMap<>();
+    private final Map<PeerKey, SnapshotStorage> snapshots = new HashMap<>();
     private Optional<Saved> saved = Optional.empty();
 
     @Override
@@ -114,7 +114,7 @@ final class Host {
     this.name = PeerId.of("n" + number);
     this.config =
         settings.withValue(
-            "pekko-raft.sharding.node-name", ConfigValueFactory.fromAnyRef(name.value()));
+            "pekko-raft.event-store.node-name", ConfigValueFactory.fromAnyRef(name.value()));
     this.address = new Address("pekko", "sim", name.value(), 1);
     this.volume = new Volume();
   }
@@ -171,12 +171,13 @@ final class Host {
 
   /** Writes a table of version 0 to the disk of this stopped host. */
   void saveFirstTable(String id, List<Host> members) {
-    var stores = members.stream().map(Host::store).toList();
-    volume.save(new Saved(PlacementRules.firstTable(id, stores, Hosts.GROUPS, 3), new TreeSet<>()));
+    var dataDirs = members.stream().map(Host::dataDir).toList();
+    volume.save(
+        new Saved(PlacementRules.firstTable(id, dataDirs, Hosts.GROUPS, 3), new TreeSet<>()));
   }
 
-  private Store store() {
-    return new Store(storeId(), name.value(), "", 1, address.toString(), StoreState.UP);
+  private DataDir dataDir() {
+    return new DataDir(dataDirId(), name.value(), "", 1, address.toString(), DataDirState.UP);
   }
 
   void kill() {
@@ -246,8 +247,8 @@ final class Host {
   boolean knowsAddressOf(Host other) {
     return cluster.seedNodes().contains(other.address)
         || table()
-            .flatMap(table -> table.storeWithId(other.storeId()))
-            .filter(store -> store.address().equals(other.address.toString()))
+            .flatMap(table -> table.dataDirWithId(other.dataDirId()))
+            .filter(dataDir -> dataDir.address().equals(other.address.toString()))
             .isPresent();
   }
 
@@ -264,7 +265,7 @@ final class Host {
     return process != null && process.isAlive();
   }
 
-  String storeId() {
+  String dataDirId() {
     return volume.id;
   }
 

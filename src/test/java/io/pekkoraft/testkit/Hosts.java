@@ -26,7 +26,7 @@ final class Hosts {
 
   private static final Config SETTINGS =
       ConfigFactory.parseString(
-              "pekko-raft { quiescence.after = 250ms, sharding.lost-after = 20s, snapshots {"
+              "pekko-raft { quiescence.after = 250ms, event-store.lost-after = 20s, snapshots {"
                   + " max-entries = 50, keep-size = 0 } }")
           .withFallback(NodeConfig.COMPLETE);
   private static final Duration SETTLE_TIMEOUT = Duration.ofMinutes(5);
@@ -150,7 +150,7 @@ final class Hosts {
   }
 
   Set<String> groupsOn(Host host) {
-    return table.storeNumberOf(host.storeId()).map(table::groupsOn).orElseGet(TreeSet::new);
+    return table.dataDirNumberOf(host.dataDirId()).map(table::groupsOn).orElseGet(TreeSet::new);
   }
 
   /** Records a fault or its end, after which the groups get time to answer again. */

@@ -3,6 +3,7 @@ package io.pekkoraft.testkit;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.PeerId;
+import io.pekkoraft.Seeds;
 import io.pekkoraft.WithoutLogging;
 import io.pekkoraft.testkit.Registers.CompareAndSet;
 import io.pekkoraft.testkit.Registers.Get;
@@ -32,7 +33,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 @Tag("simulated")
 @ExtendWith(WithoutLogging.class)
 class KeyValueLabTest {
-  private static final int SEEDS = Integer.getInteger("sim.seeds", 2);
+  private static final int SEEDS = Seeds.count(2);
   private static final int ROUNDS = 3;
   private static final int RANDOM_KEY_COUNT = 15;
   private static final Duration ROUND_DURATION = Duration.ofSeconds(2);

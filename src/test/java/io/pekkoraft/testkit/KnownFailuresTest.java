@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.RaftStatus;
 import io.pekkoraft.ReadConsistency;
+import io.pekkoraft.Seeds;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -20,7 +21,7 @@ import org.junit.jupiter.api.Test;
  */
 @Tag("simulated")
 class KnownFailuresTest {
-  private static final int SEEDS = Integer.getInteger("sim.seeds", 20);
+  private static final int SEEDS = Seeds.count(20);
   private static final Duration ELECTION_TIMEOUT = Duration.ofMillis(300);
 
   private static void overSeeds(int peers, String settings, Consumer<Cluster> story) {

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.RaftStatus;
+import io.pekkoraft.Seeds;
 import io.pekkoraft.WithoutLogging;
 import io.pekkoraft.testkit.CountingStateMachine.Mark;
 import java.util.function.Consumer;
@@ -20,7 +21,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @Tag("simulated")
 @ExtendWith(WithoutLogging.class)
 class LabSnapshotTest {
-  private static final int SEEDS = Integer.getInteger("sim.seeds", 10);
+  private static final int SEEDS = Seeds.count(10);
   private static final int ENTRIES_PER_SNAPSHOT = 10;
   private static final String SNAPSHOT_SETTINGS =
       """

@@ -1,5 +1,6 @@
 package io.pekkoraft.testkit;
 
+import io.pekkoraft.Seeds;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.Consumer;
@@ -13,7 +14,7 @@ import org.junit.jupiter.api.TestInfo;
  * seed N.
  */
 abstract class LabStories {
-  private static final int SEEDS = Integer.getInteger("sim.seeds", 20);
+  private static final int SEEDS = Seeds.count(20);
 
   private String testName;
 

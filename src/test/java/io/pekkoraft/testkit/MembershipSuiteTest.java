@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.RaftException.ChangeRefused;
 import io.pekkoraft.RaftStatus;
+import io.pekkoraft.Seeds;
 import io.pekkoraft.VersionedConfiguration;
 import io.pekkoraft.testkit.CountingStateMachine.Mark;
 import java.time.Duration;
@@ -21,7 +22,7 @@ import org.junit.jupiter.api.Test;
 /** Membership changes (§6, thesis §4). {@code -Dsim.seed=N} repeats one seed. */
 @Tag("simulated")
 class MembershipSuiteTest {
-  private static final int SEEDS = Integer.getInteger("sim.seeds", 15);
+  private static final int SEEDS = Seeds.count(15);
 
   /** The default of {@code membership.catch-up-timeout}. */
   private static final Duration CATCH_UP_TIMEOUT = Duration.ofSeconds(10);

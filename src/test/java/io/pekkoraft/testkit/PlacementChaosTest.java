@@ -7,6 +7,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
@@ -18,6 +19,7 @@ import org.junit.jupiter.params.provider.CsvSource;
  * -Dsim.placement-hours=20} runs random faults for that virtual time, from the seed {@code
  * -Dsim.placement-seed}.
  */
+@Tag("simulated")
 class PlacementChaosTest {
   private static final Duration HALF_A_MINUTE = Duration.ofSeconds(30);
 

@@ -238,7 +238,7 @@ class SimulationTest {
             """
             include "pekko-raft-cluster"
             include "pekko-raft-persistence"
-            pekko-raft.journal.dir = ${NO_SUCH_VARIABLE}
+            pekko-raft.data-dir = ${NO_SUCH_VARIABLE}
             database.password = ${NO_SUCH_VARIABLE}
             own-serializer.buffer = 64
             """);

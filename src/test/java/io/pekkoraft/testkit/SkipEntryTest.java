@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.CommandHandler;
 import io.pekkoraft.QueryHandler;
+import io.pekkoraft.Seeds;
 import io.pekkoraft.StateMachine;
 import io.pekkoraft.WithoutLogging;
 import io.pekkoraft.testkit.CountingStateMachine.Mark;
@@ -17,7 +18,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @Tag("simulated")
 @ExtendWith(WithoutLogging.class)
 class SkipEntryTest {
-  private static final int SEEDS = Integer.getInteger("sim.seeds", 5);
+  private static final int SEEDS = Seeds.count(5);
   private static final int COMMANDS_PER_FAILURE = 30;
   private static final Duration SKIP_INTERVAL = Duration.ofMillis(50);
 

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.PeerId;
+import io.pekkoraft.Seeds;
 import io.pekkoraft.WithoutLogging;
 import io.pekkoraft.testkit.CountingStateMachine.Mark;
 import java.time.Duration;
@@ -17,7 +18,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @Tag("simulated")
 @ExtendWith(WithoutLogging.class)
 class SnapshotFailuresTest {
-  private static final int SEEDS = Integer.getInteger("sim.seeds", 10);
+  private static final int SEEDS = Seeds.count(10);
   private static final int ENTRIES_PER_SNAPSHOT = 10;
   private static final String SNAPSHOT_SETTINGS =
       """
@@ -131,7 +132,7 @@ class SnapshotFailuresTest {
   void crashAtAnyMoment() {
     overSeeds(
         3,
-        "snapshots { min-entries = 2, max-entries = 2 }, store.max-write-size = 1",
+        "snapshots { min-entries = 2, max-entries = 2 }, wal.max-write-size = 1",
         cluster -> {
           for (var round = 0; round < 12; round++) {
             cluster.awaitLeader();
@@ -154,7 +155,7 @@ class SnapshotFailuresTest {
   void conflictingTail() {
     overSeeds(
         3,
-        "store.max-write-size = 1",
+        "wal.max-write-size = 1",
         cluster -> {
           cluster.replicate(new Mark("before"), 3);
           var oldLeader = cluster.awaitLeader();
@@ -177,7 +178,7 @@ class SnapshotFailuresTest {
   void crashDuringInstall() {
     overSeeds(
         3,
-        "snapshots { chunk-size = 8, window-size = 16 }, store.max-write-size = 1",
+        "snapshots { chunk-size = 8, window-size = 16 }, wal.max-write-size = 1",
         cluster -> {
           cluster.replicate(new Mark("before"), 3);
           for (var round = 0; round < 8; round++) {

@@ -1,7 +1,7 @@
 /**
  * Makes, verifies and restores backups: see {@code Backups}.
  *
- * <p>May depend on {@code io.pekkoraft.backup} and {@code internal.backup}.
+ * <p>May depend on {@code io.pekkoraft.backup} and {@code internal.admin.backup}.
  */
 @NullMarked
 package io.pekkoraft.backup.javadsl;

@@ -2,9 +2,9 @@ package io.pekkoraft.internal.entity;
 
 import io.pekkoraft.RaftException.NotLeader;
 import io.pekkoraft.RaftException.OutcomeUnknown;
-import io.pekkoraft.internal.events.EventGroup;
-import io.pekkoraft.internal.events.EventRequest;
-import io.pekkoraft.internal.util.CallOrder;
+import io.pekkoraft.internal.common.util.CallOrder;
+import io.pekkoraft.internal.eventstore.EventGroup;
+import io.pekkoraft.internal.eventstore.EventRequest;
 import io.pekkoraft.sharding.Entity;
 import java.util.Optional;
 import java.util.concurrent.Executor;

@@ -1,11 +1,11 @@
 package io.pekkoraft.internal.entity;
 
-import io.pekkoraft.internal.events.EventPage;
-import io.pekkoraft.internal.events.EventRecord;
-import io.pekkoraft.internal.events.SnapshotCriteria;
-import io.pekkoraft.internal.events.SnapshotRecord;
-import io.pekkoraft.internal.pekko.FlatEffect;
-import io.pekkoraft.internal.pekko.PersistenceTyped;
+import io.pekkoraft.internal.common.pekko.FlatEffect;
+import io.pekkoraft.internal.common.pekko.PersistenceTyped;
+import io.pekkoraft.internal.eventstore.EventPage;
+import io.pekkoraft.internal.eventstore.EventRecord;
+import io.pekkoraft.internal.eventstore.SnapshotCriteria;
+import io.pekkoraft.internal.eventstore.SnapshotRecord;
 import io.pekkoraft.sharding.Entity;
 import io.pekkoraft.sharding.EntityContext;
 import io.pekkoraft.sharding.EntityTypeKey;

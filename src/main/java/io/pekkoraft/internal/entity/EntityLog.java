@@ -1,6 +1,6 @@
 package io.pekkoraft.internal.entity;
 
-import io.pekkoraft.internal.util.ExtensionKey;
+import io.pekkoraft.internal.common.util.ExtensionKey;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;

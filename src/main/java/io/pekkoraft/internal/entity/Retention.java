@@ -1,10 +1,10 @@
 package io.pekkoraft.internal.entity;
 
-import io.pekkoraft.internal.events.EventRequest;
-import io.pekkoraft.internal.events.EventRequest.DeleteEvents;
-import io.pekkoraft.internal.events.EventRequest.DeleteSnapshots;
-import io.pekkoraft.internal.events.SnapshotCriteria;
-import io.pekkoraft.internal.pekko.PersistenceTyped;
+import io.pekkoraft.internal.common.pekko.PersistenceTyped;
+import io.pekkoraft.internal.eventstore.EventRequest;
+import io.pekkoraft.internal.eventstore.EventRequest.DeleteEvents;
+import io.pekkoraft.internal.eventstore.EventRequest.DeleteSnapshots;
+import io.pekkoraft.internal.eventstore.SnapshotCriteria;
 import java.util.List;
 import org.apache.pekko.Done;
 import org.apache.pekko.persistence.typed.javadsl.RetentionCriteria;

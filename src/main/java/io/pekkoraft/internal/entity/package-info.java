@@ -3,7 +3,7 @@
  * persists their effects, by the rules of Pekko's {@code EventSourcedBehavior}. All application
  * code, serializers included, runs on an executor that is apart from Raft's threads.
  *
- * <p>May depend on {@code io.pekkoraft.sharding}, the requests of {@code internal.events} and Pekko
- * Persistence Typed. Knows nothing of leaders, routing and placement.
+ * <p>May depend on {@code io.pekkoraft.sharding}, the requests of {@code internal.eventstore} and
+ * Pekko Persistence Typed. Knows nothing of leaders, routing and placement.
  */
 package io.pekkoraft.internal.entity;

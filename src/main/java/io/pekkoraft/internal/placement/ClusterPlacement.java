@@ -3,21 +3,21 @@ package io.pekkoraft.internal.placement;
 import com.typesafe.config.Config;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.health.ReadinessProblem;
+import io.pekkoraft.internal.common.util.RaftDispatchers;
+import io.pekkoraft.internal.group.PeerFactory;
 import io.pekkoraft.internal.placement.cluster.PekkoCluster;
 import io.pekkoraft.internal.placement.cluster.SeedNodes;
 import io.pekkoraft.internal.placement.driver.GroupClients;
 import io.pekkoraft.internal.placement.driver.PlacementStateMachine;
 import io.pekkoraft.internal.placement.gossip.NodeReport;
-import io.pekkoraft.internal.placement.node.OwnStore;
+import io.pekkoraft.internal.placement.node.OwnDataDir;
 import io.pekkoraft.internal.placement.node.PlacementActor;
+import io.pekkoraft.internal.placement.node.PlacementFiles;
 import io.pekkoraft.internal.placement.node.PlacementSettings;
+import io.pekkoraft.internal.placement.node.PlacementStorage;
 import io.pekkoraft.internal.placement.node.PlacementView;
-import io.pekkoraft.internal.placement.node.StoreDirectory;
-import io.pekkoraft.internal.placement.node.StoreFiles;
 import io.pekkoraft.internal.placement.plan.PlacementTable;
-import io.pekkoraft.internal.runtime.PeerFactory;
 import io.pekkoraft.internal.transport.node.RaftNode;
-import io.pekkoraft.internal.util.RaftDispatchers;
 import io.pekkoraft.javadsl.RaftGroup;
 import java.util.List;
 import java.util.Optional;
@@ -30,8 +30,8 @@ import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.typed.ActorSystem;
 
 /**
- * Distributes the entity groups over the stores of a Pekko Cluster. Each node runs the peers that
- * the placement table assigns to its store.
+ * Distributes the entity groups over the data directories of a Pekko Cluster. Each node runs the
+ * peers that the placement table assigns to its directory.
  */
 public final class ClusterPlacement implements Placement {
   private final ActorSystem<?> system;
@@ -42,14 +42,15 @@ public final class ClusterPlacement implements Placement {
   private final GroupClients groups;
   private final PekkoCluster cluster;
 
-  /** Empty on a node without a store. */
-  private final Optional<OwnStore> ownStore;
+  /** Empty on a node without a data directory. */
+  private final Optional<OwnDataDir> ownDataDir;
 
   private volatile Optional<PlacementOperations> operations = Optional.empty();
 
   /**
    * @throws IllegalArgumentException when a setting is invalid
-   * @throws java.io.UncheckedIOException when the store's directory can't be read or written
+   * @throws java.io.UncheckedIOException when the data directory's directory can't be read or
+   *     written
    * @throws IllegalStateException when a file in that directory is damaged
    */
   public ClusterPlacement(ActorSystem<?> system, Placement.Setup entities) {
@@ -57,7 +58,7 @@ public final class ClusterPlacement implements Placement {
         system,
         entities,
         checkedCluster(system, entities),
-        storeDirectory(system).map(StoreFiles::in));
+        dataDirDirectory(system).map(PlacementFiles::in));
   }
 
   /** For simulations. */
@@ -65,7 +66,7 @@ public final class ClusterPlacement implements Placement {
       ActorSystem<?> system,
       Placement.Setup entities,
       PekkoCluster cluster,
-      Optional<StoreDirectory> directory) {
+      Optional<PlacementStorage> directory) {
     this.system = system;
     this.entities = entities;
     this.cluster = cluster;
@@ -77,9 +78,9 @@ public final class ClusterPlacement implements Placement {
       PeerFactory.validateAndOpenJournal(
           system, PlacementTable.GROUP, new PlacementStateMachine(), entities.raft());
     }
-    this.ownStore =
+    this.ownDataDir =
         directory.map(
-            files -> new OwnStore(system, files, placementView, groups, entities.machine()));
+            files -> new OwnDataDir(system, files, placementView, groups, entities.machine()));
   }
 
   private static Config configOf(ActorSystem<?> system) {
@@ -88,19 +89,19 @@ public final class ClusterPlacement implements Placement {
 
   private static PekkoCluster checkedCluster(ActorSystem<?> system, Placement.Setup entities) {
     SeedNodes.requireOtherSeedNode(system, entities.replicas());
-    return PekkoCluster.of(system, configOf(system).getString("sharding.role"));
+    return PekkoCluster.of(system, configOf(system).getString("event-store.role"));
   }
 
-  /** Empty on a node without a store. */
-  private static Optional<String> storeDirectory(ActorSystem<?> system) {
-    return Placement.hasStore(system)
+  /** Empty on a node without a data directory. */
+  private static Optional<String> dataDirDirectory(ActorSystem<?> system) {
+    return Placement.hasDataDir(system)
         ? Optional.of(PlacementSettings.directoryOf(configOf(system)))
         : Optional.empty();
   }
 
-  /** Whether this node has a store that has saved a placement table. Starts nothing. */
+  /** Whether this node has a data directory that has saved a placement table. Starts nothing. */
   public static boolean hasSavedTable(ActorSystem<?> system) {
-    return storeDirectory(system).filter(StoreFiles::hasTable).isPresent();
+    return dataDirDirectory(system).filter(PlacementFiles::hasTable).isPresent();
   }
 
   @Override
@@ -119,7 +120,7 @@ public final class ClusterPlacement implements Placement {
                     entities.groups(),
                     entities.replicas(),
                     placementView,
-                    ownStore,
+                    ownDataDir,
                     groups,
                     cluster)),
             "raft-placement",
@@ -150,7 +151,7 @@ public final class ClusterPlacement implements Placement {
 
   @Override
   public Optional<Address> nodeOf(PeerId peer) {
-    // Another process at the same address may have another store.
+    // Another process at the same address may have another data directory.
     return placementView
         .ownerOf(peer)
         .filter(owner -> !node.hasEnded(owner.address(), owner.uid()))
@@ -182,7 +183,7 @@ public final class ClusterPlacement implements Placement {
         .map(
             first ->
                 first.groups().get(PlacementTable.GROUP).stream()
-                    .map(store -> first.stores().get(store).node())
+                    .map(dataDir -> first.dataDirs().get(dataDir).node())
                     .toList())
         .map(
             founders ->
@@ -196,8 +197,8 @@ public final class ClusterPlacement implements Placement {
 
   private List<ReadinessProblem> notStartedProblems() {
     var missing = new TreeSet<>(placementView.ownGroups());
-    ownStore.map(OwnStore::runningGroups).ifPresent(missing::removeAll);
-    return placementView.ownStore().map(PlacementTable::peerOn).stream()
+    ownDataDir.map(OwnDataDir::runningGroups).ifPresent(missing::removeAll);
+    return placementView.ownDataDir().map(PlacementTable::peerOn).stream()
         .flatMap(
             self ->
                 missing.stream()
@@ -215,9 +216,9 @@ public final class ClusterPlacement implements Placement {
 
   private String nodeName(PeerId peer) {
     return placementView.table().stream()
-        .flatMap(table -> table.stores().entrySet().stream())
-        .filter(store -> PlacementTable.peerOn(store.getKey()).equals(peer))
-        .map(store -> store.getValue().node())
+        .flatMap(table -> table.dataDirs().entrySet().stream())
+        .filter(dataDir -> PlacementTable.peerOn(dataDir.getKey()).equals(peer))
+        .map(dataDir -> dataDir.getValue().node())
         .findAny()
         .orElse(peer.value());
   }

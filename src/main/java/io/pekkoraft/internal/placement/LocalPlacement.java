@@ -4,11 +4,11 @@ import io.pekkoraft.PeerId;
 import io.pekkoraft.RaftSettings;
 import io.pekkoraft.StateMachine;
 import io.pekkoraft.health.ReadinessProblem;
+import io.pekkoraft.internal.group.PeerStorage;
 import io.pekkoraft.internal.placement.driver.PlacementStateMachine;
-import io.pekkoraft.internal.placement.node.StoreFiles;
+import io.pekkoraft.internal.placement.node.PlacementFiles;
 import io.pekkoraft.internal.placement.plan.PlacementRules;
 import io.pekkoraft.internal.placement.plan.PlacementTable;
-import io.pekkoraft.internal.runtime.PeerStorage;
 import io.pekkoraft.javadsl.RaftGroup;
 import io.pekkoraft.sharding.GroupCountMismatchException;
 import java.util.List;
@@ -59,7 +59,7 @@ public final class LocalPlacement implements Placement {
         && !group.equals(Placement.groupName(0))
         && PeerStorage.usesEmbeddedJournal(RaftSettings.create(system))
         && PeerStorage.hasJournalOf(system, group, peer(1))) {
-      throw StoreFiles.earlierFormat("The journal of group " + group);
+      throw PlacementFiles.earlierFormat("The journal of group " + group);
     }
   }
 

@@ -38,9 +38,9 @@ public interface Placement {
   }
 
   /** Whether this node holds replicas, instead of only sending commands. */
-  static boolean hasStore(ActorSystem<?> system) {
+  static boolean hasDataDir(ActorSystem<?> system) {
     var config = system.settings().config();
-    var role = config.getString("pekko-raft.sharding.role");
+    var role = config.getString("pekko-raft.event-store.role");
     return !isClusterNode(system)
         || role.isEmpty()
         || config.getStringList("pekko.cluster.roles").contains(role);
@@ -59,7 +59,10 @@ public interface Placement {
    */
   CompletionStage<Done> placed();
 
-  /** Completes when the groups are placed, and this node has opened its store, if it has one. */
+  /**
+   * Completes when the groups are placed, and this node has opened its data directory, if it has
+   * one.
+   */
   CompletionStage<Done> opened();
 
   /** Completes with the reason if this node must not use the groups until it is restarted. */

@@ -1,17 +1,17 @@
 package io.pekkoraft.internal.placement;
 
 import io.pekkoraft.RaftStatus;
+import io.pekkoraft.internal.common.util.Ask;
+import io.pekkoraft.internal.common.util.RaftDispatchers;
 import io.pekkoraft.internal.placement.driver.GroupClients;
 import io.pekkoraft.internal.placement.driver.PlacementGroup;
 import io.pekkoraft.internal.placement.node.PlacementActor;
 import io.pekkoraft.internal.placement.node.PlacementView;
 import io.pekkoraft.internal.placement.plan.PlacementRules;
 import io.pekkoraft.internal.placement.plan.PlacementTable;
+import io.pekkoraft.internal.placement.plan.PlacementTable.DataDir;
+import io.pekkoraft.internal.placement.plan.PlacementTable.DataDirState;
 import io.pekkoraft.internal.placement.plan.PlacementTable.Move;
-import io.pekkoraft.internal.placement.plan.PlacementTable.Store;
-import io.pekkoraft.internal.placement.plan.PlacementTable.StoreState;
-import io.pekkoraft.internal.util.Ask;
-import io.pekkoraft.internal.util.RaftDispatchers;
 import io.pekkoraft.sharding.PlacementStatus;
 import io.pekkoraft.sharding.PlacementStatus.State;
 import java.time.Duration;
@@ -53,7 +53,7 @@ public final class PlacementOperations {
   }
 
   /**
-   * The state of all stores and moves, from the latest reports of the nodes.
+   * The state of all data directories and moves, from the latest reports of the nodes.
    *
    * @throws IllegalStateException while this node knows no placement
    */
@@ -74,8 +74,8 @@ public final class PlacementOperations {
             RaftDispatchers.clients(system));
   }
 
-  private static String nodeNameOf(PlacementTable table, int store) {
-    return Optional.ofNullable(table.stores().get(store)).map(Store::node).orElse("?");
+  private static String nodeNameOf(PlacementTable table, int dataDir) {
+    return Optional.ofNullable(table.dataDirs().get(dataDir)).map(DataDir::node).orElse("?");
   }
 
   private CompletableFuture<PlacementStatus.Move> moveStatus(PlacementTable table, Move move) {
@@ -102,26 +102,28 @@ public final class PlacementOperations {
     var leaderCounts = new HashMap<String, Integer>();
     var observation = placementView.observation();
     var leaders = observation.leaders();
-    for (var store : observation.stores()) {
+    for (var dataDir : observation.dataDirs()) {
       leaderCounts.put(
-          store.id(),
+          dataDir.id(),
           table
-              .storeNumberOf(store.id())
+              .dataDirNumberOf(dataDir.id())
               .map(number -> Collections.frequency(leaders.values(), number))
               .orElse(0));
     }
-    var stores = new ArrayList<PlacementStatus.Store>();
-    table.stores().forEach((number, store) -> stores.add(storeStatus(table, number, leaderCounts)));
-    stores.sort(
-        Comparator.comparing(PlacementStatus.Store::node)
-            .thenComparing(PlacementStatus.Store::peer));
+    var dataDirs = new ArrayList<PlacementStatus.DataDir>();
+    table
+        .dataDirs()
+        .forEach((number, dataDir) -> dataDirs.add(dataDirStatus(table, number, leaderCounts)));
+    dataDirs.sort(
+        Comparator.comparing(PlacementStatus.DataDir::node)
+            .thenComparing(PlacementStatus.DataDir::peer));
     var isBalanced =
         PlacementRules.isBalanced(table, leaderCounts.keySet(), leaders)
             && PlacementRules.areLeadersBalanced(table, leaders);
     return new PlacementStatus(
         table.version(),
         table.paused(),
-        stores,
+        dataDirs,
         moves,
         isBalanced,
         withoutQuorum(table, observation));
@@ -129,13 +131,13 @@ public final class PlacementOperations {
 
   private static List<String> withoutQuorum(
       PlacementTable table, PlacementRules.Observation observation) {
-    var present = PlacementRules.storeNumbers(table, observation.stores());
+    var present = PlacementRules.dataDirNumbers(table, observation.dataDirs());
     return table.groups().keySet().stream()
         .filter(
             group -> {
               var voters =
                   table.groups().get(group).stream()
-                      .filter(store -> !table.isPlaceholder(group, store))
+                      .filter(dataDir -> !table.isPlaceholder(group, dataDir))
                       .toList();
               return !observation.leaders().containsKey(group)
                   && 2 * voters.stream().filter(present::contains).count() <= voters.size();
@@ -143,17 +145,17 @@ public final class PlacementOperations {
         .toList();
   }
 
-  private static PlacementStatus.Store storeStatus(
+  private static PlacementStatus.DataDir dataDirStatus(
       PlacementTable table, int number, Map<String, Integer> leaderCounts) {
-    var store = table.stores().get(number);
+    var dataDir = table.dataDirs().get(number);
     var groups = table.groupsOn(number);
-    return new PlacementStatus.Store(
-        store.node(),
+    return new PlacementStatus.DataDir(
+        dataDir.node(),
         PlacementTable.peerOn(number).value(),
-        stateOf(store, groups, leaderCounts),
-        Optional.of(store.zone()).filter(zone -> !zone.isEmpty()),
+        stateOf(dataDir, groups, leaderCounts),
+        Optional.of(dataDir.zone()).filter(zone -> !zone.isEmpty()),
         entityGroups(groups).size(),
-        leaderCounts.getOrDefault(store.id(), 0));
+        leaderCounts.getOrDefault(dataDir.id(), 0));
   }
 
   /** The given groups without {@link PlacementTable#GROUP}. */
@@ -164,14 +166,14 @@ public final class PlacementOperations {
   }
 
   private static State stateOf(
-      Store store, SortedSet<String> groups, Map<String, Integer> leaderCounts) {
-    return switch (store.state()) {
+      DataDir dataDir, SortedSet<String> groups, Map<String, Integer> leaderCounts) {
+    return switch (dataDir.state()) {
       case LOST, LOST_WHILE_DRAINING -> State.LOST;
       case DRAINING -> {
-        var draining = leaderCounts.containsKey(store.id()) ? State.DRAINING : State.AWAY;
+        var draining = leaderCounts.containsKey(dataDir.id()) ? State.DRAINING : State.AWAY;
         yield groups.isEmpty() ? State.DRAINED : draining;
       }
-      case UP -> leaderCounts.containsKey(store.id()) ? State.UP : State.AWAY;
+      case UP -> leaderCounts.containsKey(dataDir.id()) ? State.UP : State.AWAY;
     };
   }
 
@@ -179,21 +181,23 @@ public final class PlacementOperations {
    * Starts or ends the draining of a node. All replicas of a draining node are moved to other
    * nodes.
    *
-   * @param node the name of the node, {@code pekko-raft.sharding.node-name}
+   * @param node the name of the node, {@code pekko-raft.event-store.node-name}
    * @return completes when the change is stored, before the placement driver moves the replicas;
-   *     fails with an {@link IllegalArgumentException} if there is no such node, or its store is
-   *     lost
+   *     fails with an {@link IllegalArgumentException} if there is no such node, or its data
+   *     directory is lost
    */
   public CompletionStage<Done> setDraining(String node, boolean isDraining) {
     return placementGroup
         .change(
             table -> {
               var next = table;
-              for (var number : storesOf(table, node)) {
+              for (var number : dataDirsOf(table, node)) {
                 next =
-                    next.withStore(
+                    next.withDataDir(
                         number,
-                        store -> store.withState(isDraining ? StoreState.DRAINING : StoreState.UP));
+                        dataDir ->
+                            dataDir.withState(
+                                isDraining ? DataDirState.DRAINING : DataDirState.UP));
               }
               return next;
             })
@@ -214,31 +218,32 @@ public final class PlacementOperations {
   }
 
   /**
-   * The numbers of a node's stores that are not lost.
+   * The numbers of a node's data directories that are not lost.
    *
-   * @throws IllegalArgumentException if the node has no such store
+   * @throws IllegalArgumentException if the node has no such directory
    */
-  private static List<Integer> storesOf(PlacementTable table, String node) {
-    var stores =
-        table.stores().entrySet().stream()
+  private static List<Integer> dataDirsOf(PlacementTable table, String node) {
+    var dataDirs =
+        table.dataDirs().entrySet().stream()
             .filter(
-                store -> store.getValue().node().equals(node) && !store.getValue().state().isLost())
+                dataDir ->
+                    dataDir.getValue().node().equals(node) && !dataDir.getValue().state().isLost())
             .map(Map.Entry::getKey)
             .toList();
-    if (stores.isEmpty()) {
+    if (dataDirs.isEmpty()) {
       throw new IllegalArgumentException(
           "There is no node "
               + node
-              + ", or its store is lost. Choose one of "
-              + table.stores().values().stream()
-                  .filter(store -> !store.state().isLost())
-                  .map(Store::node)
+              + ", or its data directory is lost. Choose one of "
+              + table.dataDirs().values().stream()
+                  .filter(dataDir -> !dataDir.state().isLost())
+                  .map(DataDir::node)
                   .sorted()
                   .distinct()
                   .toList()
               + ".");
     }
-    return stores;
+    return dataDirs;
   }
 
   /** Pauses or resumes the moving of replicas and leaders. Moves that have begun are completed. */

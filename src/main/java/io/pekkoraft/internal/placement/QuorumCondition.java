@@ -11,21 +11,21 @@ import java.util.function.Predicate;
  * Decides whether a node reaches enough peers to be ready. Knowing a leader is not enough, because
  * a node may receive messages although it can't send any.
  *
- * <p>A node that reaches most stores stays ready while some groups have no quorum. Otherwise one
- * such group would take all nodes, and so all groups, out of the load balancer.
+ * <p>A node that reaches most data directories stays ready while some groups have no quorum.
+ * Otherwise one such group would take all nodes, and so all groups, out of the load balancer.
  */
 final class QuorumCondition {
   private QuorumCondition() {}
 
   /**
-   * @param groups the peers of each group. All peers on a store have the same id
+   * @param groups the peers of each group. All peers on a data directory have the same id
    * @param isReachable whether a peer runs on this node, or its node answers
    */
   static Optional<ReadinessProblem> problem(
       List<List<PeerId>> groups, Predicate<PeerId> isReachable, Function<PeerId, String> nodeName) {
     var unavailable = groups.stream().filter(peers -> !isMajority(peers, isReachable)).count();
-    var stores = groups.stream().flatMap(List::stream).distinct().sorted().toList();
-    if (unavailable == 0 || unavailable < groups.size() && isMajority(stores, isReachable)) {
+    var dataDirs = groups.stream().flatMap(List::stream).distinct().sorted().toList();
+    if (unavailable == 0 || unavailable < groups.size() && isMajority(dataDirs, isReachable)) {
       return Optional.empty();
     }
     return Optional.of(
@@ -35,7 +35,7 @@ final class QuorumCondition {
                 + " of the "
                 + groups.size()
                 + " entity groups. Check the nodes "
-                + stores.stream().filter(isReachable.negate()).map(nodeName).toList()
+                + dataDirs.stream().filter(isReachable.negate()).map(nodeName).toList()
                 + ", and the network."));
   }
 

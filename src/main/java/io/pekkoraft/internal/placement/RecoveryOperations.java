@@ -29,7 +29,7 @@ import org.apache.pekko.Done;
  * describes them.
  */
 public final class RecoveryOperations {
-  /** Lets a recovered table supersede the versions that only lost stores have. */
+  /** Lets a recovered table supersede the versions that only lost data directories have. */
   private static final long SKIPPED_VERSIONS = 1_000_000;
 
   private final PlacementView view;
@@ -52,33 +52,40 @@ public final class RecoveryOperations {
         .change(
             table -> {
               var next = table;
-              for (var number : absentStoresOf(table, node)) {
-                next = next.withStore(number, store -> store.withState(store.state().whenLost()));
+              for (var number : absentDataDirsOf(table, node)) {
+                next =
+                    next.withDataDir(
+                        number, dataDir -> dataDir.withState(dataDir.state().whenLost()));
               }
               return next;
             })
         .thenCompose(applyLocally);
   }
 
-  /** The stores that neither this node nor a node that it reaches can reach. */
-  private SortedSet<Integer> absentStores(PlacementTable table) {
-    var absent = new TreeSet<>(table.stores().keySet());
-    for (var present : PlacementRules.storeNumbers(table, view.observation().stores())) {
+  /** The data directories that neither this node nor a node that it reaches can reach. */
+  private SortedSet<Integer> absentDataDirs(PlacementTable table) {
+    var absent = new TreeSet<>(table.dataDirs().keySet());
+    for (var present : PlacementRules.dataDirNumbers(table, view.observation().dataDirs())) {
       absent.remove(present);
       view.ownerOf(PlacementTable.peerOn(present))
           .ifPresent(
               report ->
                   absent.removeIf(
-                      store -> report.presentStores().containsKey(table.stores().get(store).id())));
+                      dataDir ->
+                          report
+                              .presentDataDirs()
+                              .containsKey(table.dataDirs().get(dataDir).id())));
     }
     return absent;
   }
 
-  private List<Integer> absentStoresOf(PlacementTable table, String node) {
-    var absent = absentStores(table);
-    var stores =
-        absent.stream().filter(store -> table.stores().get(store).node().equals(node)).toList();
-    if (stores.isEmpty()) {
+  private List<Integer> absentDataDirsOf(PlacementTable table, String node) {
+    var absent = absentDataDirs(table);
+    var dataDirs =
+        absent.stream()
+            .filter(dataDir -> table.dataDirs().get(dataDir).node().equals(node))
+            .toList();
+    if (dataDirs.isEmpty()) {
       throw new IllegalArgumentException(
           "There is no node "
               + node
@@ -86,11 +93,14 @@ public final class RecoveryOperations {
               + names(table, absent)
               + ".");
     }
-    return stores;
+    return dataDirs;
   }
 
-  private static List<String> names(PlacementTable table, Collection<Integer> stores) {
-    return stores.stream().map(store -> table.stores().get(store).node()).distinct().toList();
+  private static List<String> names(PlacementTable table, Collection<Integer> dataDirs) {
+    return dataDirs.stream()
+        .map(dataDir -> table.dataDirs().get(dataDir).node())
+        .distinct()
+        .toList();
   }
 
   public CompletionStage<RecoveryPlan> plan(Set<String> lostNodes) {
@@ -140,7 +150,7 @@ public final class RecoveryOperations {
             known -> {
               var table =
                   known.filter(stored -> stored.version() > 0).orElseThrow(PlacementGroup::noTable);
-              var lost = lostStores(table, lostNodes);
+              var lost = lostDataDirs(table, lostNodes);
               var statuses = new ConcurrentHashMap<String, Map<PeerId, RaftStatus>>();
               var asked =
                   table.groups().keySet().stream()
@@ -158,14 +168,14 @@ public final class RecoveryOperations {
   }
 
   /**
-   * Only an operator gives a store up. A store that is lost after {@code lost-after} may still
-   * return.
+   * Only an operator gives a data directory up. A directory that is lost after {@code lost-after}
+   * may still return.
    */
-  private SortedSet<Integer> lostStores(PlacementTable table, Set<String> lostNodes) {
+  private SortedSet<Integer> lostDataDirs(PlacementTable table, Set<String> lostNodes) {
     var lost = new TreeSet<Integer>();
-    lostNodes.forEach(node -> lost.addAll(absentStoresOf(table, node)));
-    table.recoveries().abandoned().forEach(id -> table.storeNumberOf(id).ifPresent(lost::add));
-    var unnamed = absentStores(table);
+    lostNodes.forEach(node -> lost.addAll(absentDataDirsOf(table, node)));
+    table.recoveries().abandoned().forEach(id -> table.dataDirNumberOf(id).ifPresent(lost::add));
+    var unnamed = absentDataDirs(table);
     unnamed.removeAll(lost);
     if (!unnamed.isEmpty()) {
       throw new IllegalArgumentException(
@@ -185,7 +195,7 @@ public final class RecoveryOperations {
                 choice ->
                     new RecoveryPlan.Group(
                         choice.group(),
-                        table.stores().get(choice.founder()).node(),
+                        table.dataDirs().get(choice.founder()).node(),
                         choice
                             .survivor()
                             .map(

@@ -1,9 +1,9 @@
 package io.pekkoraft.internal.placement;
 
 import io.pekkoraft.RaftException;
-import io.pekkoraft.internal.util.Ask;
-import io.pekkoraft.internal.util.Causes;
-import io.pekkoraft.internal.util.RaftDispatchers;
+import io.pekkoraft.internal.common.util.Ask;
+import io.pekkoraft.internal.common.util.Causes;
+import io.pekkoraft.internal.common.util.RaftDispatchers;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;

@@ -1,7 +1,7 @@
 package io.pekkoraft.internal.transport;
 
 import com.typesafe.config.Config;
-import io.pekkoraft.internal.util.RaftDispatchers;
+import io.pekkoraft.internal.common.util.RaftDispatchers;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
 import org.apache.pekko.actor.ActorRef;

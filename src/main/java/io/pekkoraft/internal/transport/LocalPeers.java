@@ -3,7 +3,7 @@ package io.pekkoraft.internal.transport;
 import io.pekkoraft.ClientMessage;
 import io.pekkoraft.GroupId;
 import io.pekkoraft.PeerId;
-import io.pekkoraft.internal.protocol.Envelope;
+import io.pekkoraft.internal.raft.protocol.Envelope;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;

@@ -1,6 +1,6 @@
 package io.pekkoraft.internal.transport;
 
-import io.pekkoraft.internal.util.PrintableText;
+import io.pekkoraft.internal.common.util.PrintableText;
 import java.util.concurrent.atomic.AtomicLong;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;

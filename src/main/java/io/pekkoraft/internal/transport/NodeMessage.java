@@ -2,8 +2,8 @@ package io.pekkoraft.internal.transport;
 
 import io.pekkoraft.GroupId;
 import io.pekkoraft.PeerId;
-import io.pekkoraft.internal.protocol.Envelope;
-import io.pekkoraft.internal.protocol.PeerMessage;
+import io.pekkoraft.internal.raft.protocol.Envelope;
+import io.pekkoraft.internal.raft.protocol.PeerMessage;
 import java.time.Duration;
 import java.util.List;
 

@@ -1,7 +1,7 @@
 package io.pekkoraft.internal.transport;
 
 import com.typesafe.config.Config;
-import io.pekkoraft.internal.util.SettingsReader;
+import io.pekkoraft.internal.common.util.SettingsReader;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;

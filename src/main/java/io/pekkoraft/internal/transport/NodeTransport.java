@@ -2,9 +2,9 @@ package io.pekkoraft.internal.transport;
 
 import io.pekkoraft.RaftException;
 import io.pekkoraft.RaftException.CommandRefused;
-import io.pekkoraft.internal.protocol.PeerMessage;
-import io.pekkoraft.internal.protocol.PeerMessage.AppendEntries;
-import io.pekkoraft.internal.protocol.PeerMessage.InstallSnapshot;
+import io.pekkoraft.internal.raft.protocol.PeerMessage;
+import io.pekkoraft.internal.raft.protocol.PeerMessage.AppendEntries;
+import io.pekkoraft.internal.raft.protocol.PeerMessage.InstallSnapshot;
 import java.util.Optional;
 import org.apache.pekko.actor.Address;
 

@@ -3,7 +3,7 @@
  * implementation on Pekko's remoting. This is the network that the Raft paper assumes (§2): it may
  * lose, delay, duplicate and reorder messages.
  *
- * <p>May depend on the value types in {@code io.pekkoraft}, {@code internal.protocol}, {@code
- * internal.serialization} and {@code internal.util}, but not on its subpackages.
+ * <p>May depend on the value types in {@code io.pekkoraft}, {@code internal.raft.protocol}, {@code
+ * internal.raft.serialization} and {@code internal.common.util}, but not on its subpackages.
  */
 package io.pekkoraft.internal.transport;

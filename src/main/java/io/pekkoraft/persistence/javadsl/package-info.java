@@ -1,6 +1,4 @@
-/**
- * The read journal for Java. {@code internal.persistence} implements it. May depend on Pekko only.
- */
+/** The read journal for Java. {@code internal.plugin} implements it. May depend on Pekko only. */
 @NullMarked
 package io.pekkoraft.persistence.javadsl;
 

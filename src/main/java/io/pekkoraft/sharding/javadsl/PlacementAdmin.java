@@ -16,7 +16,7 @@ import org.apache.pekko.Done;
  * #drain}, {@link #undrain}, {@link #pause} or {@link #resume} fails with a {@link
  * io.pekkoraft.RaftException} if the Raft group that stores the placement has no quorum. It fails
  * with an {@link IllegalStateException} until an entity type has started on enough nodes ({@code
- * pekko-raft.sharding.replicas}).
+ * pekko-raft.event-store.replicas}).
  */
 public final class PlacementAdmin {
   private final PlacementOperations operations;
@@ -39,7 +39,7 @@ public final class PlacementAdmin {
    * {@link #status} shows when the node is {@link PlacementStatus.State#DRAINED}. Until it is
    * stopped, the node can still send commands to entities.
    *
-   * @param node the name of the node, {@code pekko-raft.sharding.node-name}
+   * @param node the name of the node, {@code pekko-raft.event-store.node-name}
    * @return completes when the change is stored, before the replicas move; fails with an {@link
    *     IllegalArgumentException} if there is no such node
    */
@@ -50,7 +50,7 @@ public final class PlacementAdmin {
   /**
    * Reverts {@link #drain}: the node may have replicas again.
    *
-   * @param node the name of the node, {@code pekko-raft.sharding.node-name}
+   * @param node the name of the node, {@code pekko-raft.event-store.node-name}
    * @return completes when the change is stored; fails with an {@link IllegalArgumentException} if
    *     there is no such node
    */
@@ -73,7 +73,7 @@ public final class PlacementAdmin {
 
   /**
    * Recreates the replicas of a dead node on other nodes now, without waiting for {@code
-   * pekko-raft.sharding.lost-after}. No write is lost, and the node may still return.
+   * pekko-raft.event-store.lost-after}. No write is lost, and the node may still return.
    *
    * @return completes when the change is stored; fails with an {@link IllegalArgumentException} if
    *     there is no such node, or it still answers

@@ -1,12 +1,12 @@
 package io.pekkoraft.sharding.javadsl;
 
-import io.pekkoraft.internal.events.client.IdListing;
+import io.pekkoraft.internal.common.util.OptionalDependency;
+import io.pekkoraft.internal.common.util.PrintableText;
+import io.pekkoraft.internal.common.util.RaftDispatchers;
+import io.pekkoraft.internal.entity.region.EntityGroups;
+import io.pekkoraft.internal.eventstore.client.IdListing;
 import io.pekkoraft.internal.placement.LocalPlacement;
 import io.pekkoraft.internal.placement.Placement;
-import io.pekkoraft.internal.sharding.EntityGroups;
-import io.pekkoraft.internal.util.OptionalDependency;
-import io.pekkoraft.internal.util.PrintableText;
-import io.pekkoraft.internal.util.RaftDispatchers;
 import io.pekkoraft.javadsl.RaftGroup;
 import io.pekkoraft.sharding.Entity;
 import io.pekkoraft.sharding.EntityTypeKey;

@@ -1,14 +1,14 @@
 package io.pekkoraft.sharding.javadsl;
 
 import io.pekkoraft.RaftException.Overloaded;
-import io.pekkoraft.internal.pekko.AskableRef;
-import io.pekkoraft.internal.pekko.ReplyRef;
-import io.pekkoraft.internal.sharding.AskListener;
-import io.pekkoraft.internal.sharding.CommandDelivery;
-import io.pekkoraft.internal.sharding.EntityGroups;
-import io.pekkoraft.internal.sharding.EntityRegion;
-import io.pekkoraft.internal.util.Ask;
-import io.pekkoraft.internal.util.RaftDispatchers;
+import io.pekkoraft.internal.common.pekko.AskableRef;
+import io.pekkoraft.internal.common.pekko.ReplyRef;
+import io.pekkoraft.internal.common.util.Ask;
+import io.pekkoraft.internal.common.util.RaftDispatchers;
+import io.pekkoraft.internal.entity.region.AskListener;
+import io.pekkoraft.internal.entity.region.CommandDelivery;
+import io.pekkoraft.internal.entity.region.EntityGroups;
+import io.pekkoraft.internal.entity.region.EntityRegion;
 import io.pekkoraft.sharding.EntityTypeKey;
 import java.time.Duration;
 import java.util.Objects;

@@ -3,9 +3,9 @@
  * {@code EntityRef} sends commands to an entity, and {@code PlacementAdmin} controls which nodes
  * hold the replicas. The API is modeled on Pekko Cluster Sharding.
  *
- * <p>May depend on {@code internal.sharding}, {@code internal.runtime}, {@code internal.util},
- * {@code io.pekkoraft.javadsl}, {@code io.pekkoraft.health} and on the value types in {@code
- * io.pekkoraft} and {@code io.pekkoraft.sharding}.
+ * <p>May depend on {@code internal.entity.region}, {@code internal.group}, {@code
+ * internal.common.util}, {@code io.pekkoraft.javadsl}, {@code io.pekkoraft.health} and on the value
+ * types in {@code io.pekkoraft} and {@code io.pekkoraft.sharding}.
  */
 @NullMarked
 package io.pekkoraft.sharding.javadsl;

@@ -2,14 +2,14 @@ package io.pekkoraft.internal.entity;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.pekkoraft.internal.events.EventGroup;
-import io.pekkoraft.internal.events.EventRequest;
-import io.pekkoraft.internal.events.EventRequest.DeleteEvents;
-import io.pekkoraft.internal.events.EventRequest.SaveSnapshot;
-import io.pekkoraft.internal.events.Loaded;
-import io.pekkoraft.internal.events.SnapshotRecord;
-import io.pekkoraft.internal.events.TestEvents;
-import io.pekkoraft.internal.events.rules.InMemoryEventGroup;
+import io.pekkoraft.internal.eventstore.EventGroup;
+import io.pekkoraft.internal.eventstore.EventRequest;
+import io.pekkoraft.internal.eventstore.EventRequest.DeleteEvents;
+import io.pekkoraft.internal.eventstore.EventRequest.SaveSnapshot;
+import io.pekkoraft.internal.eventstore.Loaded;
+import io.pekkoraft.internal.eventstore.SnapshotRecord;
+import io.pekkoraft.internal.eventstore.TestEvents;
+import io.pekkoraft.internal.eventstore.schema.InMemoryEventGroup;
 import io.pekkoraft.sharding.Entity;
 import io.pekkoraft.sharding.EntityTypeKey;
 import io.pekkoraft.sharding.RaftEntity;

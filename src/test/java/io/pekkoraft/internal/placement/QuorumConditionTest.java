@@ -8,7 +8,7 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
 class QuorumConditionTest {
-  /** Each letter is a store. */
+  /** Each letter is a data directory. */
   private static boolean isReady(String reachable, String... groups) {
     var peers =
         Stream.of(groups)
@@ -26,14 +26,16 @@ class QuorumConditionTest {
   }
 
   @Test
-  @DisplayName("while some groups have no quorum, only the nodes that reach most stores are ready")
+  @DisplayName(
+      "while some groups have no quorum, only the nodes that reach most data directories are ready")
   void majorityStaysReady() {
     assertThat(isReady("abc", "abc", "cde")).isTrue();
     assertThat(isReady("de", "abc", "cde")).isFalse();
   }
 
   @Test
-  @DisplayName("a node that can serve no group is not ready, even if it reaches most stores")
+  @DisplayName(
+      "a node that can serve no group is not ready, even if it reaches most data directories")
   void needsOneGroup() {
     assertThat(isReady("abc", "ade", "bde", "cde")).isFalse();
   }

@@ -5,8 +5,9 @@ import static io.pekkoraft.Futures.awaitUntil;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.FreePorts;
+import io.pekkoraft.FullTier;
 import io.pekkoraft.backup.javadsl.Backups;
-import io.pekkoraft.cli.Main;
+import io.pekkoraft.tool.cli.Main;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -33,6 +34,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * -Dbackup.dir=DIR}, the data stays there, and a later run need not write it again.
  */
 @EnabledIfSystemProperty(named = "backup.megabytes", matches = "\\d+")
+@FullTier
 class BackupUnderLoadTest {
   private static final int CLIENTS_PER_NODE = 32;
   private static final int FILLERS_PER_NODE = 8;

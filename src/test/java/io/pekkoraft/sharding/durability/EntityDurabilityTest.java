@@ -3,6 +3,7 @@ package io.pekkoraft.sharding.durability;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.FreePorts;
+import io.pekkoraft.FullTier;
 import io.pekkoraft.Futures;
 import io.pekkoraft.Postgres;
 import java.nio.file.Path;
@@ -33,6 +34,7 @@ import org.junit.jupiter.api.io.TempDir;
  * the replicated journal: {@code -Ddurability.projection-kills=30} or {@code
  * -Ddurability.recoveries=10000}.
  */
+@FullTier
 class EntityDurabilityTest {
   private static final int SAMPLE = 10_000;
 

@@ -62,7 +62,7 @@ final class LedgerNode {
               .status()
               .thenApply(
                   status ->
-                      status.balanced() && status.stores().size() == Integer.parseInt(words[2])
+                      status.balanced() && status.dataDirs().size() == Integer.parseInt(words[2])
                           ? "yes"
                           : status);
       default ->

@@ -37,7 +37,7 @@ final class LedgerProcess {
                 "-XX:+ExitOnOutOfMemoryError",
                 "-Dpekko.remote.artery.canonical.hostname=127.0.0.1",
                 "-Dpekko.remote.artery.canonical.port=" + port,
-                "-Dpekko-raft.journal.dir=" + data));
+                "-Dpekko-raft.data-dir=" + data));
     for (var i = 0; i < seedPorts.size(); i++) {
       command.add(
           "-Dpekko.cluster.seed-nodes." + i + "=pekko://ledgers@127.0.0.1:" + seedPorts.get(i));

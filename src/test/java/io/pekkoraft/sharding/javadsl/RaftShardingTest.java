@@ -8,14 +8,14 @@ import static org.assertj.core.api.Assertions.catchThrowable;
 
 import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.RaftException;
-import io.pekkoraft.internal.sharding.Account;
-import io.pekkoraft.internal.sharding.Account.Balance;
-import io.pekkoraft.internal.sharding.Account.Deposit;
-import io.pekkoraft.internal.sharding.Account.Get;
-import io.pekkoraft.internal.sharding.Account.Throw;
-import io.pekkoraft.internal.sharding.Account.Unserializable;
-import io.pekkoraft.internal.sharding.Account.Withdraw;
-import io.pekkoraft.internal.util.Slices;
+import io.pekkoraft.internal.common.util.Slices;
+import io.pekkoraft.internal.entity.region.Account;
+import io.pekkoraft.internal.entity.region.Account.Balance;
+import io.pekkoraft.internal.entity.region.Account.Deposit;
+import io.pekkoraft.internal.entity.region.Account.Get;
+import io.pekkoraft.internal.entity.region.Account.Throw;
+import io.pekkoraft.internal.entity.region.Account.Unserializable;
+import io.pekkoraft.internal.entity.region.Account.Withdraw;
 import io.pekkoraft.sharding.Entity;
 import io.pekkoraft.sharding.EntityTypeKey;
 import java.time.Duration;
@@ -41,7 +41,7 @@ class RaftShardingTest {
   private static final Duration TIMEOUT = Duration.ofSeconds(20);
   private final ActorTestKit kit =
       ActorTestKit.create(
-          ConfigFactory.parseString("pekko-raft.sharding { groups = 1 }")
+          ConfigFactory.parseString("pekko-raft.event-store { groups = 1 }")
               .withFallback(ConfigFactory.load("in-memory.conf")));
   private final RaftSharding sharding = RaftSharding.get(kit.system());
 

@@ -127,7 +127,7 @@ class TckTest {
             """
                 + settings);
     return ConfigFactory.load(
-        ConfigFactory.parseMap(Map.of("pekko-raft.journal.dir", directory.resolve(name).toString()))
+        ConfigFactory.parseMap(Map.of("pekko-raft.data-dir", directory.resolve(name).toString()))
             .withFallback(own));
   }
 

@@ -1,10 +1,10 @@
 package io.pekkoraft.internal.placement.cluster;
 
+import io.pekkoraft.internal.common.util.Stopwatches;
 import io.pekkoraft.internal.placement.cluster.PekkoCluster.ClusterMember;
 import io.pekkoraft.internal.placement.gossip.NodeDirectory;
 import io.pekkoraft.internal.placement.gossip.NodeReport;
 import io.pekkoraft.internal.placement.plan.PlacementTable;
-import io.pekkoraft.internal.util.Stopwatches;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
@@ -89,9 +89,9 @@ public final class ClusterJoiner {
       join(isStepDue ? List.of(self.address()) : nodesToJoin(rules), nowNanos);
       return Optional.of(
           "This node has not joined the Pekko Cluster. Its replicas do not need that, but Cluster"
-              + " Sharding and singletons do. A cluster forms when most nodes with a store run. A"
-              + " restarted node rejoins only while all other members are reachable: start or down"
-              + " them.");
+              + " Sharding and singletons do. A cluster forms when most nodes with a data directory"
+              + " run. A restarted node rejoins only while all other members are reachable: start"
+              + " or down them.");
     }
     if (isStepDue) {
       LOG.error(
@@ -110,7 +110,7 @@ public final class ClusterJoiner {
                     + addresses(strays)
                     + " are in a second Pekko Cluster. Replicas are not affected, but singletons"
                     + " and shards may run twice. These nodes shut down one at a time while all"
-                    + " stores are present; restart them.");
+                    + " data directories are present; restart them.");
   }
 
   private static Optional<Step> nextStep(ClusterRules rules) {
@@ -165,7 +165,7 @@ public final class ClusterJoiner {
       if (rules.holdsNoReplicas(member)) {
         LOG.warn(
             "Member {} is downed: it holds no replicas, and has been unreachable for {} s"
-                + " (pekko-raft.sharding.lost-after). If it is still running, restart it.",
+                + " (pekko-raft.event-store.lost-after). If it is still running, restart it.",
             member,
             downAfter.toSeconds());
         cluster.down(member);

@@ -47,18 +47,19 @@ record ClusterRules(NodeDirectory directory, PlacementTable table, List<Address>
   }
 
   /**
-   * Whether this node should form a cluster: no node has one, and a majority of the stores chooses
-   * this node. Each store chooses the lowest store id that it reaches.
+   * Whether this node should form a cluster: no node has one, and a majority of the data
+   * directories chooses this node. Each directory chooses the lowest directory id that it reaches.
    */
   boolean isFounder() {
-    var expected = table.expectedStoreIds();
+    var expected = table.expectedDataDirIds();
     var votes =
         expected.stream()
             .map(directory.present()::get)
             .filter(Objects::nonNull)
             .flatMap(
-                node -> node.presentStores().keySet().stream().filter(expected::contains).limit(1))
-            .filter(directory.self()::hasStore)
+                node ->
+                    node.presentDataDirs().keySet().stream().filter(expected::contains).limit(1))
+            .filter(directory.self()::hasDataDir)
             .count();
     return joined().findAny().isEmpty() && 2 * votes > expected.size();
   }
@@ -73,8 +74,9 @@ record ClusterRules(NodeDirectory directory, PlacementTable table, List<Address>
   }
 
   /**
-   * Whether this node should shut down to leave a second cluster. Nodes with a store do so one at a
-   * time and only while all stores are present, so that groups of three keep their quorum.
+   * Whether this node should shut down to leave a second cluster. Nodes with a data directory do so
+   * one at a time and only while all directories are present, so that groups of three keep their
+   * quorum.
    */
   boolean mustLeave() {
     var self = directory.self();
@@ -87,8 +89,8 @@ record ClusterRules(NodeDirectory directory, PlacementTable table, List<Address>
 
   /**
    * Whether the node at an address certainly holds no replica: this node does not reach it, and
-   * each store with replicas is present elsewhere, according to the table of the placement group's
-   * leader.
+   * each data directory with replicas is present elsewhere, according to the table of the placement
+   * group's leader.
    */
   boolean holdsNoReplicas(Address address) {
     var present = directory.present();
@@ -98,10 +100,10 @@ record ClusterRules(NodeDirectory directory, PlacementTable table, List<Address>
                 node ->
                     node.ledGroups().contains(PlacementTable.GROUP)
                         && node.table().version() == table.version())
-        && table.stores().entrySet().stream()
+        && table.dataDirs().entrySet().stream()
             .allMatch(
-                store ->
-                    present.containsKey(store.getValue().id())
-                        || table.groupsOn(store.getKey()).isEmpty());
+                dataDir ->
+                    present.containsKey(dataDir.getValue().id())
+                        || table.groupsOn(dataDir.getKey()).isEmpty());
   }
 }

@@ -3,7 +3,7 @@ package io.pekkoraft.internal.placement.cluster;
 import io.pekkoraft.internal.placement.cluster.PekkoCluster.ClusterMember;
 import io.pekkoraft.internal.placement.gossip.NodeDirectory;
 import io.pekkoraft.internal.placement.gossip.NodeReport.TableSummary;
-import io.pekkoraft.internal.placement.plan.PlacementTable.Store;
+import io.pekkoraft.internal.placement.plan.PlacementTable.DataDir;
 import java.util.List;
 import org.apache.pekko.actor.Address;
 
@@ -14,35 +14,35 @@ import org.apache.pekko.actor.Address;
  * @param replicas the number of replicas of each group
  */
 public record FirstTable(NodeDirectory directory, List<ClusterMember> members, int replicas) {
-  /** The stores of the members that are up, the oldest first. */
-  public List<Store> stores() {
+  /** The data directories of the members that are up, the oldest first. */
+  public List<DataDir> dataDirs() {
     return members.stream()
         .filter(ClusterMember::isUp)
         .flatMap(member -> directory.nodeAt(member.address()).stream())
-        .flatMap(node -> node.store().stream())
+        .flatMap(node -> node.dataDir().stream())
         .toList();
   }
 
   private List<Address> silentMembers() {
     return members.stream()
-        .filter(member -> member.isReachable() && member.mayHaveStore())
+        .filter(member -> member.isReachable() && member.mayHaveDataDir())
         .map(ClusterMember::address)
         .filter(address -> directory.nodeAt(address).isEmpty())
         .toList();
   }
 
   /**
-   * Whether this node creates the table now: it is the oldest with a store, and no store has a
-   * table.
+   * Whether this node creates the table now: it is the oldest with a data directory, and no
+   * directory has a table.
    */
   public boolean isDue() {
-    var stores = stores();
-    return stores.size() >= replicas
-        && stores.stream().map(Store::id).distinct().count() == stores.size()
-        && directory.self().hasStore(stores.get(0).id())
+    var dataDirs = dataDirs();
+    return dataDirs.size() >= replicas
+        && dataDirs.stream().map(DataDir::id).distinct().count() == dataDirs.size()
+        && directory.self().hasDataDir(dataDirs.get(0).id())
         && silentMembers().isEmpty()
         && directory.others().stream()
-            .allMatch(node -> node.store().isEmpty() || node.table().equals(TableSummary.NONE));
+            .allMatch(node -> node.dataDir().isEmpty() || node.table().equals(TableSummary.NONE));
   }
 
   /** Describes what the first table waits for. */
@@ -50,9 +50,9 @@ public record FirstTable(NodeDirectory directory, List<ClusterMember> members, i
     var silent = silentMembers();
     return "Entities start for the first time when "
         + replicas
-        + " nodes with a store are present (pekko-raft.sharding.replicas), and all nodes have"
-        + " called RaftSharding.init. Nodes with a store so far: "
-        + stores().stream().map(Store::node).toList()
+        + " nodes with a data directory are present (pekko-raft.event-store.replicas), and all"
+        + " nodes have called RaftSharding.init. Nodes with a data directory so far: "
+        + dataDirs().stream().map(DataDir::node).toList()
         + (silent.isEmpty() ? "" : ". Nodes that have not answered yet: " + silent)
         + ".";
   }

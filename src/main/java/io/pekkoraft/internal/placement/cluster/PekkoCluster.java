@@ -9,13 +9,15 @@ public interface PekkoCluster {
   /**
    * A member that is neither down nor removed.
    *
-   * @param mayHaveStore whether the member has the cluster role of the nodes with a store
+   * @param mayHaveDataDir whether the member has the cluster role of the nodes with a data
+   *     directory
    */
   record ClusterMember(
-      Address address, long uid, boolean isUp, boolean isReachable, boolean mayHaveStore) {}
+      Address address, long uid, boolean isUp, boolean isReachable, boolean mayHaveDataDir) {}
 
   /**
-   * @param role the cluster role of the nodes with a store; empty if all nodes have a store
+   * @param role the cluster role of the nodes with a data directory; empty if all nodes have a data
+   *     directory
    */
   static PekkoCluster of(ActorSystem<?> system, String role) {
     return new ClusterAdapter(system, role);

@@ -1,5 +1,8 @@
 package io.pekkoraft.internal.placement.driver;
 
+import io.pekkoraft.internal.common.util.Ask;
+import io.pekkoraft.internal.common.util.Causes;
+import io.pekkoraft.internal.common.util.Stopwatches;
 import io.pekkoraft.internal.placement.driver.ThrottledLog.Topic;
 import io.pekkoraft.internal.placement.plan.LeaderPlanner;
 import io.pekkoraft.internal.placement.plan.LeaderPlanner.Transfer;
@@ -7,9 +10,6 @@ import io.pekkoraft.internal.placement.plan.PlacementRules;
 import io.pekkoraft.internal.placement.plan.PlacementRules.Observation;
 import io.pekkoraft.internal.placement.plan.PlacementTable;
 import io.pekkoraft.internal.placement.plan.PlacementTable.Move;
-import io.pekkoraft.internal.util.Ask;
-import io.pekkoraft.internal.util.Causes;
-import io.pekkoraft.internal.util.Stopwatches;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -37,7 +37,10 @@ import org.jspecify.annotations.Nullable;
 public final class PlacementDriver extends AbstractBehavior<PlacementDriver.Message> {
   private static final Duration TICK_INTERVAL = Duration.ofMillis(500);
 
-  /** How long a store is present before it gets leaders, so that its node has finished starting. */
+  /**
+   * How long a data directory is present before it gets leaders, so that its node has finished
+   * starting.
+   */
   private static final Duration WARM_UP = Duration.ofSeconds(3);
 
   /** How long a leadership transfer overrides the leader that the reports name. */
@@ -171,7 +174,7 @@ public final class PlacementDriver extends AbstractBehavior<PlacementDriver.Mess
   }
 
   private CompletionStage<PlacementTable> storeFirstTable() {
-    return placement.store(setup.ownTable().withVersion(1));
+    return placement.dataDir(setup.ownTable().withVersion(1));
   }
 
   private void awaitTable(CompletionStage<PlacementTable> stored) {
@@ -196,7 +199,7 @@ public final class PlacementDriver extends AbstractBehavior<PlacementDriver.Mess
     setup.onTable().accept(next);
 
     if (!table.equals(result.table())) {
-      logStoreChanges(next);
+      logDataDirChanges(next);
 
       table = result.table();
       endedMoves.keySet().retainAll(next.moves());
@@ -209,7 +212,7 @@ public final class PlacementDriver extends AbstractBehavior<PlacementDriver.Mess
   }
 
   /**
-   * Runs a planning round: stores the next table if anything has to change, and schedules
+   * Runs a planning round: data directories the next table if anything has to change, and schedules
    * leadership transfers.
    */
   private void plan() {
@@ -222,7 +225,7 @@ public final class PlacementDriver extends AbstractBehavior<PlacementDriver.Mess
       endedMoves.remove(move);
     }
     if (!next.equals(table.get())) {
-      awaitTable(placement.store(next.withVersion(current.version() + 1)));
+      awaitTable(placement.dataDir(next.withVersion(current.version() + 1)));
     }
     if (!next.paused() && newMoves.isEmpty()) {
       leaderPlanner().next(LeaderPlanner.MAX_TRANSFERS_PER_ROUND).forEach(this::transfer);
@@ -240,19 +243,19 @@ public final class PlacementDriver extends AbstractBehavior<PlacementDriver.Mess
     return next;
   }
 
-  private void logStoreChanges(PlacementTable next) {
-    var before = table.map(PlacementTable::stores).orElseGet(TreeMap::new);
+  private void logDataDirChanges(PlacementTable next) {
+    var before = table.map(PlacementTable::dataDirs).orElseGet(TreeMap::new);
     var changes =
-        next.stores().entrySet().stream()
-            .filter(store -> !store.getValue().equals(before.get(store.getKey())))
+        next.dataDirs().entrySet().stream()
+            .filter(dataDir -> !dataDir.getValue().equals(before.get(dataDir.getKey())))
             .map(
-                store ->
-                    "store "
-                        + store.getKey()
+                dataDir ->
+                    "data directory "
+                        + dataDir.getKey()
                         + " on node "
-                        + store.getValue().node()
+                        + dataDir.getValue().node()
                         + " is "
-                        + store.getValue().state())
+                        + dataDir.getValue().state())
             .toList();
     if (!changes.isEmpty()) {
       getContext().getLog().info("In the placement table, {}.", String.join(", ", changes));
@@ -263,7 +266,7 @@ public final class PlacementDriver extends AbstractBehavior<PlacementDriver.Mess
 
   private void continueMove(Move move) {
     if (!endedMoves.containsKey(move) && runningMoves.add(move)) {
-      var target = table.get().stores().get(move.to());
+      var target = table.get().dataDirs().get(move.to());
       var isTargetLost = target == null || target.state().isLost();
       var successors = leaderPlanner().successorsFor(move);
       getContext()
@@ -280,8 +283,8 @@ public final class PlacementDriver extends AbstractBehavior<PlacementDriver.Mess
       getContext()
           .getLog()
           .debug(
-              "A step in moving a replica of group {} from store {} to store {} has failed and will"
-                  + " be retried. Cause: {}",
+              "A step in moving a replica of group {} from data directory {} to data directory {}"
+                  + " has failed and will be retried. Cause: {}",
               move.group(),
               move.from(),
               move.to(),
@@ -313,7 +316,8 @@ public final class PlacementDriver extends AbstractBehavior<PlacementDriver.Mess
     recentTransfers.forEach((group, recent) -> leaders.put(group, recent.successor()));
     return new LeaderPlanner(
         current,
-        presence.heldFor(WARM_UP, PlacementRules.storeNumbers(current, observation.stores()), now),
+        presence.heldFor(
+            WARM_UP, PlacementRules.dataDirNumbers(current, observation.dataDirs()), now),
         leaders);
   }
 

@@ -29,7 +29,7 @@ public final class PlacementGroup {
   public static IllegalStateException noTable() {
     return new IllegalStateException(
         "No placement is known yet. The placement is created when entities have started on"
-            + " enough nodes (pekko-raft.sharding.replicas).");
+            + " enough nodes (pekko-raft.event-store.replicas).");
   }
 
   /**
@@ -37,7 +37,7 @@ public final class PlacementGroup {
    *
    * @return the table that the group has afterwards
    */
-  public CompletionStage<PlacementTable> store(PlacementTable next) {
+  public CompletionStage<PlacementTable> dataDir(PlacementTable next) {
     return group.propose(new Replace(next));
   }
 
@@ -64,7 +64,7 @@ public final class PlacementGroup {
                 return CompletableFuture.completedStage(table);
               }
               var next = changedTable.withVersion(table.version() + 1);
-              return store(next)
+              return dataDir(next)
                   .thenCompose(
                       tableAfterStore ->
                           tableAfterStore.equals(next)

@@ -18,8 +18,8 @@ import java.util.concurrent.CompletionStage;
  * starts from the group's committed configuration, so another driver can continue the move at any
  * time.
  *
- * @param isTargetLost whether the target store is lost, so that its peer will not catch up
- * @param successors the stores that should take over if the old peer leads, the best one first
+ * @param isTargetLost whether the target data directory is lost, so that its peer will not catch up
+ * @param successors the directories that should take over if the old peer leads, the best one first
  */
 record ReplicaMove(GroupClients groups, Move move, boolean isTargetLost, List<Integer> successors) {
   /** The result of a step. */
@@ -90,7 +90,7 @@ record ReplicaMove(GroupClients groups, Move move, boolean isTargetLost, List<In
   /** The leader chooses its successor if none of the {@link #successors} takes over. */
   private CompletionStage<StepResult> transferLeadership(Map<PeerId, RaftStatus> statuses) {
     return successors.stream()
-        .map(store -> statuses.get(PlacementTable.peerOn(store)))
+        .map(dataDir -> statuses.get(PlacementTable.peerOn(dataDir)))
         .filter(status -> status != null && status.isVoter() && status.hasCaughtUp())
         .findFirst()
         .map(

@@ -22,8 +22,8 @@ public final class ThrottledLog {
   /** Each topic is throttled separately. */
   public enum Topic {
 
-    /** This node waits to use its store, must not use it, or can't write to it. */
-    STORE_STATE,
+    /** This node waits to use its data directory, must not use it, or can't write to it. */
+    DATA_DIR_STATE,
 
     /** The nodes are not in one Pekko Cluster. */
     NOT_JOINED,

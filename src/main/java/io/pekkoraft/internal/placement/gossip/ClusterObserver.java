@@ -1,10 +1,10 @@
 package io.pekkoraft.internal.placement.gossip;
 
+import io.pekkoraft.internal.common.util.Stopwatches;
 import io.pekkoraft.internal.placement.plan.PlacementRules;
 import io.pekkoraft.internal.placement.plan.PlacementRules.Observation;
 import io.pekkoraft.internal.placement.plan.PlacementTable;
-import io.pekkoraft.internal.placement.plan.PlacementTable.Store;
-import io.pekkoraft.internal.util.Stopwatches;
+import io.pekkoraft.internal.placement.plan.PlacementTable.DataDir;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
@@ -14,8 +14,8 @@ import java.util.TreeSet;
 import org.apache.pekko.actor.Address;
 
 /**
- * Tracks for how long stores have been away. Every node does so, so that a new placement driver
- * need not start counting again. Not thread-safe.
+ * Tracks for how long data directories have been away. Every node does so, so that a new placement
+ * driver need not start counting again. Not thread-safe.
  */
 public final class ClusterObserver {
   /** How long a node outside the Pekko Cluster is away before it counts as departed. */
@@ -24,8 +24,9 @@ public final class ClusterObserver {
   private final Stopwatches<Integer> awayTimes = new Stopwatches<>();
 
   /**
-   * The uid of the process that has each store, by the store's number. The entry of a drained store
-   * is no longer updated: a different uid then shows that the store's node has restarted.
+   * The uid of the process that has each data directory, by the directory's number. The entry of a
+   * drained directory is no longer updated: a different uid then shows that the directory's node
+   * has restarted.
    */
   private final Map<Integer, Long> uids = new HashMap<>();
 
@@ -36,14 +37,16 @@ public final class ClusterObserver {
    */
   public Observation observe(
       PlacementTable table, NodeDirectory directory, Set<Address> members, long nowNanos) {
-    var stores =
-        directory.present().values().stream().flatMap(node -> node.store().stream()).toList();
-    var present = PlacementRules.storeNumbers(table, stores);
-    // Time counts only while a majority is present: after an outage, the last stores to return
-    // must not be declared lost. Neither is a store lost because only this node can't reach it.
+    var dataDirs =
+        directory.present().values().stream().flatMap(node -> node.dataDir().stream()).toList();
+    var present = PlacementRules.dataDirNumbers(table, dataDirs);
+    // Time counts only while a majority is present: after an outage, the last data directories to
+    // return
+    // must not be declared lost. Neither is a data directory lost because only this node can't
+    // reach it.
     var hasMajority = PlacementRules.isMajorityPresent(table, present.size());
     var absent =
-        table.stores().keySet().stream().filter(number -> !present.contains(number)).toList();
+        table.dataDirs().keySet().stream().filter(number -> !present.contains(number)).toList();
     var away =
         new TreeMap<>(
             awayTimes.update(
@@ -51,33 +54,33 @@ public final class ClusterObserver {
                     .filter(
                         number ->
                             hasMajority
-                                && !directory.isReachedByOthers(table.stores().get(number).id()))
+                                && !directory.isReachedByOthers(table.dataDirs().get(number).id()))
                     .toList(),
                 nowNanos));
     absent.forEach(number -> away.putIfAbsent(number, Duration.ZERO));
-    var departed = restartedDrainedStores(table, directory);
+    var departed = restartedDrainedDataDirs(table, directory);
     absent.stream()
-        .filter(number -> hasDeparted(table.stores().get(number), away.get(number), members))
+        .filter(number -> hasDeparted(table.dataDirs().get(number), away.get(number), members))
         .forEach(departed::add);
-    return new Observation(stores, away, departed, directory.leaders(table));
+    return new Observation(dataDirs, away, departed, directory.leaders(table));
   }
 
-  private static boolean hasDeparted(Store store, Duration away, Set<Address> members) {
-    return store.state().isLost()
+  private static boolean hasDeparted(DataDir dataDir, Duration away, Set<Address> members) {
+    return dataDir.state().isLost()
         || away.compareTo(DEPARTED_AFTER) >= 0
             && !members.isEmpty()
-            && store.lastAddress().filter(members::contains).isEmpty();
+            && dataDir.lastAddress().filter(members::contains).isEmpty();
   }
 
-  private Set<Integer> restartedDrainedStores(PlacementTable table, NodeDirectory directory) {
-    uids.keySet().retainAll(table.stores().keySet());
+  private Set<Integer> restartedDrainedDataDirs(PlacementTable table, NodeDirectory directory) {
+    uids.keySet().retainAll(table.dataDirs().keySet());
     var present = directory.present();
     var restarted = new TreeSet<Integer>();
     table
-        .stores()
+        .dataDirs()
         .forEach(
-            (number, store) -> {
-              var node = present.get(store.id());
+            (number, dataDir) -> {
+              var node = present.get(dataDir.id());
               if (node != null && !table.isDrained(number)) {
                 uids.put(number, node.uid());
               } else if (node != null && uids.getOrDefault(number, node.uid()) != node.uid()) {

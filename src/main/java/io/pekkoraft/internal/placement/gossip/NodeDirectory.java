@@ -21,17 +21,18 @@ public record NodeDirectory(NodeReport self, List<NodeReport> others) {
         .toList();
   }
 
-  /** The nodes of the present stores, by store id. */
+  /** The nodes of the present data directories, by directory id. */
   public SortedMap<String, NodeReport> present() {
     var nodes = new TreeMap<String, NodeReport>();
     sharingTable()
-        .forEach(node -> node.openStore().ifPresent(store -> nodes.putIfAbsent(store.id(), node)));
+        .forEach(
+            node -> node.openDataDir().ifPresent(dataDir -> nodes.putIfAbsent(dataDir.id(), node)));
     return nodes;
   }
 
-  /** Whether all stores of the table that are not lost are present. */
+  /** Whether all data directories of the table that are not lost are present. */
   public boolean areAllPresent(PlacementTable table) {
-    return present().keySet().containsAll(table.expectedStoreIds());
+    return present().keySet().containsAll(table.expectedDataDirIds());
   }
 
   /**
@@ -40,19 +41,19 @@ public record NodeDirectory(NodeReport self, List<NodeReport> others) {
    * gives up a first table only under this condition, and only for one that outranks it.
    */
   public boolean isFoundingBlocked(PlacementTable table) {
-    return table.storesOf(PlacementTable.GROUP).stream()
-        .map(founder -> table.stores().get(founder).id())
+    return table.dataDirsOf(PlacementTable.GROUP).stream()
+        .map(founder -> table.dataDirs().get(founder).id())
         .anyMatch(
             id ->
                 others.stream()
-                    .anyMatch(node -> node.hasStore(id) && node.table().outranks(self.table())));
+                    .anyMatch(node -> node.hasDataDir(id) && node.table().outranks(self.table())));
   }
 
-  /** Whether another node of this table reaches a store. */
-  boolean isReachedByOthers(String storeId) {
+  /** Whether another node of this table reaches a data directory. */
+  boolean isReachedByOthers(String dataDirId) {
     return sharingTable().stream()
         .skip(1)
-        .anyMatch(other -> other.presentStores().containsKey(storeId));
+        .anyMatch(other -> other.presentDataDirs().containsKey(dataDirId));
   }
 
   public Optional<NodeReport> nodeAt(Address address) {
@@ -61,16 +62,19 @@ public record NodeDirectory(NodeReport self, List<NodeReport> others) {
         .findFirst();
   }
 
-  /** The number of the store that leads each entity group; groups without a leader are omitted. */
+  /**
+   * The number of the data directory that leads each entity group; groups without a leader are
+   * omitted.
+   */
   public SortedMap<String, Integer> leaders(PlacementTable table) {
     var leaders = new TreeMap<String, Integer>();
     present()
         .forEach(
             (id, node) ->
                 table
-                    .storeNumberOf(id)
+                    .dataDirNumberOf(id)
                     .ifPresent(
-                        store -> node.ledGroups().forEach(group -> leaders.put(group, store))));
+                        dataDir -> node.ledGroups().forEach(group -> leaders.put(group, dataDir))));
     leaders.remove(PlacementTable.GROUP);
     leaders.keySet().retainAll(table.groups().keySet());
     return leaders;

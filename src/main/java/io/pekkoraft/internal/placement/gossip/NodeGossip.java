@@ -3,7 +3,7 @@ package io.pekkoraft.internal.placement.gossip;
 import io.pekkoraft.Bytes;
 import io.pekkoraft.internal.placement.plan.JsonSerializable;
 import io.pekkoraft.internal.placement.plan.PlacementTable;
-import io.pekkoraft.internal.serialization.PekkoCommandCodec;
+import io.pekkoraft.internal.raft.serialization.PekkoCommandCodec;
 import io.pekkoraft.internal.transport.node.RaftNode;
 import io.pekkoraft.internal.transport.request.NodeService;
 import java.time.Duration;
@@ -165,12 +165,12 @@ public final class NodeGossip {
   }
 
   /**
-   * Only nodes with a store pass tables on. Any other node may have kept a table from before the
-   * stores were emptied or restored.
+   * Only nodes with a data directory pass tables on. Any other node may have kept a table from
+   * before the directories were emptied or restored.
    */
   private boolean needsTable(NodeReport receiver) {
-    return self.store().isPresent()
-        && (receiver.store().isPresent()
+    return self.dataDir().isPresent()
+        && (receiver.dataDir().isPresent()
             ? self.table().supersedes(receiver.table()) || self.table().outranks(receiver.table())
             : !self.table().equals(receiver.table()));
   }

@@ -1,7 +1,7 @@
 package io.pekkoraft.internal.placement.gossip;
 
 import io.pekkoraft.internal.placement.plan.PlacementTable;
-import io.pekkoraft.internal.placement.plan.PlacementTable.Store;
+import io.pekkoraft.internal.placement.plan.PlacementTable.DataDir;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.SortedSet;
@@ -11,33 +11,33 @@ import org.apache.pekko.actor.Address;
  * What a node tells the other nodes about itself.
  *
  * @param uid identifies the node's process, as in the transport
- * @param store the node's store; empty if the node has none, or must not use it
- * @param open whether the store has passed the {@link StoreCheck}, so that its replicas run
+ * @param dataDir the node's data directory; empty if the node has none, or must not use it
+ * @param open whether the directory has passed the {@link DataDirCheck}, so that its replicas run
  * @param table the node's placement table
  * @param ledGroups the groups that the node's replicas lead
- * @param presentStores the addresses of the open stores that the node reaches, including its own,
- *     by store id
+ * @param presentDataDirs the addresses of the open directories that the node reaches, including its
+ *     own, by directory id
  * @param membership the node's place in a Pekko Cluster
  */
 public record NodeReport(
     Address address,
     long uid,
-    Optional<Store> store,
+    Optional<DataDir> dataDir,
     boolean open,
     TableSummary table,
     SortedSet<String> ledGroups,
-    SortedMap<String, Address> presentStores,
+    SortedMap<String, Address> presentDataDirs,
     ClusterMembership membership) {
   /**
    * Identifies a placement table.
    *
-   * @param expectedStores the number of its stores that are not lost
+   * @param expectedDataDirs the number of its data directories that are not lost
    */
-  public record TableSummary(String id, long version, int expectedStores) {
+  public record TableSummary(String id, long version, int expectedDataDirs) {
     public static final TableSummary NONE = new TableSummary("", -1, 0);
 
     public static TableSummary of(PlacementTable table) {
-      return new TableSummary(table.id(), table.version(), table.expectedStoreIds().size());
+      return new TableSummary(table.id(), table.version(), table.expectedDataDirIds().size());
     }
 
     public boolean hasSameId(TableSummary other) {
@@ -80,12 +80,12 @@ public record NodeReport(
     return hasMember(this);
   }
 
-  public boolean hasStore(String id) {
-    return store.filter(known -> known.id().equals(id)).isPresent();
+  public boolean hasDataDir(String id) {
+    return dataDir.filter(known -> known.id().equals(id)).isPresent();
   }
 
-  /** The node's store, if it is open. */
-  public Optional<Store> openStore() {
-    return store.filter(known -> open);
+  /** The node's data directory, if it is open. */
+  public Optional<DataDir> openDataDir() {
+    return dataDir.filter(known -> open);
   }
 }

@@ -15,9 +15,9 @@ final class Contacts {
   private Contacts() {}
 
   /**
-   * The saved addresses of the missing stores, the members of the Pekko Cluster that may have a
-   * store, the nodes that have reported, and the stores that they reach. So one known address is
-   * enough to find all nodes.
+   * The saved addresses of the missing data directories, the members of the Pekko Cluster that may
+   * have a directory, the nodes that have reported, and the directories that they reach. So one
+   * known address is enough to find all nodes.
    *
    * @param known the last reports of the other nodes
    */
@@ -29,14 +29,16 @@ final class Contacts {
     var contacts = new TreeSet<>(Address.addressOrdering());
     var present = directory.present();
     table.stream()
-        .flatMap(current -> current.stores().values().stream())
-        .filter(store -> !present.containsKey(store.id()) || directory.self().hasStore(store.id()))
-        .forEach(store -> store.lastAddress().ifPresent(contacts::add));
+        .flatMap(current -> current.dataDirs().values().stream())
+        .filter(
+            dataDir ->
+                !present.containsKey(dataDir.id()) || directory.self().hasDataDir(dataDir.id()))
+        .forEach(dataDir -> dataDir.lastAddress().ifPresent(contacts::add));
     members.stream()
-        .filter(ClusterMember::mayHaveStore)
+        .filter(ClusterMember::mayHaveDataDir)
         .forEach(member -> contacts.add(member.address()));
     known.forEach(node -> contacts.add(node.address()));
-    directory.sharingTable().forEach(node -> contacts.addAll(node.presentStores().values()));
+    directory.sharingTable().forEach(node -> contacts.addAll(node.presentDataDirs().values()));
     return contacts;
   }
 }

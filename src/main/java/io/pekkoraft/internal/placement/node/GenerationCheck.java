@@ -2,12 +2,12 @@ package io.pekkoraft.internal.placement.node;
 
 import io.pekkoraft.GroupId;
 import io.pekkoraft.PeerId;
+import io.pekkoraft.internal.common.util.Causes;
+import io.pekkoraft.internal.group.PeerStorage;
 import io.pekkoraft.internal.placement.driver.GroupClients;
 import io.pekkoraft.internal.placement.plan.PlacementTable;
 import io.pekkoraft.internal.placement.plan.Recoveries.Generation;
-import io.pekkoraft.internal.protocol.SelfMessage.Recovered;
-import io.pekkoraft.internal.runtime.PeerStorage;
-import io.pekkoraft.internal.util.Causes;
+import io.pekkoraft.internal.raft.protocol.SelfMessage.Recovered;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -22,9 +22,9 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Keeps a replica of a recovered group from running until it belongs to the group's current
- * generation. The founder {@linkplain ReplicaRebuild rebuilds} its replica. Other stores erase
- * theirs, but only when the new group has a leader. The journal shows whether that has happened, so
- * a crash only repeats the step. Not thread-safe.
+ * generation. The founder {@linkplain ReplicaRebuild rebuilds} its replica. Other data directories
+ * erase theirs, but only when the new group has a leader. The journal shows whether that has
+ * happened, so a crash only repeats the step. Not thread-safe.
  */
 final class GenerationCheck {
   private static final Logger LOG = LoggerFactory.getLogger(GenerationCheck.class);
@@ -46,10 +46,10 @@ final class GenerationCheck {
   /**
    * Stops the outdated replicas, and takes the next step for those that should run.
    *
-   * @param startable the groups that should have a running replica on this store
+   * @param startable the groups that should have a running replica on this data directory
    * @return the groups whose replicas must not start yet
    */
-  Set<String> advance(PlacementTable table, int store, Set<String> startable, long nowNanos) {
+  Set<String> advance(PlacementTable table, int dataDir, Set<String> startable, long nowNanos) {
     var outdated = new TreeSet<String>();
     table
         .recoveries()
@@ -63,14 +63,14 @@ final class GenerationCheck {
                 return;
               }
               outdated.add(group);
-              var stopped = replicas.stop(store, group);
+              var stopped = replicas.stop(dataDir, group);
               if (startable.contains(group)
                   && (last == null
                       || last.result().isDone()
                           && nowNanos - last.startedAtNanos() > RETRY_AFTER.toNanos())) {
                 var result =
                     stopped
-                        .thenCompose(done -> update(table, group, store, generation))
+                        .thenCompose(done -> update(table, group, dataDir, generation))
                         .exceptionally(failure -> failed(group, failure));
                 attempts.put(
                     group,
@@ -81,11 +81,11 @@ final class GenerationCheck {
   }
 
   private CompletionStage<Boolean> update(
-      PlacementTable table, String group, int store, Generation generation) {
-    var peer = PlacementTable.peerOn(store);
+      PlacementTable table, String group, int dataDir, Generation generation) {
+    var peer = PlacementTable.peerOn(dataDir);
     var settings = groups.settingsOf(group);
     var id = GroupId.of(generation.groupId());
-    var isFounder = generation.founder() == store;
+    var isFounder = generation.founder() == dataDir;
     var rebuild = new ReplicaRebuild(system, group, peer, settings, id);
     return PeerStorage.edit(
             system,

@@ -1,6 +1,6 @@
 package io.pekkoraft.internal.placement.node;
 
-import io.pekkoraft.internal.util.RaftDispatchers;
+import io.pekkoraft.internal.common.util.RaftDispatchers;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -15,7 +15,10 @@ import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 
-/** Starts and stops the replicas on this node's store, at most one for each group. Thread-safe. */
+/**
+ * Starts and stops the replicas on this node's data directory, at most one for each group.
+ * Thread-safe.
+ */
 final class LocalReplicas {
   private final ActorSystem<?> system;
   private final Map<String, Running> running = new TreeMap<>();
@@ -23,7 +26,7 @@ final class LocalReplicas {
   /** Makes the names of the actors unique: a stopped actor's name is not available at once. */
   private int starts;
 
-  private record Running(int store, ActorRef<Stop> host, CompletableFuture<Done> stopped) {}
+  private record Running(int dataDir, ActorRef<Stop> host, CompletableFuture<Done> stopped) {}
 
   private record Stop() {}
 
@@ -37,7 +40,7 @@ final class LocalReplicas {
   }
 
   /** Starts the replica of a group, unless one is running. */
-  synchronized void start(int store, String group, Supplier<Behavior<Void>> peer) {
+  synchronized void start(int dataDir, String group, Supplier<Behavior<Void>> peer) {
     if (!running.containsKey(group) || running.get(group).stopped().isDone()) {
       var stopped = new CompletableFuture<Done>();
       var host =
@@ -45,7 +48,7 @@ final class LocalReplicas {
               host(peer.get(), stopped),
               "raft-replica-" + group + "-" + ++starts,
               RaftDispatchers.PEERS);
-      running.put(group, new Running(store, host, stopped));
+      running.put(group, new Running(dataDir, host, stopped));
     }
   }
 
@@ -58,22 +61,22 @@ final class LocalReplicas {
         });
   }
 
-  /** Stops the replica of a group, if it runs under this store number. */
-  synchronized CompletionStage<Done> stop(int store, String group) {
+  /** Stops the replica of a group, if it runs under this data directory number. */
+  synchronized CompletionStage<Done> stop(int dataDir, String group) {
     var replica = running.get(group);
-    if (replica == null || replica.store() != store || replica.stopped().isDone()) {
+    if (replica == null || replica.dataDir() != dataDir || replica.stopped().isDone()) {
       return CompletableFuture.completedStage(Done.done());
     }
     replica.host().tell(new Stop());
     return replica.stopped();
   }
 
-  /** Stops all replicas, except those that run under the given store number. */
-  synchronized void stopAllExcept(Optional<Integer> store) {
+  /** Stops all replicas, except those that run under the given data directory number. */
+  synchronized void stopAllExcept(Optional<Integer> dataDir) {
     running.forEach(
         (group, replica) -> {
-          if (!store.equals(Optional.of(replica.store()))) {
-            stop(replica.store(), group);
+          if (!dataDir.equals(Optional.of(replica.dataDir()))) {
+            stop(replica.dataDir(), group);
           }
         });
   }

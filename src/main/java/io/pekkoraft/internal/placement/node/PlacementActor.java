@@ -4,6 +4,8 @@ import io.pekkoraft.RaftEvent.PeerFailed;
 import io.pekkoraft.RaftEvent.RoleChanged;
 import io.pekkoraft.RaftStatus;
 import io.pekkoraft.health.ReadinessProblem;
+import io.pekkoraft.internal.common.util.Ask;
+import io.pekkoraft.internal.common.util.RaftDispatchers;
 import io.pekkoraft.internal.placement.cluster.ClusterJoiner;
 import io.pekkoraft.internal.placement.cluster.FirstTable;
 import io.pekkoraft.internal.placement.cluster.PekkoCluster;
@@ -13,21 +15,19 @@ import io.pekkoraft.internal.placement.driver.PlacementDriver;
 import io.pekkoraft.internal.placement.driver.ThrottledLog;
 import io.pekkoraft.internal.placement.driver.ThrottledLog.Topic;
 import io.pekkoraft.internal.placement.gossip.ClusterObserver;
+import io.pekkoraft.internal.placement.gossip.DataDirCheck;
+import io.pekkoraft.internal.placement.gossip.DataDirCheck.Decision;
+import io.pekkoraft.internal.placement.gossip.DataDirOwners;
 import io.pekkoraft.internal.placement.gossip.NodeDirectory;
 import io.pekkoraft.internal.placement.gossip.NodeGossip;
 import io.pekkoraft.internal.placement.gossip.NodeReport;
 import io.pekkoraft.internal.placement.gossip.NodeReport.ClusterMembership;
 import io.pekkoraft.internal.placement.gossip.NodeReport.TableSummary;
-import io.pekkoraft.internal.placement.gossip.StoreCheck;
-import io.pekkoraft.internal.placement.gossip.StoreCheck.Decision;
-import io.pekkoraft.internal.placement.gossip.StoreOwners;
 import io.pekkoraft.internal.placement.plan.PlacementRules;
 import io.pekkoraft.internal.placement.plan.PlacementTable;
-import io.pekkoraft.internal.placement.plan.PlacementTable.Store;
-import io.pekkoraft.internal.placement.plan.PlacementTable.StoreState;
+import io.pekkoraft.internal.placement.plan.PlacementTable.DataDir;
+import io.pekkoraft.internal.placement.plan.PlacementTable.DataDirState;
 import io.pekkoraft.internal.transport.node.RaftNode;
-import io.pekkoraft.internal.util.Ask;
-import io.pekkoraft.internal.util.RaftDispatchers;
 import io.pekkoraft.sharding.GroupCountMismatchException;
 import java.io.UncheckedIOException;
 import java.time.Duration;
@@ -59,16 +59,16 @@ import org.slf4j.event.Level;
  * the {@link PlacementDriver}.
  *
  * <pre>
- *   table is saved, received or created ─▶ store passes the StoreCheck ─▶ replicas run
+ *   table is saved, received or created ─▶ data directory passes the DataDirCheck ─▶ replicas run
  * </pre>
  */
 public final class PlacementActor extends AbstractBehavior<PlacementActor.Message> {
   private static final Duration TICK_INTERVAL = Duration.ofMillis(250);
 
-  /** How long a node contacts the seed nodes even if it misses no store. */
+  /** How long a node contacts the seed nodes even if it misses no data directory. */
   private static final Duration SEED_SEARCH_TIME = Duration.ofSeconds(30);
 
-  /** How long a node without a store keeps a new table that no store has confirmed. */
+  /** How long a node without a data directory keeps a new table that no directory has confirmed. */
   private static final Duration CONFIRMATION_TIME = Duration.ofSeconds(3);
 
   private final Setup setup;
@@ -78,7 +78,7 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
   private final NodeGossip gossip;
   private final ClusterJoiner joiner;
   private final ClusterObserver observer = new ClusterObserver();
-  private final StoreOwners owners = new StoreOwners();
+  private final DataDirOwners owners = new DataDirOwners();
   private final SortedSet<String> ledGroups = new TreeSet<>();
 
   private Optional<PlacementTable> table;
@@ -92,14 +92,14 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
   /**
    * @param groupCount the configured number of entity groups
    * @param replicas the configured number of replicas of each group
-   * @param ownStore empty on a node that only sends commands
+   * @param ownDataDir empty on a node that only sends commands
    */
   public record Setup(
       PlacementSettings settings,
       int groupCount,
       int replicas,
       PlacementView view,
-      Optional<OwnStore> ownStore,
+      Optional<OwnDataDir> ownDataDir,
       GroupClients groups,
       PekkoCluster cluster) {}
 
@@ -118,7 +118,7 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
 
   private record PeerHasFailed(PeerFailed event) implements Message {}
 
-  private record DeletionEnded(OwnStore.DeletionResult result) implements Message {}
+  private record DeletionEnded(OwnDataDir.DeletionResult result) implements Message {}
 
   private PlacementActor(
       ActorContext<Message> context, TimerScheduler<Message> timers, Setup setup) {
@@ -134,7 +134,7 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
     this.gossip =
         new NodeGossip(context.getSystem(), received -> self.tell(new GossipReceived(received)));
     this.joiner = new ClusterJoiner(setup.cluster(), setup.settings().lostAfter());
-    this.table = setup.ownStore().flatMap(OwnStore::savedTable);
+    this.table = setup.ownDataDir().flatMap(OwnDataDir::savedTable);
     this.firstTableAtNanos = nanoTime();
     var events = context.getSystem().eventStream();
     events.tell(
@@ -188,9 +188,9 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
     log.warnIfLasting(Topic.NOT_JOINED, joiner.tick(directory, table, nanoTime()));
     if (isOpen) {
       var self = getContext().getSelf();
-      var store = setup.ownStore().orElseThrow();
-      store.deleteRemovedPeers(result -> self.tell(new DeletionEnded(result)));
-      log.warnIfLasting(Topic.REMOVED_PEERS, store.deletionWarning());
+      var dataDir = setup.ownDataDir().orElseThrow();
+      dataDir.deleteRemovedPeers(result -> self.tell(new DeletionEnded(result)));
+      log.warnIfLasting(Topic.REMOVED_PEERS, dataDir.deletionWarning());
     }
     return Behaviors.same();
   }
@@ -222,7 +222,7 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
     configured.addAll(setup.cluster().seedNodes());
     updateDirectory(members);
     if (!isRefused()) {
-      checkStore(members, configured);
+      checkDataDir(members, configured);
       updateDirectory(members);
     }
     gossip.update(directory.self(), table);
@@ -238,37 +238,37 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
 
   private void updateDirectory(List<ClusterMember> members) {
     var settings = setup.settings();
-    var store =
+    var dataDir =
         setup
-            .ownStore()
+            .ownDataDir()
             .filter(own -> !isRefused())
             .map(
                 own ->
-                    new Store(
+                    new DataDir(
                         own.id(),
                         settings.nodeName(),
                         settings.zone(),
                         settings.capacity(),
                         node.address().toString(),
-                        StoreState.UP));
+                        DataDirState.UP));
     var membership =
         new ClusterMembership(
             setup.cluster().selfUid(),
             new TreeSet<>(members.stream().map(ClusterMember::uid).toList()));
-    var presentStores = new TreeMap<String, Address>();
+    var presentDataDirs = new TreeMap<String, Address>();
     directory =
         new NodeDirectory(
             new NodeReport(
                 node.address(),
                 node.uid(),
-                store,
+                dataDir,
                 isOpen,
                 summary(),
                 new TreeSet<>(ledGroups),
-                presentStores,
+                presentDataDirs,
                 membership),
             gossip.reached(nanoTime()));
-    directory.present().forEach((id, report) -> presentStores.put(id, report.address()));
+    directory.present().forEach((id, report) -> presentDataDirs.put(id, report.address()));
   }
 
   private void updateContacts(List<ClusterMember> members) {
@@ -280,12 +280,12 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
     contacts.remove(node.address());
   }
 
-  // The store.
+  // The data directory.
 
-  private void checkStore(List<ClusterMember> members, Set<Address> configured) {
+  private void checkDataDir(List<ClusterMember> members, Set<Address> configured) {
     var decision =
-        setup.ownStore().isPresent()
-            ? StoreCheck.decide(directory, table, since(firstTableAtNanos), configured::contains)
+        setup.ownDataDir().isPresent()
+            ? DataDirCheck.decide(directory, table, since(firstTableAtNanos), configured::contains)
             : new Decision.Open();
     if (decision instanceof Decision.Refuse refuse) {
       refuse(new IllegalStateException(refuse.reason()));
@@ -296,26 +296,26 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
     } else if (decision instanceof Decision.Wait wait) {
       reportWaiting(wait.reason());
     } else {
-      isOpen = setup.ownStore().isPresent();
+      isOpen = setup.ownDataDir().isPresent();
     }
   }
 
   /** Stops the peers and the driver of this node, and prevents them from starting again. */
   private void refuse(IllegalStateException reason) {
     isOpen = false;
-    setup.ownStore().ifPresent(OwnStore::stopPeers);
+    setup.ownDataDir().ifPresent(OwnDataDir::stopPeers);
     setLeadership(PlacementTable.GROUP, false);
     view.setProblem(Optional.of(ReadinessProblem.local(reason.getMessage())));
     view.refused().complete(reason);
     log.log(
-        Topic.STORE_STATE,
+        Topic.DATA_DIR_STATE,
         Level.ERROR,
         "Node " + node.address() + " runs no peers until it is restarted. " + reason.getMessage());
   }
 
   private void reportWaiting(String reason) {
     view.setProblem(Optional.of(ReadinessProblem.external(reason)));
-    log.log(Topic.STORE_STATE, Level.INFO, reason);
+    log.log(Topic.DATA_DIR_STATE, Level.INFO, reason);
   }
 
   // The table.
@@ -326,8 +326,8 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
 
   private void createFirstTable(FirstTable first) {
     if (first.isDue()) {
-      var id = setup.ownStore().orElseThrow().id() + "-" + Long.toHexString(node.uid());
-      adopt(PlacementRules.firstTable(id, first.stores(), setup.groupCount(), setup.replicas()));
+      var id = setup.ownDataDir().orElseThrow().id() + "-" + Long.toHexString(node.uid());
+      adopt(PlacementRules.firstTable(id, first.dataDirs(), setup.groupCount(), setup.replicas()));
     } else {
       reportWaiting(first.describeWait());
     }
@@ -339,10 +339,10 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
       return false;
     }
     try {
-      setup.ownStore().ifPresent(own -> own.save(next));
+      setup.ownDataDir().ifPresent(own -> own.save(next));
     } catch (UncheckedIOException e) {
       log.log(
-          Topic.STORE_STATE,
+          Topic.DATA_DIR_STATE,
           Level.ERROR,
           "This node can't save version "
               + next.version()
@@ -364,9 +364,12 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
         || isTableAbandoned();
   }
 
-  /** A node without a store follows the stores when they were emptied or restored from a backup. */
+  /**
+   * A node without a data directory follows the directories when they were emptied or restored from
+   * a backup.
+   */
   private boolean isTableAbandoned() {
-    return setup.ownStore().isEmpty()
+    return setup.ownDataDir().isEmpty()
         && since(latestTableAtNanos).compareTo(CONFIRMATION_TIME) > 0
         && directory.present().values().stream()
             .allMatch(other -> summary().supersedes(other.table()));
@@ -378,14 +381,14 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
       view.placed().complete(Done.done());
     }
     if (isOpen) {
-      var store = setup.ownStore().orElseThrow();
-      var number = current.storeNumberOf(store.id());
-      view.setOwnStore(number);
+      var dataDir = setup.ownDataDir().orElseThrow();
+      var number = current.dataDirNumberOf(dataDir.id());
+      view.setOwnDataDir(number);
       if (number.isPresent() && !isShuttingDown()) {
-        store.startPeers(number.get(), nanoTime());
+        dataDir.startPeers(number.get(), nanoTime());
       }
     }
-    if (isOpen || setup.ownStore().isEmpty()) {
+    if (isOpen || setup.ownDataDir().isEmpty()) {
       view.setProblem(Optional.empty());
       if (isStored) {
         view.opened().complete(Done.done());
@@ -400,14 +403,14 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
   // The replicas.
 
   private Behavior<Message> onDeletionEnded(DeletionEnded ended) {
-    setup.ownStore().orElseThrow().deletionEnded(ended.result());
+    setup.ownDataDir().orElseThrow().deletionEnded(ended.result());
     return Behaviors.same();
   }
 
   private Behavior<Message> onPeerRoleChanged(PeerRoleChanged message) {
     var event = message.event();
     if (event.leader().isPresent()) {
-      setup.ownStore().ifPresent(own -> own.leaderFound(event.group()));
+      setup.ownDataDir().ifPresent(own -> own.leaderFound(event.group()));
     }
     return setLeadership(event.group(), isOpen && event.role() == RaftStatus.Role.LEADER);
   }
@@ -428,7 +431,7 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
   private ActorRef<PlacementDriver.Message> spawnDriver() {
     var self = getContext().getSelf();
     ActorRef<Done> ignore = getContext().getSystem().ignoreRef();
-    var rules = new PlacementRules(setup.settings().lostAfter(), setup.settings().movesPerStore());
+    var rules = new PlacementRules(setup.settings().lostAfter(), setup.settings().movesPerNode());
     return getContext()
         .spawnAnonymous(
             PlacementDriver.create(

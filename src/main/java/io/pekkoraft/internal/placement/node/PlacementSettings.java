@@ -1,22 +1,22 @@
 package io.pekkoraft.internal.placement.node;
 
 import com.typesafe.config.Config;
-import io.pekkoraft.internal.util.SettingsReader;
+import io.pekkoraft.internal.common.util.SettingsReader;
 import java.time.Duration;
 import org.apache.pekko.actor.Address;
 
 /**
- * The settings of a node's store, and of the placement of replicas. {@code reference.conf}
- * describes each of them under {@code pekko-raft.sharding}.
+ * The settings of a node's data directory, and of the placement of replicas. {@code reference.conf}
+ * describes each of them under {@code pekko-raft.event-store}.
  */
 public record PlacementSettings(
-    String nodeName, String zone, int capacity, Duration lostAfter, int movesPerStore) {
+    String nodeName, String zone, int capacity, Duration lostAfter, int movesPerNode) {
   private static final int MAX_CAPACITY = 1_000_000;
-  private static final int MAX_MOVES_PER_STORE = 100;
+  private static final int MAX_MOVES_PER_NODE = 100;
 
   public PlacementSettings {
     requireInRange("capacity", capacity, MAX_CAPACITY);
-    requireInRange("moves-per-store", movesPerStore, MAX_MOVES_PER_STORE);
+    requireInRange("moves-per-node", movesPerNode, MAX_MOVES_PER_NODE);
     requirePositive("lost-after", lostAfter);
   }
 
@@ -33,7 +33,7 @@ public record PlacementSettings(
   }
 
   private static IllegalArgumentException invalid(String key, String valueAndRule) {
-    return new IllegalArgumentException("pekko-raft.sharding." + key + " = " + valueAndRule);
+    return new IllegalArgumentException("pekko-raft.event-store." + key + " = " + valueAndRule);
   }
 
   /**
@@ -42,19 +42,19 @@ public record PlacementSettings(
    * @throws IllegalArgumentException if a value is out of range; the message names the setting
    */
   public static PlacementSettings create(Config raft, Address node) {
-    var config = raft.getConfig("sharding");
+    var config = raft.getConfig("event-store");
     var name = config.getString("node-name");
     return new PlacementSettings(
         name.isEmpty() ? node.getHost().get() + ":" + node.getPort().get() : name,
         config.getString("zone"),
         config.getInt("capacity"),
         config.getDuration("lost-after"),
-        config.getInt("moves-per-store"));
+        config.getInt("moves-per-node"));
   }
 
-  /** The directory of the {@link StoreFiles}, by the section {@code pekko-raft}. */
+  /** The directory of the {@link PlacementFiles}, by the section {@code pekko-raft}. */
   public static String directoryOf(Config raft) {
-    return directoryIn(raft.getString("journal.dir"));
+    return directoryIn(raft.getString("data-dir"));
   }
 
   public static String directoryIn(String dataDirectory) {

@@ -27,7 +27,7 @@ public final class PlacementView implements PeerLocator {
   private volatile State state = new State(Optional.empty(), Map.of(), Set.of(), Set.of());
   private volatile Observation observation =
       new Observation(List.of(), Map.of(), Set.of(), Map.of());
-  private volatile Optional<Integer> ownStore = Optional.empty();
+  private volatile Optional<Integer> ownDataDir = Optional.empty();
   private volatile Optional<ReadinessProblem> problem =
       Optional.of(
           ReadinessProblem.external("The placement of the entity groups is not known yet."));
@@ -43,7 +43,7 @@ public final class PlacementView implements PeerLocator {
       Set<Address> contacts) {}
 
   /**
-   * @param owners the process of each store, by the store's id
+   * @param owners the process of each data directory, by the directory's id
    * @param known the other nodes that have reported
    * @param contacts the nodes that may send requests
    */
@@ -57,22 +57,27 @@ public final class PlacementView implements PeerLocator {
         (id, owner) ->
             table
                 .filter(current -> !current.isAbandoned(id))
-                .flatMap(current -> current.storeNumberOf(id))
+                .flatMap(current -> current.dataDirNumberOf(id))
                 .ifPresent(number -> byPeer.put(PlacementTable.peerOn(number), owner)));
     state =
         new State(
             table,
             byPeer,
-            known.stream().flatMap(node -> withItsStores(node, table)).collect(Collectors.toSet()),
+            known.stream()
+                .flatMap(node -> withItsDataDirs(node, table))
+                .collect(Collectors.toSet()),
             contacts);
   }
 
-  /** A store that only another node reaches is pinged too, because pings find a relay to it. */
-  private static Stream<Address> withItsStores(NodeReport node, Optional<PlacementTable> table) {
+  /**
+   * A data directory that only another node reaches is pinged too, because pings find a relay to
+   * it.
+   */
+  private static Stream<Address> withItsDataDirs(NodeReport node, Optional<PlacementTable> table) {
     var sharesTable = table.filter(own -> own.id().equals(node.table().id())).isPresent();
     return Stream.concat(
         Stream.of(node.address()),
-        sharesTable ? node.presentStores().values().stream() : Stream.empty());
+        sharesTable ? node.presentDataDirs().values().stream() : Stream.empty());
   }
 
   void setObservation(Observation latest) {
@@ -80,10 +85,11 @@ public final class PlacementView implements PeerLocator {
   }
 
   /**
-   * @param number the number of this node's store; empty while the table does not contain it
+   * @param number the number of this node's data directory; empty while the table does not contain
+   *     it
    */
-  void setOwnStore(Optional<Integer> number) {
-    ownStore = number;
+  void setOwnDataDir(Optional<Integer> number) {
+    ownDataDir = number;
   }
 
   /**
@@ -112,8 +118,8 @@ public final class PlacementView implements PeerLocator {
     return refused;
   }
 
-  public Optional<Integer> ownStore() {
-    return ownStore;
+  public Optional<Integer> ownDataDir() {
+    return ownDataDir;
   }
 
   public Optional<PlacementTable> table() {
@@ -124,14 +130,14 @@ public final class PlacementView implements PeerLocator {
     return observation;
   }
 
-  /** The groups that have a peer on this node's store. */
+  /** The groups that have a peer on this node's data directory. */
   public SortedSet<String> ownGroups() {
-    return ownStore
-        .flatMap(store -> table().map(current -> current.groupsOn(store)))
+    return ownDataDir
+        .flatMap(dataDir -> table().map(current -> current.groupsOn(dataDir)))
         .orElseGet(TreeSet::new);
   }
 
-  /** The process that runs a peer; empty while no node has reported its store. */
+  /** The process that runs a peer; empty while no node has reported its data directory. */
   public Optional<NodeReport> ownerOf(PeerId peer) {
     return Optional.ofNullable(state.owners().get(peer));
   }
@@ -147,9 +153,9 @@ public final class PlacementView implements PeerLocator {
     table()
         .ifPresent(
             current ->
-                current.storesOf(group).stream()
-                    .filter(store -> !current.isPlaceholder(group, store))
-                    .forEach(store -> peers.add(PlacementTable.peerOn(store))));
+                current.dataDirsOf(group).stream()
+                    .filter(dataDir -> !current.isPlaceholder(group, dataDir))
+                    .forEach(dataDir -> peers.add(PlacementTable.peerOn(dataDir))));
     return peers;
   }
 

@@ -9,25 +9,25 @@ import io.pekkoraft.SnapshotFormat;
 import io.pekkoraft.StateMachine;
 import io.pekkoraft.Term;
 import io.pekkoraft.VersionedConfiguration;
-import io.pekkoraft.internal.apply.Applier;
-import io.pekkoraft.internal.apply.Applier.CapturedState;
-import io.pekkoraft.internal.log.RaftLog;
-import io.pekkoraft.internal.membership.ConfigurationFormat;
-import io.pekkoraft.internal.membership.PeerIdentity;
+import io.pekkoraft.internal.eventstore.replica.ReplicaStateMachine;
+import io.pekkoraft.internal.group.JournalEditor;
+import io.pekkoraft.internal.group.PeerStorage;
 import io.pekkoraft.internal.placement.driver.PlacementStateMachine;
 import io.pekkoraft.internal.placement.plan.PlacementTable;
-import io.pekkoraft.internal.protocol.SelfMessage.Recovered;
-import io.pekkoraft.internal.runtime.JournalEditor;
-import io.pekkoraft.internal.runtime.PeerStorage;
-import io.pekkoraft.internal.serialization.PekkoCommandCodec;
-import io.pekkoraft.internal.session.SessionTable;
-import io.pekkoraft.internal.snapshot.SnapshotException;
-import io.pekkoraft.internal.snapshot.SnapshotStore;
-import io.pekkoraft.internal.snapshot.file.SnapshotInputStream;
-import io.pekkoraft.internal.snapshot.file.SnapshotOutputStream;
-import io.pekkoraft.internal.storage.SnapshotContent;
-import io.pekkoraft.internal.storage.StoreEvent.Compacted;
-import io.pekkoraft.internal.store.StoreStateMachine;
+import io.pekkoraft.internal.raft.persistence.PeerEvent.Compacted;
+import io.pekkoraft.internal.raft.persistence.SnapshotContent;
+import io.pekkoraft.internal.raft.protocol.SelfMessage.Recovered;
+import io.pekkoraft.internal.raft.rules.apply.Applier;
+import io.pekkoraft.internal.raft.rules.apply.Applier.CapturedState;
+import io.pekkoraft.internal.raft.rules.log.RaftLog;
+import io.pekkoraft.internal.raft.rules.membership.ConfigurationFormat;
+import io.pekkoraft.internal.raft.rules.membership.PeerIdentity;
+import io.pekkoraft.internal.raft.rules.session.SessionTable;
+import io.pekkoraft.internal.raft.rules.snapshot.SnapshotException;
+import io.pekkoraft.internal.raft.rules.snapshot.SnapshotStorage;
+import io.pekkoraft.internal.raft.serialization.PekkoCommandCodec;
+import io.pekkoraft.internal.raft.snapshotfile.SnapshotInputStream;
+import io.pekkoraft.internal.raft.snapshotfile.SnapshotOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.Optional;
@@ -59,7 +59,7 @@ record ReplicaRebuild(
             new PlacementStateMachine(),
             new PlacementStateMachine.State(Optional.of(table)));
       }
-      var machine = new StoreStateMachine();
+      var machine = new ReplicaStateMachine();
       machine.attach(system, group, peer);
       applyWholeLog(journal, snapshots, machine);
       return write(journal, snapshots, machine, machine.reassignTo(newGroup));
@@ -70,7 +70,7 @@ record ReplicaRebuild(
 
   /** Includes the entries after the commit index, because a lost leader may have committed them. */
   private void applyWholeLog(
-      Recovered journal, SnapshotStore snapshots, StoreStateMachine machine) {
+      Recovered journal, SnapshotStorage snapshots, ReplicaStateMachine machine) {
     var applier = new Applier<>(machine, new PekkoCommandCodec(SerializationExtension.get(system)));
     if (journal.snapshot().isPresent()) {
       var checkpoint = journal.snapshot().get();
@@ -80,7 +80,7 @@ record ReplicaRebuild(
             new CapturedState(checkpoint.position(), state.machineState(), state.sessions()));
       } catch (IOException | SnapshotException e) {
         LOG.warn(
-            "{}/{} continues with the data in its state store, but without its log, because its"
+            "{}/{} continues with the data in its event store, but without its log, because its"
                 + " checkpoint can't be loaded: {}",
             group,
             peer,
@@ -100,7 +100,7 @@ record ReplicaRebuild(
   }
 
   private <S> Compacted write(
-      Recovered journal, SnapshotStore snapshots, StateMachine<S> machine, S state)
+      Recovered journal, SnapshotStorage snapshots, StateMachine<S> machine, S state)
       throws IOException {
     var former =
         journal.identity().orElseGet(() -> PeerIdentity.of(Incarnation.of(newGroup.value())));

@@ -1,6 +1,6 @@
 package io.pekkoraft.internal.placement.node;
 
-import io.pekkoraft.internal.placement.node.StoreDirectory.Saved;
+import io.pekkoraft.internal.placement.node.PlacementStorage.Saved;
 import io.pekkoraft.internal.placement.plan.PlacementTable;
 import java.util.List;
 import java.util.Optional;
@@ -10,22 +10,22 @@ import java.util.TreeSet;
 import java.util.stream.Collectors;
 
 /**
- * The placement table that a store has saved, and the peers that were moved away from the store but
- * whose data may still exist. Both are saved together, so that no peer's data is forgotten after a
- * crash. Not thread-safe.
+ * The placement table that a data directory has saved, and the peers that were moved away from the
+ * directory but whose data may still exist. Both are saved together, so that no peer's data is
+ * forgotten after a crash. Not thread-safe.
  */
 final class SavedPlacement {
-  private final StoreDirectory files;
-  private final String storeId;
+  private final PlacementStorage files;
+  private final String dataDirId;
   private Optional<Saved> saved;
 
   /**
-   * A peer that was moved away from this store. {@link #toString} returns the name under which
-   * {@link Saved#removed} lists the peer.
+   * A peer that was moved away from this data directory. {@link #toString} returns the name under
+   * which {@link Saved#removed} lists the peer.
    *
-   * @param store the number that this store had in the table when it had the peer
+   * @param dataDir the number that this directory had in the table when it had the peer
    */
-  record RemovedPeer(String group, int store) {
+  record RemovedPeer(String group, int dataDir) {
     private static RemovedPeer parse(String name) {
       var separator = name.lastIndexOf('/');
       return new RemovedPeer(
@@ -34,25 +34,25 @@ final class SavedPlacement {
 
     @Override
     public String toString() {
-      return group + "/" + store;
+      return group + "/" + dataDir;
     }
   }
 
   /**
-   * Reads the files of a store.
+   * Reads the files of a data directory.
    *
    * @throws java.io.UncheckedIOException when a file can't be read
    * @throws IllegalStateException when a file is damaged
    */
-  SavedPlacement(StoreDirectory files) {
+  SavedPlacement(PlacementStorage files) {
     this.files = files;
-    this.storeId = files.id();
+    this.dataDirId = files.id();
     this.saved = files.saved();
   }
 
-  /** The permanent id of the store. */
-  String storeId() {
-    return storeId;
+  /** The permanent id of the data directory. */
+  String dataDirId() {
+    return dataDirId;
   }
 
   Optional<PlacementTable> table() {
@@ -68,8 +68,8 @@ final class SavedPlacement {
   }
 
   /**
-   * Saves a table. A peer that the table adds to this store may start only after the table is
-   * saved.
+   * Saves a table. A peer that the table adds to this data directory may start only after the table
+   * is saved.
    *
    * @throws java.io.UncheckedIOException when the table can't be written
    */
@@ -99,11 +99,12 @@ final class SavedPlacement {
     saved = Optional.of(next);
   }
 
-  /** The names of the peers on this store, as in {@link Saved}. */
+  /** The names of the peers on this data directory, as in {@link Saved}. */
   private Set<String> peersIn(PlacementTable table) {
-    return table.storeNumberOf(storeId).stream()
+    return table.dataDirNumberOf(dataDirId).stream()
         .flatMap(
-            store -> table.groupsOn(store).stream().map(group -> new RemovedPeer(group, store)))
+            dataDir ->
+                table.groupsOn(dataDir).stream().map(group -> new RemovedPeer(group, dataDir)))
         .map(RemovedPeer::toString)
         .collect(Collectors.toSet());
   }

@@ -1,7 +1,7 @@
 package io.pekkoraft.internal.placement.plan;
 
+import io.pekkoraft.internal.placement.plan.PlacementTable.DataDirState;
 import io.pekkoraft.internal.placement.plan.PlacementTable.Move;
-import io.pekkoraft.internal.placement.plan.PlacementTable.StoreState;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -16,8 +16,9 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Plans leadership transfers, so that the stores lead groups in proportion to their capacity.
- * Leadership may move along a chain of stores, each of which shares a group with the next.
+ * Plans leadership transfers, so that the data directories lead groups in proportion to their
+ * capacity. Leadership may move along a chain of directories, each of which shares a group with the
+ * next.
  */
 public final class LeaderPlanner {
   /**
@@ -26,50 +27,55 @@ public final class LeaderPlanner {
   public static final int MAX_TRANSFERS_PER_ROUND = 4;
 
   private final PlacementTable table;
-  private final Set<Integer> readyStores;
+  private final Set<Integer> readyDataDirs;
 
   private final Map<String, Integer> leaders;
 
   /** The groups whose leadership is not transferred, because a replica is moving. */
   private final Set<String> excludedGroups;
 
-  /** The number of groups that each store leads; contains only the stores that can lead. */
+  /**
+   * The number of groups that each data directory leads; contains only the directories that can
+   * lead.
+   */
   private final Map<Integer, Integer> leaderCounts = new TreeMap<>();
 
   public record Transfer(String group, int to) {}
 
   /**
-   * @param readyStores the stores that have been present for long enough to lead
-   * @param leaders the store that leads each group; groups without a known leader are omitted
+   * @param readyDataDirs the data directories that have been present for long enough to lead
+   * @param leaders the directory that leads each group; groups without a known leader are omitted
    */
   public LeaderPlanner(
-      PlacementTable table, Set<Integer> readyStores, Map<String, Integer> leaders) {
+      PlacementTable table, Set<Integer> readyDataDirs, Map<String, Integer> leaders) {
     this.table = table;
-    this.readyStores = readyStores;
+    this.readyDataDirs = readyDataDirs;
     this.leaders = new TreeMap<>(leaders);
     this.excludedGroups =
         table.moves().stream().map(Move::group).collect(Collectors.toCollection(HashSet::new));
-    table.stores().keySet().stream()
+    table.dataDirs().keySet().stream()
         .filter(this::canLead)
-        .forEach(store -> leaderCounts.put(store, 0));
+        .forEach(dataDir -> leaderCounts.put(dataDir, 0));
     leaders
         .values()
-        .forEach(store -> leaderCounts.computeIfPresent(store, (same, count) -> count + 1));
+        .forEach(dataDir -> leaderCounts.computeIfPresent(dataDir, (same, count) -> count + 1));
   }
 
   /**
-   * The stores that should take over if the source of a move leads the move's group, the one with
-   * the fewest leaders first. With any other successor, leadership would soon be transferred again.
+   * The data directories that should take over if the source of a move leads the move's group, the
+   * one with the fewest leaders first. With any other successor, leadership would soon be
+   * transferred again.
    */
   public List<Integer> successorsFor(Move move) {
     return table.groups().get(move.group()).stream()
-        .filter(store -> store != move.from() && leaderCounts.containsKey(store))
+        .filter(dataDir -> dataDir != move.from() && leaderCounts.containsKey(dataDir))
         .sorted(Comparator.comparing(this::load))
         .toList();
   }
 
-  private boolean canLead(int store) {
-    return readyStores.contains(store) && table.stores().get(store).state() == StoreState.UP;
+  private boolean canLead(int dataDir) {
+    return readyDataDirs.contains(dataDir)
+        && table.dataDirs().get(dataDir).state() == DataDirState.UP;
   }
 
   /**
@@ -93,34 +99,34 @@ public final class LeaderPlanner {
     return transfers;
   }
 
-  private Stream<Integer> storesByLoadDescending() {
+  private Stream<Integer> dataDirsByLoadDescending() {
     return leaderCounts.keySet().stream().sorted(Comparator.comparing(this::load).reversed());
   }
 
   /**
-   * A chain of transfers after which the first store leads one group fewer, and the last store one
-   * group more.
+   * A chain of transfers after which the first data directory leads one group fewer, and the last
+   * directory one group more.
    */
   private List<Transfer> nextChain() {
-    return storesByLoadDescending()
+    return dataDirsByLoadDescending()
         .map(this::chainFrom)
         .flatMap(Optional::stream)
         .findFirst()
         .orElse(List.of());
   }
 
-  /** The number of groups that a store leads, relative to its capacity. */
-  private double load(int store) {
-    return (double) leaderCounts.get(store) / capacity(store);
+  /** The number of groups that a data directory leads, relative to its capacity. */
+  private double load(int dataDir) {
+    return (double) leaderCounts.get(dataDir) / capacity(dataDir);
   }
 
-  private int capacity(int store) {
-    return table.stores().get(store).capacity();
+  private int capacity(int dataDir) {
+    return table.dataDirs().get(dataDir).capacity();
   }
 
   /**
-   * The shortest chain of transfers to a store whose load, with one more leader, is still below the
-   * current load of {@code from}.
+   * The shortest chain of transfers to a data directory whose load, with one more leader, is still
+   * below the current load of {@code from}.
    */
   private Optional<List<Transfer>> chainFrom(int from) {
     var reachedBy = new HashMap<Integer, Transfer>();
@@ -128,7 +134,7 @@ public final class LeaderPlanner {
     while (!frontier.isEmpty()) {
       var to =
           frontier.stream()
-              .filter(store -> exceedsLoadAfterAdding(from, store))
+              .filter(dataDir -> exceedsLoadAfterAdding(from, dataDir))
               .min(Comparator.comparing(this::load));
       if (to.isPresent()) {
         return Optional.of(chain(from, to.get(), reachedBy));
@@ -138,12 +144,16 @@ public final class LeaderPlanner {
     return Optional.empty();
   }
 
-  /** The stores to which {@code stores} can transfer leadership, except those reached before. */
-  private Set<Integer> successors(int from, Set<Integer> stores, Map<Integer, Transfer> reachedBy) {
+  /**
+   * The data directories to which {@code dataDirs} can transfer leadership, except those reached
+   * before.
+   */
+  private Set<Integer> successors(
+      int from, Set<Integer> dataDirs, Map<Integer, Transfer> reachedBy) {
     var next = new TreeSet<Integer>();
     leaders.forEach(
         (group, leader) -> {
-          if (stores.contains(leader) && !excludedGroups.contains(group)) {
+          if (dataDirs.contains(leader) && !excludedGroups.contains(group)) {
             for (var other : table.groups().get(group)) {
               if (other != from
                   && leaderCounts.containsKey(other)
@@ -168,10 +178,10 @@ public final class LeaderPlanner {
 
   private List<Transfer> chain(int from, int to, Map<Integer, Transfer> reachedBy) {
     var chain = new ArrayList<Transfer>();
-    for (var store = to; store != from; ) {
-      var transfer = reachedBy.get(store);
+    for (var dataDir = to; dataDir != from; ) {
+      var transfer = reachedBy.get(dataDir);
       chain.add(transfer);
-      store = leaders.get(transfer.group());
+      dataDir = leaders.get(transfer.group());
     }
     return chain;
   }

@@ -1,8 +1,8 @@
 package io.pekkoraft.internal.placement.plan;
 
+import io.pekkoraft.internal.placement.plan.PlacementTable.DataDir;
+import io.pekkoraft.internal.placement.plan.PlacementTable.DataDirState;
 import io.pekkoraft.internal.placement.plan.PlacementTable.Move;
-import io.pekkoraft.internal.placement.plan.PlacementTable.Store;
-import io.pekkoraft.internal.placement.plan.PlacementTable.StoreState;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
@@ -20,34 +20,40 @@ import java.util.TreeSet;
 import java.util.function.Predicate;
 
 /**
- * Decides on which stores replicas are created, and which ones are moved. Unless its store is lost,
- * a replica is moved only while all stores of its group are present.
+ * Decides on which data directories replicas are created, and which ones are moved. Unless its
+ * directory is lost, a replica is moved only while all directories of its group are present.
  */
 final class MovePlanner {
-  /** The order of the stores in a group, so that the same table always leads to the same moves. */
-  private static final Comparator<StoreLoad> BY_NUMBER =
-      Comparator.comparingInt(store -> store.number);
+  /**
+   * The order of the data directories in a group, so that the same table always leads to the same
+   * moves.
+   */
+  private static final Comparator<DataDirLoad> BY_NUMBER =
+      Comparator.comparingInt(dataDir -> dataDir.number);
 
-  private final int movesPerStore;
+  private final int movesPerNode;
   private final List<Move> movesInProgress;
-  private final SortedMap<Integer, StoreLoad> stores = new TreeMap<>();
+  private final SortedMap<Integer, DataDirLoad> dataDirs = new TreeMap<>();
 
-  /** The stores of each group after the planned moves. */
-  private final SortedMap<String, SortedSet<StoreLoad>> members = new TreeMap<>();
+  /** The data directories of each group after the planned moves. */
+  private final SortedMap<String, SortedSet<DataDirLoad>> members = new TreeMap<>();
 
   /** The groups for which no further move is planned, because they already have one. */
   private final Set<String> excludedGroups = new HashSet<>();
 
-  /** Groups without a leader. Their replicas may be moved only away from lost stores. */
+  /** Groups without a leader. Their replicas may be moved only away from lost data directories. */
   private final Set<String> leaderless = new HashSet<>();
 
-  /** The number of the store that leads each group; groups without a known leader are omitted. */
+  /**
+   * The number of the data directory that leads each group; groups without a known leader are
+   * omitted.
+   */
   private Map<String, Integer> leaders = Map.of();
 
-  /** A store with the replicas that it has after the planned moves. */
-  private static final class StoreLoad {
+  /** A data directory with the replicas that it has after the planned moves. */
+  private static final class DataDirLoad {
     private final int number;
-    private final Store store;
+    private final DataDir dataDir;
     private final boolean isPresent;
     private final SortedSet<String> groups = new TreeSet<>();
 
@@ -57,35 +63,43 @@ final class MovePlanner {
      */
     private int replicas;
 
-    /** The number of moves from or to this store that are in progress or planned. */
+    /** The number of moves from or to this data directory that are in progress or planned. */
     private int moves;
 
-    private StoreLoad(int number, Store store, boolean isPresent) {
+    private DataDirLoad(int number, DataDir dataDir, boolean isPresent) {
       this.number = number;
-      this.store = store;
+      this.dataDir = dataDir;
       this.isPresent = isPresent;
     }
 
     private boolean canReceive() {
-      return isPresent && store.state() == StoreState.UP;
+      return isPresent && dataDir.state() == DataDirState.UP;
     }
 
-    /** Compares how full two stores are, relative to their capacity. */
-    private int compareLoad(StoreLoad other) {
+    /** Compares how full two data directories are, relative to their capacity. */
+    private int compareLoad(DataDirLoad other) {
       return Long.compare(
-          (long) replicas * other.store.capacity(), (long) other.replicas * store.capacity());
+          (long) replicas * other.dataDir.capacity(), (long) other.replicas * dataDir.capacity());
     }
 
-    /** Whether this store is fuller now than {@code other} would be with one more replica. */
-    private boolean exceedsLoadAfterAdding(StoreLoad other) {
-      return (long) replicas * other.store.capacity() > (other.replicas + 1L) * store.capacity();
+    /**
+     * Whether this data directory is fuller now than {@code other} would be with one more replica.
+     */
+    private boolean exceedsLoadAfterAdding(DataDirLoad other) {
+      return (long) replicas * other.dataDir.capacity()
+          > (other.replicas + 1L) * dataDir.capacity();
     }
 
-    /** How many of the other stores are in this store's zone; 0 if this store has no zone. */
-    private int countInZone(Collection<StoreLoad> others) {
+    /**
+     * How many of the other data directories are in this directory's zone; 0 if this directory has
+     * no zone.
+     */
+    private int countInZone(Collection<DataDirLoad> others) {
       var count = 0;
       for (var other : others) {
-        if (other != this && !store.zone().isEmpty() && other.store.zone().equals(store.zone())) {
+        if (other != this
+            && !dataDir.zone().isEmpty()
+            && other.dataDir.zone().equals(dataDir.zone())) {
           count++;
         }
       }
@@ -94,19 +108,19 @@ final class MovePlanner {
   }
 
   /**
-   * @param present the numbers of the stores that are present
-   * @param movesPerStore the maximum number of concurrent moves from or to one store
+   * @param present the numbers of the data directories that are present
+   * @param movesPerNode the maximum number of concurrent moves from or to one directory
    */
-  MovePlanner(PlacementTable table, Set<Integer> present, int movesPerStore) {
+  MovePlanner(PlacementTable table, Set<Integer> present, int movesPerNode) {
     table
-        .stores()
+        .dataDirs()
         .forEach(
-            (number, store) ->
-                stores.put(number, new StoreLoad(number, store, present.contains(number))));
+            (number, dataDir) ->
+                dataDirs.put(number, new DataDirLoad(number, dataDir, present.contains(number))));
     table
         .groups()
-        .forEach((group, numbers) -> numbers.forEach(number -> add(group, stores.get(number))));
-    this.movesPerStore = movesPerStore;
+        .forEach((group, numbers) -> numbers.forEach(number -> add(group, dataDirs.get(number))));
+    this.movesPerNode = movesPerNode;
     movesInProgress = table.moves();
     movesInProgress.forEach(this::apply);
   }
@@ -115,11 +129,11 @@ final class MovePlanner {
    * Restricts moves to groups that have a leader. The move of a group without a leader might never
    * end.
    *
-   * <p>A replica on a lost store is moved even without a leader. The reason is that a new group
-   * with a lost founder can't form until a move replaces that founder. Until the group has a
-   * leader, such a move does not count towards {@code movesPerStore}.
+   * <p>A replica on a lost data directory is moved even without a leader. The reason is that a new
+   * group with a lost founder can't form until a move replaces that founder. Until the group has a
+   * leader, such a move does not count towards {@code movesPerNode}.
    *
-   * @param leaders the number of the store that leads each group, if the group has a leader
+   * @param leaders the number of the directory that leads each group, if the group has a leader
    */
   MovePlanner withLeaders(Map<String, Integer> leaders) {
     this.leaders = leaders;
@@ -129,27 +143,27 @@ final class MovePlanner {
         .forEach(leaderless::add);
     movesInProgress.stream()
         .filter(move -> leaderless.contains(move.group()))
-        .filter(move -> stores.get(move.from()).store.state().isLost())
+        .filter(move -> dataDirs.get(move.from()).dataDir.state().isLost())
         .forEach(move -> countMove(move, -1));
     return this;
   }
 
-  private void add(String group, StoreLoad store) {
-    if (members.computeIfAbsent(group, first -> new TreeSet<>(BY_NUMBER)).add(store)) {
-      store.groups.add(group);
-      countReplica(group, store, 1);
+  private void add(String group, DataDirLoad dataDir) {
+    if (members.computeIfAbsent(group, first -> new TreeSet<>(BY_NUMBER)).add(dataDir)) {
+      dataDir.groups.add(group);
+      countReplica(group, dataDir, 1);
     }
   }
 
-  private static void countReplica(String group, StoreLoad store, int change) {
+  private static void countReplica(String group, DataDirLoad dataDir, int change) {
     if (!group.equals(PlacementTable.GROUP)) {
-      store.replicas += change;
+      dataDir.replicas += change;
     }
   }
 
   private void apply(Move move) {
-    var from = stores.get(move.from());
-    var to = stores.get(move.to());
+    var from = dataDirs.get(move.from());
+    var to = dataDirs.get(move.to());
     if (members.get(move.group()).remove(from)) {
       from.groups.remove(move.group());
       countReplica(move.group(), from, -1);
@@ -160,13 +174,13 @@ final class MovePlanner {
   }
 
   private void countMove(Move move, int change) {
-    stores.get(move.from()).moves += change;
-    stores.get(move.to()).moves += change;
+    dataDirs.get(move.from()).moves += change;
+    dataDirs.get(move.to()).moves += change;
   }
 
   /**
-   * Chooses the stores of a new group. At least {@code replicas} stores must be able to receive
-   * replicas.
+   * Chooses the data directories of a new group. At least {@code replicas} directories must be able
+   * to receive replicas.
    */
   SortedSet<Integer> foundersOf(String group, int replicas) {
     var founders = new TreeSet<Integer>();
@@ -191,58 +205,58 @@ final class MovePlanner {
   }
 
   private Optional<Move> nextMove() {
-    return moveOffStores(StoreState::isLost)
-        .or(() -> moveOffStores(StoreState.DRAINING::equals))
+    return moveOffDataDirs(DataDirState::isLost)
+        .or(() -> moveOffDataDirs(DataDirState.DRAINING::equals))
         .or(this::spreadOverZones)
         .or(this::balance);
   }
 
-  /** Whether a store has the maximum number of moves in progress. */
-  private boolean isBusy(StoreLoad store) {
-    return store.moves >= movesPerStore;
+  /** Whether a data directory has the maximum number of moves in progress. */
+  private boolean isBusy(DataDirLoad dataDir) {
+    return dataDir.moves >= movesPerNode;
   }
 
-  private boolean canMove(String group, StoreLoad from) {
+  private boolean canMove(String group, DataDirLoad from) {
     return !excludedGroups.contains(group)
-        && (from.store.state().isLost()
+        && (from.dataDir.state().isLost()
             || !leaderless.contains(group)
-                && members.get(group).stream().allMatch(store -> store.isPresent));
+                && members.get(group).stream().allMatch(dataDir -> dataDir.isPresent));
   }
 
-  private static Move move(String group, StoreLoad from, StoreLoad to) {
+  private static Move move(String group, DataDirLoad from, DataDirLoad to) {
     return new Move(group, from.number, to.number);
   }
 
-  private Optional<Move> moveOffStores(Predicate<StoreState> mustLeave) {
-    return stores.values().stream()
-        .filter(from -> mustLeave.test(from.store.state()))
-        .filter(from -> from.store.state().isLost() || !isBusy(from))
+  private Optional<Move> moveOffDataDirs(Predicate<DataDirState> mustLeave) {
+    return dataDirs.values().stream()
+        .filter(from -> mustLeave.test(from.dataDir.state()))
+        .filter(from -> from.dataDir.state().isLost() || !isBusy(from))
         .flatMap(from -> firstMoveAway(from).stream())
         .findFirst();
   }
 
   /**
-   * Moves followers before leaders. If several stores drain, a leader then rarely has to choose a
-   * successor that must leave too.
+   * Moves followers before leaders. If several data directories drain, a leader then rarely has to
+   * choose a successor that must leave too.
    */
-  private Optional<Move> firstMoveAway(StoreLoad from) {
+  private Optional<Move> firstMoveAway(DataDirLoad from) {
     return from.groups.stream()
         .sorted(Comparator.comparing(group -> leads(from, group)))
         .flatMap(group -> moveAway(group, from).stream())
         .findFirst();
   }
 
-  private boolean leads(StoreLoad store, String group) {
-    return Objects.equals(leaders.get(group), store.number);
+  private boolean leads(DataDirLoad dataDir, String group) {
+    return Objects.equals(leaders.get(group), dataDir.number);
   }
 
   /**
    * The move of a replica to its best target; empty if the group can't move, there is no target, or
    * the target has reached its limit of moves.
    */
-  private Optional<Move> moveAway(String group, StoreLoad from) {
+  private Optional<Move> moveAway(String group, DataDirLoad from) {
     return canMove(group, from)
-        ? bestTarget(group, otherStores(group, from))
+        ? bestTarget(group, otherDataDirs(group, from))
             .filter(to -> !isBusy(to))
             .map(to -> move(group, from, to))
         : Optional.empty();
@@ -257,28 +271,30 @@ final class MovePlanner {
   }
 
   /** Moves a replica out of a zone that has other replicas of the group. */
-  private Optional<Move> moveOutOfZone(String group, StoreLoad from) {
+  private Optional<Move> moveOutOfZone(String group, DataDirLoad from) {
     var inZone = from.countInZone(members.get(group));
     return inZone > 0 && !isBusy(from)
         ? moveAway(group, from)
-            .filter(move -> stores.get(move.to()).countInZone(otherStores(group, from)) < inZone)
+            .filter(
+                move -> dataDirs.get(move.to()).countInZone(otherDataDirs(group, from)) < inZone)
         : Optional.empty();
   }
 
   /**
-   * Moves a replica from the fullest store to the emptiest one. If that is not possible, tries the
-   * next emptiest targets, and then the next fullest sources.
+   * Moves a replica from the fullest data directory to the emptiest one. If that is not possible,
+   * tries the next emptiest targets, and then the next fullest sources.
    */
   private Optional<Move> balance() {
     var byLoad =
-        stores.values().stream()
-            .filter(StoreLoad::canReceive)
-            .sorted(StoreLoad::compareLoad)
+        dataDirs.values().stream()
+            .filter(DataDirLoad::canReceive)
+            .sorted(DataDirLoad::compareLoad)
             .toList();
     for (var last = byLoad.size() - 1; last > 0; last--) {
       var from = byLoad.get(last);
       for (var to : byLoad) {
-        // Try all targets: one more replica may overfill a small store, while a larger store later
+        // Try all targets: one more replica may overfill a small data directory, while a larger
+        // data directory later
         // in the order still has capacity.
         if (from.exceedsLoadAfterAdding(to) && !isBusy(from) && !isBusy(to)) {
           var group = groupToMove(from, to);
@@ -295,41 +311,42 @@ final class MovePlanner {
    * A group that can move from {@code from} to {@code to}. Groups that {@code from} does not lead
    * are preferred, because their moves need no leadership transfer.
    */
-  private Optional<String> groupToMove(StoreLoad from, StoreLoad to) {
+  private Optional<String> groupToMove(DataDirLoad from, DataDirLoad to) {
     return from.groups.stream()
         .filter(group -> !group.equals(PlacementTable.GROUP) && !to.groups.contains(group))
         .filter(
             group ->
-                to.countInZone(otherStores(group, from)) <= from.countInZone(members.get(group)))
+                to.countInZone(otherDataDirs(group, from)) <= from.countInZone(members.get(group)))
         .filter(group -> canMove(group, from))
         .min(Comparator.comparing(group -> leads(from, group)));
   }
 
   /**
-   * The best store for one more replica of a group whose remaining replicas are on {@code others}.
+   * The best data directory for one more replica of a group whose remaining replicas are on {@code
+   * others}.
    */
-  private Optional<StoreLoad> bestTarget(String group, Collection<StoreLoad> others) {
-    return stores.values().stream()
-        .filter(store -> store.canReceive() && !store.groups.contains(group))
+  private Optional<DataDirLoad> bestTarget(String group, Collection<DataDirLoad> others) {
+    return dataDirs.values().stream()
+        .filter(dataDir -> dataDir.canReceive() && !dataDir.groups.contains(group))
         .min(
-            Comparator.comparing((StoreLoad store) -> store.countInZone(others))
+            Comparator.comparing((DataDirLoad dataDir) -> dataDir.countInZone(others))
                 .thenComparing(this::isBusy)
-                .thenComparing(StoreLoad::compareLoad)
-                .thenComparing(store -> tieBreaker(group, store.number)));
+                .thenComparing(DataDirLoad::compareLoad)
+                .thenComparing(dataDir -> tieBreaker(group, dataDir.number)));
   }
 
   /**
-   * A different order of the stores for each group, by Fibonacci hashing. With a single order, the
-   * same few stores would share all of their groups. If one of these stores failed, the others
-   * would have to take over all of its leaders.
+   * A different order of the data directories for each group, by Fibonacci hashing. With a single
+   * order, the same few directories would share all of their groups. If one of these directories
+   * failed, the others would have to take over all of its leaders.
    */
-  private static int tieBreaker(String group, int store) {
-    return (group.hashCode() + store) * 0x9E3779B9 >>> 8;
+  private static int tieBreaker(String group, int dataDir) {
+    return (group.hashCode() + dataDir) * 0x9E3779B9 >>> 8;
   }
 
-  private Collection<StoreLoad> otherStores(String group, StoreLoad store) {
+  private Collection<DataDirLoad> otherDataDirs(String group, DataDirLoad dataDir) {
     var others = new TreeSet<>(members.get(group));
-    others.remove(store);
+    others.remove(dataDir);
     return others;
   }
 }

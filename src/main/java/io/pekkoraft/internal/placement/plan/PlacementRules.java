@@ -1,7 +1,7 @@
 package io.pekkoraft.internal.placement.plan;
 
-import io.pekkoraft.internal.placement.plan.PlacementTable.Store;
-import io.pekkoraft.internal.placement.plan.PlacementTable.StoreState;
+import io.pekkoraft.internal.placement.plan.PlacementTable.DataDir;
+import io.pekkoraft.internal.placement.plan.PlacementTable.DataDirState;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.Comparator;
@@ -13,41 +13,45 @@ import java.util.stream.Collectors;
 
 /**
  * Computes the next placement table from the observed state of the cluster: which stores the table
- * contains, and which replicas are to be moved. A store is <em>present</em> while its node is
- * reachable, has opened the store and has reported recently. Otherwise the store is <em>away</em>.
+ * contains, and which replicas are to be moved. A data directory is <em>present</em> while its node
+ * is reachable, has opened the directory and has reported recently. Otherwise the directory is
+ * <em>away</em>.
  *
- * @param lostAfter how long a store may be away before its replicas are recreated on other stores
- * @param movesPerStore the maximum number of concurrent moves from or to one store
+ * @param lostAfter how long a directory may be away before its replicas are recreated on other
+ *     directories
+ * @param movesPerNode the maximum number of concurrent moves from or to one directory
  */
-public record PlacementRules(Duration lostAfter, int movesPerStore) {
+public record PlacementRules(Duration lostAfter, int movesPerNode) {
   /**
    * The state of the cluster, as the placement driver observes it.
    *
-   * @param stores the stores that are present
-   * @param away for how long each store that is not present has been away, by the store's number
-   * @param departed the stores that are lost or whose nodes have left the cluster, and the drained
-   *     stores whose nodes have restarted
-   * @param leaders the number of the store that leads each group, if the group has a leader
+   * @param dataDirs the data directories that are present
+   * @param away for how long each directory that is not present has been away, by the data
+   *     directory's number
+   * @param departed the directories that are lost or whose nodes have left the cluster, and the
+   *     drained directories whose nodes have restarted
+   * @param leaders the number of the directory that leads each group, if the group has a leader
    */
   public record Observation(
-      Collection<Store> stores,
+      Collection<DataDir> dataDirs,
       Map<Integer, Duration> away,
       Set<Integer> departed,
       Map<String, Integer> leaders) {}
 
   /**
-   * The first table, for the first stores of a cluster.
+   * The first table, for the first data directories of a cluster.
    *
-   * @param stores at least {@code replicas} stores
+   * @param dataDirs at least {@code replicas} directories
    * @param groups the number of entity groups
    * @param replicas the number of replicas of each group
    */
-  public static PlacementTable firstTable(String id, List<Store> stores, int groups, int replicas) {
+  public static PlacementTable firstTable(
+      String id, List<DataDir> dataDirs, int groups, int replicas) {
     var table = PlacementTable.create(id);
-    for (var store : byName(stores)) {
-      table = table.withNewStore(store);
+    for (var dataDir : byName(dataDirs)) {
+      table = table.withNewDataDir(dataDir);
     }
-    var planner = new MovePlanner(table, table.stores().keySet(), 1);
+    var planner = new MovePlanner(table, table.dataDirs().keySet(), 1);
     table =
         table.withGroup(PlacementTable.GROUP, planner.foundersOf(PlacementTable.GROUP, replicas));
     for (var number = 0; number < groups; number++) {
@@ -62,55 +66,60 @@ public record PlacementRules(Duration lostAfter, int movesPerStore) {
    * version.
    */
   public PlacementTable next(PlacementTable table, Observation observation) {
-    // A store that was given up is present until its node has learned that.
+    // A data directory that was given up is present until its node has learned that.
     var usable =
-        observation.stores().stream().filter(store -> !table.isAbandoned(store.id())).toList();
-    var next = withPresentStores(table, usable);
-    next = withLostStores(next, observation.away());
+        observation.dataDirs().stream()
+            .filter(dataDir -> !table.isAbandoned(dataDir.id()))
+            .toList();
+    var next = withPresentDataDirs(table, usable);
+    next = withLostDataDirs(next, observation.away());
     next = withoutDeparted(next, observation.departed());
-    var present = storeNumbers(next, usable);
+    var present = dataDirNumbers(next, usable);
     return next.paused()
         ? next
         : next.withMoves(
-            new MovePlanner(next, present, movesPerStore)
-                .withLeaders(observation.leaders())
-                .next());
+            new MovePlanner(next, present, movesPerNode).withLeaders(observation.leaders()).next());
   }
 
-  /** The numbers of the given stores. Stores that are not in the table are omitted. */
-  public static Set<Integer> storeNumbers(PlacementTable table, Collection<Store> present) {
+  /**
+   * The numbers of the given data directories. Data directories that are not in the table are
+   * omitted.
+   */
+  public static Set<Integer> dataDirNumbers(PlacementTable table, Collection<DataDir> present) {
     return present.stream()
-        .flatMap(store -> table.storeNumberOf(store.id()).stream())
+        .flatMap(dataDir -> table.dataDirNumberOf(dataDir.id()).stream())
         .collect(Collectors.toSet());
   }
 
   /**
    * Whether no replica has to be moved.
    *
-   * @param presentIds the ids of the stores that are present, even if they are not in the table yet
-   * @param leaders the number of the store that leads each group, if the group has a leader
+   * @param presentIds the ids of the data directories that are present, even if they are not in the
+   *     table yet
+   * @param leaders the number of the directory that leads each group, if the group has a leader
    */
   public static boolean isBalanced(
       PlacementTable table, Set<String> presentIds, Map<String, Integer> leaders) {
     var presentNumbers =
         presentIds.stream()
-            .flatMap(store -> table.storeNumberOf(store).stream())
+            .flatMap(dataDir -> table.dataDirNumberOf(dataDir).stream())
             .collect(Collectors.toSet());
     return table.moves().isEmpty()
         && presentNumbers.size() == presentIds.size()
-        && table.stores().entrySet().stream()
-            .filter(store -> !table.groupsOn(store.getKey()).isEmpty())
+        && table.dataDirs().entrySet().stream()
+            .filter(dataDir -> !table.groupsOn(dataDir.getKey()).isEmpty())
             .allMatch(
-                store ->
-                    store.getValue().state() == StoreState.UP
-                        && presentNumbers.contains(store.getKey()))
+                dataDir ->
+                    dataDir.getValue().state() == DataDirState.UP
+                        && presentNumbers.contains(dataDir.getKey()))
         && new MovePlanner(table, presentNumbers, 1).withLeaders(leaders).next().isEmpty();
   }
 
   /**
    * Whether no leadership transfer would spread the leaders of the entity groups more evenly.
    *
-   * @param leaders the number of the store that leads each group, if the group has a leader
+   * @param leaders the number of the data directory that leads each group, if the group has a
+   *     leader
    */
   public static boolean areLeadersBalanced(PlacementTable table, Map<String, Integer> leaders) {
     var entityLeaders = new HashMap<>(leaders);
@@ -118,59 +127,65 @@ public record PlacementRules(Duration lostAfter, int movesPerStore) {
     entityLeaders
         .keySet()
         .retainAll(table.groups().keySet()); // A report may be newer than the table.
-    return new LeaderPlanner(table, table.stores().keySet(), entityLeaders).next(1).isEmpty();
+    return new LeaderPlanner(table, table.dataDirs().keySet(), entityLeaders).next(1).isEmpty();
   }
 
-  /** The stores in the order in which new ones get their numbers. */
-  private static List<Store> byName(Collection<Store> stores) {
-    return stores.stream().sorted(Comparator.comparing(Store::node)).toList();
+  /** The data directories in the order in which new ones get their numbers. */
+  private static List<DataDir> byName(Collection<DataDir> dataDirs) {
+    return dataDirs.stream().sorted(Comparator.comparing(DataDir::node)).toList();
   }
 
-  /** Adds new stores. A lost store that has returned can be used again, unless it was draining. */
-  private static PlacementTable withPresentStores(PlacementTable table, Collection<Store> stores) {
+  /**
+   * Adds new data directories. A lost directory that has returned can be used again, unless it was
+   * draining.
+   */
+  private static PlacementTable withPresentDataDirs(
+      PlacementTable table, Collection<DataDir> dataDirs) {
     var next = table;
-    for (var store : byName(stores)) {
-      var number = next.storeNumberOf(store.id());
+    for (var dataDir : byName(dataDirs)) {
+      var number = next.dataDirNumberOf(dataDir.id());
       next =
           number.isEmpty()
-              ? next.withNewStore(store)
-              : next.withStore(number.get(), known -> store.withState(known.state().whenPresent()));
+              ? next.withNewDataDir(dataDir)
+              : next.withDataDir(
+                  number.get(), known -> dataDir.withState(known.state().whenPresent()));
     }
     return next;
   }
 
-  /** Removes the departed stores that are lost or draining and have no replicas. */
+  /** Removes the departed data directories that are lost or draining and have no replicas. */
   private static PlacementTable withoutDeparted(PlacementTable table, Set<Integer> departed) {
     var next = table;
     for (var number : departed) {
-      if (next.stores().containsKey(number) && next.isDrained(number)) {
-        next = next.withoutStore(number);
+      if (next.dataDirs().containsKey(number) && next.isDrained(number)) {
+        next = next.withoutDataDir(number);
       }
     }
     return next;
   }
 
   /**
-   * Marks a store as lost when it has been away for {@code lostAfter}, but only while a majority of
-   * the stores is present.
+   * Marks a data directory as lost when it has been away for {@code lostAfter}, but only while a
+   * majority of the directories is present.
    */
-  private PlacementTable withLostStores(PlacementTable table, Map<Integer, Duration> away) {
-    if (!isMajorityPresent(table, table.stores().size() - away.size())) {
+  private PlacementTable withLostDataDirs(PlacementTable table, Map<Integer, Duration> away) {
+    if (!isMajorityPresent(table, table.dataDirs().size() - away.size())) {
       return table;
     }
     var next = table;
-    for (var store : away.entrySet()) {
-      if (store.getValue().compareTo(lostAfter) >= 0) {
-        next = next.withStore(store.getKey(), known -> known.withState(known.state().whenLost()));
+    for (var dataDir : away.entrySet()) {
+      if (dataDir.getValue().compareTo(lostAfter) >= 0) {
+        next =
+            next.withDataDir(dataDir.getKey(), known -> known.withState(known.state().whenLost()));
       }
     }
     return next;
   }
 
-  /** Whether more than half of the stores that are not lost are present. */
+  /** Whether more than half of the data directories that are not lost are present. */
   public static boolean isMajorityPresent(PlacementTable table, int presentCount) {
     var notLostCount =
-        table.stores().values().stream().filter(store -> !store.state().isLost()).count();
+        table.dataDirs().values().stream().filter(dataDir -> !dataDir.state().isLost()).count();
     return 2L * presentCount > notLostCount;
   }
 }

@@ -16,22 +16,22 @@ import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.AddressFromURIString;
 
 /**
- * Maps each group to the stores that have its replicas. The table is the state of the placement
- * group, {@link #GROUP}, whose replicas are listed in the table like those of any other group.
- * Immutable.
+ * Maps each group to the data directories that have its replicas. The table is the state of the
+ * placement group, {@link #GROUP}, whose replicas are listed in the table like those of any other
+ * group. Immutable.
  *
- * <p>A store is the data directory of a node. A store gets a number when it is added to the table,
- * and numbers are never reused. The number determines the id of the store's peers: in each group,
- * the peer on store 3 is {@code s3}. So a node that has lost its data directory never starts a new
- * peer under the id of a lost peer.
+ * <p>A directory gets a number when it is added to the table, and numbers are never reused. The
+ * number determines the id of the directory's peers: in each group, the peer on directory 3 is
+ * {@code s3}. So a node that has lost its directory never starts a new peer under the id of a lost
+ * peer.
  *
  * @param id distinguishes tables that were created independently
  * @param version increases with each change; 0 until the group has stored the table
  * @param paused whether moving replicas and leaders is paused
- * @param highestStoreNumber the highest number of a store so far
- * @param stores the stores by their numbers
- * @param groups the stores of each group, by the name of the group
- * @param moves the replicas that are being moved; the target store of a move is not in {@code
+ * @param highestDataDirNumber the highest number of a directory so far
+ * @param dataDirs the directories by their numbers
+ * @param groups the directories of each group, by the name of the group
+ * @param moves the replicas that are being moved; the target directory of a move is not in {@code
  *     groups} yet
  * @param recoveries the results of loss-of-quorum recoveries
  */
@@ -39,8 +39,8 @@ public record PlacementTable(
     String id,
     long version,
     boolean paused,
-    int highestStoreNumber,
-    SortedMap<Integer, Store> stores,
+    int highestDataDirNumber,
+    SortedMap<Integer, DataDir> dataDirs,
     SortedMap<String, SortedSet<Integer>> groups,
     List<Move> moves,
     Recoveries recoveries)
@@ -54,39 +54,39 @@ public record PlacementTable(
   private static final String PEER_PREFIX = "s";
 
   public PlacementTable {
-    stores = Collections.unmodifiableSortedMap(new TreeMap<>(stores));
+    dataDirs = Collections.unmodifiableSortedMap(new TreeMap<>(dataDirs));
     groups = Collections.unmodifiableSortedMap(new TreeMap<>(groups));
     moves = List.copyOf(moves);
   }
 
-  /** The state of a store, which determines whether the store may have replicas. */
-  public enum StoreState {
-    /** The store may have replicas. */
+  /** The state of a data directory, which determines whether the directory may have replicas. */
+  public enum DataDirState {
+    /** The data directory may have replicas. */
     UP,
-    /** The store's replicas are moved to other stores, and it gets no new ones. */
+    /** The data directory's replicas are moved to other directories, and it gets no new ones. */
     DRAINING,
     /**
-     * The store has been away for {@code lost-after}, so its replicas are recreated on other
-     * stores.
+     * The data directory has been away for {@code lost-after}, so its replicas are recreated on
+     * other directories.
      */
     LOST,
-    /** The store was lost while it was draining. If it returns, it continues to drain. */
+    /** The data directory was lost while it was draining. If it returns, it continues to drain. */
     LOST_WHILE_DRAINING;
 
     public boolean isLost() {
       return this == LOST || this == LOST_WHILE_DRAINING;
     }
 
-    /** The state after the store has been away for too long. */
-    public StoreState whenLost() {
+    /** The state after the data directory has been away for too long. */
+    public DataDirState whenLost() {
       return switch (this) {
         case UP, LOST -> LOST;
         case DRAINING, LOST_WHILE_DRAINING -> LOST_WHILE_DRAINING;
       };
     }
 
-    /** The state while the store is present. */
-    StoreState whenPresent() {
+    /** The state while the data directory is present. */
+    DataDirState whenPresent() {
       return switch (this) {
         case UP, LOST -> UP;
         case DRAINING, LOST_WHILE_DRAINING -> DRAINING;
@@ -97,27 +97,27 @@ public record PlacementTable(
   /**
    * The data directory of a node.
    *
-   * @param id the id of the store, which is saved in its data directory
+   * @param id the id of the directory, which is saved in its directory
    * @param node the name of its node
    * @param zone the zone of its node; may be empty
-   * @param capacity how many replicas it should have, relative to other stores
-   * @param address the last known address of its node; empty until a restored store has started
+   * @param capacity how many replicas it should have, relative to other directories
+   * @param address the last known address of its node; empty until a restored directory has started
    */
-  public record Store(
-      String id, String node, String zone, int capacity, String address, StoreState state) {
-    /** The parsed {@link #address}, if the store has one. */
+  public record DataDir(
+      String id, String node, String zone, int capacity, String address, DataDirState state) {
+    /** The parsed {@link #address}, if the data directory has one. */
     public Optional<Address> lastAddress() {
       return address.isEmpty()
           ? Optional.empty()
           : Optional.of(AddressFromURIString.parse(address));
     }
 
-    public Store withState(StoreState next) {
-      return new Store(id, node, zone, capacity, address, next);
+    public DataDir withState(DataDirState next) {
+      return new DataDir(id, node, zone, capacity, address, next);
     }
   }
 
-  /** A replica that is being moved from one store to another. */
+  /** A replica that is being moved from one data directory to another. */
   public record Move(String group, int from, int to) {}
 
   /** An empty table with version 0. */
@@ -126,23 +126,23 @@ public record PlacementTable(
         id, 0, false, 0, new TreeMap<>(), new TreeMap<>(), List.of(), Recoveries.NONE);
   }
 
-  /** The id of the peers on a store, which is the same in all groups. */
-  public static PeerId peerOn(int store) {
-    return PeerId.of(PEER_PREFIX + store);
+  /** The id of the peers on a data directory, which is the same in all groups. */
+  public static PeerId peerOn(int dataDir) {
+    return PeerId.of(PEER_PREFIX + dataDir);
   }
 
   // Reading.
 
-  /** The store with this id. */
-  public Optional<Store> storeWithId(String id) {
-    return storeNumberOf(id).map(stores::get);
+  /** The data directory with this id. */
+  public Optional<DataDir> dataDirWithId(String id) {
+    return dataDirNumberOf(id).map(dataDirs::get);
   }
 
-  /** The ids of the stores that are not lost. */
-  public List<String> expectedStoreIds() {
-    return stores.values().stream()
-        .filter(store -> !store.state().isLost())
-        .map(Store::id)
+  /** The ids of the data directories that are not lost. */
+  public List<String> expectedDataDirIds() {
+    return dataDirs.values().stream()
+        .filter(dataDir -> !dataDir.state().isLost())
+        .map(DataDir::id)
         .toList();
   }
 
@@ -151,100 +151,108 @@ public record PlacementTable(
     return groups.size() - 1;
   }
 
-  /** The number of the store with this id. */
-  public Optional<Integer> storeNumberOf(String id) {
-    return stores.entrySet().stream()
-        .filter(store -> store.getValue().id().equals(id))
+  /** The number of the data directory with this id. */
+  public Optional<Integer> dataDirNumberOf(String id) {
+    return dataDirs.entrySet().stream()
+        .filter(dataDir -> dataDir.getValue().id().equals(id))
         .map(Map.Entry::getKey)
         .findFirst();
   }
 
-  /** The stores on which a group has peers, including the target of a move. */
-  public SortedSet<Integer> storesOf(String group) {
-    var storeNumbers = new TreeSet<>(groups.getOrDefault(group, Collections.emptySortedSet()));
+  /** The data directories on which a group has peers, including the target of a move. */
+  public SortedSet<Integer> dataDirsOf(String group) {
+    var dataDirNumbers = new TreeSet<>(groups.getOrDefault(group, Collections.emptySortedSet()));
     moves.stream()
         .filter(move -> move.group().equals(group))
-        .forEach(move -> storeNumbers.add(move.to()));
-    return storeNumbers;
+        .forEach(move -> dataDirNumbers.add(move.to()));
+    return dataDirNumbers;
   }
 
-  /** Whether a recovery has given up the store with this id. */
-  public boolean isAbandoned(String storeId) {
-    return recoveries.abandoned().contains(storeId);
-  }
-
-  /** Whether a store only holds the place of a replica that a recovered group has yet to get. */
-  public boolean isPlaceholder(String group, int store) {
-    return recoveries.generations().containsKey(group) && isAbandoned(stores.get(store).id());
-  }
-
-  /** The groups that have a peer on a store, including the groups with a move to that store. */
-  public SortedSet<String> groupsOn(int store) {
-    var groupNames = new TreeSet<String>();
-    groups.forEach(
-        (group, members) -> {
-          if (members.contains(store)) {
-            groupNames.add(group);
-          }
-        });
-    moves.stream().filter(move -> move.to() == store).forEach(move -> groupNames.add(move.group()));
-    return groupNames;
-  }
-
-  /** Whether a store is draining or lost, and has no replicas left. */
-  public boolean isDrained(int store) {
-    return stores.get(store).state() != StoreState.UP && groupsOn(store).isEmpty();
+  /** Whether a recovery has given up the data directory with this id. */
+  public boolean isAbandoned(String dataDirId) {
+    return recoveries.abandoned().contains(dataDirId);
   }
 
   /**
-   * Whether a store is the target of a move, so that its peer joins the existing group instead of
-   * founding it.
+   * Whether a data directory only holds the place of a replica that a recovered group has yet to
+   * get.
    */
-  public boolean isJoining(String group, int store) {
-    return moves.stream().anyMatch(move -> move.group().equals(group) && move.to() == store);
+  public boolean isPlaceholder(String group, int dataDir) {
+    return recoveries.generations().containsKey(group) && isAbandoned(dataDirs.get(dataDir).id());
+  }
+
+  /**
+   * The groups that have a peer on a data directory, including the groups with a move to that
+   * directory.
+   */
+  public SortedSet<String> groupsOn(int dataDir) {
+    var groupNames = new TreeSet<String>();
+    groups.forEach(
+        (group, members) -> {
+          if (members.contains(dataDir)) {
+            groupNames.add(group);
+          }
+        });
+    moves.stream()
+        .filter(move -> move.to() == dataDir)
+        .forEach(move -> groupNames.add(move.group()));
+    return groupNames;
+  }
+
+  /** Whether a data directory is draining or lost, and has no replicas left. */
+  public boolean isDrained(int dataDir) {
+    return dataDirs.get(dataDir).state() != DataDirState.UP && groupsOn(dataDir).isEmpty();
+  }
+
+  /**
+   * Whether a data directory is the target of a move, so that its peer joins the existing group
+   * instead of founding it.
+   */
+  public boolean isJoining(String group, int dataDir) {
+    return moves.stream().anyMatch(move -> move.group().equals(group) && move.to() == dataDir);
   }
 
   // Changes. Only withVersion changes the version.
 
   private PlacementTable with(
-      SortedMap<Integer, Store> newStores,
+      SortedMap<Integer, DataDir> newDataDirs,
       SortedMap<String, SortedSet<Integer>> newGroups,
       List<Move> newMoves) {
     return new PlacementTable(
-        id, version, paused, highestStoreNumber, newStores, newGroups, newMoves, recoveries);
+        id, version, paused, highestDataDirNumber, newDataDirs, newGroups, newMoves, recoveries);
   }
 
   public PlacementTable withVersion(long next) {
     return new PlacementTable(
-        id, next, paused, highestStoreNumber, stores, groups, moves, recoveries);
+        id, next, paused, highestDataDirNumber, dataDirs, groups, moves, recoveries);
   }
 
   public PlacementTable withPaused(boolean next) {
     return new PlacementTable(
-        id, version, next, highestStoreNumber, stores, groups, moves, recoveries);
+        id, version, next, highestDataDirNumber, dataDirs, groups, moves, recoveries);
   }
 
-  /** Adds a store under the next number. */
-  public PlacementTable withNewStore(Store store) {
-    var next = new TreeMap<>(stores);
-    next.put(highestStoreNumber + 1, store);
+  /** Adds a data directory under the next number. */
+  public PlacementTable withNewDataDir(DataDir dataDir) {
+    var next = new TreeMap<>(dataDirs);
+    next.put(highestDataDirNumber + 1, dataDir);
     return new PlacementTable(
-        id, version, paused, highestStoreNumber + 1, next, groups, moves, recoveries);
+        id, version, paused, highestDataDirNumber + 1, next, groups, moves, recoveries);
   }
 
-  public PlacementTable withStore(int number, UnaryOperator<Store> change) {
-    var next = new TreeMap<>(stores);
-    next.computeIfPresent(number, (same, store) -> change.apply(store));
+  public PlacementTable withDataDir(int number, UnaryOperator<DataDir> change) {
+    var next = new TreeMap<>(dataDirs);
+    next.computeIfPresent(number, (same, dataDir) -> change.apply(dataDir));
     return with(next, groups, moves);
   }
 
-  /** Removes a store without replicas. */
-  public PlacementTable withoutStore(int number) {
+  /** Removes a data directory without replicas. */
+  public PlacementTable withoutDataDir(int number) {
     if (!groupsOn(number).isEmpty()) {
       throw new IllegalStateException(
-          "Store " + number + " can't be removed: it has replicas of " + groupsOn(number));
+          "Data directory " + number + " can't be removed: it has replicas of " + groupsOn(number));
     }
-    var next = new TreeMap<>(stores);
+    var next = new TreeMap<>(dataDirs);
     next.remove(number);
     return with(next, groups, moves);
   }
@@ -252,12 +260,12 @@ public record PlacementTable(
   public PlacementTable withGroup(String name, SortedSet<Integer> members) {
     var next = new TreeMap<>(groups);
     next.put(name, members);
-    return with(stores, next, moves);
+    return with(dataDirs, next, moves);
   }
 
   /** Adds moves to the moves in progress. */
   public PlacementTable withMoves(List<Move> added) {
-    return with(stores, groups, Stream.concat(moves.stream(), added.stream()).toList());
+    return with(dataDirs, groups, Stream.concat(moves.stream(), added.stream()).toList());
   }
 
   /** Ends a move: the new peer replaces the old peer in the group. */
@@ -277,10 +285,11 @@ public record PlacementTable(
   public PlacementTable withCancelled(Move move) {
     var remaining = new ArrayList<>(moves);
     remaining.remove(move);
-    return with(stores, groups, remaining);
+    return with(dataDirs, groups, remaining);
   }
 
   PlacementTable withRecoveries(Recoveries next) {
-    return new PlacementTable(id, version, paused, highestStoreNumber, stores, groups, moves, next);
+    return new PlacementTable(
+        id, version, paused, highestDataDirNumber, dataDirs, groups, moves, next);
   }
 }

@@ -4,8 +4,8 @@ import io.pekkoraft.Configuration;
 import io.pekkoraft.LogPosition;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.RaftStatus;
-import io.pekkoraft.internal.placement.plan.PlacementTable.Store;
-import io.pekkoraft.internal.placement.plan.PlacementTable.StoreState;
+import io.pekkoraft.internal.placement.plan.PlacementTable.DataDir;
+import io.pekkoraft.internal.placement.plan.PlacementTable.DataDirState;
 import java.nio.charset.StandardCharsets;
 import java.util.Comparator;
 import java.util.List;
@@ -23,7 +23,7 @@ import java.util.stream.Collectors;
  * Decides which groups can never elect a leader again, and from which replica each of them
  * continues. The models are CockroachDB's loss-of-quorum recovery and TiKV's unsafe recovery.
  *
- * @param lost the numbers of the stores that never return
+ * @param lost the numbers of the data directories that never return
  * @param statuses the statuses of the peers that answer, by group
  */
 public record QuorumRecovery(
@@ -37,8 +37,8 @@ public record QuorumRecovery(
   /**
    * A group without a quorum.
    *
-   * @param founder the number of the store on which the group continues
-   * @param survivor the replica on that store; empty if no replica is left
+   * @param founder the number of the data directory on which the group continues
+   * @param survivor the replica on that directory; empty if no replica is left
    */
   public record Choice(String group, int founder, Optional<RaftStatus> survivor) {}
 
@@ -54,16 +54,16 @@ public record QuorumRecovery(
   }
 
   private List<Integer> remaining(String group) {
-    return table.storesOf(group).stream().filter(store -> !lost.contains(store)).toList();
+    return table.dataDirsOf(group).stream().filter(dataDir -> !lost.contains(dataDir)).toList();
   }
 
-  private Optional<RaftStatus> status(String group, int store) {
-    return Optional.ofNullable(statuses.get(group).get(PlacementTable.peerOn(store)))
+  private Optional<RaftStatus> status(String group, int dataDir) {
+    return Optional.ofNullable(statuses.get(group).get(PlacementTable.peerOn(dataDir)))
         .filter(status -> status.role() != RaftStatus.Role.RECOVERING);
   }
 
-  private Optional<RaftStatus> replica(String group, int store) {
-    return status(group, store)
+  private Optional<RaftStatus> replica(String group, int dataDir) {
+    return status(group, dataDir)
         .filter(status -> !status.configuration().configuration().equals(Configuration.NONE));
   }
 
@@ -74,9 +74,9 @@ public record QuorumRecovery(
   /** A peer that does not answer counts as intact, so that no healthy group is changed. */
   private boolean mayElect(String group) {
     var replicas =
-        remaining(group).stream().flatMap(store -> replica(group, store).stream()).toList();
+        remaining(group).stream().flatMap(dataDir -> replica(group, dataDir).stream()).toList();
     if (replicas.isEmpty()
-        || remaining(group).stream().anyMatch(store -> status(group, store).isEmpty())) {
+        || remaining(group).stream().anyMatch(dataDir -> status(group, dataDir).isEmpty())) {
       var members =
           Configuration.of(table.groups().get(group).stream().map(PlacementTable::peerOn).toList());
       if (members.isQuorum(voters(group, voter -> true))) {
@@ -104,8 +104,8 @@ public record QuorumRecovery(
   private Set<PeerId> voters(String group, Predicate<RaftStatus> grants) {
     return remaining(group).stream()
         .filter(
-            store ->
-                status(group, store)
+            dataDir ->
+                status(group, dataDir)
                     .map(
                         voter ->
                             !voter.incomplete()
@@ -117,43 +117,44 @@ public record QuorumRecovery(
   }
 
   private Choice choose(String group) {
-    for (var store : remaining(group)) {
-      if (status(group, store).isEmpty()) {
+    for (var dataDir : remaining(group)) {
+      if (status(group, dataDir).isEmpty()) {
         throw new IllegalStateException(
             "The replica of "
                 + group
                 + " on node "
-                + table.stores().get(store).node()
+                + table.dataDirs().get(dataDir).node()
                 + " does not answer, but may have the newest data. Nothing was changed. Try again"
                 + " when it has started, or stop that node and name it as lost.");
       }
     }
     var founder =
         remaining(group).stream()
-            .filter(store -> replica(group, store).isPresent())
-            .max(Comparator.comparing(store -> replica(group, store).orElseThrow(), BY_DATA))
+            .filter(dataDir -> replica(group, dataDir).isPresent())
+            .max(Comparator.comparing(dataDir -> replica(group, dataDir).orElseThrow(), BY_DATA))
             .or(
                 () ->
-                    table.stores().keySet().stream()
-                        .filter(store -> !lost.contains(store))
+                    table.dataDirs().keySet().stream()
+                        .filter(dataDir -> !lost.contains(dataDir))
                         .findFirst())
-            .orElseThrow(() -> new IllegalStateException("No store is left. Restore a backup."));
+            .orElseThrow(
+                () -> new IllegalStateException("No data directory is left. Restore a backup."));
     return new Choice(group, founder, replica(group, founder));
   }
 
   /**
    * The table after the recovery, with an unchanged version. Each recovered group has its founder
-   * and lost stores, which ordinary moves then replace.
+   * and lost data directories, which ordinary moves then replace.
    *
    * @param current {@link #table}, or a later version of it
    * @throws IllegalArgumentException if a chosen group was recovered or moved in the meantime
    */
   public PlacementTable applyTo(PlacementTable current) {
     var next = current;
-    for (var store : lost) {
+    for (var dataDir : lost) {
       next =
-          next.withStore(store, known -> known.withState(StoreState.LOST))
-              .withRecoveries(next.recoveries().abandoning(table.stores().get(store).id()));
+          next.withDataDir(dataDir, known -> known.withState(DataDirState.LOST))
+              .withRecoveries(next.recoveries().abandoning(table.dataDirs().get(dataDir).id()));
     }
     for (var choice : choices()) {
       requireUnchanged(current, choice.group());
@@ -186,19 +187,21 @@ public record QuorumRecovery(
     }
     var before = current.groups().get(group);
     var members = new TreeSet<>(Set.of(choice.founder()));
-    for (var store :
+    for (var dataDir :
         before.stream()
             .filter(other -> other != choice.founder())
             .limit(before.size() - 1L)
             .toList()) {
       var placeholder =
-          lost.contains(store) ? next.stores().get(store) : discardedOn(next.stores().get(store));
-      if (next.storeNumberOf(placeholder.id()).isEmpty()) {
+          lost.contains(dataDir)
+              ? next.dataDirs().get(dataDir)
+              : discardedOn(next.dataDirs().get(dataDir));
+      if (next.dataDirNumberOf(placeholder.id()).isEmpty()) {
         next =
-            next.withNewStore(placeholder)
+            next.withNewDataDir(placeholder)
                 .withRecoveries(next.recoveries().abandoning(placeholder.id()));
       }
-      members.add(next.storeNumberOf(placeholder.id()).orElseThrow());
+      members.add(next.dataDirNumberOf(placeholder.id()).orElseThrow());
     }
     // Two nodes that apply the same plan create the same group.
     var name = current.id() + "/" + current.version() + "/" + group + "/" + choice.founder();
@@ -209,14 +212,14 @@ public record QuorumRecovery(
             next.recoveries().with(group, new Recoveries.Generation(groupId, choice.founder())));
   }
 
-  /** A lost store that stands for the replicas that a running store has to discard. */
-  private Store discardedOn(Store store) {
-    return new Store(
-        store.id() + "/discarded/" + table.version(),
-        store.node() + " (discarded)",
-        store.zone(),
-        store.capacity(),
-        store.address(),
-        StoreState.LOST);
+  /** A lost data directory that stands for the replicas that a running directory has to discard. */
+  private DataDir discardedOn(DataDir dataDir) {
+    return new DataDir(
+        dataDir.id() + "/discarded/" + table.version(),
+        dataDir.node() + " (discarded)",
+        dataDir.zone(),
+        dataDir.capacity(),
+        dataDir.address(),
+        DataDirState.LOST);
   }
 }

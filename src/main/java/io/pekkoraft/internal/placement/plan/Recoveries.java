@@ -10,7 +10,7 @@ import java.util.TreeSet;
  * The results of loss-of-quorum recoveries, as the placement table keeps them.
  *
  * @param generations the current generation of each group that was ever recovered
- * @param abandoned the ids of the stores that were given up, and must not be used again
+ * @param abandoned the ids of the data directories that were given up, and must not be used again
  */
 public record Recoveries(SortedMap<String, Generation> generations, SortedSet<String> abandoned) {
   static final Recoveries NONE =
@@ -20,8 +20,8 @@ public record Recoveries(SortedMap<String, Generation> generations, SortedSet<St
    * A new Raft group that continues a group which has lost its quorum.
    *
    * @param groupId replicas with another group id are outdated
-   * @param founder the number of the store that founds the group from its replica; 0 once the group
-   *     has completed a move, so that it is never founded twice
+   * @param founder the number of the data directory that founds the group from its replica; 0 once
+   *     the group has completed a move, so that it is never founded twice
    */
   public record Generation(long groupId, int founder) {}
 
@@ -31,9 +31,9 @@ public record Recoveries(SortedMap<String, Generation> generations, SortedSet<St
     return new Recoveries(next, abandoned);
   }
 
-  Recoveries abandoning(String storeId) {
+  Recoveries abandoning(String dataDirId) {
     var next = new TreeSet<>(abandoned);
-    next.add(storeId);
+    next.add(dataDirId);
     return new Recoveries(generations, next);
   }
 

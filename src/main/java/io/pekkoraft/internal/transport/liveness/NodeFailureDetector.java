@@ -1,7 +1,7 @@
 package io.pekkoraft.internal.transport.liveness;
 
 import io.pekkoraft.PeerId;
-import io.pekkoraft.internal.election.MailboxClock;
+import io.pekkoraft.internal.raft.rules.election.MailboxClock;
 import io.pekkoraft.internal.transport.NodeMessage.NodeLeaving;
 import io.pekkoraft.internal.transport.NodeMessage.PeerAnnouncement;
 import io.pekkoraft.internal.transport.NodeMessage.Ping;

@@ -1,6 +1,6 @@
 package io.pekkoraft.internal.transport.liveness;
 
-import io.pekkoraft.internal.election.RecentDelays;
+import io.pekkoraft.internal.raft.rules.election.RecentDelays;
 import io.pekkoraft.internal.transport.NodeMessage;
 import io.pekkoraft.internal.transport.NodeSettings;
 import java.time.Duration;

@@ -1,5 +1,6 @@
 package io.pekkoraft.internal.transport.node;
 
+import io.pekkoraft.internal.common.util.PrintableText;
 import io.pekkoraft.internal.transport.LocalPeers;
 import io.pekkoraft.internal.transport.NodeCounters.DropCounters;
 import io.pekkoraft.internal.transport.NodeMessage;
@@ -16,7 +17,6 @@ import io.pekkoraft.internal.transport.liveness.HeartbeatCoalescer.UnansweredHea
 import io.pekkoraft.internal.transport.liveness.NodeFailureDetector;
 import io.pekkoraft.internal.transport.request.InboundRequests;
 import io.pekkoraft.internal.transport.request.OutboundRequests;
-import io.pekkoraft.internal.util.PrintableText;
 import java.util.Optional;
 import java.util.function.Consumer;
 import org.apache.pekko.actor.Address;

@@ -1,8 +1,8 @@
 package io.pekkoraft.internal.transport.tcp;
 
 import com.typesafe.config.Config;
-import io.pekkoraft.internal.pekko.Mailboxes;
-import io.pekkoraft.internal.util.OptionalDependency;
+import io.pekkoraft.internal.common.pekko.Mailboxes;
+import io.pekkoraft.internal.common.util.OptionalDependency;
 import java.lang.Thread.UncaughtExceptionHandler;
 import java.util.List;
 import java.util.concurrent.AbstractExecutorService;

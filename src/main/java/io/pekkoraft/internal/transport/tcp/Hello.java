@@ -1,6 +1,6 @@
 package io.pekkoraft.internal.transport.tcp;
 
-import io.pekkoraft.internal.util.PrintableText;
+import io.pekkoraft.internal.common.util.PrintableText;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;

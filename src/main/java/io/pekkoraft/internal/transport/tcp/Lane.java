@@ -1,7 +1,7 @@
 package io.pekkoraft.internal.transport.tcp;
 
-import io.pekkoraft.internal.protocol.PeerMessage.AppendEntries;
-import io.pekkoraft.internal.protocol.PeerMessage.InstallSnapshot;
+import io.pekkoraft.internal.raft.protocol.PeerMessage.AppendEntries;
+import io.pekkoraft.internal.raft.protocol.PeerMessage.InstallSnapshot;
 import io.pekkoraft.internal.transport.NodeMessage;
 import io.pekkoraft.internal.transport.NodeMessage.NodeRequest;
 import io.pekkoraft.internal.transport.NodeMessage.PeerDelivery;

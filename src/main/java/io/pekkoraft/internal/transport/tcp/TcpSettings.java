@@ -1,8 +1,8 @@
 package io.pekkoraft.internal.transport.tcp;
 
 import com.typesafe.config.Config;
-import io.pekkoraft.internal.util.OptionalDependency;
-import io.pekkoraft.internal.util.SettingsReader;
+import io.pekkoraft.internal.common.util.OptionalDependency;
+import io.pekkoraft.internal.common.util.SettingsReader;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;

@@ -2,7 +2,7 @@ package io.pekkoraft.internal.placement.cluster;
 
 import static io.pekkoraft.internal.placement.gossip.SampleNode.node;
 import static io.pekkoraft.internal.placement.plan.SamplePlacement.address;
-import static io.pekkoraft.internal.placement.plan.SamplePlacement.tableWithStores;
+import static io.pekkoraft.internal.placement.plan.SamplePlacement.tableWithDataDirs;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.internal.placement.cluster.PekkoCluster.ClusterMember;
@@ -26,7 +26,7 @@ class ClusterJoinerTest {
   private final ClusterJoiner joiner = new ClusterJoiner(cluster, Duration.ofSeconds(20));
   private Optional<PlacementTable> table =
       Optional.of(
-          tableWithStores(3)
+          tableWithDataDirs(3)
               .withVersion(1)
               .withGroup(PlacementTable.GROUP, new TreeSet<>(Set.of(1, 2, 3))));
   private long now;
@@ -128,13 +128,14 @@ class ClusterJoinerTest {
 
   @Test
   @DisplayName(
-      "the former address of a store is downed, unless the application has a downing provider")
+      "the former address of a data directory is downed, unless the application has a downing"
+          + " provider")
   void formerAddress() {
     cluster.unreachable = nodes(3);
     var directory =
         node(1)
             .inCluster(1, 2, 3)
-            .seeing(node(2).leading(PlacementTable.GROUP), node(9).withStore(3));
+            .seeing(node(2).leading(PlacementTable.GROUP), node(9).withDataDir(3));
 
     cluster.hasDowningProvider = true;
     runForAMinute(directory);
@@ -147,9 +148,9 @@ class ClusterJoinerTest {
   @Test
   @DisplayName(
       "of two clusters, the nodes of the smaller one shut down, one at a time and only while all"
-          + " stores are present")
+          + " data directories are present")
   void secondCluster() {
-    table = Optional.of(tableWithStores(5));
+    table = Optional.of(tableWithDataDirs(5));
     var n1 = node(1).inCluster(1, 2);
     var n2 = node(2).inCluster(1, 2);
     var n3 = node(3).inCluster(3, 4, 5);

@@ -31,7 +31,7 @@ class ThrottledLogTest {
     repeatEachSecond(
         125,
         () -> {
-          throttledLog.log(Topic.STORE_STATE, Level.INFO, "waiting");
+          throttledLog.log(Topic.DATA_DIR_STATE, Level.INFO, "waiting");
           throttledLog.log(Topic.NOT_JOINED, Level.ERROR, "not up");
         });
     assertThat(logged)
@@ -47,9 +47,9 @@ class ThrottledLogTest {
   @Test
   @DisplayName("a message that differs from the last message of its topic is logged at once")
   void changedMessage() {
-    throttledLog.log(Topic.STORE_STATE, Level.INFO, "waiting");
+    throttledLog.log(Topic.DATA_DIR_STATE, Level.INFO, "waiting");
 
-    throttledLog.log(Topic.STORE_STATE, Level.ERROR, "refused");
+    throttledLog.log(Topic.DATA_DIR_STATE, Level.ERROR, "refused");
 
     assertThat(logged).endsWith("ERROR refused");
   }

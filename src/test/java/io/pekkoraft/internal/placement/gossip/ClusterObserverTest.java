@@ -2,13 +2,13 @@ package io.pekkoraft.internal.placement.gossip;
 
 import static io.pekkoraft.internal.placement.gossip.SampleNode.node;
 import static io.pekkoraft.internal.placement.plan.SamplePlacement.address;
-import static io.pekkoraft.internal.placement.plan.SamplePlacement.store;
-import static io.pekkoraft.internal.placement.plan.SamplePlacement.tableWithStores;
+import static io.pekkoraft.internal.placement.plan.SamplePlacement.dataDir;
+import static io.pekkoraft.internal.placement.plan.SamplePlacement.tableWithDataDirs;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.internal.placement.plan.PlacementRules.Observation;
 import io.pekkoraft.internal.placement.plan.PlacementTable;
-import io.pekkoraft.internal.placement.plan.PlacementTable.StoreState;
+import io.pekkoraft.internal.placement.plan.PlacementTable.DataDirState;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Set;
@@ -20,7 +20,7 @@ class ClusterObserverTest {
   private static final Duration MINUTE = Duration.ofMinutes(1);
 
   private final ClusterObserver observer = new ClusterObserver();
-  private PlacementTable table = tableWithStores(3);
+  private PlacementTable table = tableWithDataDirs(3);
   private long now;
 
   private Observation observeForAMinute(NodeDirectory directory, Address... members) {
@@ -30,18 +30,18 @@ class ClusterObserverTest {
   }
 
   @Test
-  @DisplayName("a store is present while its node is reached, whatever Pekko Cluster says")
+  @DisplayName("a data directory is present while its node is reached, whatever Pekko Cluster says")
   void away() {
     var observation = observeForAMinute(node(1).seeing(node(2), node(3).foreign(3)));
 
-    assertThat(observation.stores()).containsExactly(store(1), store(2));
+    assertThat(observation.dataDirs()).containsExactly(dataDir(1), dataDir(2));
     assertThat(observation.away()).isEqualTo(Map.of(3, MINUTE));
   }
 
   @Test
   @DisplayName(
-      "the time that a store is away does not count without a majority, or while another node"
-          + " reaches it")
+      "the time that a data directory is away does not count without a majority, or while another"
+          + " node reaches it")
   void timeStandsStill() {
     assertThat(observeForAMinute(node(1).seeing()).away()).containsEntry(3, Duration.ZERO);
     assertThat(observeForAMinute(node(1).seeing(node(2).reaching(3))).away())
@@ -49,7 +49,7 @@ class ClusterObserverTest {
   }
 
   @Test
-  @DisplayName("a store that is away has departed only when its node has left the cluster")
+  @DisplayName("a data directory that is away has departed only when its node has left the cluster")
   void departed() {
     var directory = node(1).seeing(node(2));
 
@@ -58,13 +58,13 @@ class ClusterObserverTest {
   }
 
   @Test
-  @DisplayName("a drained store has departed if its node has restarted since the drain")
+  @DisplayName("a drained data directory has departed if its node has restarted since the drain")
   void restarted() {
     observeForAMinute(node(1).seeing(node(2), node(3)));
-    table = table.withStore(3, store -> store.withState(StoreState.DRAINING));
+    table = table.withDataDir(3, dataDir -> dataDir.withState(DataDirState.DRAINING));
 
     assertThat(observeForAMinute(node(1).seeing(node(2), node(3))).departed()).isEmpty();
-    assertThat(observeForAMinute(node(1).seeing(node(2), node(9).withStore(3))).departed())
+    assertThat(observeForAMinute(node(1).seeing(node(2), node(9).withDataDir(3))).departed())
         .containsExactly(3);
   }
 }

@@ -1,12 +1,12 @@
 package io.pekkoraft.internal.placement.gossip;
 
 import static io.pekkoraft.internal.placement.plan.SamplePlacement.address;
-import static io.pekkoraft.internal.placement.plan.SamplePlacement.store;
+import static io.pekkoraft.internal.placement.plan.SamplePlacement.dataDir;
 
 import io.pekkoraft.internal.placement.gossip.NodeReport.ClusterMembership;
 import io.pekkoraft.internal.placement.gossip.NodeReport.TableSummary;
-import io.pekkoraft.internal.placement.plan.PlacementTable.Store;
-import io.pekkoraft.internal.placement.plan.PlacementTable.StoreState;
+import io.pekkoraft.internal.placement.plan.PlacementTable.DataDir;
+import io.pekkoraft.internal.placement.plan.PlacementTable.DataDirState;
 import io.pekkoraft.internal.placement.plan.SamplePlacement;
 import java.util.Optional;
 import java.util.SortedMap;
@@ -18,29 +18,29 @@ import java.util.stream.Stream;
 import org.apache.pekko.actor.Address;
 
 /**
- * Builds reports for tests. By default node 1 has opened store 1 of a table with three stores, and
- * is in no Pekko Cluster.
+ * Builds reports for tests. By default node 1 has opened data directory 1 of a table with three
+ * directories, and is in no Pekko Cluster.
  */
 public final class SampleNode {
   private final int number;
-  private int storeNumber;
+  private int dataDirNumber;
   private boolean isOpen = true;
   private TableSummary table = new TableSummary(SamplePlacement.TABLE_ID, 1, 3);
   private final SortedSet<String> ledGroups = new TreeSet<>();
-  private final SortedMap<String, Address> presentStores = new TreeMap<>();
+  private final SortedMap<String, Address> presentDataDirs = new TreeMap<>();
   private final SortedSet<Long> members = new TreeSet<>();
 
   private SampleNode(int number) {
     this.number = number;
-    this.storeNumber = number;
+    this.dataDirNumber = number;
   }
 
   public static SampleNode node(int number) {
     return new SampleNode(number);
   }
 
-  public SampleNode withStore(int other) {
-    storeNumber = other;
+  public SampleNode withDataDir(int other) {
+    dataDirNumber = other;
     return this;
   }
 
@@ -49,8 +49,8 @@ public final class SampleNode {
     return this;
   }
 
-  public SampleNode foreign(int stores) {
-    table = new TableSummary(SamplePlacement.OTHER_CLUSTER_TABLE_ID, 1, stores);
+  public SampleNode foreign(int dataDirs) {
+    table = new TableSummary(SamplePlacement.OTHER_CLUSTER_TABLE_ID, 1, dataDirs);
     return this;
   }
 
@@ -59,8 +59,8 @@ public final class SampleNode {
     return this;
   }
 
-  public SampleNode reaching(int... stores) {
-    IntStream.of(stores).forEach(each -> presentStores.put(store(each).id(), address(each)));
+  public SampleNode reaching(int... dataDirs) {
+    IntStream.of(dataDirs).forEach(each -> presentDataDirs.put(dataDir(each).id(), address(each)));
     return this;
   }
 
@@ -70,22 +70,22 @@ public final class SampleNode {
   }
 
   public NodeReport report() {
-    var store =
-        new Store(
-            store(storeNumber).id(),
+    var dataDir =
+        new DataDir(
+            dataDir(dataDirNumber).id(),
             "n" + number,
             "",
             100,
             address(number).toString(),
-            StoreState.UP);
+            DataDirState.UP);
     return new NodeReport(
         address(number),
         number,
-        Optional.of(store),
+        Optional.of(dataDir),
         isOpen,
         table,
         ledGroups,
-        presentStores,
+        presentDataDirs,
         new ClusterMembership(number, members));
   }
 

@@ -2,9 +2,9 @@ package io.pekkoraft.internal.placement.node;
 
 import static io.pekkoraft.internal.placement.gossip.SampleNode.node;
 import static io.pekkoraft.internal.placement.plan.SamplePlacement.address;
+import static io.pekkoraft.internal.placement.plan.SamplePlacement.dataDir;
 import static io.pekkoraft.internal.placement.plan.SamplePlacement.recoveredTable;
-import static io.pekkoraft.internal.placement.plan.SamplePlacement.store;
-import static io.pekkoraft.internal.placement.plan.SamplePlacement.tableWithStores;
+import static io.pekkoraft.internal.placement.plan.SamplePlacement.tableWithDataDirs;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.PeerId;
@@ -25,16 +25,17 @@ class PlacementViewTest {
   private final PlacementView view = new PlacementView();
 
   private static PlacementTable table() {
-    return tableWithStores(4)
+    return tableWithDataDirs(4)
         .withGroup("entities-0", new TreeSet<>(Set.of(1, 2, 3)))
         .withGroup("entities-1", new TreeSet<>(Set.of(1, 2, 3)))
         .withMoves(List.of(new Move("entities-0", 1, 4)));
   }
 
   @Test
-  @DisplayName("a peer is on the node that has opened its store")
+  @DisplayName("a peer is on the node that has opened its data directory")
   void locates() {
-    view.update(Optional.of(table()), Map.of(store(1).id(), node(1).report()), List.of(), Set.of());
+    view.update(
+        Optional.of(table()), Map.of(dataDir(1).id(), node(1).report()), List.of(), Set.of());
     assertThat(view.of("entities-0", S1)).contains(address(1));
     assertThat(view.of("entities-0", PeerId.of("s3"))).isEmpty();
   }
@@ -42,17 +43,19 @@ class PlacementViewTest {
   @Test
   @DisplayName("the peers of a group include the peer that a move adds")
   void peers() {
-    view.update(Optional.of(table()), Map.of(store(1).id(), node(1).report()), List.of(), Set.of());
+    view.update(
+        Optional.of(table()), Map.of(dataDir(1).id(), node(1).report()), List.of(), Set.of());
     assertThat(view.peers("entities-0")).contains(S1, S4).hasSize(4);
     assertThat(view.peers("entities-1")).doesNotContain(S4).hasSize(3);
   }
 
   @Test
   @DisplayName(
-      "a peer counts as moving during a move to or from its store, and while it is not in the"
-          + " group")
+      "a peer counts as moving during a move to or from its data directory, and while it is not in"
+          + " the group")
   void moving() {
-    view.update(Optional.of(table()), Map.of(store(1).id(), node(1).report()), List.of(), Set.of());
+    view.update(
+        Optional.of(table()), Map.of(dataDir(1).id(), node(1).report()), List.of(), Set.of());
     assertThat(view.isMoving("entities-0", S1)).isTrue();
     assertThat(view.isMoving("entities-0", S4)).isTrue();
     assertThat(view.isMoving("entities-0", PeerId.of("s2"))).isFalse();
@@ -61,7 +64,7 @@ class PlacementViewTest {
   }
 
   @Test
-  @DisplayName("a recovered group needs no store that was given up for its quorum")
+  @DisplayName("a recovered group needs no data directory that was given up for its quorum")
   void recoveredPeers() {
     view.update(Optional.of(recoveredTable()), Map.of(), List.of(), Set.of());
 
@@ -69,11 +72,11 @@ class PlacementViewTest {
   }
 
   @Test
-  @DisplayName("no message goes to a store that was given up, even if its node returns")
-  void abandonedStore() {
+  @DisplayName("no message goes to a data directory that was given up, even if its node returns")
+  void abandonedDataDir() {
     view.update(
         Optional.of(recoveredTable()),
-        Map.of(store(2).id(), node(2).report()),
+        Map.of(dataDir(2).id(), node(2).report()),
         List.of(),
         Set.of());
 

@@ -1,13 +1,13 @@
 package io.pekkoraft.internal.placement.node;
 
 import static io.pekkoraft.internal.placement.plan.SamplePlacement.TABLE_ID;
-import static io.pekkoraft.internal.placement.plan.SamplePlacement.store;
+import static io.pekkoraft.internal.placement.plan.SamplePlacement.dataDir;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.internal.placement.node.SavedPlacement.RemovedPeer;
 import io.pekkoraft.internal.placement.plan.PlacementTable;
-import io.pekkoraft.internal.placement.plan.PlacementTable.Store;
-import io.pekkoraft.internal.placement.plan.PlacementTable.StoreState;
+import io.pekkoraft.internal.placement.plan.PlacementTable.DataDir;
+import io.pekkoraft.internal.placement.plan.PlacementTable.DataDirState;
 import java.nio.file.Path;
 import java.util.Set;
 import java.util.TreeSet;
@@ -16,7 +16,9 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The store under test has the number 1. At first it has the only replicas of two groups. */
+/**
+ * The data directory under test has the number 1. At first it has the only replicas of two groups.
+ */
 class SavedPlacementTest {
   private static final RemovedPeer FIRST_PEER = new RemovedPeer("entities-0", 1);
 
@@ -29,15 +31,15 @@ class SavedPlacementTest {
     placement = readFromDisk();
     firstTable =
         PlacementTable.create(TABLE_ID)
-            .withNewStore(new Store(placement.storeId(), "n1", "", 100, "", StoreState.UP))
-            .withNewStore(store(2))
+            .withNewDataDir(new DataDir(placement.dataDirId(), "n1", "", 100, "", DataDirState.UP))
+            .withNewDataDir(dataDir(2))
             .withGroup("entities-0", new TreeSet<>(Set.of(1)))
             .withGroup("entities-1", new TreeSet<>(Set.of(1)));
     placement.save(firstTable);
   }
 
   private SavedPlacement readFromDisk() {
-    return new SavedPlacement(StoreFiles.in(directory.toString()));
+    return new SavedPlacement(PlacementFiles.in(directory.toString()));
   }
 
   private PlacementTable withFirstPeerMovedAway() {

@@ -1,6 +1,6 @@
 package io.pekkoraft.internal.placement.plan;
 
-import static io.pekkoraft.internal.placement.plan.SamplePlacement.tableWithStores;
+import static io.pekkoraft.internal.placement.plan.SamplePlacement.tableWithDataDirs;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.internal.placement.plan.LeaderPlanner.Transfer;
@@ -25,27 +25,33 @@ class LeaderPlannerTest {
           "entities-5",
           "entities-6");
 
-  private static PlacementTable table(int stores, Map<String, Set<Integer>> groups) {
-    var table = tableWithStores(stores);
+  private static PlacementTable table(int dataDirs, Map<String, Set<Integer>> groups) {
+    var table = tableWithDataDirs(dataDirs);
     for (var group : groups.entrySet()) {
       table = table.withGroup(group.getKey(), new TreeSet<>(group.getValue()));
     }
     return table;
   }
 
-  /** A planner for {@link #SEVEN_GROUPS} on the stores 1 to 3, while store 1 leads all groups. */
-  private static LeaderPlanner plannerWithAllLeadersOnStore1(
-      Set<Integer> readyStores, Move... moves) {
+  /**
+   * A planner for {@link #SEVEN_GROUPS} on the data directories 1 to 3, while directory 1 leads all
+   * groups.
+   */
+  private static LeaderPlanner plannerWithAllLeadersOnDataDir1(
+      Set<Integer> readyDataDirs, Move... moves) {
     var groups = new TreeMap<String, Set<Integer>>();
     var leaders = new TreeMap<String, Integer>();
     for (var group : SEVEN_GROUPS) {
       groups.put(group, Set.of(1, 2, 3));
       leaders.put(group, 1);
     }
-    return new LeaderPlanner(table(3, groups).withMoves(List.of(moves)), readyStores, leaders);
+    return new LeaderPlanner(table(3, groups).withMoves(List.of(moves)), readyDataDirs, leaders);
   }
 
-  /** Store 1 leads two groups and store 3 leads none, but the two have no group in common. */
+  /**
+   * Data directory 1 leads two groups and data directory 3 leads none, but the two have no group in
+   * common.
+   */
   private static LeaderPlanner plannerThatNeedsChain(Move... moves) {
     var table =
         table(
@@ -70,7 +76,7 @@ class LeaderPlannerTest {
   void choosesSuccessorsForMove() {
     var table =
         table(6, Map.of("a-0", Set.of(1, 2, 3, 4, 5), "a-1", Set.of(3)))
-            .withStore(2, store -> store.withState(PlacementTable.StoreState.DRAINING));
+            .withDataDir(2, dataDir -> dataDir.withState(PlacementTable.DataDirState.DRAINING));
     var planner = new LeaderPlanner(table, Set.of(1, 2, 3, 4, 6), Map.of("a-0", 1, "a-1", 3));
 
     assertThat(planner.successorsFor(new Move("a-0", 1, 6))).containsExactly(4, 3);
@@ -78,29 +84,33 @@ class LeaderPlannerTest {
 
   @Test
   @DisplayName(
-      "a store that leads all groups transfers leadership until the leaders are evenly spread")
+      "a data directory that leads all groups transfers leadership until the leaders are evenly"
+          + " spread")
   void spreadsLeadersEvenly() {
-    var transfers = plannerWithAllLeadersOnStore1(Set.of(1, 2, 3)).next(NO_LIMIT);
+    var transfers = plannerWithAllLeadersOnDataDir1(Set.of(1, 2, 3)).next(NO_LIMIT);
 
-    assertThat(transfers).as("store 1 keeps 3 of the 7 leaders").hasSize(4);
+    assertThat(transfers).as("data directory 1 keeps 3 of the 7 leaders").hasSize(4);
     assertThat(transfers.stream().filter(transfer -> transfer.to() == 2)).hasSize(2);
   }
 
   @Test
   @DisplayName("the planner returns no more leadership transfers than the limit allows")
   void limitsTransfers() {
-    assertThat(plannerWithAllLeadersOnStore1(Set.of(1, 2, 3)).next(1)).hasSize(1);
+    assertThat(plannerWithAllLeadersOnDataDir1(Set.of(1, 2, 3)).next(1)).hasSize(1);
   }
 
   @Test
-  @DisplayName("leadership is not transferred to a store that has not been present for long enough")
-  void skipsStoresThatAreNotReady() {
-    assertThat(plannerWithAllLeadersOnStore1(Set.of(1)).next(NO_LIMIT)).isEmpty();
+  @DisplayName(
+      "leadership is not transferred to a data directory that has not been present for long enough")
+  void skipsDataDirsThatAreNotReady() {
+    assertThat(plannerWithAllLeadersOnDataDir1(Set.of(1)).next(NO_LIMIT)).isEmpty();
   }
 
   @Test
-  @DisplayName("leaders are balanced through a third store if two stores have no group in common")
-  void balancesThroughThirdStore() {
+  @DisplayName(
+      "leaders are balanced through a third data directory if two data directories have no group in"
+          + " common")
+  void balancesThroughThirdDataDir() {
     assertThat(plannerThatNeedsChain().next(NO_LIMIT))
         .hasSize(2)
         .contains(new Transfer("a-2", 3))
@@ -108,7 +118,7 @@ class LeaderPlannerTest {
   }
 
   @Test
-  @DisplayName("a move that is stuck does not prevent transfers along a chain of stores")
+  @DisplayName("a move that is stuck does not prevent transfers along a chain of data directories")
   void chainBesideStuckMove() {
     var planner = plannerThatNeedsChain(new Move("a-3", 2, 3));
 

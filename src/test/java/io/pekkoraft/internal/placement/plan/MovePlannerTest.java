@@ -3,9 +3,9 @@ package io.pekkoraft.internal.placement.plan;
 import static io.pekkoraft.internal.placement.plan.SamplePlacement.TABLE_ID;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.pekkoraft.internal.placement.plan.PlacementTable.DataDir;
+import io.pekkoraft.internal.placement.plan.PlacementTable.DataDirState;
 import io.pekkoraft.internal.placement.plan.PlacementTable.Move;
-import io.pekkoraft.internal.placement.plan.PlacementTable.Store;
-import io.pekkoraft.internal.placement.plan.PlacementTable.StoreState;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -21,22 +21,24 @@ class MovePlannerTest {
   private static final int HIGH_LIMIT = 1000;
 
   /**
-   * A table with one store for each element of {@code zones}, and with groups on the first {@code
-   * storesInUse} stores. Each group has 3 replicas, and each store has the capacity 100. An empty
-   * string stands for a store without a zone.
+   * A table with one data directory for each element of {@code zones}, and with groups on the first
+   * {@code dataDirsInUse} directories. Each group has 3 replicas, and each directory has the
+   * capacity 100. An empty string stands for a directory without a zone.
    */
-  private static PlacementTable table(int groups, int storesInUse, String... zones) {
+  private static PlacementTable table(int groups, int dataDirsInUse, String... zones) {
     var table = PlacementTable.create(TABLE_ID);
     for (var i = 0; i < zones.length; i++) {
-      table = table.withNewStore(new Store("disk-" + i, "n" + i, zones[i], 100, "", StoreState.UP));
+      table =
+          table.withNewDataDir(
+              new DataDir("disk-" + i, "n" + i, zones[i], 100, "", DataDirState.UP));
     }
-    var first = IntStream.rangeClosed(1, storesInUse).boxed().collect(Collectors.toSet());
+    var first = IntStream.rangeClosed(1, dataDirsInUse).boxed().collect(Collectors.toSet());
     return withGroups(table, first, groups, 3);
   }
 
   private static PlacementTable withGroups(
-      PlacementTable table, Set<Integer> stores, int groups, int replicas) {
-    var planner = new MovePlanner(table, stores, 1);
+      PlacementTable table, Set<Integer> dataDirs, int groups, int replicas) {
+    var planner = new MovePlanner(table, dataDirs, 1);
     for (var number = 0; number < groups; number++) {
       var group = PlacementTable.ENTITY_GROUP_PREFIX + number;
       table = table.withGroup(group, planner.foundersOf(group, replicas));
@@ -45,7 +47,7 @@ class MovePlannerTest {
   }
 
   private static List<Move> moves(PlacementTable table) {
-    return new MovePlanner(table, table.stores().keySet(), HIGH_LIMIT).next();
+    return new MovePlanner(table, table.dataDirs().keySet(), HIGH_LIMIT).next();
   }
 
   private static PlacementTable afterAllMoves(PlacementTable table) {
@@ -67,11 +69,13 @@ class MovePlannerTest {
   }
 
   private static List<Integer> loads(PlacementTable table) {
-    return table.stores().keySet().stream().map(store -> table.groupsOn(store).size()).toList();
+    return table.dataDirs().keySet().stream()
+        .map(dataDir -> table.groupsOn(dataDir).size())
+        .toList();
   }
 
   @Test
-  @DisplayName("new stores get their share of replicas with as few moves as possible")
+  @DisplayName("new data directories get their share of replicas with as few moves as possible")
   void fewMoves() {
     var before = table(16, 3, "", "", "", "", "", "");
     assertThat(loads(before)).containsExactly(16, 16, 16, 0, 0, 0);
@@ -81,15 +85,15 @@ class MovePlannerTest {
   }
 
   @Test
-  @DisplayName("a store with a small capacity does not prevent moves between the others")
-  void smallStore() {
+  @DisplayName("a data directory with a small capacity does not prevent moves between the others")
+  void smallDataDir() {
     var first =
         PlacementTable.create(TABLE_ID)
-            .withNewStore(new Store("a", "n1", "", 10, "", StoreState.UP));
+            .withNewDataDir(new DataDir("a", "n1", "", 10, "", DataDirState.UP));
     var before =
         withGroups(first, Set.of(1), 10, 1)
-            .withNewStore(new Store("b", "n2", "", 10, "", StoreState.UP))
-            .withNewStore(new Store("c", "n3", "", 1, "", StoreState.UP));
+            .withNewDataDir(new DataDir("b", "n2", "", 10, "", DataDirState.UP))
+            .withNewDataDir(new DataDir("c", "n3", "", 1, "", DataDirState.UP));
     assertThat(loads(before)).containsExactly(10, 0, 0);
     assertThat(loads(afterAllMoves(before))).containsExactly(5, 5, 0);
   }
@@ -106,110 +110,120 @@ class MovePlannerTest {
   }
 
   @Test
-  @DisplayName("a store takes part in a limited number of moves at a time")
+  @DisplayName("a data directory takes part in a limited number of moves at a time")
   void limitsConcurrentMoves() {
     var table = table(16, 3, "", "", "", "");
-    var moves = new MovePlanner(table, table.stores().keySet(), 2).next();
+    var moves = new MovePlanner(table, table.dataDirs().keySet(), 2).next();
     assertThat(moves).hasSize(2).allMatch(move -> move.to() == 4);
     var inProgress = table.withMoves(moves);
-    assertThat(new MovePlanner(inProgress, table.stores().keySet(), 2).next()).isEmpty();
+    assertThat(new MovePlanner(inProgress, table.dataDirs().keySet(), 2).next()).isEmpty();
   }
 
   @Test
   @DisplayName("the replicas of a group are in different zones if there are enough zones")
   void zones() {
     var spread = table(16, 6, "a", "a", "b", "b", "c", "c");
-    assertThat(spread.groups().values()).allMatch(stores -> zoneCount(spread, stores) == 3);
+    assertThat(spread.groups().values()).allMatch(dataDirs -> zoneCount(spread, dataDirs) == 3);
   }
 
   @Test
   @DisplayName("when a third zone is added, replicas move until each group is in three zones")
   void newZone() {
     var table = table(16, 4, "a", "a", "b", "b", "c", "c");
-    assertThat(table.groups().values()).allMatch(stores -> zoneCount(table, stores) == 2);
+    assertThat(table.groups().values()).allMatch(dataDirs -> zoneCount(table, dataDirs) == 2);
     var next = afterAllMoves(table);
-    assertThat(next.groups().values()).allMatch(stores -> zoneCount(next, stores) == 3);
+    assertThat(next.groups().values()).allMatch(dataDirs -> zoneCount(next, dataDirs) == 3);
   }
 
-  private static long zoneCount(PlacementTable table, SortedSet<Integer> stores) {
-    return stores.stream().map(store -> table.stores().get(store).zone()).distinct().count();
+  private static long zoneCount(PlacementTable table, SortedSet<Integer> dataDirs) {
+    return dataDirs.stream()
+        .map(dataDir -> table.dataDirs().get(dataDir).zone())
+        .distinct()
+        .count();
   }
 
   @Test
-  @DisplayName("a store gets replicas in proportion to its capacity")
+  @DisplayName("a data directory gets replicas in proportion to its capacity")
   void capacity() {
     var table =
         table(20, 3, "", "", "", "")
-            .withStore(4, store -> new Store(store.id(), "n4", "", 200, "", StoreState.UP));
-    // A store has at most one replica of each group.
+            .withDataDir(
+                4, dataDir -> new DataDir(dataDir.id(), "n4", "", 200, "", DataDirState.UP));
+    // A data directory has at most one replica of each group.
     assertThat(loads(afterAllMoves(table)).get(3)).isBetween(19, 20);
   }
 
   @Test
-  @DisplayName("replicas move off draining and lost stores before any move for balancing")
+  @DisplayName("replicas move off draining and lost data directories before any move for balancing")
   void drainsBeforeBalancing() {
     var draining =
-        table(4, 4, "", "", "", "").withStore(2, store -> store.withState(StoreState.DRAINING));
+        table(4, 4, "", "", "", "")
+            .withDataDir(2, dataDir -> dataDir.withState(DataDirState.DRAINING));
     assertThat(moves(draining)).isNotEmpty().allMatch(move -> move.from() == 2);
     assertThat(afterAllMoves(draining).groupsOn(2)).isEmpty();
 
-    var lost = table(4, 4, "", "", "", "").withStore(2, store -> store.withState(StoreState.LOST));
+    var lost =
+        table(4, 4, "", "", "", "").withDataDir(2, dataDir -> dataDir.withState(DataDirState.LOST));
     var moves = new MovePlanner(lost, Set.of(1, 3, 4), HIGH_LIMIT).next();
     assertThat(moves).isNotEmpty().allMatch(move -> move.from() == 2);
   }
 
   @Test
-  @DisplayName("a replica of a group without a leader is not moved from a draining store")
+  @DisplayName("a replica of a group without a leader is not moved from a draining data directory")
   void leaderless() {
     var table = table(8, 4, "", "", "", "");
 
-    var draining = table.withStore(2, store -> store.withState(StoreState.DRAINING));
-    assertThat(plannerWithoutStore2(draining).withLeaders(Map.of()).next()).isEmpty();
+    var draining = table.withDataDir(2, dataDir -> dataDir.withState(DataDirState.DRAINING));
+    assertThat(plannerWithoutDataDir2(draining).withLeaders(Map.of()).next()).isEmpty();
   }
 
   @Test
-  @DisplayName("a replica of a group without a leader leaves a lost store")
-  void leaderlessOnLostStore() {
-    var lost = table(8, 4, "", "", "", "").withStore(2, store -> store.withState(StoreState.LOST));
+  @DisplayName("a replica of a group without a leader leaves a lost data directory")
+  void leaderlessOnLostDataDir() {
+    var lost =
+        table(8, 4, "", "", "", "").withDataDir(2, dataDir -> dataDir.withState(DataDirState.LOST));
 
-    var moves = plannerWithoutStore2(lost).withLeaders(Map.of()).next();
+    var moves = plannerWithoutDataDir2(lost).withLeaders(Map.of()).next();
     assertThat(moves).hasSize(3).allMatch(move -> move.from() == 2);
   }
 
   @Test
   @DisplayName("a move counts towards the limit of concurrent moves only if its group has a leader")
   void leaderlessMoveDelaysNoOtherMove() {
-    var lost = table(8, 4, "", "", "", "").withStore(2, store -> store.withState(StoreState.LOST));
+    var lost =
+        table(8, 4, "", "", "", "").withDataDir(2, dataDir -> dataDir.withState(DataDirState.LOST));
 
-    var moves = plannerWithoutStore2(lost).withLeaders(Map.of()).next();
+    var moves = plannerWithoutDataDir2(lost).withLeaders(Map.of()).next();
     var inProgress = lost.withMoves(moves);
 
-    assertThat(plannerWithoutStore2(inProgress).withLeaders(Map.of()).next()).isNotEmpty();
-    assertThat(plannerWithoutStore2(inProgress).withLeaders(SamplePlacement.leadersOf(lost)).next())
+    assertThat(plannerWithoutDataDir2(inProgress).withLeaders(Map.of()).next()).isNotEmpty();
+    assertThat(
+            plannerWithoutDataDir2(inProgress).withLeaders(SamplePlacement.leadersOf(lost)).next())
         .isEmpty();
   }
 
   @Test
-  @DisplayName("to balance the stores, followers are moved rather than leaders")
+  @DisplayName("to balance the data directories, followers are moved rather than leaders")
   void prefersFollowers() {
     var table = table(12, 3, "", "", "", "");
     var leaders = new HashMap<String, Integer>();
     table.groups().keySet().forEach(group -> leaders.put(group, 1 + leaders.size() % 3));
 
     var moves =
-        new MovePlanner(table, table.stores().keySet(), HIGH_LIMIT).withLeaders(leaders).next();
+        new MovePlanner(table, table.dataDirs().keySet(), HIGH_LIMIT).withLeaders(leaders).next();
 
     assertThat(moves).hasSize(9).noneMatch(move -> leaders.get(move.group()) == move.from());
   }
 
   @Test
-  @DisplayName("a draining store gives up its followers before its leaders")
+  @DisplayName("a draining data directory gives up its followers before its leaders")
   void drainsFollowersFirst() {
     var table =
-        table(3, 3, "", "", "", "").withStore(1, store -> store.withState(StoreState.DRAINING));
+        table(3, 3, "", "", "", "")
+            .withDataDir(1, dataDir -> dataDir.withState(DataDirState.DRAINING));
 
     var moves =
-        new MovePlanner(table, table.stores().keySet(), HIGH_LIMIT)
+        new MovePlanner(table, table.dataDirs().keySet(), HIGH_LIMIT)
             .withLeaders(Map.of("entities-0", 1, "entities-1", 2, "entities-2", 3))
             .next();
 
@@ -218,14 +232,14 @@ class MovePlannerTest {
         .containsExactly("entities-1", "entities-2", "entities-0");
   }
 
-  /** A planner with one move at a time for each store, while store 2 is away. */
-  private static MovePlanner plannerWithoutStore2(PlacementTable table) {
+  /** A planner with one move at a time for each data directory, while directory 2 is away. */
+  private static MovePlanner plannerWithoutDataDir2(PlacementTable table) {
     return new MovePlanner(table, Set.of(1, 3, 4), 1);
   }
 
   @Test
-  @DisplayName("while a store of a group is away, no other replica of that group is moved")
-  void awayStore() {
+  @DisplayName("while a data directory of a group is away, no other replica of that group is moved")
+  void awayDataDir() {
     var table = table(16, 3, "", "", "", "", "", "");
     assertThat(new MovePlanner(table, Set.of(1, 2, 4, 5, 6), HIGH_LIMIT).next()).isEmpty();
   }

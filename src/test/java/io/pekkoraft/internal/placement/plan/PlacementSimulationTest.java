@@ -4,9 +4,9 @@ import static io.pekkoraft.internal.placement.plan.SamplePlacement.TABLE_ID;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.internal.placement.plan.PlacementRules.Observation;
+import io.pekkoraft.internal.placement.plan.PlacementTable.DataDir;
+import io.pekkoraft.internal.placement.plan.PlacementTable.DataDirState;
 import io.pekkoraft.internal.placement.plan.PlacementTable.Move;
-import io.pekkoraft.internal.placement.plan.PlacementTable.Store;
-import io.pekkoraft.internal.placement.plan.PlacementTable.StoreState;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -31,18 +31,18 @@ class PlacementSimulationTest {
   private static final int STEPS_PER_MOVE = 3;
   private static final int LOST_AFTER_STEPS = 60;
   private static final int MAX_STEPS = 300;
-  private static final int CONCURRENT_MOVES_PER_STORE = 2;
+  private static final int CONCURRENT_MOVES_PER_NODE = 2;
 
   private final PlacementRules rules =
-      new PlacementRules(Duration.ofSeconds(LOST_AFTER_STEPS), CONCURRENT_MOVES_PER_STORE);
+      new PlacementRules(Duration.ofSeconds(LOST_AFTER_STEPS), CONCURRENT_MOVES_PER_NODE);
 
   private SplittableRandom random;
   private PlacementTable table;
 
-  /** The stores whose nodes are running, by id. */
-  private final Map<String, Store> runningStores = new TreeMap<>();
+  /** The data directories whose nodes are running, by id. */
+  private final Map<String, DataDir> runningDataDirs = new TreeMap<>();
 
-  /** The step since which each store has been away, by id. */
+  /** The step since which each data directory has been away, by id. */
   private final Map<String, Integer> awaySince = new HashMap<>();
 
   /** The first step in which each move can complete. */
@@ -53,38 +53,41 @@ class PlacementSimulationTest {
   /** The completed moves of entity groups. */
   private int completedMoves;
 
-  private int storeCount;
+  private int dataDirCount;
 
   private void addNodes(int count) {
     for (var i = 0; i < count; i++) {
-      var storeId = "disk-" + ++storeCount;
-      runningStores.put(
-          storeId,
-          new Store(storeId, "n" + storeCount, "zone-" + storeCount % 3, 100, "", StoreState.UP));
+      var dataDirId = "disk-" + ++dataDirCount;
+      runningDataDirs.put(
+          dataDirId,
+          new DataDir(
+              dataDirId, "n" + dataDirCount, "zone-" + dataDirCount % 3, 100, "", DataDirState.UP));
     }
   }
 
-  private Store stopRandomNode() {
-    var storeId = List.copyOf(runningStores.keySet()).get(random.nextInt(runningStores.size()));
-    return runningStores.remove(storeId);
+  private DataDir stopRandomNode() {
+    var dataDirId =
+        List.copyOf(runningDataDirs.keySet()).get(random.nextInt(runningDataDirs.size()));
+    return runningDataDirs.remove(dataDirId);
   }
 
   private void step() {
     step++;
     var away = new HashMap<Integer, Duration>();
     table
-        .stores()
+        .dataDirs()
         .forEach(
-            (number, store) -> {
-              if (runningStores.containsKey(store.id())) {
-                awaySince.remove(store.id());
+            (number, dataDir) -> {
+              if (runningDataDirs.containsKey(dataDir.id())) {
+                awaySince.remove(dataDir.id());
               } else {
-                var since = awaySince.computeIfAbsent(store.id(), first -> step);
+                var since = awaySince.computeIfAbsent(dataDir.id(), first -> step);
                 away.put(number, Duration.ofSeconds(step - since));
               }
             });
     table =
-        rules.next(table, new Observation(runningStores.values(), away, away.keySet(), leaders()));
+        rules.next(
+            table, new Observation(runningDataDirs.values(), away, away.keySet(), leaders()));
     for (var move : table.moves()) {
       if (completionSteps.putIfAbsent(move, step + STEPS_PER_MOVE) == null) {
         assertSafe(move);
@@ -92,8 +95,8 @@ class PlacementSimulationTest {
     }
     for (var move : List.copyOf(completionSteps.keySet())) {
       if (completionSteps.get(move) <= step) {
-        var target = table.stores().get(move.to());
-        if (runningStores.containsKey(target.id())) {
+        var target = table.dataDirs().get(move.to());
+        if (runningDataDirs.containsKey(target.id())) {
           table = table.withCompleted(move);
           completedMoves += isEntityGroup(move.group()) ? 1 : 0;
           completionSteps.remove(move);
@@ -103,10 +106,13 @@ class PlacementSimulationTest {
         }
       }
     }
-    assertThat(table.groups().values()).allMatch(stores -> stores.size() == REPLICAS);
+    assertThat(table.groups().values()).allMatch(dataDirs -> dataDirs.size() == REPLICAS);
   }
 
-  /** The first running store of a group leads it, if a quorum of the group's stores runs. */
+  /**
+   * The first running data directory of a group leads it, if a quorum of the group's directories
+   * runs.
+   */
   private Map<String, Integer> leaders() {
     return table.groups().entrySet().stream()
         .filter(group -> 2 * count(group.getValue(), this::isRunning) > REPLICAS)
@@ -117,38 +123,43 @@ class PlacementSimulationTest {
                     group.getValue().stream().filter(this::isRunning).findFirst().orElseThrow()));
   }
 
-  /** A move begins only while all stores of the group run, except a lost one that it replaces. */
+  /**
+   * A move begins only while all data directories of the group run, except a lost one that it
+   * replaces.
+   */
   private void assertSafe(Move move) {
     var required = new HashSet<>(table.groups().get(move.group()));
-    if (table.stores().get(move.from()).state().isLost()) {
+    if (table.dataDirs().get(move.from()).state().isLost()) {
       required.remove(move.from());
     }
-    assertThat(required).as("stores that must run during %s", move).allMatch(this::isRunning);
+    assertThat(required)
+        .as("data directories that must run during %s", move)
+        .allMatch(this::isRunning);
   }
 
-  private boolean isRunning(int store) {
-    return runningStores.containsKey(table.stores().get(store).id());
+  private boolean isRunning(int dataDir) {
+    return runningDataDirs.containsKey(table.dataDirs().get(dataDir).id());
   }
 
   /** There are as many zones as replicas of a group, so loads are compared within each zone. */
   private boolean isBalanced() {
     return table.moves().isEmpty()
-        && upStoresByZone().values().stream()
+        && upDataDirsByZone().values().stream()
             .map(
-                stores ->
-                    stores.stream()
-                        .mapToInt(store -> count(table.groupsOn(store), this::isEntityGroup))
+                dataDirs ->
+                    dataDirs.stream()
+                        .mapToInt(dataDir -> count(table.groupsOn(dataDir), this::isEntityGroup))
                         .summaryStatistics())
             .allMatch(loads -> loads.getMax() - loads.getMin() <= 1)
-        && table.stores().keySet().stream()
-            .filter(store -> table.stores().get(store).state() != StoreState.UP)
-            .allMatch(store -> table.groupsOn(store).isEmpty());
+        && table.dataDirs().keySet().stream()
+            .filter(dataDir -> table.dataDirs().get(dataDir).state() != DataDirState.UP)
+            .allMatch(dataDir -> table.groupsOn(dataDir).isEmpty());
   }
 
-  private Map<String, List<Integer>> upStoresByZone() {
-    return table.stores().keySet().stream()
-        .filter(store -> table.stores().get(store).state() == StoreState.UP)
-        .collect(Collectors.groupingBy(store -> table.stores().get(store).zone()));
+  private Map<String, List<Integer>> upDataDirsByZone() {
+    return table.dataDirs().keySet().stream()
+        .filter(dataDir -> table.dataDirs().get(dataDir).state() == DataDirState.UP)
+        .collect(Collectors.groupingBy(dataDir -> table.dataDirs().get(dataDir).zone()));
   }
 
   private void runUntilBalanced(String phase) {
@@ -161,7 +172,7 @@ class PlacementSimulationTest {
 
   /**
    * The minimum number of moves to a balanced placement. If the replicas of a zone can't be divided
-   * evenly, the remainder stays on the zone's fullest stores.
+   * evenly, the remainder stays on the zone's fullest data directories.
    */
   private int necessaryMoves() {
     var groups =
@@ -170,10 +181,10 @@ class PlacementSimulationTest {
             .map(Map.Entry::getValue)
             .toList();
     var staying = 0;
-    for (var stores : upStoresByZone().values()) {
+    for (var dataDirs : upDataDirsByZone().values()) {
       var loads =
-          stores.stream()
-              .map(store -> count(groups, group -> group.contains(store)))
+          dataDirs.stream()
+              .map(dataDir -> count(groups, group -> group.contains(dataDir)))
               .sorted(Comparator.reverseOrder())
               .toList();
       for (var i = 0; i < loads.size(); i++) {
@@ -195,55 +206,56 @@ class PlacementSimulationTest {
 
   @ParameterizedTest
   @DisplayName(
-      "after nodes join, restart, fail or drain, the stores are balanced again with at most 30 %"
-          + " more moves than necessary")
+      "after nodes join, restart, fail or drain, the data directories are balanced again with at"
+          + " most 30 % more moves than necessary")
   @ValueSource(longs = {1, 2})
   void balances(long seed) {
     random = new SplittableRandom(seed);
     addNodes(20);
     table =
-        PlacementRules.firstTable(TABLE_ID, List.copyOf(runningStores.values()), GROUPS, REPLICAS);
+        PlacementRules.firstTable(
+            TABLE_ID, List.copyOf(runningDataDirs.values()), GROUPS, REPLICAS);
     runUntilBalanced("after the first start");
 
     completedMoves = 0;
     addNodes(40);
     runUntilBalancedWithFewMoves("after 40 nodes have joined");
 
-    var stopped = new ArrayList<Store>();
+    var stopped = new ArrayList<DataDir>();
     for (var round = 0; round < 10; round++) {
       completedMoves = 0;
       switch (random.nextInt(4)) {
         case 0 -> addNodes(1 + random.nextInt(5));
         case 1 -> {
-          // The node restarts before its store counts as lost.
+          // The node restarts before its data directory counts as lost.
           var restarted = stopRandomNode();
           for (var i = 0; i < LOST_AFTER_STEPS / 2; i++) {
             step();
           }
-          runningStores.put(restarted.id(), restarted);
+          runningDataDirs.put(restarted.id(), restarted);
         }
         case 2 -> {
-          // The node stays stopped until its store counts as lost.
+          // The node stays stopped until its data directory counts as lost.
           stopped.add(stopRandomNode());
           for (var i = 0; i <= LOST_AFTER_STEPS; i++) {
             step();
           }
         }
         default -> {
-          var up = List.copyOf(PlacementRules.storeNumbers(table, runningStores.values()));
+          var up = List.copyOf(PlacementRules.dataDirNumbers(table, runningDataDirs.values()));
           var drained = up.get(random.nextInt(up.size()));
-          table = table.withStore(drained, store -> store.withState(StoreState.DRAINING));
+          table = table.withDataDir(drained, dataDir -> dataDir.withState(DataDirState.DRAINING));
         }
       }
       runUntilBalancedWithFewMoves("in round " + round);
     }
-    // The lost stores return with their data.
-    stopped.forEach(store -> runningStores.put(store.id(), store));
-    runUntilBalancedWithFewMoves("after lost stores have returned");
+    // The lost data directories return with their data.
+    stopped.forEach(dataDir -> runningDataDirs.put(dataDir.id(), dataDir));
+    runUntilBalancedWithFewMoves("after lost data directories have returned");
   }
 
   private void runUntilBalancedWithFewMoves(String phase) {
-    step(); // After this step, the table contains the new stores.
+    step(); // After this step, the table contains the new data directories.
     var necessary = necessaryMoves() + completedMoves;
     runUntilBalanced(phase);
     assertThat(completedMoves)

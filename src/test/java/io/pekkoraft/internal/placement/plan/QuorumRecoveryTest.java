@@ -22,13 +22,13 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
-/** The group g has its replicas on the stores 1, 2 and 3 of five. */
+/** The group g has its replicas on the data directories 1, 2 and 3 of five. */
 class QuorumRecoveryTest {
   private static final PlacementTable TABLE =
-      SamplePlacement.tableWithStores(5).withGroup("g", new TreeSet<>(Set.of(1, 2, 3)));
+      SamplePlacement.tableWithDataDirs(5).withGroup("g", new TreeSet<>(Set.of(1, 2, 3)));
 
-  private static RaftStatus replica(int store, long lastIndex) {
-    return RaftStatus.recovering(PlacementTable.peerOn(store), "g")
+  private static RaftStatus replica(int dataDir, long lastIndex) {
+    return RaftStatus.recovering(PlacementTable.peerOn(dataDir), "g")
         .withRole(RaftStatus.Role.FOLLOWER)
         .withLastTerm(Term.of(1))
         .withLastIndex(LogIndex.of(lastIndex))
@@ -36,12 +36,12 @@ class QuorumRecoveryTest {
             VersionedConfiguration.initial(Configuration.of(PeerId.setOf("s1", "s2", "s3"))));
   }
 
-  private static RaftStatus incomplete(int store, long lastIndex) {
-    return replica(store, lastIndex).withIncomplete(true).withDataLoss(Optional.of("log"));
+  private static RaftStatus incomplete(int dataDir, long lastIndex) {
+    return replica(dataDir, lastIndex).withIncomplete(true).withDataLoss(Optional.of("log"));
   }
 
-  private static RaftStatus withoutState(int store, long lastIndex) {
-    return replica(store, lastIndex)
+  private static RaftStatus withoutState(int dataDir, long lastIndex) {
+    return replica(dataDir, lastIndex)
         .withFirstIndex(LogIndex.of(3))
         .withDataLoss(Optional.of("snapshot"));
   }
@@ -92,7 +92,8 @@ class QuorumRecoveryTest {
 
   @Test
   @DisplayName(
-      "lost stores take the place of all other replicas, and the group is founded only once")
+      "lost data directories take the place of all other replicas, and the group is founded only"
+          + " once")
   void nextTable() {
     var next =
         after(Set.of(3), replica(1, 5), incomplete(2, 4))
@@ -100,7 +101,7 @@ class QuorumRecoveryTest {
 
     assertThat(next.moves()).isEmpty();
     assertThat(next.groups().get("g")).containsExactly(1, 3, 6);
-    assertThat(next.expectedStoreIds()).containsExactly("disk-1", "disk-2", "disk-4", "disk-5");
+    assertThat(next.expectedDataDirIds()).containsExactly("disk-1", "disk-2", "disk-4", "disk-5");
     assertThat(next.recoveries().generations().get("g").founder()).isEqualTo(1);
     var move = new Move("g", 3, 4);
     assertThat(
@@ -125,9 +126,9 @@ class QuorumRecoveryTest {
   }
 
   @Test
-  @DisplayName("a store that was given up stays lost when its node returns")
-  void abandonedStoreReturns() {
-    var present = Stream.of(1, 2, 3, 4).map(SamplePlacement::store).toList();
+  @DisplayName("a data directory that was given up stays lost when its node returns")
+  void abandonedDataDirReturns() {
+    var present = Stream.of(1, 2, 3, 4).map(SamplePlacement::dataDir).toList();
 
     var next =
         new PlacementRules(Duration.ofMinutes(10), 2)
@@ -135,7 +136,7 @@ class QuorumRecoveryTest {
                 SamplePlacement.recoveredTable(),
                 new PlacementRules.Observation(present, Map.of(), Set.of(), Map.of("g", 1)));
 
-    assertThat(next.expectedStoreIds()).containsExactly("disk-1", "disk-4");
+    assertThat(next.expectedDataDirIds()).containsExactly("disk-1", "disk-4");
     assertThat(next.moves()).extracting(Move::to).containsExactly(4);
   }
 }

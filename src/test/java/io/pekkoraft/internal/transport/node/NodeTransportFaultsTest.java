@@ -6,13 +6,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.ClientMessage;
 import io.pekkoraft.ConnectedNodes;
+import io.pekkoraft.FullTier;
 import io.pekkoraft.GroupId;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.RaftException.OutcomeUnknown;
 import io.pekkoraft.SumMachine.Add;
 import io.pekkoraft.Term;
-import io.pekkoraft.internal.protocol.Envelope;
-import io.pekkoraft.internal.protocol.PeerMessage.TimeoutNow;
+import io.pekkoraft.internal.raft.protocol.Envelope;
+import io.pekkoraft.internal.raft.protocol.PeerMessage.TimeoutNow;
 import io.pekkoraft.internal.transport.ArteryTransport;
 import io.pekkoraft.internal.transport.LocalPeers;
 import io.pekkoraft.internal.transport.NodeCounters;
@@ -47,6 +48,7 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
 /** An invalid message or a failing handler does not affect later messages. */
+@FullTier
 class NodeTransportFaultsTest {
   private static final PeerId P1 = PeerId.of("p1");
   private static final PeerId P2 = PeerId.of("p2");

@@ -3,7 +3,7 @@ package io.pekkoraft.bench.micro;
 import io.pekkoraft.Bytes;
 import io.pekkoraft.LogEntry;
 import io.pekkoraft.Term;
-import io.pekkoraft.internal.log.EntryBatch;
+import io.pekkoraft.internal.raft.rules.log.EntryBatch;
 import java.util.Collections;
 
 /** The entries that all benchmarks use: commands of 256 bytes of one term. */

@@ -1,9 +1,9 @@
 package io.pekkoraft.bench.micro;
 
 import io.pekkoraft.LogPosition;
-import io.pekkoraft.internal.log.EntryBatch;
-import io.pekkoraft.internal.log.EntryList;
-import io.pekkoraft.internal.log.RaftLog;
+import io.pekkoraft.internal.raft.rules.log.EntryBatch;
+import io.pekkoraft.internal.raft.rules.log.EntryList;
+import io.pekkoraft.internal.raft.rules.log.RaftLog;
 import java.util.concurrent.TimeUnit;
 import org.openjdk.jmh.annotations.Benchmark;
 import org.openjdk.jmh.annotations.BenchmarkMode;

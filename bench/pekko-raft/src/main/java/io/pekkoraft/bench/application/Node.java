@@ -28,7 +28,7 @@ import org.apache.pekko.persistence.jdbc.testkit.javadsl.SchemaUtils;
 
 /** The process of a node. It reads a {@link Load} from each line, and answers with an outcome. */
 public final class Node {
-  /** The line that makes a node flush the state stores of all nodes. */
+  /** The line that makes a node flush the event stores of all nodes. */
   static final String FLUSH = "flush";
 
   private static final Duration TIMEOUT = Duration.ofSeconds(5);
@@ -134,7 +134,7 @@ public final class Node {
             : CompletableFuture.failedFuture(new Overloaded("MAX_ASKS are in flight."));
   }
 
-  /** A snapshot of any group flushes the whole state store of its node. */
+  /** A snapshot of any group flushes the whole event store of its node. */
   private static void flushStateStores(ActorSystem<?> system) {
     var admin = RaftSharding.get(system).groups().get(0).admin();
     admin

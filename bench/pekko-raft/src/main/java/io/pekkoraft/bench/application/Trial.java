@@ -125,7 +125,7 @@ final class Trial implements AutoCloseable {
     }
   }
 
-  /** The size of one node's state store, divided by the acknowledged deposits. */
+  /** The size of one node's event store, divided by the acknowledged deposits. */
   long storedBytesPerEvent() throws IOException {
     nodes.flushStateStores();
     try (var files = Files.list(data.resolve("n1/state"))) {

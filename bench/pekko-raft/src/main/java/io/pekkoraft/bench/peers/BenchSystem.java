@@ -52,7 +52,7 @@ final class BenchSystem {
     var all = new HashMap<String, Object>(settings);
     all.put("pekko.remote.artery.canonical.hostname", HOST);
     all.put("pekko.remote.artery.canonical.port", options.port());
-    all.put("pekko-raft.journal.dir", options.directory().toString());
+    all.put("pekko-raft.data-dir", options.directory().toString());
     return start(
         ConfigFactory.parseMap(all)
             .withFallback(benchmarkConfig(options))
@@ -62,7 +62,7 @@ final class BenchSystem {
   /** Starts a system without connections to others. */
   static BenchSystem startAlone(PeerOptions options) {
     return start(
-        ConfigFactory.parseMap(Map.of("pekko-raft.journal.dir", options.directory().toString()))
+        ConfigFactory.parseMap(Map.of("pekko-raft.data-dir", options.directory().toString()))
             .withFallback(benchmarkConfig(options)));
   }
 

@@ -7,8 +7,8 @@ import io.pekkoraft.RaftEvent;
 import io.pekkoraft.RaftSettings;
 import io.pekkoraft.RaftStatus;
 import io.pekkoraft.bench.peers.CommandCounter;
-import io.pekkoraft.internal.protocol.PeerMessage;
-import io.pekkoraft.internal.runtime.MessageListeners;
+import io.pekkoraft.internal.raft.protocol.PeerMessage;
+import io.pekkoraft.internal.group.MessageListeners;
 import io.pekkoraft.javadsl.RaftGroup;
 import java.lang.management.ManagementFactory;
 import java.nio.file.Files;
@@ -86,7 +86,7 @@ public final class AwakeGroupsBenchmark {
                     "pekko.remote.artery.canonical.hostname = 127.0.0.1\n"
                         + ("pekko.remote.artery.canonical.port = " + port + "\n")
                         + "pekko-raft {\n"
-                        + ("  journal.dir = \"" + directory + "\"\n")
+                        + ("  data-dir = \"" + directory + "\"\n")
                         + "  node.unreachable-after = 3s\n"
                         + ("  heartbeat-interval = " + intervalMillis + "ms\n")
                         + ("  election-timeout.min = " + 10 * intervalMillis + "ms\n")

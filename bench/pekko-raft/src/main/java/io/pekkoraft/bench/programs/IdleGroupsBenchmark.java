@@ -64,7 +64,7 @@ public final class IdleGroupsBenchmark {
             "idle",
             ConfigFactory.parseMap(
                     Map.of(
-                        "pekko-raft.journal.dir",
+                        "pekko-raft.data-dir",
                         directory.toString(),
                         "pekko-raft.quiescence.after",
                         quiescentAfter))

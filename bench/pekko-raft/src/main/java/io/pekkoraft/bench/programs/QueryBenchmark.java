@@ -217,7 +217,7 @@ public final class QueryBenchmark {
             pekko.cluster.seed-nodes = ["pekko://raft@127.0.0.1:%d", "pekko://raft@127.0.0.1:%d"]
             pekko.coordinated-shutdown.run-by-actor-system-terminate = off
             pekko.coordinated-shutdown.run-by-jvm-shutdown-hook = off
-            pekko-raft.journal.dir = "%s"
+            pekko-raft.data-dir = "%s"
             """
                 .formatted(port, SEED_PORT, SEED_PORT + 1, data.resolve("" + port)));
     return ActorSystem.create("raft", ConfigFactory.load(config));

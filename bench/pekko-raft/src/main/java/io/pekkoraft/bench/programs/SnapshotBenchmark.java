@@ -47,7 +47,7 @@ public final class SnapshotBenchmark {
         ActorSystem.create(
             Behaviors.empty(),
             "bench",
-            ConfigFactory.parseMap(Map.of("pekko-raft.journal.dir", directory.toString()))
+            ConfigFactory.parseMap(Map.of("pekko-raft.data-dir", directory.toString()))
                 .withFallback(ConfigFactory.parseResources("no-snapshots.conf"))
                 .withFallback(ConfigFactory.load("bench.conf")));
     try {

@@ -1,0 +1,120 @@
+package io.pekkoraft.internal.admin.backup;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.pekkoraft.LogIndex;
+import io.pekkoraft.LogPosition;
+import io.pekkoraft.Term;
+import io.pekkoraft.backup.BackupException;
+import io.pekkoraft.backup.BackupInfo;
+import io.pekkoraft.internal.common.util.NameRule;
+import io.pekkoraft.internal.common.util.Slices;
+import io.pekkoraft.internal.placement.Placement;
+import java.net.InetAddress;
+import java.net.UnknownHostException;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.List;
+import java.util.Objects;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+/**
+ * Says what a backup contains. It is the file {@code manifest.json}.
+ *
+ * @param format of the whole backup; raise it when an earlier version could misread a file
+ * @param time when the backup began, in ISO 8601
+ * @param entityGroups 0 without entities
+ * @param cluster whether the entities ran on Pekko Cluster
+ */
+record BackupManifest(
+    int format,
+    String id,
+    String time,
+    int entityGroups,
+    int replicas,
+    boolean cluster,
+    List<PlainGroup> plainGroups) {
+
+  static final int FORMAT = 1;
+  static final String FILE = "manifest.json";
+
+  private static final NameRule GROUP_NAME = new NameRule("A group name", 128);
+
+  /**
+   * A group whose file is the content of a snapshot.
+   *
+   * @param term of the last entry that the snapshot includes
+   * @param index of that entry
+   * @param local whether all voters ran in one actor system
+   */
+  record PlainGroup(
+      String name, long term, long index, long bytes, List<String> voters, boolean local) {
+
+    PlainGroup {
+      GROUP_NAME.require(name);
+    }
+
+    String file() {
+      return name + ".snapshot";
+    }
+
+    LogPosition position() {
+      return new LogPosition(Term.of(term), LogIndex.of(index));
+    }
+  }
+
+  BackupManifest {
+    Instant.parse(time);
+    Objects.checkIndex(entityGroups, Slices.COUNT + 1);
+    plainGroups = List.copyOf(plainGroups);
+  }
+
+  /** The file of an entity group: pages of keys and values, each after its length (4 bytes). */
+  static String entityFile(int group) {
+    return Placement.groupName(group) + ".data";
+  }
+
+  /** The names of the data files, in the order of the stream. */
+  List<String> files() {
+    return Stream.concat(
+            IntStream.range(0, entityGroups).mapToObj(BackupManifest::entityFile),
+            plainGroups.stream().map(PlainGroup::file))
+        .toList();
+  }
+
+  BackupInfo describe(Path directory, long bytes) {
+    return new BackupInfo(
+        id,
+        Instant.parse(time),
+        bytes,
+        hostName() + ":" + directory.toAbsolutePath().normalize(),
+        entityGroups,
+        plainGroups.stream().map(PlainGroup::name).toList());
+  }
+
+  private static String hostName() {
+    try {
+      return InetAddress.getLocalHost().getHostName();
+    } catch (UnknownHostException e) {
+      return "localhost";
+    }
+  }
+
+  /**
+   * @throws BackupException if a later version has written the manifest
+   * @throws IllegalArgumentException if the bytes are not a manifest
+   */
+  static BackupManifest parse(byte[] json) {
+    var format = BackupJson.read(json, JsonNode.class).path("format").asInt();
+    if (format > FORMAT) {
+      throw new BackupException(
+          BackupException.Reason.REFUSED,
+          "The backup has format "
+              + format
+              + ", but this version of Pekko Raft knows only format "
+              + FORMAT
+              + ". Use the version that the cluster runs, or a later one.");
+    }
+    return BackupJson.read(json, BackupManifest.class);
+  }
+}

@@ -1,0 +1,154 @@
+package io.pekkoraft.internal.admin.backup;
+
+import io.pekkoraft.Bytes;
+import io.pekkoraft.PeerId;
+import io.pekkoraft.internal.eventstore.rocksdb.StorageEngine;
+import io.pekkoraft.internal.group.SnapshotExports;
+import io.pekkoraft.internal.placement.Placement;
+import io.pekkoraft.internal.placement.plan.PlacementTable;
+import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
+import org.apache.pekko.actor.typed.ActorSystem;
+
+/** The snapshots and views that a backup reads. The methods block. Not thread-safe. */
+final class BackupSource implements AutoCloseable {
+  private static final int CHUNK_BYTES = 256 << 10;
+
+  /** For how long a step is repeated, for example during an election. */
+  private static final Duration PATIENCE = Duration.ofSeconds(20);
+
+  /** Lets the writers work off the requests that a failed attempt has held up. */
+  private static final Duration CUT_BACKOFF = Duration.ofSeconds(1);
+
+  private static final Duration SNAPSHOT_BACKOFF = Duration.ofMillis(100);
+
+  private final BooleanSupplier isCancelled;
+  private final List<SnapshotExports.Export> snapshots = new ArrayList<>();
+  private final BackupManifest manifest;
+  private Optional<EntityCut> cut = Optional.empty();
+  private long snapshotOffset;
+
+  /**
+   * @throws RuntimeException with the reason if no backup can be made
+   */
+  BackupSource(
+      ActorSystem<?> system,
+      BackupNode node,
+      Optional<EntityData> entities,
+      BooleanSupplier isCancelled) {
+    this.isCancelled = isCancelled;
+    var began = Instant.now().truncatedTo(ChronoUnit.MILLIS);
+    var exports = SnapshotExports.get(system);
+    var names = exports.groups();
+    if (entities.isPresent()) {
+      names.remove(PlacementTable.GROUP);
+      entities.get().groups().forEach(group -> names.remove(group.admin().name()));
+    } else if (names.contains(PlacementTable.GROUP) || hasEventStore(system)) {
+      throw new IllegalStateException("This node has entities, but has not started them yet.");
+    } else if (names.isEmpty()) {
+      throw new IllegalStateException("This node has not started any entities or groups yet.");
+    }
+    var plainGroups = new ArrayList<BackupManifest.PlainGroup>();
+    try {
+      for (var name : names) {
+        plainGroups.add(takeSnapshot(exports, name));
+      }
+      cut = entities.map(data -> patiently(() -> takeCut(node, data), CUT_BACKOFF));
+    } catch (RuntimeException e) {
+      close();
+      throw e;
+    }
+    this.manifest =
+        new BackupManifest(
+            BackupManifest.FORMAT,
+            UUID.randomUUID().toString(),
+            began.toString(),
+            entities.map(data -> data.groups().size()).orElse(0),
+            entities.map(EntityData::replicas).orElse(0),
+            entities.isPresent() && Placement.isClusterNode(system),
+            plainGroups);
+  }
+
+  private static boolean hasEventStore(ActorSystem<?> system) {
+    var directory = system.settings().config().getString("pekko-raft.data-dir");
+    return Files.isDirectory(Path.of(directory, StorageEngine.DIRECTORY));
+  }
+
+  /** Before it is placed, this node may be configured for fewer groups than the cluster has. */
+  private static EntityCut takeCut(BackupNode node, EntityData data) {
+    if (!data.placement().placed().toCompletableFuture().isDone()) {
+      throw new IllegalStateException("The entities on this node have not started.");
+    }
+    return EntityCut.take(node, data);
+  }
+
+  private BackupManifest.PlainGroup takeSnapshot(SnapshotExports exports, String group) {
+    var barrier = patiently(() -> exports.barrier(group), SNAPSHOT_BACKOFF);
+    var snapshot = patiently(() -> exports.export(group, barrier), SNAPSHOT_BACKOFF);
+    snapshots.add(snapshot);
+    return new BackupManifest.PlainGroup(
+        group,
+        snapshot.meta().position().term().value(),
+        snapshot.meta().position().index().value(),
+        snapshot.meta().length(),
+        snapshot.voters().stream().map(PeerId::value).toList(),
+        snapshot.isLocal());
+  }
+
+  private <T> T patiently(Supplier<T> attempt, Duration backoff) {
+    var start = System.nanoTime();
+    while (true) {
+      try {
+        return attempt.get();
+      } catch (RuntimeException e) {
+        LockSupport.parkNanos(backoff.toNanos());
+        if (isCancelled.getAsBoolean() || System.nanoTime() - start > PATIENCE.toNanos()) {
+          throw e;
+        }
+      }
+    }
+  }
+
+  BackupManifest manifest() {
+    return manifest;
+  }
+
+  /**
+   * The next bytes of a file; empty at its end. Read the files one after the other.
+   *
+   * @param file an index into {@link BackupManifest#files}
+   */
+  Bytes next(int file) {
+    if (file < manifest.entityGroups()) {
+      var page = cut.orElseThrow().nextPage(file);
+      return page.length == 0
+          ? Bytes.EMPTY
+          : Bytes.wrap(
+              ByteBuffer.allocate(Integer.BYTES + page.length)
+                  .putInt(page.length)
+                  .put(page)
+                  .array());
+    }
+    var chunk =
+        snapshots.get(file - manifest.entityGroups()).content().read(snapshotOffset, CHUNK_BYTES);
+    snapshotOffset = chunk.size() == 0 ? 0 : snapshotOffset + chunk.size();
+    return chunk;
+  }
+
+  @Override
+  public void close() {
+    cut.ifPresent(EntityCut::close);
+    snapshots.forEach(snapshot -> snapshot.content().close());
+  }
+}

@@ -1,0 +1,16 @@
+package io.pekkoraft.internal.admin.backup;
+
+import io.pekkoraft.internal.eventstore.writer.EventWriter;
+import io.pekkoraft.internal.placement.Placement;
+import io.pekkoraft.javadsl.RaftGroup;
+import java.util.List;
+
+/**
+ * The entity groups as a backup needs them.
+ *
+ * @param groups by their numbers
+ * @param writers the writers on this node, by the numbers of their groups
+ * @param replicas the configured number of replicas of each group
+ */
+public record EntityData(
+    Placement placement, List<RaftGroup> groups, List<EventWriter> writers, int replicas) {}

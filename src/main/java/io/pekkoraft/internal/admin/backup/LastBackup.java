@@ -1,0 +1,49 @@
+package io.pekkoraft.internal.admin.backup;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.pekkoraft.backup.BackupInfo;
+import io.pekkoraft.internal.common.files.ChecksummedFile;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Optional;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** The last complete backup that this node knows of, kept in its data directory. Thread-safe. */
+final class LastBackup {
+  private static final Logger LOG = LoggerFactory.getLogger(LastBackup.class);
+
+  private final ChecksummedFile file;
+  private volatile Optional<BackupInfo> last = Optional.empty();
+
+  /** Blocks. */
+  LastBackup(Path dataDirectory) {
+    this.file = new ChecksummedFile(dataDirectory.resolve("last-backup"));
+    try {
+      last = file.read().map(text -> BackupJson.parseInfo(text.getBytes(UTF_8)));
+    } catch (IOException | IllegalArgumentException e) {
+      LOG.warn("[{}] is ignored, because it can't be read: {}", file.path(), e.toString());
+    }
+  }
+
+  Optional<BackupInfo> get() {
+    return last;
+  }
+
+  /** Keeps a backup unless a later one is known. Blocks. */
+  synchronized void offer(BackupInfo backup) {
+    if (last.filter(known -> !backup.time().isAfter(known.time())).isPresent()) {
+      return;
+    }
+    last = Optional.of(backup);
+    try {
+      if (Files.isDirectory(file.path().getParent())) { // A node without replicas has none.
+        file.write(BackupJson.toJson(backup).toString());
+      }
+    } catch (IOException e) {
+      LOG.warn("The last backup can't be noted in [{}]: {}", file.path(), e.toString());
+    }
+  }
+}

@@ -1,0 +1,144 @@
+package io.pekkoraft.internal.admin.backup;
+
+import io.pekkoraft.backup.BackupException;
+import io.pekkoraft.backup.BackupProgress;
+import io.pekkoraft.backup.RestoreResult;
+import io.pekkoraft.backup.RestoreTarget;
+import io.pekkoraft.internal.common.files.DataDirectory;
+import io.pekkoraft.internal.common.util.Causes;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
+import java.util.function.LongConsumer;
+
+/**
+ * Writes the data directories of a new cluster. Their content is prepared in a subdirectory, and
+ * moved up when all are complete. A node refuses to start while that subdirectory exists, so an
+ * interrupted restore can't be taken for a finished one. For one use.
+ */
+public final class Restore {
+  /** The share of the verification in the progress. */
+  private static final double VERIFICATION = 0.25;
+
+  private final BackupDirectory backup;
+  private final RestoreResult plan;
+  private final List<NewDirectory> targets;
+
+  /**
+   * Changes nothing yet.
+   *
+   * @throws BackupException if the target has data, or does not suit the backup
+   */
+  public Restore(BackupDirectory backup, RestoreTarget target) {
+    this.backup = backup;
+    this.plan = RestorePlan.of(backup.manifest(), backup.info(), target);
+    this.targets = target.directories().stream().map(NewDirectory::new).toList();
+    var paths = new ArrayList<>(List.of(backup.path().toAbsolutePath().normalize()));
+    for (var each : targets) {
+      var path = each.path();
+      for (var other : paths) {
+        RestorePlan.require(
+            !path.startsWith(other) && !other.startsWith(path),
+            "[" + path + "] and [" + other + "] must be separate directories.");
+      }
+      paths.add(path);
+    }
+  }
+
+  /**
+   * Blocks until the directories are durable.
+   *
+   * @throws BackupException if the backup is damaged, or a disk fails
+   */
+  public RestoreResult run(Consumer<BackupProgress> progress) {
+    backup.verify(step -> progress.accept(new BackupProgress(0, step.fraction() * VERIFICATION)));
+    var done = new AtomicLong();
+    var written = new ArrayList<Path>();
+    try {
+      for (var target : targets) {
+        var staged = target.path().resolve(DataDirectory.UNFINISHED_RESTORE);
+        // Throws if another process has used the directory during the verification.
+        DataDirectory.create(new NewDirectory(target.path()).path());
+        written.add(staged);
+        DataDirectory.create(staged);
+      }
+      var staged = List.copyOf(written);
+      write(staged, bytes -> progress.accept(progressAt(done.addAndGet(bytes))));
+      publish(staged, written);
+      return plan;
+    } catch (IOException | RuntimeException e) {
+      Collections.reverse(written); // The marks of the unfinished restore go last.
+      for (var target = targets.size() - 1; target >= 0; target--) {
+        targets.get(target).undo(written, e);
+      }
+      throw e instanceof BackupException known
+          ? known
+          : new BackupException(
+              BackupException.Reason.FAILED,
+              "The restore has failed, and its files were deleted: " + Causes.unwrapped(e),
+              e);
+    }
+  }
+
+  private BackupProgress progressAt(long bytes) {
+    var share = (double) bytes / Math.max(1, plan.backup().bytes());
+    return new BackupProgress(bytes, VERIFICATION + (1 - VERIFICATION) * share);
+  }
+
+  private void write(List<Path> directories, LongConsumer progress) throws IOException {
+    var entities =
+        plan.groups() == 0
+            ? Optional.<RestoredEntities>empty()
+            : Optional.of(new RestoredEntities(plan, directories));
+    entities.ifPresent(present -> present.fillStores(backup, progress));
+    var plainGroups = new LinkedHashMap<String, NewNode.Group>();
+    for (var group : backup.manifest().plainGroups()) {
+      plainGroups.put(
+          group.file(),
+          NewNode.Group.of(group.name(), plan.peers().get(group.name()), group.position()));
+    }
+    for (var index = 0; index < directories.size(); index++) {
+      try (var node = new NewNode(directories.get(index))) {
+        if (entities.isPresent()) {
+          entities.get().addPeers(index, node);
+        }
+        for (var group : plainGroups.entrySet()) {
+          addPlainPeers(index, node, group.getValue(), group.getKey(), progress);
+        }
+      }
+    }
+  }
+
+  private void addPlainPeers(
+      int index, NewNode node, NewNode.Group group, String file, LongConsumer progress) {
+    var all = plan.peers().get(group.name());
+    for (var peer : targets.size() == 1 ? all : List.of(all.get(index))) {
+      node.addPeer(
+          group,
+          peer,
+          snapshot ->
+              backup.readChunks(
+                  file, snapshot.andThen(chunk -> progress.accept(chunk.length / all.size()))));
+    }
+  }
+
+  private static void publish(List<Path> staged, List<Path> written) throws IOException {
+    for (var directory : staged) {
+      for (var entry : NewDirectory.entriesOf(directory)) {
+        written.add(Files.move(entry, directory.resolveSibling(entry.getFileName())));
+      }
+      DataDirectory.sync(directory.getParent());
+    }
+    for (var directory : staged) {
+      Files.delete(directory);
+      DataDirectory.sync(directory.getParent());
+    }
+  }
+}

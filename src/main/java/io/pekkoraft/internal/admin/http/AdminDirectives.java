@@ -1,0 +1,45 @@
+package io.pekkoraft.internal.admin.http;
+
+import java.util.Optional;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.apache.pekko.http.javadsl.model.HttpRequest;
+import org.apache.pekko.http.javadsl.server.AllDirectives;
+import org.apache.pekko.http.javadsl.server.Route;
+
+/**
+ * Directives for a route that serves admin requests. The route itself checks the admin token, so it
+ * is protected under every path that it is mounted at.
+ */
+public abstract class AdminDirectives extends AllDirectives {
+  protected AdminDirectives() {}
+
+  /**
+   * Accepts POST. If {@code pekko-raft.http} has an admin token, a request without this token gets
+   * status 401. The route must be bound by {@link RaftHttp}: any other server doesn't know the
+   * token, and answers each request to this route with status 500.
+   */
+  protected final Route adminPost(Supplier<Route> inner) {
+    return guardedPost(AdminGuard::refusal, inner);
+  }
+
+  /**
+   * Like {@link #adminPost}, for a request that returns the application's data and changes nothing.
+   * A read-only server also serves it.
+   */
+  protected final Route adminRead(Supplier<Route> inner) {
+    return guardedPost(AdminGuard::refusalToRead, inner);
+  }
+
+  private Route guardedPost(
+      Function<HttpRequest, Optional<Problem>> refusal, Supplier<Route> inner) {
+    return post(
+        () ->
+            extractRequest(
+                request ->
+                    refusal
+                        .apply(request)
+                        .map(problem -> complete(problem.response()))
+                        .orElseGet(inner)));
+  }
+}

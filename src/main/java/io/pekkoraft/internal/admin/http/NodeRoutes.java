@@ -1,0 +1,105 @@
+package io.pekkoraft.internal.admin.http;
+
+import io.pekkoraft.internal.admin.status.ClusterMonitor;
+import io.pekkoraft.internal.admin.status.ClusterStatus;
+import io.pekkoraft.sharding.javadsl.RaftSharding;
+import java.util.Set;
+import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.annotation.InternalApi;
+import org.apache.pekko.http.javadsl.model.HttpRequest;
+import org.apache.pekko.http.javadsl.model.HttpResponse;
+import org.apache.pekko.http.javadsl.model.StatusCodes;
+import org.apache.pekko.http.javadsl.model.headers.RawHeader;
+import org.apache.pekko.http.javadsl.server.AllDirectives;
+import org.apache.pekko.http.javadsl.server.PathMatchers;
+import org.apache.pekko.http.javadsl.server.Route;
+
+/**
+ * The routes for everything on a node. Each request finds the groups and entities anew, so they may
+ * start after the server. Applications use {@code RaftManagement}.
+ */
+@InternalApi
+public final class NodeRoutes extends AllDirectives {
+  /** The maximum size of a request body. */
+  public static final long MAX_BODY_BYTES = JsonBody.MAX_BYTES;
+
+  /** The first segments of the paths that belong to these routes. */
+  private static final Set<String> ROOTS =
+      Set.of("raft", "console", "dashboard", "health", "metrics");
+
+  private final ActorSystem<?> system;
+  private final ClusterMonitor monitor;
+
+  private NodeRoutes(ActorSystem<?> system) {
+    this.system = system;
+    this.monitor = ClusterMonitor.get(system);
+  }
+
+  /**
+   * Creates the routes, which any server may bind.
+   *
+   * @param pages the web pages, and the routes of their data
+   * @param readOnly whether to refuse all changes
+   */
+  public static Route of(ActorSystem<?> system, Route pages, boolean readOnly) {
+    return new NodeRoutes(system).route(pages, readOnly);
+  }
+
+  private Route route(Route pages, boolean readOnly) {
+    var routes =
+        concat(
+            path(PathMatchers.segment("raft").slash("cluster"), this::cluster),
+            RaftRoutes.ofAllGroups(system),
+            BackupRoute.of(system),
+            pages,
+            new MonitoringRoute(system).route(),
+            pathPrefixTest(PathMatchers.segment("raft").slash("placement"), this::entities),
+            pathPrefixTest(PathMatchers.segment("raft").slash("entities"), this::entities));
+    var guard =
+        AdminGuard.onOtherServer(HttpSettings.tokenOf(system.settings().config()), readOnly);
+    var guarded =
+        RaftHttp.withErrorsAndBodyLimit(
+            new CrossOriginGuard().around(guard.around(routes)), MAX_BODY_BYTES);
+    return extractRequest(
+        request ->
+            extractUnmatchedPath(
+                path -> {
+                  if (!ROOTS.contains(path.replaceFirst("^/", "").split("/", -1)[0])) {
+                    return reject();
+                  }
+                  return AdminGuard.guards(request) && !readOnly ? routes : guarded;
+                }));
+  }
+
+  private Route cluster() {
+    return get(
+        () ->
+            extractRequest(
+                request ->
+                    completeWithFuture(
+                        monitor.status().thenApply(status -> response(status, request)))));
+  }
+
+  private HttpResponse response(ClusterStatus status, HttpRequest request) {
+    var json = ClusterJson.of(status).put("entities", hasEntities());
+    json.set("access", AdminGuard.access(request));
+    return RaftJson.ok(json).addHeader(RawHeader.create("Cache-Control", "no-store"));
+  }
+
+  private boolean hasEntities() {
+    return !monitor.placedGroups().isEmpty();
+  }
+
+  /** A request must not start the entity groups in an application that has none. */
+  private Route entities() {
+    if (!hasEntities()) {
+      return complete(
+          Problem.of(
+                  StatusCodes.NOT_FOUND,
+                  "This node has started neither entities nor the replicated journal.")
+              .response());
+    }
+    var sharding = RaftSharding.get(system);
+    return concat(PlacementRoute.of(sharding), EntitiesRoute.of(sharding));
+  }
+}

@@ -1,0 +1,27 @@
+package io.pekkoraft.internal.admin.http;
+
+import org.apache.pekko.http.javadsl.model.StatusCode;
+
+/**
+ * Thrown by a route to end a request with a {@link Problem}. A server that {@link RaftHttp} has
+ * started sends the problem as the response.
+ */
+public final class ProblemException extends RuntimeException {
+  private static final long serialVersionUID = 1L;
+
+  private final transient Problem problem;
+
+  public ProblemException(Problem problem) {
+    // No stack trace is captured, because the exception only becomes a response.
+    super(problem.detail(), null, false, false);
+    this.problem = problem;
+  }
+
+  public ProblemException(StatusCode status, String detail) {
+    this(Problem.of(status, detail));
+  }
+
+  public Problem problem() {
+    return problem;
+  }
+}

@@ -1,0 +1,122 @@
+package io.pekkoraft.internal.admin.status;
+
+import io.pekkoraft.internal.admin.status.ClusterStatus.Disk;
+import io.pekkoraft.internal.common.util.ExtensionKey;
+import io.pekkoraft.internal.common.util.RaftDispatchers;
+import io.pekkoraft.internal.group.EntityTraffic;
+import io.pekkoraft.internal.group.LocalPeerStatus;
+import io.pekkoraft.internal.transport.node.RaftNode;
+import io.pekkoraft.sharding.PlacementStatus;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Supplier;
+import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.actor.typed.Extension;
+import org.apache.pekko.annotation.InternalApi;
+import org.apache.pekko.pattern.StatusReply;
+
+/** Collects the {@link ClusterStatus}, on any node. Thread-safe. */
+public final class ClusterMonitor implements Extension {
+  private static final ExtensionKey<ClusterMonitor> ID = new ExtensionKey<>(ClusterMonitor::new);
+  private static final Duration MAX_STATUS_AGE = Duration.ofSeconds(1);
+  private static final Duration MAX_DISK_AGE = Duration.ofSeconds(5);
+
+  private final ActorSystem<?> system;
+  private final Cached<ClusterStatus> status;
+  private final Cached<Optional<Disk>> disk;
+  private final TrafficWindow traffic = new TrafficWindow();
+  private volatile Optional<Placed> placed = Optional.empty();
+
+  /**
+   * The groups whose members the placement chooses.
+   *
+   * @param placement empty without a cluster, and while this node knows no placement
+   */
+  @InternalApi
+  public record Placed(
+      List<String> groups,
+      int replicas,
+      Supplier<Optional<CompletionStage<PlacementStatus>>> placement) {}
+
+  private ClusterMonitor(ActorSystem<?> system) {
+    this.system = system;
+    this.status = new Cached<>(MAX_STATUS_AGE, this::collect);
+    this.disk =
+        new Cached<>(
+            MAX_DISK_AGE,
+            () ->
+                CompletableFuture.supplyAsync(
+                    () -> DiskUsage.of(system), RaftDispatchers.blocking(system)));
+    sampleTraffic();
+    system
+        .scheduler()
+        .scheduleWithFixedDelay(
+            TrafficWindow.SAMPLE_INTERVAL,
+            TrafficWindow.SAMPLE_INTERVAL,
+            this::sampleTraffic,
+            RaftDispatchers.clients(system));
+    serveOtherNodes();
+  }
+
+  /** Returns the monitor of an actor system. It starts no groups. */
+  public static ClusterMonitor get(ActorSystem<?> system) {
+    return ID.apply(system);
+  }
+
+  /**
+   * Asks all peers and nodes. It needs no quorum and wakes no quiescent group. A peer or node that
+   * does not answer within 2 s counts as down. Calls within one second share their result.
+   */
+  public CompletionStage<ClusterStatus> status() {
+    return status.get();
+  }
+
+  /** The names of the groups in the {@link #status}, without asking them. */
+  public List<String> groupNames() {
+    var names = new ArrayList<>(placedGroups());
+    var others = LocalPeerStatus.groups(system);
+    names.forEach(others::remove);
+    names.addAll(others);
+    return names;
+  }
+
+  /** The entity groups and the placement group; empty until they have started on this node. */
+  public List<String> placedGroups() {
+    return placed.map(Placed::groups).orElse(List.of());
+  }
+
+  @InternalApi
+  public void include(Placed groups) {
+    placed = Optional.of(groups);
+    serveOtherNodes();
+  }
+
+  private CompletionStage<ClusterStatus> collect() {
+    serveOtherNodes();
+    return new StatusCollector(system, placed, this::usage).collect(groupNames());
+  }
+
+  /** The transport may start after this extension, so this method is called repeatedly. */
+  private void serveOtherNodes() {
+    RaftNode.find(system)
+        .ifPresent(
+            node ->
+                node.serve(
+                    StatusCollector.SERVICE,
+                    (request, timeout) ->
+                        Optional.of(usage().thenApply(own -> StatusReply.success(own.encode())))));
+  }
+
+  private CompletionStage<NodeUsage> usage() {
+    var recent = traffic.recent(System.nanoTime(), EntityTraffic.get(system).snapshot());
+    return disk.get().thenApply(own -> new NodeUsage(own, recent));
+  }
+
+  private void sampleTraffic() {
+    traffic.sample(System.nanoTime(), EntityTraffic.get(system).snapshot());
+  }
+}

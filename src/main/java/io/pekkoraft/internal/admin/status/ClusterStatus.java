@@ -1,0 +1,215 @@
+package io.pekkoraft.internal.admin.status;
+
+import io.pekkoraft.backup.BackupInfo;
+import io.pekkoraft.sharding.PlacementStatus;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * The status of a cluster, as one node sees it. A node or a peer that this node can't reach counts
+ * as down. New versions may add record components.
+ *
+ * @param self the name of the node that has collected the status
+ * @param nodes sorted by name
+ * @param groups the entity groups, the placement group, and the groups with a peer on this node
+ * @param moves the replicas that are being moved
+ * @param paused whether moving replicas and leaders is paused
+ * @param traffic of the nodes that answer, sorted by type
+ * @param lastBackup as returned by {@code Backups.last}
+ */
+public record ClusterStatus(
+    Instant time,
+    String self,
+    List<Node> nodes,
+    List<Group> groups,
+    List<PlacementStatus.Move> moves,
+    boolean paused,
+    List<Traffic> traffic,
+    Optional<BackupInfo> lastBackup) {
+
+  public ClusterStatus {
+    nodes = List.copyOf(nodes);
+    groups = List.copyOf(groups);
+    moves = List.copyOf(moves);
+    traffic = List.copyOf(traffic);
+  }
+
+  /** Whether the cluster serves all its data, and keeps all copies of it. */
+  public enum Condition {
+    HEALTHY,
+    /** All groups have a leader, but a node or a replica is missing, or a disk is full. */
+    DEGRADED,
+    /** A group serves no requests, or no group has started. */
+    UNAVAILABLE
+  }
+
+  /** Whether a group serves requests, and has all its replicas. */
+  public enum GroupState {
+    HEALTHY,
+    /** The group serves requests, but has fewer healthy replicas than it should have. */
+    UNDER_REPLICATED,
+    /** The group has no leader with a quorum. A group is in this state during an election. */
+    UNAVAILABLE
+  }
+
+  /**
+   * A node with replicas.
+   *
+   * @param name {@code pekko-raft.event-store.node-name}; without entities, the id of the node's
+   *     peer
+   * @param replicas the number of its replicas, in all {@link #groups}
+   * @param leaders the number of these replicas that lead their groups
+   * @param disk empty if the node has not reported it, or keeps its data in memory
+   */
+  public record Node(
+      String name,
+      PlacementStatus.State state,
+      Optional<String> zone,
+      int replicas,
+      int leaders,
+      Optional<Disk> disk) {
+
+    /** Whether the node does not answer, although the cluster still counts on it. */
+    public boolean isDown() {
+      return state == PlacementStatus.State.AWAY
+          || state == PlacementStatus.State.LOST && replicas > 0;
+    }
+  }
+
+  /**
+   * The disk of a node's data directory.
+   *
+   * @param dataBytes the size of the files in the data directory
+   * @param full whether the groups with a voter on this node refuse writes for lack of space
+   */
+  public record Disk(long dataBytes, long freeBytes, long totalBytes, boolean full) {}
+
+  /**
+   * A Raft group.
+   *
+   * @param placed whether the placement chooses its members, as it does for entity groups
+   * @param wantedReplicas the number of voters that it should have
+   * @param replicas its voters
+   */
+  public record Group(
+      String name, GroupState state, boolean placed, int wantedReplicas, List<Replica> replicas) {
+
+    public Group {
+      replicas = List.copyOf(replicas);
+    }
+
+    public int healthyReplicas() {
+      return (int) replicas.stream().filter(replica -> replica.problem().isEmpty()).count();
+    }
+  }
+
+  /**
+   * A voter of a group.
+   *
+   * @param node the name of its node
+   * @param problem why it is not a current copy of the group's data, such as {@code does not
+   *     answer}; empty if it is healthy
+   */
+  public record Replica(String peer, String node, boolean leader, Optional<String> problem) {}
+
+  /**
+   * The traffic of an entity type in the last 10 s.
+   *
+   * @param perSecond the commands of {@code RaftEntity}s, or the writes of persistent actors
+   * @param failuresPerSecond those of them that have failed
+   * @param median the latency; empty without traffic
+   */
+  public record Traffic(
+      String type,
+      double perSecond,
+      double failuresPerSecond,
+      Optional<Duration> median,
+      Optional<Duration> p99) {}
+
+  public List<Group> unavailableGroups() {
+    return groupsIn(GroupState.UNAVAILABLE);
+  }
+
+  public List<Group> underReplicatedGroups() {
+    return groupsIn(GroupState.UNDER_REPLICATED);
+  }
+
+  private List<Group> groupsIn(GroupState state) {
+    return groups.stream().filter(group -> group.state() == state).toList();
+  }
+
+  /** The nodes that are {@linkplain Node#isDown down}. */
+  public List<Node> downNodes() {
+    return nodes.stream().filter(Node::isDown).toList();
+  }
+
+  private List<Node> fullNodes() {
+    return nodes.stream().filter(node -> node.disk().filter(Disk::full).isPresent()).toList();
+  }
+
+  public Condition condition() {
+    if (groups.isEmpty() || !unavailableGroups().isEmpty()) {
+      return Condition.UNAVAILABLE;
+    }
+    return problems().isEmpty() ? Condition.HEALTHY : Condition.DEGRADED;
+  }
+
+  /** What is wrong, as sentences, with causes before their effects; empty if nothing is. */
+  public List<String> problems() {
+    var problems = new ArrayList<String>();
+    if (groups.isEmpty()) {
+      problems.add("No group has started on this node yet.");
+    }
+    var down = downNodes();
+    if (!down.isEmpty()) {
+      problems.add(share(down.size(), nodes.size(), "node") + " down: " + names(down) + ".");
+    }
+    if (!unavailableGroups().isEmpty()) {
+      problems.add(share(unavailableGroups().size(), groups.size(), "group") + " unavailable.");
+    }
+    if (!fullNodes().isEmpty()) {
+      problems.add("Writes are refused, because a disk is full: " + names(fullNodes()) + ".");
+    }
+    if (!underReplicatedGroups().isEmpty()) {
+      problems.add(
+          share(underReplicatedGroups().size(), groups.size(), "group") + " under-replicated.");
+    }
+    return problems;
+  }
+
+  /** The {@link #problems} in one line, or a sentence that says that there are none. */
+  public String summary() {
+    return problems().isEmpty()
+        ? "All groups are available and fully replicated."
+        : String.join(" ", problems());
+  }
+
+  /**
+   * How many more nodes may fail, whichever they are, before a group loses its quorum. It is 0 if a
+   * group has none.
+   */
+  public int toleratedFailures() {
+    return groups.stream().mapToInt(ClusterStatus::toleratedFailures).min().orElse(0);
+  }
+
+  private static int toleratedFailures(Group group) {
+    var healthyNodes =
+        group.replicas().stream()
+            .filter(replica -> replica.problem().isEmpty())
+            .map(Replica::node)
+            .distinct()
+            .count();
+    return (int) Math.max(0, healthyNodes - (group.replicas().size() / 2 + 1));
+  }
+
+  private static String share(int some, int all, String noun) {
+    return some + " of " + all + " " + noun + (all == 1 ? "" : "s") + (some == 1 ? " is" : " are");
+  }
+
+  private static String names(List<Node> nodes) {
+    return String.join(", ", nodes.stream().map(Node::name).toList());
+  }
+}

@@ -1,0 +1,224 @@
+package io.pekkoraft.internal.admin.status;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import io.pekkoraft.PeerId;
+import io.pekkoraft.RaftStatus;
+import io.pekkoraft.backup.javadsl.Backups;
+import io.pekkoraft.internal.admin.status.ClusterMonitor.Placed;
+import io.pekkoraft.internal.admin.status.ClusterStatus.Group;
+import io.pekkoraft.internal.admin.status.ClusterStatus.Node;
+import io.pekkoraft.internal.admin.status.ClusterStatus.Replica;
+import io.pekkoraft.internal.common.util.RaftDispatchers;
+import io.pekkoraft.internal.group.GroupPeers;
+import io.pekkoraft.internal.transport.node.RaftNode;
+import io.pekkoraft.sharding.PlacementStatus;
+import io.pekkoraft.sharding.PlacementStatus.DataDir;
+import io.pekkoraft.sharding.PlacementStatus.State;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import org.apache.pekko.actor.Address;
+import org.apache.pekko.actor.typed.ActorSystem;
+
+/** Asks the placement, all peers and all nodes once, and combines their answers. */
+final class StatusCollector {
+  static final String SERVICE = "raft-usage";
+  private static final Duration TIMEOUT = Duration.ofSeconds(2);
+
+  private final ActorSystem<?> system;
+  private final Optional<RaftNode> transport;
+  private final Optional<Placed> placed;
+  private final Set<String> placedGroups;
+  private final Supplier<CompletionStage<NodeUsage>> ownUsage;
+  private final Address self;
+
+  private final List<CompletableFuture<?>> requests = new ArrayList<>();
+  private final List<Asked> asked = new ArrayList<>();
+  private final Map<Address, NodeUsage> usages = new ConcurrentHashMap<>();
+
+  /** The nodes by name. Filled after all answers have arrived. */
+  private final Map<String, Location> locations = new TreeMap<>();
+
+  private final Map<Address, String> names = new HashMap<>();
+
+  private record Asked(String group, List<PeerId> peers, Map<PeerId, RaftStatus> answers) {}
+
+  /**
+   * @param address empty if no process of the node is known
+   */
+  private record Location(Optional<Address> address, Optional<DataDir> dataDir) {}
+
+  StatusCollector(
+      ActorSystem<?> system,
+      Optional<Placed> placed,
+      Supplier<CompletionStage<NodeUsage>> ownUsage) {
+    this.system = system;
+    this.transport = RaftNode.find(system);
+    this.placed = placed;
+    this.placedGroups = Set.copyOf(placed.map(Placed::groups).orElse(List.of()));
+    this.ownUsage = ownUsage;
+    this.self = transport.map(RaftNode::address).orElse(system.address());
+  }
+
+  /** Call it once. */
+  CompletionStage<ClusterStatus> collect(List<String> groups) {
+    groups.forEach(this::askPeers);
+    askNodes();
+    var placement =
+        placed
+            .flatMap(it -> it.placement().get())
+            .map(it -> it.thenApply(Optional::of).toCompletableFuture())
+            .orElse(completedFuture(Optional.empty()));
+    return CompletableFuture.allOf(requests.toArray(CompletableFuture<?>[]::new))
+        .exceptionally(noAnswer -> null)
+        .completeOnTimeout(null, TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
+        .thenCombineAsync(
+            placement, (done, known) -> combine(known), RaftDispatchers.clients(system));
+  }
+
+  private void askPeers(String name) {
+    var group = new GroupPeers(system, name, new TreeSet<>());
+    var request = new Asked(name, group.all(), new ConcurrentHashMap<>());
+    asked.add(request);
+    for (var peer : request.peers()) {
+      if (addressOf(name, peer).filter(this::isReachable).isPresent()) {
+        requests.add(
+            group
+                .status(peer, TIMEOUT)
+                .thenAccept(answer -> answer.ifPresent(it -> request.answers().put(peer, it)))
+                .toCompletableFuture());
+      }
+    }
+  }
+
+  private void askNodes() {
+    requests.add(ownUsage.get().thenAccept(own -> usages.put(self, own)).toCompletableFuture());
+    asked.stream()
+        .flatMap(it -> it.peers().stream().flatMap(peer -> addressOf(it.group(), peer).stream()))
+        .distinct()
+        .filter(node -> !node.equals(self) && isReachable(node))
+        .forEach(
+            node ->
+                requests.add(
+                    transport
+                        .orElseThrow()
+                        .call(node, SERVICE, new byte[0], TIMEOUT)
+                        .thenAccept(
+                            reply -> usages.put(node, NodeUsage.decode(reply.getValue())))));
+  }
+
+  /** Empty for a peer of another node whose address is unknown. */
+  private Optional<Address> addressOf(String group, PeerId peer) {
+    return transport
+        .filter(node -> !node.peersOf(group).isEmpty())
+        .map(node -> node.nodeOf(group, peer))
+        .orElse(Optional.of(self));
+  }
+
+  private boolean isReachable(Address node) {
+    return node.equals(self) || transport.orElseThrow().uidOf(node).isPresent();
+  }
+
+  private ClusterStatus combine(Optional<PlacementStatus> placement) {
+    var dataDirs = new HashMap<String, DataDir>();
+    placement.ifPresent(
+        known -> known.dataDirs().forEach(dataDir -> dataDirs.put(dataDir.peer(), dataDir)));
+    // A node that has lost its disk has two data directories. The one that it uses now describes
+    // it.
+    dataDirs.values().stream()
+        .sorted(Comparator.comparing(DataDir::state).reversed())
+        .forEach(this::locate);
+    var groups = asked.stream().map(request -> group(request, dataDirs)).toList();
+    var replicas = groups.stream().flatMap(group -> group.replicas().stream()).toList();
+    var ownName = names.getOrDefault(self, configuredName());
+    return new ClusterStatus(
+        Instant.now(),
+        ownName,
+        locations.entrySet().stream()
+            .map(it -> node(it.getKey(), it.getValue(), replicas))
+            .toList(),
+        groups,
+        placement.map(PlacementStatus::moves).orElse(List.of()),
+        placement.filter(PlacementStatus::paused).isPresent(),
+        TrafficWindow.sum(usages.values().stream().map(NodeUsage::traffic).toList()),
+        Backups.get(system).last());
+  }
+
+  private void locate(DataDir dataDir) {
+    var address = addressOf(placed.orElseThrow().groups().get(0), PeerId.of(dataDir.peer()));
+    address.ifPresent(known -> names.put(known, dataDir.node()));
+    locations.put(dataDir.node(), new Location(address, Optional.of(dataDir)));
+  }
+
+  private Group group(Asked request, Map<String, DataDir> dataDirs) {
+    var isPlaced = placedGroups.contains(request.group());
+    return GroupRules.group(
+        request.group(),
+        request.peers(),
+        Map.copyOf(request.answers()),
+        isPlaced ? OptionalInt.of(placed.orElseThrow().replicas()) : OptionalInt.empty(),
+        peer ->
+            isPlaced && dataDirs.containsKey(peer.value())
+                ? dataDirs.get(peer.value()).node()
+                : nameOfNode(request.group(), peer));
+  }
+
+  /** Names a node without a data directory after its peer, unless it is the only node. */
+  private String nameOfNode(String group, PeerId peer) {
+    var address = addressOf(group, peer);
+    var name =
+        address
+            .map(
+                known ->
+                    names.computeIfAbsent(
+                        known,
+                        unnamed ->
+                            transport.filter(node -> !node.peersOf(group).isEmpty()).isPresent()
+                                ? peer.value()
+                                : configuredName()))
+            .orElse(peer.value());
+    locations.putIfAbsent(name, new Location(address, Optional.empty()));
+    return name;
+  }
+
+  private String configuredName() {
+    var name = system.settings().config().getString("pekko-raft.event-store.node-name");
+    return name.isEmpty()
+        ? self.getHost().map(host -> host + ":" + self.getPort().orElseThrow()).orElse("local")
+        : name;
+  }
+
+  private Node node(String name, Location location, List<Replica> allReplicas) {
+    var replicas = allReplicas.stream().filter(replica -> replica.node().equals(name)).toList();
+    var isUp = location.address().filter(this::isReachable).isPresent();
+    // The placement learns a moment later than the transport that a node is down.
+    var state =
+        location
+            .dataDir()
+            .map(DataDir::state)
+            .filter(it -> isUp || it != State.UP && it != State.DRAINING)
+            .orElse(isUp ? State.UP : State.AWAY);
+    return new Node(
+        name,
+        state,
+        location.dataDir().flatMap(DataDir::zone),
+        replicas.size(),
+        (int) replicas.stream().filter(Replica::leader).count(),
+        location.address().map(usages::get).flatMap(NodeUsage::disk));
+  }
+}

@@ -1,0 +1,77 @@
+package io.pekkoraft.internal.common.files;
+
+import java.io.File;
+import java.io.IOException;
+import java.nio.channels.FileChannel;
+import java.nio.file.FileAlreadyExistsException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.FileAttribute;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.function.Function;
+
+/** Creates and syncs the directories in which the library stores its data. */
+public final class DataDirectory {
+  /** The subdirectory in which a restore prepares the content of a data directory. */
+  public static final String UNFINISHED_RESTORE = "unfinished-restore";
+
+  private static final boolean WINDOWS = File.separatorChar == '\\';
+
+  private DataDirectory() {}
+
+  /**
+   * Creates the directory and its missing parents and {@linkplain #sync syncs} their directory
+   * entries. On a file system with POSIX permissions, new directories get mode 0700. An existing
+   * directory keeps its mode.
+   *
+   * @throws IOException if a directory cannot be created or synced, for example because a file has
+   *     its name
+   */
+  public static void create(Path directory) throws IOException {
+    var absolute = directory.toAbsolutePath();
+    var parent = absolute.getParent();
+    if (Files.isDirectory(absolute) || parent == null) {
+      return;
+    }
+    create(parent);
+    try {
+      Files.createDirectory(absolute, ownerOnly(absolute));
+    } catch (FileAlreadyExistsException e) {
+      if (!Files.isDirectory(absolute)) {
+        throw e;
+      }
+      // Another thread or process has created the directory since the check above.
+    }
+    sync(parent);
+  }
+
+  /** Throws an exception if a restore is writing to the directory, or was interrupted there. */
+  public static void requireNoRestore(String directory, Function<String, RuntimeException> error) {
+    if (Files.exists(Path.of(directory, UNFINISHED_RESTORE))) {
+      throw error.apply(
+          "A restore into ["
+              + directory
+              + "] is running or was interrupted. Wait for it, or empty all its data directories"
+              + " and repeat it.");
+    }
+  }
+
+  private static FileAttribute<?>[] ownerOnly(Path path) {
+    return path.getFileSystem().supportedFileAttributeViews().contains("posix")
+        ? new FileAttribute<?>[] {
+          PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------"))
+        }
+        : new FileAttribute<?>[0];
+  }
+
+  /** Syncs a directory, so that its entries survive a power failure. Does nothing on Windows. */
+  public static void sync(Path directory) throws IOException {
+    if (WINDOWS) {
+      return; // Java can't open directories on Windows.
+    }
+    try (var channel = FileChannel.open(directory, StandardOpenOption.READ)) {
+      channel.force(true);
+    }
+  }
+}

@@ -1,0 +1,170 @@
+package io.pekkoraft.internal.common.util;
+
+import java.time.Duration;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.Executor;
+import java.util.concurrent.ForkJoinPool;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicReference;
+import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.actor.typed.DispatcherSelector;
+import org.apache.pekko.actor.typed.Extension;
+import org.jspecify.annotations.Nullable;
+import scala.concurrent.ExecutionContextExecutor;
+
+/**
+ * Runs callbacks of the application on a dispatcher. One task of the dispatcher runs many
+ * callbacks. A separate task for each callback would cost more than most callbacks do.
+ *
+ * <p>A callback may block: when the callbacks queued behind it have waited for {@link #MAX_WAIT},
+ * an additional task runs them. After the actor system has terminated, callbacks run in the common
+ * pool, because dispatchers and timers have ended.
+ */
+final class CallbackExecutor implements ExecutionContextExecutor, Extension {
+  private static final ExtensionKey<CallbackExecutor> ID =
+      new ExtensionKey<>(system -> new CallbackExecutor(system, "pekko-raft.client-dispatcher"));
+
+  private static final Duration MAX_WAIT = Duration.ofMillis(10);
+
+  private final ActorSystem<?> system;
+  private final DispatcherSelector selector;
+  private final Queue<Runnable> callbacks = new ConcurrentLinkedQueue<>();
+
+  /** The most recently started task; null once that task has emptied the queue. */
+  private final AtomicReference<@Nullable Task> current = new AtomicReference<>();
+
+  private final AtomicBoolean isCheckScheduled = new AtomicBoolean();
+
+  private volatile Executor afterTermination = ForkJoinPool.commonPool();
+  private volatile boolean hasTerminated;
+
+  /**
+   * Whether callbacks that were queued when the backlog check was scheduled are still waiting. If
+   * so, the check starts an additional task.
+   */
+  private volatile boolean hasBacklog;
+
+  CallbackExecutor(ActorSystem<?> system, String dispatcherId) {
+    this.selector = DispatcherSelector.fromConfig(dispatcherId);
+    this.system = system;
+    system.getWhenTerminated().thenRun(this::terminated);
+  }
+
+  /** The executor for the callbacks of clients. */
+  static CallbackExecutor get(ActorSystem<?> system) {
+    return ID.apply(system);
+  }
+
+  private ExecutionContextExecutor dispatcher() {
+    return system.dispatchers().lookup(selector);
+  }
+
+  /**
+   * Sets the executor that runs callbacks after the actor system has terminated. Simulations use
+   * this method, because they have only one thread.
+   */
+  void useAfterTermination(Executor executor) {
+    afterTermination = executor;
+  }
+
+  private void terminated() {
+    // Set the flag first: if the loop misses a concurrent callback, execute() sees the flag.
+    hasTerminated = true;
+    drainAfterTermination();
+  }
+
+  private void drainAfterTermination() {
+    for (var next = callbacks.poll(); next != null; next = callbacks.poll()) {
+      afterTermination.execute(next);
+    }
+  }
+
+  @Override
+  public void execute(Runnable callback) {
+    callbacks.add(callback);
+    if (hasTerminated) {
+      drainAfterTermination();
+    } else if (!startTaskIfIdle()
+        && !isCheckScheduled.get()
+        && isCheckScheduled.compareAndSet(false, true)) {
+      beginBacklogCheck();
+    }
+  }
+
+  /** Starts a task unless one is running, and returns whether it has done so. */
+  private boolean startTaskIfIdle() {
+    if (current.get() != null) {
+      return false;
+    }
+    var task = new Task();
+    var isStarted = current.compareAndSet(null, task);
+    if (isStarted) {
+      dispatcher().execute(task);
+    }
+    return isStarted;
+  }
+
+  private final class Task implements Runnable {
+    private volatile boolean hasStarted;
+
+    @Override
+    public void run() {
+      hasStarted = true;
+      for (var next = callbacks.poll(); next != null; next = callbacks.poll()) {
+        CallbackExecutor.this.run(next);
+      }
+      // A concurrent execute() may have seen this task as running, and so started no new task.
+      if (current.compareAndSet(this, null) && !callbacks.isEmpty()) {
+        startTaskIfIdle();
+      }
+    }
+  }
+
+  private void run(Runnable callback) {
+    try {
+      callback.run();
+    } catch (RuntimeException | LinkageError | StackOverflowError | AssertionError e) {
+      reportFailure(e);
+    }
+  }
+
+  private void beginBacklogCheck() {
+    hasBacklog = true;
+    // This marker runs once all callbacks that are queued now have been taken from the queue.
+    callbacks.add(() -> hasBacklog = false);
+    scheduleBacklogCheck();
+  }
+
+  private void scheduleBacklogCheck() {
+    try {
+      system.scheduler().scheduleOnce(MAX_WAIT, this::checkBacklog, RaftDispatchers.timers(system));
+    } catch (IllegalStateException e) {
+      // The actor system is terminating; terminated() runs the remaining callbacks.
+    }
+  }
+
+  private void checkBacklog() {
+    if (hasBacklog) {
+      var currentTask = current.get();
+      // If that task has not started, no thread is free, and more tasks would only pile up.
+      if (currentTask == null || currentTask.hasStarted) {
+        var task = new Task();
+        current.set(task);
+        dispatcher().execute(task);
+      }
+      scheduleBacklogCheck();
+    } else {
+      isCheckScheduled.set(false);
+      // A concurrent execute() may have seen this check as scheduled, and so scheduled no new one.
+      if (!callbacks.isEmpty() && isCheckScheduled.compareAndSet(false, true)) {
+        beginBacklogCheck();
+      }
+    }
+  }
+
+  @Override
+  public void reportFailure(Throwable cause) {
+    dispatcher().reportFailure(cause);
+  }
+}

@@ -1,0 +1,57 @@
+package io.pekkoraft.internal.common.util;
+
+import java.util.List;
+
+/**
+ * The dependencies that only some features need. An application that uses such a feature has to add
+ * the dependency itself.
+ */
+public enum OptionalDependency {
+  CLUSTER_TYPED(
+      "org.apache.pekko:pekko-cluster-typed_2.13", "org.apache.pekko.cluster.typed.Cluster"),
+  MICROMETER("io.micrometer:micrometer-core", "io.micrometer.core.instrument.MeterRegistry"),
+  NETTY(
+      "io.netty:netty-handler 4.2",
+      "io.netty.handler.ssl.SslHandler",
+      "io.netty.channel.MultiThreadIoEventLoopGroup"),
+  PEKKO_HTTP("org.apache.pekko:pekko-http_2.13", "org.apache.pekko.http.javadsl.Http"),
+  PEKKO_PKI("org.apache.pekko:pekko-pki_2.13", "org.apache.pekko.pki.pem.PEMDecoder"),
+  PERSISTENCE_TYPED(
+      "org.apache.pekko:pekko-persistence-typed_2.13",
+      "org.apache.pekko.persistence.typed.javadsl.Effect"),
+  PROMETHEUS(
+      "io.micrometer:micrometer-registry-prometheus",
+      "io.micrometer.prometheusmetrics.PrometheusMeterRegistry"),
+  ROCKSDB("org.rocksdb:rocksdbjni 11.8", "org.rocksdb.RocksDB");
+
+  private final String artifact;
+  private final List<String> classNames;
+
+  /**
+   * @param artifact the Maven group id and artifact id of the dependency, and its version if that
+   *     matters
+   * @param classNames classes that can be loaded only if the dependency and its transitive
+   *     dependencies are present
+   */
+  OptionalDependency(String artifact, String... classNames) {
+    this.artifact = artifact;
+    this.classNames = List.of(classNames);
+  }
+
+  /**
+   * Checks that the application has this dependency.
+   *
+   * @param features the plural subject of the error message, such as {@code Metrics}
+   * @throws IllegalStateException if the dependency is missing; the message names it
+   */
+  public void requireFor(String features) {
+    try {
+      for (var className : classNames) {
+        Class.forName(className, false, OptionalDependency.class.getClassLoader());
+      }
+    } catch (ClassNotFoundException e) {
+      throw new IllegalStateException(
+          features + " need " + artifact + ". Add it to the dependencies of the application.", e);
+    }
+  }
+}

@@ -1,0 +1,65 @@
+package io.pekkoraft.internal.common.util;
+
+import java.util.concurrent.Executor;
+import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.actor.typed.DispatcherSelector;
+import scala.concurrent.ExecutionContextExecutor;
+
+/**
+ * The dispatchers that the library uses. They are separate from the default dispatcher, so that an
+ * application that blocks the default dispatcher does not stall any group.
+ */
+public final class RaftDispatchers {
+  public static final String PEERS_ID = "pekko-raft.dispatcher";
+
+  /** For peers, and for other actors and callbacks that must not block. */
+  public static final DispatcherSelector PEERS = DispatcherSelector.fromConfig(PEERS_ID);
+
+  /** For tasks that block briefly. The pool is bounded, so they must not wait for each other. */
+  public static final DispatcherSelector BLOCKING =
+      DispatcherSelector.fromConfig("pekko-raft.blocking-dispatcher");
+
+  /** For snapshots, which may occupy all threads of their pool for minutes. */
+  public static final DispatcherSelector SNAPSHOTS =
+      DispatcherSelector.fromConfig("pekko-raft.snapshot-dispatcher");
+
+  /**
+   * For the entity region, which runs serializers of the application and must not delay peers.
+   * Pekko runs its shard regions on the same dispatcher.
+   */
+  public static final DispatcherSelector REGION =
+      DispatcherSelector.fromConfig("pekko.actor.internal-dispatcher");
+
+  private RaftDispatchers() {}
+
+  public static ExecutionContextExecutor peers(ActorSystem<?> system) {
+    return system.dispatchers().lookup(PEERS);
+  }
+
+  public static ExecutionContextExecutor blocking(ActorSystem<?> system) {
+    return system.dispatchers().lookup(BLOCKING);
+  }
+
+  /** The executor for callbacks of the application, which may block. */
+  public static ExecutionContextExecutor clients(ActorSystem<?> system) {
+    return CallbackExecutor.get(system);
+  }
+
+  /**
+   * The executor for timeouts and health checks, which must work while peers and callbacks are
+   * blocked. It is the dispatcher of Pekko's own actors.
+   */
+  public static ExecutionContextExecutor timers(ActorSystem<?> system) {
+    return system
+        .dispatchers()
+        .lookup(DispatcherSelector.fromConfig("pekko.actor.internal-dispatcher"));
+  }
+
+  /**
+   * A new executor for the code of entities, which may block. It uses one thread, and further ones
+   * while tasks have to wait.
+   */
+  public static Executor newEntityExecutor(ActorSystem<?> system) {
+    return new CallbackExecutor(system, "pekko-raft.entity-dispatcher");
+  }
+}

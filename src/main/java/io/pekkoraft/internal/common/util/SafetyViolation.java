@@ -1,0 +1,13 @@
+package io.pekkoraft.internal.common.util;
+
+/**
+ * Thrown when a guarantee of Raft is violated, for example by two leaders in one term. The peer
+ * must not continue, because that could spread a wrong state.
+ */
+public final class SafetyViolation extends IllegalStateException {
+  private static final long serialVersionUID = 1L;
+
+  public SafetyViolation(String message) {
+    super(message);
+  }
+}

@@ -1,7 +1,0 @@
-/**
- * Computes a 64-bit digest of a state. Peers compare their digests to detect state divergence, as
- * CockroachDB's consistency checker does.
- *
- * <p>May depend on {@code internal.pekko}, Jackson and Pekko Serialization.
- */
-package io.pekkoraft.internal.digest;

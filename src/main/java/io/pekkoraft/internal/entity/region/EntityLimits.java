@@ -1,0 +1,71 @@
+package io.pekkoraft.internal.entity.region;
+
+import io.pekkoraft.RaftException.Overloaded;
+import io.pekkoraft.sharding.ShardingSettings;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicInteger;
+
+/** The limits that the entities of all groups on a node share. Thread-safe. */
+public final class EntityLimits {
+  /** The default of {@code pekko.cluster.sharding.buffer-size}. */
+  private static final int MAX_COMMANDS = 100_000;
+
+  private final ShardingSettings settings;
+  private final long heapBytes;
+  private final AtomicInteger commands = new AtomicInteger();
+  private final Set<Object> ledGroups = ConcurrentHashMap.newKeySet();
+
+  /**
+   * @param heapBytes the memory for loaded entities
+   */
+  public EntityLimits(ShardingSettings settings, long heapBytes) {
+    this.settings = settings;
+    this.heapBytes = heapBytes;
+  }
+
+  Duration passivateIdleAfter() {
+    return settings.passivateIdleAfter();
+  }
+
+  /** The groups that this node leads have equal shares of the memory. */
+  long heapBytesPerGroup() {
+    return heapBytes / Math.max(1, ledGroups.size());
+  }
+
+  void leadershipGained(Object group) {
+    ledGroups.add(group);
+  }
+
+  void leadershipLost(Object group) {
+    ledGroups.remove(group);
+  }
+
+  /**
+   * Counts a command until {@link #release}, or returns its refusal.
+   *
+   * @param waiting the number of commands that already wait for the entity
+   */
+  Optional<Overloaded> admit(String persistenceId, int waiting) {
+    if (waiting >= settings.maxWaiting()) {
+      return refusal(waiting, "entity " + persistenceId + " (pekko-raft.sharding.max-waiting)");
+    }
+    if (commands.get() >= Math.max(MAX_COMMANDS, settings.maxWaiting())) {
+      return refusal(commands.get(), "the entities on the node of " + persistenceId);
+    }
+    commands.incrementAndGet();
+    return Optional.empty();
+  }
+
+  void release() {
+    commands.decrementAndGet();
+  }
+
+  private static Optional<Overloaded> refusal(int waiting, String awaited) {
+    return Optional.of(
+        new Overloaded(
+            waiting + " commands already wait for " + awaited + ". Send the command again later."));
+  }
+}

@@ -1,0 +1,152 @@
+package io.pekkoraft.internal.entity.region;
+
+import io.pekkoraft.PeerId;
+import io.pekkoraft.RaftException.NotLeader;
+import io.pekkoraft.RaftException.OutcomeUnknown;
+import io.pekkoraft.internal.common.util.Ask;
+import io.pekkoraft.internal.common.util.Causes;
+import io.pekkoraft.internal.common.util.Slices;
+import io.pekkoraft.internal.eventstore.EventGroup;
+import io.pekkoraft.internal.eventstore.EventRequest;
+import io.pekkoraft.internal.eventstore.SequenceConflict;
+import io.pekkoraft.internal.eventstore.client.EventClient;
+import io.pekkoraft.internal.eventstore.client.EventTransport;
+import io.pekkoraft.internal.eventstore.client.GroupRequests;
+import io.pekkoraft.internal.eventstore.client.RequestFormat;
+import io.pekkoraft.internal.eventstore.writer.ActorHost;
+import io.pekkoraft.internal.placement.Placement;
+import io.pekkoraft.internal.transport.node.RaftNode;
+import io.pekkoraft.internal.transport.request.NodeService;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeoutException;
+import java.util.function.BiConsumer;
+import java.util.stream.IntStream;
+import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.pattern.StatusReply;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Connects the clients of the event store to its writers. A request for a peer on this node goes
+ * straight to the local writer; any other travels as a request to this service on the peer's node.
+ */
+final class EventRouter implements EventClient, EventTransport, NodeService {
+  private static final String SERVICE = "raft-events";
+
+  /** {@link GroupRequests} ends each request in time, unless the actor system terminates. */
+  private static final Duration TIMEOUT_MARGIN = Duration.ofSeconds(5);
+
+  private final Ask ask;
+  private final Placement placement;
+  private final List<EventGroup> writers;
+  private final List<GroupRequests> groups;
+  private final Optional<RaftNode> node;
+  private volatile boolean isPlaced;
+  private volatile @Nullable Throwable refusal;
+
+  EventRouter(ActorSystem<?> system, Placement placement, List<EventGroup> writers) {
+    this.ask = Ask.in(system);
+    this.placement = placement;
+    this.writers = writers;
+    var host = new ActorHost(system, "raft-event-client", System::currentTimeMillis);
+    this.groups =
+        IntStream.range(0, writers.size())
+            .mapToObj(group -> new GroupRequests(group, this, host, ask::nanoTime))
+            .toList();
+    this.node =
+        Placement.isClusterNode(system) ? Optional.of(RaftNode.get(system)) : Optional.empty();
+    node.ifPresent(own -> own.serve(SERVICE, this));
+    placement.placed().thenRun(() -> isPlaced = true);
+    placement.refused().thenAccept(reason -> refusal = reason);
+  }
+
+  @Override
+  public int groupCount() {
+    return groups.size();
+  }
+
+  @Override
+  public <R> CompletionStage<R> ask(EventRequest<R> request, Duration timeout) {
+    if (refusal != null) {
+      return CompletableFuture.failedStage(refusal);
+    }
+    var result = new CompletableFuture<R>();
+    groups
+        .get(groupOf(request))
+        .ask(request, timeout, within(timeout.plus(TIMEOUT_MARGIN), Ask.completing(result)));
+    return result;
+  }
+
+  @Override
+  public List<PeerId> peers(int group) {
+    return isPlaced ? placement.peers(group) : List.of();
+  }
+
+  @Override
+  public <R> void send(
+      PeerId peer,
+      EventRequest<R> request,
+      Duration timeout,
+      BiConsumer<@Nullable R, @Nullable Throwable> callback) {
+    var address = placement.nodeOf(peer);
+    if (address.equals(node.map(RaftNode::address))) {
+      writers.get(groupOf(request)).submit(request, within(timeout, callback));
+    } else if (address.flatMap(node.orElseThrow()::uidOf).isEmpty()) {
+      callback.accept(
+          null, new NotLeader("The node of peer " + peer + " is not reachable.", Optional.empty()));
+    } else {
+      CompletableFuture.completedStage(request)
+          .thenApply(RequestFormat::writeRequest)
+          .thenCompose(
+              content -> node.orElseThrow().call(address.orElseThrow(), SERVICE, content, timeout))
+          .thenApply(reply -> RequestFormat.readResult(request, reply.getValue()))
+          .whenComplete(unknownAtTimeout(callback));
+    }
+  }
+
+  @Override
+  public Optional<CompletionStage<StatusReply<byte[]>>> call(byte[] content, Duration timeout) {
+    // Until then, this node may be configured for another number of groups than the cluster has.
+    return isPlaced ? Optional.of(serve(RequestFormat.readRequest(content))) : Optional.empty();
+  }
+
+  private <R> CompletionStage<StatusReply<byte[]>> serve(EventRequest<R> request) {
+    var reply = new CompletableFuture<StatusReply<byte[]>>();
+    writers
+        .get(groupOf(request))
+        .submit(
+            request,
+            (result, failure) -> {
+              if (failure == null) {
+                reply.complete(StatusReply.success(RequestFormat.writeResult(request, result)));
+              } else if (failure instanceof SequenceConflict conflict) {
+                reply.complete(StatusReply.success(RequestFormat.writeConflict(conflict)));
+              } else {
+                reply.complete(StatusReply.error(failure));
+              }
+            });
+    return reply;
+  }
+
+  private int groupOf(EventRequest<?> request) {
+    return Slices.groupOfSlice(request.slice(), writers.size());
+  }
+
+  private <R> BiConsumer<@Nullable R, @Nullable Throwable> within(
+      Duration timeout, BiConsumer<@Nullable R, @Nullable Throwable> callback) {
+    return ask.expect(timeout, Runnable::run, unknownAtTimeout(callback));
+  }
+
+  private static <R> BiConsumer<@Nullable R, @Nullable Throwable> unknownAtTimeout(
+      BiConsumer<@Nullable R, @Nullable Throwable> callback) {
+    return (result, failure) -> {
+      var cause = Causes.unwrapped(failure);
+      callback.accept(
+          result,
+          cause instanceof TimeoutException ? new OutcomeUnknown(cause.getMessage()) : cause);
+    };
+  }
+}

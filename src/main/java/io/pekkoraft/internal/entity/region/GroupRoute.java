@@ -1,0 +1,210 @@
+package io.pekkoraft.internal.entity.region;
+
+import io.pekkoraft.PeerId;
+import io.pekkoraft.RaftEvent.RoleChanged;
+import io.pekkoraft.RaftStatus;
+import io.pekkoraft.internal.common.util.MessageBatcher;
+import io.pekkoraft.internal.group.client.LeaderCache;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
+import java.util.Optional;
+import java.util.Set;
+import org.apache.pekko.actor.typed.ActorRef;
+
+/**
+ * The routing state that an {@link EntityRegion} keeps for one group: the group's leader, the open
+ * {@link CommandStream}s, and the entities whose new commands must wait so that they don't overtake
+ * earlier ones. Not thread-safe.
+ */
+final class GroupRoute {
+  private static final int MAX_ACCEPTED_STREAMS = 1000;
+
+  private final int number;
+
+  /** The actor that handles the group's commands while this node leads the group. */
+  private final ActorRef<GroupProcessor.Message> processor;
+
+  private final MessageBatcher<CommandDelivery> deliveries;
+
+  /** Tracks which peer leads the group. */
+  private final LeaderCache leaderCache;
+
+  /** The last change of role or leader that this node's peer has reported. */
+  private Optional<RoleChanged> lastRoleChange = Optional.empty();
+
+  /** The stream of commands to the leader, if it is open or being opened. */
+  private Optional<Long> streamId = Optional.empty();
+
+  /** The latest streams that other nodes have opened since this node began to lead the group. */
+  private final Set<Long> acceptedStreams = new LinkedHashSet<>();
+
+  private boolean isWaitingForCapacity;
+
+  /**
+   * The number of {@code LeadershipLost} messages that the processor has not answered with {@code
+   * CommandsReturned} yet.
+   */
+  private int unfinishedLeaderChanges;
+
+  /** The entities whose commands from before the leader change are not all answered. */
+  private final Set<String> busyEntities = new HashSet<>();
+
+  /**
+   * @param number the number of the group, starting with 0
+   */
+  GroupRoute(int number, ActorRef<GroupProcessor.Message> processor, LeaderCache leaderCache) {
+    this.number = number;
+    this.processor = processor;
+    this.deliveries =
+        new MessageBatcher<>(batch -> processor.tell(new GroupProcessor.Deliver(batch)));
+    this.leaderCache = leaderCache;
+  }
+
+  int number() {
+    return number;
+  }
+
+  // Messages to the processor.
+
+  void deliver(CommandDelivery delivery) {
+    deliveries.tell(delivery);
+  }
+
+  /** Sends a message that neither overtakes commands nor is overtaken by them. */
+  void tellProcessor(GroupProcessor.Message message) {
+    processor.tell(message);
+    deliveries.endBatch();
+  }
+
+  // The leader.
+
+  /**
+   * Records a change of the leader.
+   *
+   * @param roleChange the role and leader that this node's peer reports; empty if the peer has
+   *     failed
+   */
+  void leaderChanged(Optional<RoleChanged> roleChange, long nowNanos) {
+    lastRoleChange = roleChange;
+    streamId = Optional.empty(); // The stream led to the previous leader.
+    leaderCache().leaderChanged(reportedLeader(), nowNanos);
+  }
+
+  boolean isLedHere() {
+    return lastRoleChange.filter(last -> last.role() == RaftStatus.Role.LEADER).isPresent();
+  }
+
+  /**
+   * Whether an event of a peer on this node is irrelevant, because another peer on this node leads.
+   * Without a cluster, a node runs all peers of a group.
+   *
+   * @param roleChange empty if the peer has failed
+   */
+  boolean ignores(PeerId peer, Optional<RoleChanged> roleChange) {
+    if (!isLedHere() || lastRoleChange.get().peer().equals(peer)) {
+      return false;
+    }
+    return roleChange
+        .filter(next -> next.role() == RaftStatus.Role.LEADER)
+        .filter(next -> next.term().compareTo(lastRoleChange.get().term()) > 0)
+        .isEmpty();
+  }
+
+  boolean hasLeader() {
+    return isLedHere() || leaderCache().known().isPresent();
+  }
+
+  Optional<PeerId> reportedLeader() {
+    return lastRoleChange.flatMap(RoleChanged::leader);
+  }
+
+  LeaderCache leaderCache() {
+    return leaderCache;
+  }
+
+  // Commands to another node.
+
+  /**
+   * The stream for the next command.
+   *
+   * @param newId the id of the stream if the command has to open one
+   */
+  CommandStream streamFor(long newId) {
+    return leaderCache().known().isPresent()
+        ? new CommandStream(streamId.orElseThrow(), false)
+        : new CommandStream(newId, true);
+  }
+
+  void streamOpened(long id) {
+    streamId = Optional.of(id);
+  }
+
+  void streamRefused() {
+    streamId = Optional.empty();
+  }
+
+  /** Whether commands to the current leader use this stream. */
+  boolean isCurrent(long id) {
+    return streamId.equals(Optional.of(id));
+  }
+
+  /** Whether commands wait for capacity in the send queue to the leader. */
+  boolean isWaitingForCapacity() {
+    return isWaitingForCapacity;
+  }
+
+  void setWaitingForCapacity(boolean isWaiting) {
+    isWaitingForCapacity = isWaiting;
+  }
+
+  // Commands from other nodes.
+
+  /**
+   * Returns whether a command from another node belongs to an open stream. If the command is the
+   * first of its stream, the stream is opened.
+   */
+  boolean admit(CommandStream stream) {
+    if (stream.isFirstCommand()
+        && acceptedStreams.add(stream.id())
+        && acceptedStreams.size() > MAX_ACCEPTED_STREAMS) {
+      // The next command of the oldest stream is refused, and its sender opens another stream.
+      acceptedStreams.remove(acceptedStreams.iterator().next());
+    }
+    return acceptedStreams.contains(stream.id());
+  }
+
+  // Commands that were left in the processor when this node lost the leadership.
+
+  void leadershipLost() {
+    acceptedStreams.clear();
+    unfinishedLeaderChanges++;
+  }
+
+  /**
+   * Records that the processor has returned its waiting commands to the regions that sent them.
+   *
+   * @param busy the entities whose commands are not all answered
+   */
+  void commandsReturned(Set<String> busy) {
+    unfinishedLeaderChanges = Math.max(0, unfinishedLeaderChanges - 1);
+    busyEntities.clear();
+    busyEntities.addAll(busy);
+  }
+
+  /**
+   * Whether this node has lost the leadership, and the processor has not returned its waiting
+   * commands yet.
+   */
+  boolean isChangingLeader() {
+    return unfinishedLeaderChanges > 0;
+  }
+
+  /** Whether the entity still has unanswered commands from before the leader change. */
+  boolean isBusy(String persistenceId) {
+    return busyEntities.contains(persistenceId);
+  }
+
+  void released(String persistenceId) {
+    busyEntities.remove(persistenceId);
+  }
+}

@@ -1,0 +1,49 @@
+package io.pekkoraft.internal.entity.region;
+
+import io.pekkoraft.internal.placement.ClusterPlacement;
+import io.pekkoraft.internal.placement.Placement;
+import io.pekkoraft.internal.placement.cluster.PekkoCluster;
+import java.time.Duration;
+import org.apache.pekko.actor.AbstractExtensionId;
+import org.apache.pekko.actor.ExtendedActorSystem;
+import org.apache.pekko.actor.Extension;
+import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.actor.typed.javadsl.Adapter;
+
+/**
+ * Keeps a restarted first seed node from forming a second Pekko Cluster before the application has
+ * started the entity groups. {@code pekko-raft-cluster.conf} loads this extension with the actor
+ * system. It acts only if the node has saved a placement table.
+ */
+public final class RejoinExtension extends AbstractExtensionId<Extension> {
+  /**
+   * The placement forms the cluster instead of the first seed node. So if the application waits for
+   * the cluster before it starts the groups, they start by themselves after this time.
+   */
+  private static final Duration START_GROUPS_AFTER = Duration.ofSeconds(10);
+
+  @Override
+  public Extension createExtension(ExtendedActorSystem classic) {
+    var system = Adapter.toTyped(classic);
+    if (Placement.isClusterNode(system) && ClusterPlacement.hasSavedTable(system)) {
+      var cluster = PekkoCluster.of(system, "");
+      var seeds = cluster.seedNodes();
+      if (seeds.indexOf(system.address()) == 0) {
+        cluster.join(seeds.subList(1, seeds.size()));
+      }
+      system
+          .scheduler()
+          .scheduleOnce(
+              START_GROUPS_AFTER,
+              () -> startGroupsUnlessJoined(system, cluster),
+              classic.dispatchers().lookup("pekko.actor.default-blocking-io-dispatcher"));
+    }
+    return new Extension() {};
+  }
+
+  private static void startGroupsUnlessJoined(ActorSystem<?> system, PekkoCluster cluster) {
+    if (cluster.members().isEmpty() && !cluster.isStopping()) {
+      EntityGroups.get(system);
+    }
+  }
+}

@@ -1,6 +1,0 @@
-package io.pekkoraft.internal.events;
-
-import java.util.Optional;
-
-/** The newest selected snapshot of a persistence id, and the first page of the events after it. */
-public record Loaded(Optional<SnapshotRecord> snapshot, EventPage page) {}

@@ -1,0 +1,27 @@
+package io.pekkoraft.internal.eventstore;
+
+import java.util.Optional;
+import java.util.Set;
+
+/**
+ * An event of a persistence id.
+ *
+ * @param sequenceNr at least 1
+ * @param timestamp in milliseconds since 1970. In a request, 0 stands for the time of the write
+ * @param writer identifies the incarnation of the entity that has persisted the event
+ * @param adapterManifest the manifest of the event adapter; empty if there is none
+ */
+public record EventRecord(
+    long sequenceNr,
+    long timestamp,
+    String writer,
+    Payload payload,
+    String adapterManifest,
+    Optional<Payload> metadata,
+    Set<String> tags) {
+
+  public EventRecord withTimestamp(long newTimestamp) {
+    return new EventRecord(
+        sequenceNr, newTimestamp, writer, payload, adapterManifest, metadata, tags);
+  }
+}

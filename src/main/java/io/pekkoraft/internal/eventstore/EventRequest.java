@@ -1,0 +1,212 @@
+package io.pekkoraft.internal.eventstore;
+
+import io.pekkoraft.internal.common.util.Slices;
+import java.util.List;
+import java.util.Optional;
+import org.apache.pekko.Done;
+
+/**
+ * A request to the event store.
+ *
+ * @param <R> the type of the result
+ */
+public sealed interface EventRequest<R> {
+  /** The slice whose group serves the request. */
+  int slice();
+
+  /** Whether the writer may hold the request: see {@link Fetch}. */
+  default boolean waits() {
+    return false;
+  }
+
+  default EventRequest<R> withoutWaiting() {
+    return this;
+  }
+
+  /** A request that concerns one persistence id. */
+  sealed interface IdRequest<R> extends EventRequest<R> {
+    String persistenceId();
+
+    @Override
+    default int slice() {
+      return Slices.sliceOf(persistenceId());
+    }
+  }
+
+  /** A request that adds data. It is refused while the disk is nearly full. */
+  sealed interface Insertion extends IdRequest<Done> {
+    /** The size of the payloads, in bytes. */
+    long payloadBytes();
+  }
+
+  /**
+   * Stores all of the events or none. Together they must fit into one Raft command.
+   *
+   * @param expectedSequenceNr the highest sequence number that the id must have, or {@link #ANY}
+   * @param events at least one, with ascending sequence numbers above the highest; gaps are allowed
+   */
+  record Append(String persistenceId, long expectedSequenceNr, List<EventRecord> events)
+      implements Insertion {
+    /**
+     * Accepts any highest number below that of the first event. Such a request may be repeated: it
+     * also succeeds if the same writer has already stored its events.
+     */
+    public static final long ANY = -1;
+
+    public Append {
+      if (events.isEmpty()) {
+        throw new IllegalArgumentException("events must not be empty");
+      }
+      var previous = 0L;
+      for (var event : events) {
+        if (event.sequenceNr() <= previous) {
+          throw new IllegalArgumentException(
+              "Sequence numbers must ascend, but "
+                  + event.sequenceNr()
+                  + " follows "
+                  + previous
+                  + ".");
+        }
+        previous = event.sequenceNr();
+      }
+    }
+
+    @Override
+    public long payloadBytes() {
+      var bytes = 0L;
+      for (var event : events) {
+        bytes += event.payload().bytes().size();
+      }
+      return bytes;
+    }
+  }
+
+  /** Succeeds if {@code sequenceNr} is still the highest, so that a state in memory is current. */
+  record Confirm(String persistenceId, long sequenceNr) implements IdRequest<Done> {}
+
+  /** Reads the highest sequence number and the revision. */
+  record Describe(String persistenceId) implements IdRequest<IdSummary> {}
+
+  /**
+   * Reads what a recovery begins with. The result is committed, but may be outdated: only the
+   * following write or {@link Confirm} proves it current.
+   *
+   * @param maxSnapshotBytes a snapshot above this size, which counts in pieces of 32 KiB, is
+   *     refused as too large without being read
+   */
+  record Load(String persistenceId, SnapshotCriteria criteria, long maxSnapshotBytes)
+      implements IdRequest<Loaded> {
+    public Load(String persistenceId, SnapshotCriteria criteria) {
+      this(persistenceId, criteria, Long.MAX_VALUE);
+    }
+
+    public Load(String persistenceId) {
+      this(persistenceId, SnapshotCriteria.ALL);
+    }
+  }
+
+  /** Reads a page of at most {@code max} events. Both bounds are inclusive. */
+  record Replay(String persistenceId, long fromSequenceNr, long toSequenceNr, long max)
+      implements IdRequest<EventPage> {}
+
+  /** Reads the newest selected snapshot. */
+  record LoadSnapshot(String persistenceId, SnapshotCriteria criteria)
+      implements IdRequest<Optional<SnapshotRecord>> {}
+
+  /**
+   * Stores a snapshot, which may be larger than a Raft command. It replaces a snapshot with the
+   * same sequence number.
+   */
+  record SaveSnapshot(String persistenceId, SnapshotRecord snapshot) implements Insertion {
+    @Override
+    public long payloadBytes() {
+      return snapshot.payload().bytes().size();
+    }
+  }
+
+  /** Deletes the selected snapshots. If it fails, it may have deleted some of them. */
+  record DeleteSnapshots(String persistenceId, SnapshotCriteria criteria)
+      implements IdRequest<Done> {}
+
+  /** Deletes the events up to and including a number. The highest sequence number stays. */
+  record DeleteEvents(String persistenceId, long toSequenceNr) implements IdRequest<Done> {}
+
+  /**
+   * Deletes events, snapshots and durable state atomically, and leaves a tombstone. The deletion of
+   * an entity that exists uses up a sequence number, so that a writer with the old state in memory
+   * gets a {@link SequenceConflict}. The result is the new highest sequence number.
+   */
+  record DeleteEntity(String persistenceId, long expectedSequenceNr) implements IdRequest<Long> {}
+
+  /**
+   * Deletes an entity and also its tombstone, so that its sequence numbers begin at 1 again. The
+   * result is false if keys are left, and the request has to be repeated.
+   */
+  record Purge(String persistenceId) implements IdRequest<Boolean> {}
+
+  /** Removes keys that a large deletion has left. The writer submits this request by itself. */
+  record Sweep(String persistenceId) implements IdRequest<Done> {}
+
+  /** Reads the durable state. */
+  record LoadState(String persistenceId) implements IdRequest<Optional<StateRecord>> {}
+
+  /**
+   * Stores a durable state, which may be larger than a Raft command. Its revision must follow the
+   * stored one, if there is one. The request may be repeated.
+   */
+  record SaveState(String persistenceId, StateRecord state) implements Insertion {
+    @Override
+    public long payloadBytes() {
+      return state.payload().map(payload -> payload.bytes().size()).orElse(0);
+    }
+  }
+
+  /** Replaces the durable state by a tombstone, by the rules of {@link SaveState}. */
+  record DeleteState(String persistenceId, long revision, long writeId)
+      implements IdRequest<Done> {}
+
+  /**
+   * Lists persistence ids, tombstones included, ordered by slice and then by their UTF-8 bytes.
+   *
+   * @param slice the first slice
+   * @param lastSlice the last slice, in the same group
+   * @param prefix of the ids, such as {@code "Account|"}; empty for all ids
+   * @param after in the first slice, only the ids after this one are listed; empty for all
+   * @param limit a result with fewer ids is the last
+   */
+  record ListIds(int slice, int lastSlice, String prefix, String after, int limit)
+      implements EventRequest<List<IdSummary>> {}
+
+  /**
+   * Lists the entity types that have entities, sorted by name.
+   *
+   * @param slice the first slice
+   * @param lastSlice the last slice, in the same group
+   */
+  record ListTypes(int slice, int lastSlice) implements EventRequest<List<String>> {
+    public static final int MAX_TYPES = 1000;
+  }
+
+  /**
+   * Reads a page of a feed. Both bounds are inclusive offsets.
+   *
+   * @param slice any slice of the group
+   * @param seen the request fails with a {@link SequenceConflict} unless the group has assigned
+   *     this position
+   * @param waits whether the writer holds the request for a while if there is no entry yet. Such a
+   *     read returns committed entries, but is not linearizable, so that it does not wake the group
+   */
+  record Fetch(int slice, Feed feed, FeedPosition seen, long from, long to, boolean waits)
+      implements EventRequest<FeedPage> {
+    @Override
+    public Fetch withoutWaiting() {
+      return new Fetch(slice, feed, seen, from, to, false);
+    }
+
+    /** The request for the next page. */
+    public Fetch after(FeedPage page) {
+      return new Fetch(
+          slice, feed, page.readTo(), Math.max(from, page.readTo().offset() + 1), to, waits);
+    }
+  }
+}

@@ -1,0 +1,49 @@
+package io.pekkoraft.internal.eventstore;
+
+import io.pekkoraft.internal.common.util.Slices;
+import java.util.Objects;
+
+/**
+ * What a query reads: the entries of one kind and name, within a range of slices. In each group,
+ * they are ordered by their offsets.
+ *
+ * @param name the entity type, tag or persistence id; empty for {@link Kind#IDS}
+ * @param maxSlice inclusive
+ */
+public record Feed(Kind kind, String name, int minSlice, int maxSlice) {
+  /** The ordinals are part of requests and of stored offsets. */
+  public enum Kind {
+    EVENTS_BY_TYPE,
+    EVENTS_BY_TAG,
+    STATES_BY_TYPE,
+    STATES_BY_TAG,
+    IDS,
+    /** Its offsets are sequence numbers. */
+    EVENTS_BY_ID
+  }
+
+  public Feed {
+    Objects.requireNonNull(name, "The entity type, tag or persistence id must not be null");
+    if (minSlice < 0 || minSlice > maxSlice || maxSlice >= Slices.COUNT) {
+      throw new IllegalArgumentException(
+          "Slices must be a range within 0 to 1023, but were "
+              + minSlice
+              + " to "
+              + maxSlice
+              + ".");
+    }
+  }
+
+  /** A feed over all slices. */
+  public Feed(Kind kind, String name) {
+    this(kind, name, 0, Slices.COUNT - 1);
+  }
+
+  public boolean contains(int slice) {
+    return minSlice <= slice && slice <= maxSlice;
+  }
+
+  public boolean isOfStates() {
+    return kind == Kind.STATES_BY_TYPE || kind == Kind.STATES_BY_TAG;
+  }
+}

@@ -1,0 +1,6 @@
+package io.pekkoraft.internal.eventstore;
+
+import java.util.Optional;
+
+/** The newest selected snapshot of a persistence id, and the first page of the events after it. */
+public record Loaded(Optional<SnapshotRecord> snapshot, EventPage page) {}

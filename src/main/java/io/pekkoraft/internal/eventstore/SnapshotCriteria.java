@@ -1,0 +1,12 @@
+package io.pekkoraft.internal.eventstore;
+
+/** Selects snapshots, like Pekko's {@code SnapshotSelectionCriteria}. All bounds are inclusive. */
+public record SnapshotCriteria(
+    long minSequenceNr, long maxSequenceNr, long minTimestamp, long maxTimestamp) {
+  public static final SnapshotCriteria ALL = upTo(Long.MAX_VALUE);
+  public static final SnapshotCriteria NONE = upTo(-1);
+
+  public static SnapshotCriteria upTo(long maxSequenceNr) {
+    return new SnapshotCriteria(0, maxSequenceNr, 0, Long.MAX_VALUE);
+  }
+}

@@ -1,0 +1,27 @@
+package io.pekkoraft.internal.eventstore.client;
+
+import io.pekkoraft.PeerId;
+import io.pekkoraft.RaftException.OutcomeUnknown;
+import io.pekkoraft.internal.eventstore.EventGroup;
+import io.pekkoraft.internal.eventstore.EventRequest;
+import java.time.Duration;
+import java.util.List;
+import java.util.function.BiConsumer;
+import org.jspecify.annotations.Nullable;
+
+/** Reaches the writers of the groups. Thread-safe. */
+public interface EventTransport {
+  /** The peers of a group; empty while they are unknown. */
+  List<PeerId> peers(int group);
+
+  /**
+   * Submits a request to the writer on the node of a peer, once.
+   *
+   * @param callback as for {@link EventGroup#submit}; a timeout is an {@link OutcomeUnknown}
+   */
+  <R> void send(
+      PeerId peer,
+      EventRequest<R> request,
+      Duration timeout,
+      BiConsumer<@Nullable R, @Nullable Throwable> callback);
+}

@@ -1,0 +1,261 @@
+package io.pekkoraft.internal.eventstore.replica;
+
+import static io.pekkoraft.internal.eventstore.replica.StoredReplica.CATALOG;
+
+import io.pekkoraft.GroupId;
+import io.pekkoraft.internal.eventstore.rocksdb.StorageEngine;
+import java.io.IOException;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.Executor;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+
+/**
+ * Writes the batches of all replicas to the key-value store, from its opening to its first failed
+ * write. A failure loses the unflushed batches, so the peers then restart with a new instance.
+ *
+ * <p>A thread that needs the queued batches writes them itself, and does not wait for the writer
+ * thread. The same code therefore runs on the one thread of the simulator. The monitor of this
+ * object orders the writes; peers never take it.
+ */
+final class Database {
+  private final Supplier<StorageEngine> opener;
+  private final Executor writer;
+  private final BiConsumer<Database, StoreException> onFailure;
+  private final BatchQueue queue;
+  private final SpaceReclaimer reclaimer;
+  private final Object flushLock = new Object();
+  private final Object copyLock = new Object();
+  private final Map<String, StoredReplica> catalog = new TreeMap<>();
+  private int lastRange = StoredReplica.NONE.range();
+  private volatile StorageEngine opened;
+  private volatile Optional<StoreException> failure = Optional.empty();
+
+  /** The number of writes so far. */
+  private volatile long writes;
+
+  /** The number of writes that are durable. Guarded by {@code flushLock}. */
+  private long flushedWrites;
+
+  Database(
+      Supplier<StorageEngine> opener,
+      NodeStore.Environment environment,
+      BiConsumer<Database, StoreException> onFailure) {
+    this.opener = opener;
+    this.writer = environment.writer();
+    this.onFailure = onFailure;
+    this.queue = new BatchQueue(environment.maxQueuedBytes());
+    this.reclaimer = new SpaceReclaimer(environment.spareBytes());
+  }
+
+  BatchQueue queue() {
+    return queue;
+  }
+
+  boolean hasFailed() {
+    return failure.isPresent();
+  }
+
+  /** Runs an operation on the store, which is opened if necessary. Any failure is final. */
+  private <T> T call(Function<StorageEngine, T> operation) {
+    if (failure.isPresent()) {
+      throw new StoreException(failure.get().getMessage(), failure.get());
+    }
+    try {
+      return operation.apply(opened == null ? open() : opened);
+    } catch (RuntimeException | Error e) {
+      var cause =
+          new StoreException(
+              e instanceof StorageEngine.Failure ? e.getMessage() : "The event store failed: " + e,
+              e);
+      failure = Optional.of(cause);
+      onFailure.accept(this, cause);
+      throw cause;
+    }
+  }
+
+  private void run(Consumer<StorageEngine> operation) {
+    call(
+        store -> {
+          operation.accept(store);
+          return store;
+        });
+  }
+
+  private synchronized StorageEngine open() {
+    if (opened == null) {
+      var store = opener.get();
+      catalog.putAll(StoredReplica.listAll(store));
+      var used = new TreeSet<>(List.of(CATALOG, lastRange));
+      catalog.values().forEach(replica -> used.add(replica.range()));
+      lastRange = used.last();
+      for (var range : store.ranges()) {
+        lastRange = Math.max(lastRange, range);
+        if (!used.contains(range)) {
+          drop(store, range); // A crash has interrupted a copy or an erasure.
+        }
+      }
+      reclaimer.opened(lastRange);
+      opened = store;
+    }
+    return opened;
+  }
+
+  StorageEngine.View view() {
+    return call(StorageEngine::view);
+  }
+
+  /** Queues a batch. Does not block. */
+  void enqueue(BatchQueue.Queued batch) {
+    if (queue.add(batch)) {
+      writer.execute(
+          () -> {
+            try {
+              writeQueued();
+            } catch (StoreException e) {
+              onFailure.accept(this, e);
+            }
+          });
+    }
+  }
+
+  /** Writes the queued batches of all groups in one step, together with their numbers. */
+  synchronized void writeQueued() {
+    var batches = queue.takeAll();
+    run(
+        store -> {
+          if (!batches.isEmpty()) {
+            store.write(changes -> addAll(batches, changes));
+            writes++;
+            reclaimer.written();
+          }
+        });
+    for (var batch : batches) {
+      var replica = batch.source().replica();
+      replica.stored(stored(replica.name()).lastBatch());
+    }
+  }
+
+  private void addAll(List<BatchQueue.Queued> batches, StorageEngine.Changes changes) {
+    var changed = new TreeSet<String>();
+    for (var batch : batches) {
+      var name = batch.source().replica().name();
+      var stored = stored(name);
+      if (batch.source().isNext(batch.fence(), stored)) {
+        var range = stored.lastBatch() == 0 ? newRange() : stored.range();
+        batch
+            .mutations()
+            .forEach(
+                (key, value) -> changes.put(range, key, value),
+                key -> {
+                  changes.delete(range, key);
+                  reclaimer.deletingIn(range);
+                });
+        catalog.put(name, new StoredReplica(range, batch.source().group(), batch.fence()));
+        changed.add(name);
+      }
+    }
+    changed.forEach(name -> changes.put(CATALOG, StoredReplica.key(name), stored(name).encode()));
+  }
+
+  private StoredReplica stored(String name) {
+    return catalog.getOrDefault(name, StoredReplica.NONE);
+  }
+
+  private synchronized int newRange() {
+    return ++lastRange;
+  }
+
+  /** Makes all queued batches durable. Callers that arrive during a flush share the next one. */
+  void flush() {
+    writeQueued();
+    var needed = writes;
+    synchronized (flushLock) {
+      if (flushedWrites < needed) {
+        var included = writes;
+        run(StorageEngine::flush);
+        flushedWrites = included;
+      }
+    }
+  }
+
+  /**
+   * Loads a copy into a new range, and then switches the replica to that range. Until then, and
+   * after a crash, the replica keeps its data. Copies are loaded one at a time, to limit the load.
+   */
+  void replace(Replica replica, ReplicaCopy.Reader copy) throws IOException {
+    synchronized (copyLock) {
+      var range = call(store -> newRange());
+      try (var loader = call(store -> store.load(range))) {
+        copy.forEach(loader::put);
+        loader.finish();
+      } catch (IOException | RuntimeException e) {
+        run(store -> drop(store, range));
+        throw e;
+      }
+      switchTo(replica, copy.stored().withRange(range));
+    }
+  }
+
+  private synchronized void switchTo(Replica replica, StoredReplica loaded) {
+    var name = replica.name();
+    var before = stored(name);
+    if (before.lastBatch() >= loaded.lastBatch()) {
+      run(store -> drop(store, loaded.range())); // The log has overtaken the copy.
+      return;
+    }
+    run(
+        store -> {
+          store.write(changes -> changes.put(CATALOG, StoredReplica.key(name), loaded.encode()));
+          catalog.put(name, loaded);
+          drop(store, before.range());
+        });
+    replica.stored(loaded.lastBatch());
+  }
+
+  synchronized Fence reassign(String name, GroupId group) {
+    writeQueued();
+    var before = stored(name);
+    if (before.lastBatch() > 0) {
+      var after = new StoredReplica(before.range(), group, before.fence());
+      run(
+          store ->
+              store.write(
+                  changes -> changes.put(CATALOG, StoredReplica.key(name), after.encode())));
+      catalog.put(name, after);
+      writes++;
+    }
+    return before.fence();
+  }
+
+  synchronized void erase(String name) {
+    writeQueued();
+    run(
+        store -> {
+          store.write(changes -> changes.delete(CATALOG, StoredReplica.key(name)));
+          drop(store, stored(name).range());
+          catalog.remove(name);
+        });
+  }
+
+  private synchronized void drop(StorageEngine store, int range) {
+    if (range != StoredReplica.NONE.range()) {
+      store.drop(range);
+      reclaimer.dropped(range);
+    }
+    writes++;
+  }
+
+  void reclaimSpace(LongSupplier nanoTime) {
+    if (opened != null && !hasFailed()) {
+      run(store -> reclaimer.compactDue(store::compact, nanoTime));
+    }
+  }
+}

@@ -1,0 +1,65 @@
+package io.pekkoraft.internal.eventstore.replica;
+
+import io.pekkoraft.GroupId;
+import io.pekkoraft.PeerId;
+import io.pekkoraft.internal.eventstore.rocksdb.RocksEngine;
+import io.pekkoraft.internal.eventstore.rocksdb.StorageEngine;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * Fills the event store of a node that has never run. All data of a replica counts as its first
+ * batch. The methods block, and throw a {@link StorageEngine.Failure} if the disk fails.
+ */
+public final class NewStore implements AutoCloseable {
+  private static final long MEMORY_BYTES = 64 << 20;
+
+  private final StorageEngine store;
+  private final Map<String, List<Integer>> ranges = new HashMap<>();
+  private int lastRange = StoredReplica.NONE.range();
+
+  /**
+   * @param dataDirectory the node's data directory
+   */
+  public NewStore(Path dataDirectory) {
+    this.store = RocksEngine.open(dataDirectory.resolve(StorageEngine.DIRECTORY), MEMORY_BYTES);
+  }
+
+  /** The state that the checkpoint of each new replica of a group must hold. */
+  public static Fence fenceOf(GroupId group) {
+    return new Fence(0, 1, group.value(), List.of());
+  }
+
+  public void addReplica(String group, PeerId peer, GroupId id) {
+    var replica = new StoredReplica(++lastRange, id, fenceOf(id));
+    ranges.computeIfAbsent(group, name -> new ArrayList<>()).add(replica.range());
+    store.write(
+        changes ->
+            changes.put(
+                StoredReplica.CATALOG, StoredReplica.key(group + "/" + peer), replica.encode()));
+  }
+
+  /** Changes each replica of a group that this store has. */
+  public void write(String group, Mutations mutations) {
+    for (int range : ranges.getOrDefault(group, List.of())) {
+      store.write(
+          changes ->
+              mutations.forEach(
+                  (key, value) -> changes.put(range, key, value),
+                  key -> changes.delete(range, key)));
+    }
+  }
+
+  /** Makes all writes durable. */
+  public void flush() {
+    store.flush();
+  }
+
+  @Override
+  public void close() {
+    store.close();
+  }
+}

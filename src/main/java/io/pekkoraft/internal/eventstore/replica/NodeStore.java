@@ -1,0 +1,180 @@
+package io.pekkoraft.internal.eventstore.replica;
+
+import io.pekkoraft.PeerId;
+import io.pekkoraft.internal.common.util.ExtensionKey;
+import io.pekkoraft.internal.eventstore.rocksdb.StorageEngine;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.concurrent.Executor;
+import java.util.function.IntConsumer;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+import org.apache.pekko.actor.setup.Setup;
+import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.actor.typed.Extension;
+
+/** The event store of a node, which all its replicas share. Thread-safe. */
+public final class NodeStore implements Extension, AutoCloseable {
+  private static final ExtensionKey<NodeStore> ID =
+      new ExtensionKey<>(
+          system ->
+              system
+                  .classicSystem()
+                  .settings()
+                  .setup()
+                  .get(Provided.class)
+                  .map(provided -> provided.store.get())
+                  .orElseGet(() -> StoreRuntime.start(system)));
+
+  private final Supplier<StorageEngine> opener;
+  private final Environment environment;
+  private final Map<String, Replica> replicas = new TreeMap<>();
+  private Database database;
+
+  /** Guards the two fields below, and is held during I/O. */
+  private final Object openLock = new Object();
+
+  private Optional<StorageEngine> opened = Optional.empty();
+  private boolean closed;
+
+  /**
+   * The threads and limits of a store.
+   *
+   * @param writer writes the queued batches
+   * @param readers runs reads
+   * @param maxQueuedBytes the size of the queued batches at which peers pause applying
+   * @param spareBytes the free bytes of the disk beyond its reserve; must not block
+   * @param copyThrottle pauses as long as it may take to read so many bytes for a copy
+   */
+  public record Environment(
+      Executor writer,
+      Executor readers,
+      long maxQueuedBytes,
+      LongSupplier spareBytes,
+      IntConsumer copyThrottle) {
+    /** An environment without limits. */
+    public static Environment on(Executor executor) {
+      return new Environment(executor, executor, Long.MAX_VALUE, () -> Long.MAX_VALUE, bytes -> {});
+    }
+  }
+
+  /** Gives an actor system another store than RocksDB, such as that of a simulated disk. */
+  public static final class Provided extends Setup {
+    private final Supplier<NodeStore> store;
+
+    public Provided(Supplier<NodeStore> store) {
+      this.store = store;
+    }
+  }
+
+  /**
+   * @param opener opens the key-value store at its first use, and again after a failure
+   */
+  public NodeStore(Supplier<StorageEngine> opener, Environment environment) {
+    this.opener = opener;
+    this.environment = environment;
+  }
+
+  /**
+   * The store of an actor system. It is closed when the actor system terminates.
+   *
+   * @throws IllegalStateException if the application lacks the dependency on RocksDB
+   * @throws IllegalArgumentException if a setting is invalid
+   */
+  public static NodeStore get(ActorSystem<?> system) {
+    return ID.apply(system);
+  }
+
+  /** The store of an actor system, if it has been used. */
+  public static Optional<NodeStore> ifUsed(ActorSystem<?> system) {
+    return system.hasExtension(ID) ? Optional.of(get(system)) : Optional.empty();
+  }
+
+  /**
+   * Opens the store now, so that errors reach the caller. Blocks.
+   *
+   * @throws StoreException if the store cannot be opened
+   */
+  public void open() {
+    database().writeQueued();
+  }
+
+  /** Whether the disk has less free space than its reserve, so that writes are refused. */
+  public boolean isDiskFull() {
+    return environment.spareBytes().getAsLong() < 0;
+  }
+
+  public ReplicaStore replica(String group, PeerId peer) {
+    return find(group, peer);
+  }
+
+  /**
+   * Fixes the data of a replica after all batches that its peer has applied. Blocks.
+   *
+   * @throws StoreException if the replica does not run on this node, or the disk fails
+   */
+  public ReplicaExport export(String group, PeerId peer) {
+    return find(group, peer).export();
+  }
+
+  private synchronized Replica find(String group, PeerId peer) {
+    return replicas.computeIfAbsent(group + "/" + peer, name -> new Replica(name, environment));
+  }
+
+  synchronized ReplicaBinding attach(String group, PeerId peer) {
+    return find(group, peer).attach(database());
+  }
+
+  /** Durably deletes the data of a replica whose peer has stopped. Blocks. */
+  public void erase(String group, PeerId peer) {
+    var replica = find(group, peer);
+    var current = database();
+    current.erase(replica.name());
+    replica.detach();
+    current.flush();
+  }
+
+  /** Frees the disk space of deleted data if that is due. Blocks. */
+  void reclaimSpace(LongSupplier nanoTime) {
+    database().reclaimSpace(nanoTime);
+  }
+
+  private synchronized Database database() {
+    if (database == null || database.hasFailed()) {
+      database = new Database(this::reopen, environment, this::failed);
+    }
+    return database;
+  }
+
+  private synchronized List<Replica> replicas() {
+    return List.copyOf(replicas.values());
+  }
+
+  private void failed(Database failed, StoreException cause) {
+    for (var replica : replicas()) {
+      replica.attachment().filter(it -> it.database() == failed).ifPresent(it -> it.fail(cause));
+    }
+  }
+
+  private StorageEngine reopen() {
+    synchronized (openLock) {
+      if (closed) {
+        throw new StorageEngine.Failure("The event store is closed.", null);
+      }
+      opened.ifPresent(StorageEngine::close);
+      opened = Optional.of(opener.get());
+      return opened.get();
+    }
+  }
+
+  @Override
+  public void close() {
+    replicas().forEach(Replica::detach);
+    synchronized (openLock) {
+      closed = true;
+      opened.ifPresent(StorageEngine::close);
+    }
+  }
+}

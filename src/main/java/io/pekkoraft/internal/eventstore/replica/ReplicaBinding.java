@@ -1,0 +1,214 @@
+package io.pekkoraft.internal.eventstore.replica;
+
+import io.pekkoraft.Bytes;
+import io.pekkoraft.GroupId;
+import io.pekkoraft.PeerId;
+import io.pekkoraft.internal.raft.persistence.DiskState;
+import java.io.IOException;
+import java.io.InputStream;
+import java.util.Optional;
+
+/**
+ * Connects one run of a peer to the data of its replica. After a failure it refuses everything, so
+ * that no checkpoint can cover a batch that was lost.
+ */
+final class ReplicaBinding implements DiskState {
+  private final Replica replica;
+  private final Database database;
+  private final NodeStore.Environment environment;
+  private volatile GroupId group = GroupId.NONE;
+  private volatile Optional<Listener> listener = Optional.empty();
+  private volatile Optional<StoreException> failure = Optional.empty();
+  private volatile Optional<PeerId> fullFollower = Optional.empty();
+  private volatile boolean stopped;
+
+  ReplicaBinding(Replica replica, Database database, NodeStore.Environment environment) {
+    this.replica = replica;
+    this.database = database;
+    this.environment = environment;
+  }
+
+  Replica replica() {
+    return replica;
+  }
+
+  Database database() {
+    return database;
+  }
+
+  GroupId group() {
+    return group;
+  }
+
+  @Override
+  public void start(GroupId groupId, Listener peer) {
+    group = groupId;
+    listener = Optional.of(peer);
+    failure.ifPresent(peer::failed);
+    // Stores nothing, but compares the stored data with the group and wakes the readers.
+    enqueue(Fence.INITIAL, Mutations.NONE);
+  }
+
+  @Override
+  public void stop() {
+    stopped = true;
+    listener = Optional.empty();
+    fullFollower = Optional.empty();
+  }
+
+  void fail(StoreException cause) {
+    if (failure.isEmpty()) {
+      failure = Optional.of(cause);
+      listener.ifPresent(peer -> peer.failed(cause));
+    }
+  }
+
+  private void requireWorking() {
+    if (failure.isPresent()) {
+      throw new StoreException(failure.get().getMessage(), failure.get());
+    }
+  }
+
+  // Batches.
+
+  /** Queues the batch that has led to {@code fence}. */
+  void enqueue(Fence fence, Mutations mutations) {
+    database.enqueue(new BatchQueue.Queued(this, fence, mutations));
+  }
+
+  @Override
+  public boolean isLagging() {
+    return database.queue().isFullFor(this);
+  }
+
+  void caughtUp() {
+    listener.ifPresent(Listener::caughtUp);
+  }
+
+  /**
+   * Whether the batch that has led to {@code applied} is the next one to store. A batch that is
+   * replayed is not. Fails if the stored data does not result from this peer's log.
+   */
+  boolean isNext(Fence applied, StoredReplica stored) {
+    checkGroup(stored);
+    if (applied.lastBatch() > stored.lastBatch() + 1) {
+      mismatch(
+          "ends at batch "
+              + stored.lastBatch()
+              + ", but the log continues with batch "
+              + applied.lastBatch());
+    } else if (applied.lastBatch() == stored.lastBatch()
+        && applied.digest() != stored.fence().digest()) {
+      mismatch(
+          "results from other batches than those of the log, up to batch " + stored.lastBatch());
+    }
+    return failure.isEmpty() && applied.lastBatch() > stored.lastBatch();
+  }
+
+  private void checkGroup(StoredReplica stored) {
+    if (stored.lastBatch() > 0 && !group.equals(GroupId.NONE) && !stored.group().equals(group)) {
+      mismatch(
+          "belongs to the group with the id " + stored.group() + ", but the journal to " + group);
+    }
+  }
+
+  private void mismatch(String problem) {
+    fail(
+        new StoreException(
+            "The data of "
+                + replica.name()
+                + " in the event store "
+                + problem
+                + ". The journal and the event store of a node belong together: restore both from"
+                + " the same backup, or replace the node."));
+  }
+
+  /**
+   * @param withQueued whether the view must include the queued batches
+   */
+  ReplicaView view(boolean withQueued) {
+    if (withQueued) {
+      database.writeQueued();
+    }
+    var view = new ReplicaView(database.view(), replica.name(), this::fail);
+    checkGroup(view.stored());
+    if (failure.isPresent()) {
+      view.close();
+      requireWorking();
+    }
+    return view;
+  }
+
+  private long lastStoredBatch() {
+    try (var view = view(true)) {
+      return view.lastBatch();
+    }
+  }
+
+  // Checkpoints and copies.
+
+  @Override
+  public void flush() {
+    database.flush();
+    requireWorking();
+  }
+
+  /** Checks the promise of a checkpoint. */
+  void requireStored(Fence checkpoint) throws IOException {
+    var stored = lastStoredBatch();
+    if (stored < checkpoint.lastBatch()) {
+      throw new IOException(
+          "The event store has lost data: "
+              + replica.name()
+              + " ends at batch "
+              + stored
+              + ", but its checkpoint includes batch "
+              + checkpoint.lastBatch()
+              + ".");
+    }
+  }
+
+  @Override
+  public Copy copy(Bytes checkpoint) {
+    var view = view(true);
+    try {
+      return new ReplicaCopy(checkpoint, view, this::pace);
+    } catch (RuntimeException e) {
+      view.close();
+      throw e;
+    }
+  }
+
+  private void pace(int bytes) {
+    if (stopped) {
+      throw new StoreException("The peer " + replica.name() + " has stopped.");
+    }
+    environment.copyThrottle().accept(bytes);
+  }
+
+  @Override
+  public Bytes restore(InputStream in) throws IOException {
+    var copy = new ReplicaCopy.Reader(in);
+    if (copy.stored().lastBatch() > lastStoredBatch()) {
+      database.replace(replica, copy);
+    }
+    flush();
+    return copy.checkpoint();
+  }
+
+  // Disk space.
+
+  @Override
+  public long spareBytes() {
+    return environment.spareBytes().getAsLong();
+  }
+
+  @Override
+  public void fullFollower(Optional<PeerId> follower) {
+    fullFollower = follower;
+  }
+
+  Optional<PeerId> fullFollower() {
+    return fullFollower;
+  }
+}

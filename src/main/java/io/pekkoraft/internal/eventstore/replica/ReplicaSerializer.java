@@ -1,0 +1,69 @@
+package io.pekkoraft.internal.eventstore.replica;
+
+import io.pekkoraft.Bytes;
+import io.pekkoraft.internal.eventstore.replica.ReplicaCommand.Batch;
+import io.pekkoraft.internal.eventstore.replica.ReplicaCommand.Claim;
+import io.pekkoraft.internal.eventstore.replica.ReplicaCommand.ReadFence;
+import io.pekkoraft.internal.raft.serialization.ManifestSerializer;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.Map;
+import org.apache.pekko.actor.ExtendedActorSystem;
+
+/** Serializes the commands of the event store and their result. */
+public final class ReplicaSerializer extends ManifestSerializer {
+  /** The identifier in {@code reference.conf}. */
+  public static final int IDENTIFIER = 47004;
+
+  private static final String CLAIM = "claim";
+  private static final String BATCH = "batch";
+  private static final String READ_FENCE = "read-fence";
+  private static final String FENCE = "fence";
+  private static final int BATCH_HEADER = 2 * Long.BYTES;
+
+  public ReplicaSerializer(ExtendedActorSystem system) {
+    super(
+        system,
+        Map.of(
+            Claim.class,
+            CLAIM,
+            Batch.class,
+            BATCH,
+            ReadFence.class,
+            READ_FENCE,
+            Fence.class,
+            FENCE));
+  }
+
+  @Override
+  protected byte[] write(Object object) {
+    if (object instanceof Batch batch) {
+      var buffer = ByteBuffer.allocate(BATCH_HEADER + batch.mutations().size());
+      batch.mutations().bytes().copyTo(buffer.putLong(batch.epoch()).putLong(batch.number()));
+      return buffer.array();
+    }
+    return object instanceof Fence fence ? fence.encode() : new byte[0];
+  }
+
+  @Override
+  protected Object read(byte[] bytes, String manifest) throws IOException {
+    return decode(bytes, manifest);
+  }
+
+  /** Reads a command or a fence without an actor system. */
+  public static Object decode(byte[] bytes, String manifest) throws IOException {
+    var buffer = ByteBuffer.wrap(bytes);
+    return switch (manifest) {
+      case CLAIM -> new Claim();
+      case READ_FENCE -> new ReadFence();
+      case FENCE -> Fence.decode(buffer);
+      case BATCH ->
+          new Batch(
+              buffer.getLong(),
+              buffer.getLong(),
+              new Mutations(new Bytes(bytes, BATCH_HEADER, buffer.remaining()))
+                  .requireWellFormed());
+      default -> throw new IOException("unknown manifest");
+    };
+  }
+}

@@ -1,0 +1,102 @@
+package io.pekkoraft.internal.eventstore.replica;
+
+import io.pekkoraft.CommandHandler;
+import io.pekkoraft.Effect;
+import io.pekkoraft.GroupId;
+import io.pekkoraft.PeerId;
+import io.pekkoraft.QueryHandler;
+import io.pekkoraft.RaftSettings;
+import io.pekkoraft.SnapshotFormat;
+import io.pekkoraft.StateMachine;
+import io.pekkoraft.internal.eventstore.replica.ReplicaCommand.Batch;
+import io.pekkoraft.internal.eventstore.replica.ReplicaCommand.Claim;
+import io.pekkoraft.internal.eventstore.replica.ReplicaCommand.ReadFence;
+import io.pekkoraft.internal.raft.persistence.DiskState;
+import io.pekkoraft.internal.raft.persistence.OnDiskStateMachine;
+import java.util.Optional;
+import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.serialization.Serialization;
+
+/**
+ * The state machine of a group whose data is in the event store. Its state object is only the
+ * {@link Fence}. Applying a batch queues it for the disk, and does no I/O.
+ */
+public final class ReplicaStateMachine extends StateMachine<Fence> implements OnDiskStateMachine {
+  /** More than the bytes that a serialized batch has besides its mutations. */
+  private static final int MAX_HEADER_BYTES = 1024;
+
+  private ReplicaBinding data;
+
+  /** The largest {@link Mutations#size} of a batch. */
+  public static int maxBatchBytes(RaftSettings settings) {
+    var limits = settings.proposals();
+    return (int)
+            Math.min(
+                limits.maxCommandBytes() + DiskState.COMMAND_ALLOWANCE, limits.maxPendingBytes())
+        - MAX_HEADER_BYTES;
+  }
+
+  @Override
+  public void attach(ActorSystem<?> system, String group, PeerId peer) {
+    attach(NodeStore.get(system), group, peer);
+  }
+
+  /** Attaches this state machine to a store that need not be that of an actor system. */
+  public DiskState attach(NodeStore store, String group, PeerId peer) {
+    data = store.attach(group, peer);
+    return data;
+  }
+
+  @Override
+  public Optional<DiskState> diskState() {
+    return Optional.of(data);
+  }
+
+  /**
+   * Durably hands the stored data over to a new group, even if it is newer than the applied
+   * entries. Blocks.
+   *
+   * @return the first state of that group
+   */
+  public Fence reassignTo(GroupId group) {
+    var stored = data.database().reassign(data.replica().name(), group);
+    data.database().flush();
+    return stored.inNewGroup();
+  }
+
+  @Override
+  public Fence emptyState() {
+    return Fence.INITIAL;
+  }
+
+  @Override
+  public CommandHandler<Fence> commandHandler() {
+    return newCommandHandlerBuilder()
+        .onCommand(Batch.class, this::onBatch)
+        .onCommand(Claim.class, (fence, claim) -> become(fence.claimed()))
+        .build();
+  }
+
+  private Effect<Fence, Fence> onBatch(Fence fence, Batch batch) {
+    if (!fence.accepts(batch)) {
+      return Effect().reply(fence);
+    }
+    var next = fence.after(batch);
+    data.enqueue(next, batch.mutations());
+    return become(next);
+  }
+
+  private Effect<Fence, Fence> become(Fence next) {
+    return Effect().persist(next).thenReply(next);
+  }
+
+  @Override
+  public QueryHandler<Fence> queryHandler() {
+    return newQueryHandlerBuilder().onQuery(ReadFence.class, (fence, query) -> fence).build();
+  }
+
+  @Override
+  public SnapshotFormat<Fence> snapshotFormat(Serialization serialization) {
+    return new CheckpointFormat(() -> data);
+  }
+}

@@ -1,0 +1,31 @@
+package io.pekkoraft.internal.eventstore.replica;
+
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
+
+/** Reads the data of one replica on this node. Thread-safe; outlives restarts of the peer. */
+public interface ReplicaStore {
+  /**
+   * Runs {@code reader} on a thread that may block. Its view holds only committed batches, and is
+   * valid until it returns.
+   *
+   * @param minBatch a batch that the view must include; 0 for any view
+   * @return fails with a {@link StoreException} if the disk fails or the replica has not applied
+   *     {@code minBatch}, which can also happen while it replays its log after a restart
+   */
+  <T> CompletionStage<T> read(long minBatch, Function<StoreView, T> reader);
+
+  /**
+   * Completes, with the number of the last stored batch, when views include {@code batch}. Fails if
+   * the replica is erased first. Cancel the result to stop waiting.
+   */
+  CompletableFuture<Long> whenStored(long batch);
+
+  /**
+   * Why the group's writer must refuse everything but deletions: the disk of this replica or of a
+   * voter that it leads is nearly full. Does not block.
+   */
+  Optional<String> writeRefusal();
+}

@@ -1,0 +1,181 @@
+package io.pekkoraft.internal.eventstore.replica;
+
+import io.pekkoraft.RaftSettings;
+import io.pekkoraft.internal.common.util.OptionalDependency;
+import io.pekkoraft.internal.eventstore.rocksdb.RocksEngine;
+import io.pekkoraft.internal.eventstore.rocksdb.StorageEngine;
+import io.pekkoraft.internal.raft.persistence.MemoryBudget;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.concurrent.Executor;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.ThreadFactory;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import org.apache.pekko.actor.typed.ActorSystem;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Runs the event store of an actor system on RocksDB, with real threads and the system's clock. */
+final class StoreRuntime {
+  private static final Logger LOG = LoggerFactory.getLogger(NodeStore.class);
+  private static final String MIN_FREE_SPACE = "pekko-raft.event-store.min-free-space";
+  private static final String COPY_RATE = "pekko-raft.event-store.copy-rate";
+  private static final long MIB = 1 << 20;
+  private static final long CHECK_INTERVAL_MILLIS = 250;
+
+  /**
+   * How long applied batches gather for one write. No reply waits for it: the journal has made them
+   * durable, and a reader that needs them writes them itself.
+   */
+  private static final long LINGER_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
+
+  /** Journals whose content ends with the actor system. The store must not outlive them. */
+  private static final Set<String> JOURNALS_IN_MEMORY =
+      Set.of("pekko.persistence.journal.inmem", "pekko.persistence.testkit.journal");
+
+  private final ActorSystem<?> system;
+  private final Optional<Path> directory;
+  private final OptionalLong minFreeBytes;
+  private final List<ExecutorService> pools = new ArrayList<>();
+  private volatile long spareBytes = Long.MAX_VALUE;
+
+  private StoreRuntime(ActorSystem<?> system) {
+    var config = system.settings().config();
+    this.system = system;
+    this.directory =
+        JOURNALS_IN_MEMORY.contains(RaftSettings.create(system).wal().journalPluginId())
+            ? Optional.empty()
+            : Optional.of(
+                Path.of(config.getString("pekko-raft.data-dir"), StorageEngine.DIRECTORY));
+    this.minFreeBytes =
+        config.getString(MIN_FREE_SPACE).equals("auto")
+            ? OptionalLong.empty()
+            : OptionalLong.of(config.getMemorySize(MIN_FREE_SPACE).toBytes());
+  }
+
+  static NodeStore start(ActorSystem<?> system) {
+    OptionalDependency.ROCKSDB.requireFor("Entities");
+    return new StoreRuntime(system).start();
+  }
+
+  private NodeStore start() {
+    var copyRate = system.settings().config().getBytes(COPY_RATE);
+    if (copyRate < MIB) {
+      throw new IllegalArgumentException(
+          COPY_RATE + " = " + copyRate + " bytes: it must be at least 1 MiB.");
+    }
+    var budget = Math.max(16 * MIB, MemoryBudget.get(system).max());
+    var readers = Math.min(16, 2 * Runtime.getRuntime().availableProcessors());
+    var store =
+        new NodeStore(
+            () -> open(budget),
+            new NodeStore.Environment(
+                lingering(pool("writer", 1)),
+                pool("reader", readers),
+                Math.min(budget / 32, 4 * MIB),
+                () -> spareBytes,
+                new CopyThrottle(copyRate, System::nanoTime, LockSupport::parkNanos)));
+    repeat("space", this::measureSpace);
+    repeat("reclaimer", () -> reclaimSpace(store));
+    system
+        .classicSystem()
+        .registerOnTermination(
+            (Runnable)
+                () -> {
+                  store.close();
+                  pools.forEach(ExecutorService::shutdown);
+                });
+    return store;
+  }
+
+  private StorageEngine open(long memoryBytes) {
+    var store =
+        directory
+            .map(path -> RocksEngine.open(path, memoryBytes))
+            .orElseGet(() -> RocksEngine.inMemory(memoryBytes));
+    measureSpace();
+    return store;
+  }
+
+  private Executor pool(String name, int size) {
+    // After the shutdown, a task runs on its caller's thread, and fails because the store is
+    // closed.
+    var pool =
+        new ThreadPoolExecutor(
+            size,
+            size,
+            0,
+            TimeUnit.SECONDS,
+            new LinkedBlockingQueue<>(),
+            threads(name),
+            (task, stopped) -> task.run());
+    pools.add(pool);
+    return pool;
+  }
+
+  private static Executor lingering(Executor writer) {
+    return write ->
+        writer.execute(
+            () -> {
+              LockSupport.parkNanos(LINGER_NANOS);
+              write.run();
+            });
+  }
+
+  private void repeat(String name, Runnable task) {
+    var timer = Executors.newSingleThreadScheduledExecutor(threads(name));
+    timer.scheduleWithFixedDelay(task, 0, CHECK_INTERVAL_MILLIS, TimeUnit.MILLISECONDS);
+    pools.add(timer);
+  }
+
+  private ThreadFactory threads(String name) {
+    return task -> {
+      var thread = new Thread(task, system.name() + "-pekko-raft.event-store-" + name);
+      thread.setDaemon(true);
+      return thread;
+    };
+  }
+
+  private static void reclaimSpace(NodeStore store) {
+    try {
+      store.reclaimSpace(System::nanoTime);
+    } catch (StoreException e) {
+      LOG.debug("A compaction failed, which the peers report when they stop.", e);
+    }
+  }
+
+  private synchronized void measureSpace() {
+    var total = directory.map(path -> path.toFile().getTotalSpace()).orElse(0L);
+    if (total == 0) {
+      return; // There is no directory yet.
+    }
+    var free = directory.get().toFile().getUsableSpace();
+    var reserve = minFreeBytes.orElse(Math.min(2048 * MIB, total / 4));
+    var wasFull = spareBytes < 0;
+    // The margin keeps the state from changing with each file that is written or deleted.
+    spareBytes = free - reserve - (wasFull ? reserve / 16 : 0);
+    if (spareBytes < 0 && !wasFull) {
+      LOG.error(
+          "The disk of [{}] is nearly full: {} MiB are free, and {} is {} MiB. The groups with a"
+              + " voter on this node refuse writes; reads and deletions still work. Enlarge the"
+              + " disk, or delete data.",
+          directory.get(),
+          free / MIB,
+          MIN_FREE_SPACE,
+          reserve / MIB);
+    } else if (spareBytes >= 0 && wasFull) {
+      LOG.info(
+          "The disk of [{}] has {} MiB free, so this node accepts writes again.",
+          directory.get(),
+          free / MIB);
+    }
+  }
+}

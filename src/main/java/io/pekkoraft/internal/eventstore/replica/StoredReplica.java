@@ -1,0 +1,66 @@
+package io.pekkoraft.internal.eventstore.replica;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.pekkoraft.GroupId;
+import io.pekkoraft.internal.eventstore.rocksdb.StorageEngine;
+import java.nio.ByteBuffer;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+
+/**
+ * The catalog's record of a replica. It is written atomically with the replica's data.
+ *
+ * @param range the key range that holds the data
+ * @param fence the fence after the last stored batch
+ */
+public record StoredReplica(int range, GroupId group, Fence fence) {
+  /** The range that maps the name of each replica to its record. */
+  static final int CATALOG = 0;
+
+  /** A replica without a batch. Its range stays empty. */
+  static final StoredReplica NONE = new StoredReplica(1, GroupId.NONE, Fence.INITIAL);
+
+  /** All replicas of a store by their names, which are {@code group/peer}. */
+  public static SortedMap<String, StoredReplica> listAll(StorageEngine store) {
+    var replicas = new TreeMap<String, StoredReplica>();
+    try (var view = store.view()) {
+      view.scan(
+          CATALOG,
+          new byte[0],
+          Optional.empty(),
+          (name, value) -> {
+            replicas.put(new String(name, UTF_8), decode(value));
+            return true;
+          });
+    }
+    return replicas;
+  }
+
+  static byte[] key(String name) {
+    return name.getBytes(UTF_8);
+  }
+
+  public long lastBatch() {
+    return fence.lastBatch();
+  }
+
+  StoredReplica withRange(int newRange) {
+    return new StoredReplica(newRange, group, fence);
+  }
+
+  byte[] encode() {
+    var rest = fence.encode();
+    return ByteBuffer.allocate(Integer.BYTES + Long.BYTES + rest.length)
+        .putInt(range)
+        .putLong(group.value())
+        .put(rest)
+        .array();
+  }
+
+  static StoredReplica decode(byte[] bytes) {
+    var buffer = ByteBuffer.wrap(bytes);
+    return new StoredReplica(buffer.getInt(), GroupId.of(buffer.getLong()), Fence.decode(buffer));
+  }
+}

@@ -1,0 +1,9 @@
+/**
+ * The event store: each group's state is a sorted map of bytes, kept in one key-value store per
+ * node (thesis §5.2). One fenced writer per group replicates batches of puts and deletes, which the
+ * replicas apply without reading. The Raft log is the write-ahead log of the store.
+ *
+ * <p>This package knows nothing of entities. It gets threads and time from its environment, so that
+ * it runs in the simulator.
+ */
+package io.pekkoraft.internal.eventstore.replica;

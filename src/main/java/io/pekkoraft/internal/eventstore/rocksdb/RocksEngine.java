@@ -1,0 +1,387 @@
+package io.pekkoraft.internal.eventstore.rocksdb;
+
+import io.pekkoraft.internal.common.files.DataDirectory;
+import io.pekkoraft.internal.common.files.DirectoryLock;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.locks.ReadWriteLock;
+import java.util.concurrent.locks.ReentrantReadWriteLock;
+import java.util.function.BiPredicate;
+import java.util.function.Consumer;
+import org.rocksdb.ReadOptions;
+import org.rocksdb.RocksDB;
+import org.rocksdb.RocksDBException;
+import org.rocksdb.Slice;
+import org.rocksdb.Snapshot;
+import org.rocksdb.SstFileWriter;
+import org.rocksdb.Status;
+import org.rocksdb.WriteBatch;
+
+/**
+ * A key-value store on RocksDB. A key begins with the 4 bytes of its range. All keys are in one
+ * column family, because without a write-ahead log only that keeps writes atomic in a crash.
+ */
+public final class RocksEngine implements StorageEngine {
+  private static final byte[] FIRST = new byte[0];
+  private static final String LOADING = "loading-";
+
+  private final Path directory;
+  private final Optional<DirectoryLock> directoryLock;
+  private final RocksOptions options;
+  private final RocksDB db;
+
+  /** Each call holds the read lock, because a call after {@link #close} would crash the JVM. */
+  private final ReadWriteLock usage = new ReentrantReadWriteLock();
+
+  /** The views and loaders that are open. */
+  private final Set<Resource> resources = ConcurrentHashMap.newKeySet();
+
+  private boolean closed;
+
+  private enum Mode {
+    READ_WRITE,
+    READ_ONLY,
+    IN_MEMORY
+  }
+
+  private RocksEngine(Path directory, long memoryBytes, Mode mode) {
+    this.directory = directory;
+    Optional<DirectoryLock> lock = Optional.empty();
+    RocksOptions created = null;
+    try {
+      if (mode == Mode.READ_WRITE) {
+        DataDirectory.create(directory);
+        lock = Optional.of(DirectoryLock.take(directory).orElseThrow(this::inUse));
+        NativeLibrary.loadThrough(directory);
+        try (var leftovers = Files.newDirectoryStream(directory, LOADING + "*")) {
+          for (var file : leftovers) {
+            Files.delete(file);
+          }
+        }
+      } else {
+        NativeLibrary.load();
+      }
+      created = new RocksOptions(memoryBytes, mode == Mode.IN_MEMORY);
+      // A new database would delete the tables of one that has lost its list of files.
+      created.database.setCreateIfMissing(mode != Mode.READ_ONLY && !hasTables(directory));
+      this.db =
+          mode == Mode.READ_ONLY
+              ? RocksDB.openReadOnly(created.database, directory.toString())
+              : RocksDB.open(created.database, directory.toString());
+    } catch (IOException | RocksDBException e) {
+      Optional.ofNullable(created).ifPresent(RocksOptions::close);
+      lock.ifPresent(DirectoryLock::close);
+      throw failure(e);
+    }
+    this.options = created;
+    this.directoryLock = lock;
+  }
+
+  /**
+   * Opens and locks a directory, and creates it if necessary.
+   *
+   * @param memoryBytes the limit for the native memory of buffers and caches
+   */
+  public static RocksEngine open(Path directory, long memoryBytes) {
+    return new RocksEngine(directory, memoryBytes, Mode.READ_WRITE);
+  }
+
+  /** Opens the directory of a stopped node without changing it. */
+  public static RocksEngine openReadOnly(Path directory) {
+    return new RocksEngine(directory, 16 << 20, Mode.READ_ONLY);
+  }
+
+  /** Creates a store whose files are in native memory, until it is closed. */
+  public static RocksEngine inMemory(long memoryBytes) {
+    return new RocksEngine(Path.of("/in-memory"), memoryBytes, Mode.IN_MEMORY);
+  }
+
+  /** Whether a directory holds flushed data. */
+  public static boolean hasTables(Path directory) {
+    var tables = directory.toFile().list((parent, name) -> name.endsWith(".sst"));
+    return tables != null && tables.length > 0;
+  }
+
+  private Failure inUse() {
+    return new Failure(
+        "The event store in ["
+            + directory
+            + "] is in use by another actor system. Give each node its own pekko-raft.data-dir.",
+        null);
+  }
+
+  private Failure failure(Exception cause) {
+    var isDamaged =
+        cause instanceof RocksDBException rocks
+            && rocks.getStatus() != null
+            && (rocks.getStatus().getCode() == Status.Code.Corruption
+                || hasTables(directory) && Files.notExists(directory.resolve("CURRENT")));
+    return new Failure(
+        "The event store in ["
+            + directory
+            + (isDamaged
+                ? "] is damaged: "
+                    + cause.getMessage()
+                    + ". If the other replicas are intact, stop this node, move that directory away"
+                    + " and start the node: it gets copies from them."
+                : "] failed: " + cause + ". Check the disk, its free space and the permissions."),
+        cause);
+  }
+
+  private interface Call<T> {
+    T run() throws RocksDBException;
+  }
+
+  private interface Action {
+    void run() throws RocksDBException;
+  }
+
+  private <T> T call(Call<T> call) {
+    usage.readLock().lock();
+    try {
+      if (closed) {
+        throw new Failure("The event store in [" + directory + "] is closed.", null);
+      }
+      return call.run();
+    } catch (RocksDBException e) {
+      throw failure(e);
+    } finally {
+      usage.readLock().unlock();
+    }
+  }
+
+  private void run(Action action) {
+    call(
+        () -> {
+          action.run();
+          return null;
+        });
+  }
+
+  private static byte[] key(int range, byte[] key) {
+    return ByteBuffer.allocate(Integer.BYTES + key.length).putInt(range).put(key).array();
+  }
+
+  @Override
+  public void write(Consumer<Changes> content) {
+    try (var batch = new WriteBatch()) {
+      content.accept(
+          new Changes() {
+            @Override
+            public void put(int range, byte[] key, byte[] value) {
+              run(() -> batch.put(key(range, key), value));
+            }
+
+            @Override
+            public void delete(int range, byte[] key) {
+              run(() -> batch.delete(key(range, key)));
+            }
+          });
+      run(() -> db.write(options.write, batch));
+    }
+  }
+
+  @Override
+  public View view() {
+    return call(RocksView::new);
+  }
+
+  @Override
+  public List<Integer> ranges() {
+    return call(
+        () -> {
+          var ranges = new ArrayList<Integer>();
+          try (var iterator = db.newIterator()) {
+            iterator.seekToFirst();
+            while (iterator.isValid()) {
+              var range = ByteBuffer.wrap(iterator.key()).getInt();
+              ranges.add(range);
+              iterator.seek(key(range + 1, FIRST));
+            }
+            iterator.status();
+          }
+          return ranges;
+        });
+  }
+
+  @Override
+  public void flush() {
+    run(() -> db.flush(options.flush));
+  }
+
+  @Override
+  public Loader load(int range) {
+    return call(() -> new FileLoader(range));
+  }
+
+  @Override
+  public void drop(int range) {
+    run(() -> db.deleteRange(options.write, key(range, FIRST), key(range + 1, FIRST)));
+  }
+
+  @Override
+  public void compact(int range) {
+    run(
+        () ->
+            db.compactRange(
+                db.getDefaultColumnFamily(),
+                key(range, FIRST),
+                key(range + 1, FIRST),
+                options.compact));
+  }
+
+  /** Reads all files and compares their checksums. */
+  public void verify() {
+    run(db::verifyChecksum);
+  }
+
+  @Override
+  public synchronized void close() {
+    if (closed) {
+      return;
+    }
+    options.compact.setCanceled(true);
+    usage.writeLock().lock();
+    try {
+      closed = true;
+      resources.forEach(Resource::close);
+      db.close();
+      options.close();
+      directoryLock.ifPresent(DirectoryLock::close);
+    } finally {
+      usage.writeLock().unlock();
+    }
+  }
+
+  /** Native objects that are freed once: by their user, or before the store closes. */
+  private abstract class Resource {
+    Resource() {
+      resources.add(this);
+    }
+
+    abstract void free();
+
+    final void requireOpen() {
+      if (!resources.contains(this)) {
+        throw new IllegalStateException("A view or loader must not be used after it is closed.");
+      }
+    }
+
+    public final void close() {
+      usage.readLock().lock();
+      try {
+        if (resources.remove(this)) {
+          free();
+        }
+      } finally {
+        usage.readLock().unlock();
+      }
+    }
+  }
+
+  private final class RocksView extends Resource implements View {
+    private final Snapshot snapshot = db.getSnapshot();
+    private final ReadOptions read = new ReadOptions().setSnapshot(snapshot);
+
+    @Override
+    public Optional<byte[]> get(int range, byte[] key) {
+      return call(
+          () -> {
+            requireOpen();
+            return Optional.ofNullable(db.get(read, key(range, key)));
+          });
+    }
+
+    @Override
+    public void scan(
+        int range, byte[] from, Optional<byte[]> to, BiPredicate<byte[], byte[]> visitor) {
+      run(
+          () -> {
+            requireOpen();
+            try (var end =
+                    new Slice(to.isPresent() ? key(range, to.get()) : key(range + 1, FIRST));
+                var bounded =
+                    new ReadOptions(read).setIterateUpperBound(end).setFillCache(to.isPresent());
+                var iterator = db.newIterator(bounded)) {
+              for (iterator.seek(key(range, from)); iterator.isValid(); iterator.next()) {
+                var key = iterator.key();
+                if (!visitor.test(
+                    Arrays.copyOfRange(key, Integer.BYTES, key.length), iterator.value())) {
+                  return;
+                }
+              }
+              iterator.status(); // An error also ends the iteration.
+            }
+          });
+    }
+
+    @Override
+    void free() {
+      read.close();
+      db.releaseSnapshot(snapshot);
+    }
+  }
+
+  /** Writes sorted files and adds them to the store, so that the data is written only once. */
+  private final class FileLoader extends Resource implements Loader {
+    private final int range;
+    private final Path file;
+
+    /** Null between two files. */
+    private SstFileWriter writer;
+
+    private long bytes;
+
+    FileLoader(int range) {
+      this.range = range;
+      this.file = directory.resolve(LOADING + range);
+    }
+
+    @Override
+    public void put(byte[] key, byte[] value) {
+      run(
+          () -> {
+            requireOpen();
+            if (writer == null) {
+              writer = new SstFileWriter(options.files, options.database);
+              writer.open(file.toString());
+              bytes = 0;
+            }
+            writer.put(key(range, key), value);
+          });
+      bytes += key.length + value.length;
+      if (bytes >= 2 * RocksOptions.FILE_BYTES) {
+        finish();
+      }
+    }
+
+    @Override
+    public void finish() {
+      run(
+          () -> {
+            if (writer != null) {
+              writer.finish();
+              db.ingestExternalFile(List.of(file.toString()), options.ingest);
+              free();
+            }
+          });
+    }
+
+    @Override
+    void free() {
+      if (writer != null) {
+        writer.close();
+        writer = null;
+        file.toFile().delete();
+      }
+    }
+  }
+}

@@ -1,0 +1,94 @@
+package io.pekkoraft.internal.eventstore.rocksdb;
+
+import java.util.ArrayDeque;
+import java.util.Deque;
+import org.rocksdb.AbstractNativeReference;
+import org.rocksdb.BlockBasedTableConfig;
+import org.rocksdb.BloomFilter;
+import org.rocksdb.CompactRangeOptions;
+import org.rocksdb.CompressionType;
+import org.rocksdb.Env;
+import org.rocksdb.EnvOptions;
+import org.rocksdb.FlushOptions;
+import org.rocksdb.IndexType;
+import org.rocksdb.InfoLogLevel;
+import org.rocksdb.IngestExternalFileOptions;
+import org.rocksdb.LRUCache;
+import org.rocksdb.Options;
+import org.rocksdb.RocksMemEnv;
+import org.rocksdb.WriteBufferManager;
+import org.rocksdb.WriteOptions;
+
+/** The configuration of RocksDB, and the native objects that it consists of. */
+final class RocksOptions implements AutoCloseable {
+  private static final long MIB = 1 << 20;
+
+  /** The size that the files of the store aim at. */
+  static final long FILE_BYTES = 32 * MIB;
+
+  private final Deque<AbstractNativeReference> owned = new ArrayDeque<>();
+  final Options database;
+  final WriteOptions write = own(new WriteOptions()).setDisableWAL(true);
+  final FlushOptions flush = own(new FlushOptions()).setWaitForFlush(true).setAllowWriteStall(true);
+  final CompactRangeOptions compact =
+      own(new CompactRangeOptions()).setExclusiveManualCompaction(false).setCanceled(false);
+  final IngestExternalFileOptions ingest = own(new IngestExternalFileOptions()).setMoveFiles(true);
+  final EnvOptions files = own(new EnvOptions()).setBytesPerSync(MIB);
+
+  /**
+   * @param memoryBytes the limit for write buffers, indexes, filters and cached data together
+   */
+  RocksOptions(long memoryBytes, boolean isInMemory) {
+    var cache = own(new LRUCache(memoryBytes, 4, false, 0.5));
+    var bufferBytes = Math.min(memoryBytes / 4, 64 * MIB);
+    var tables =
+        new BlockBasedTableConfig()
+            .setBlockCache(cache)
+            .setBlockSize(8 * 1024)
+            .setFilterPolicy(own(new BloomFilter(10)))
+            // Indexes and filters grow with the data, so they are cached in small parts as well.
+            .setCacheIndexAndFilterBlocks(true)
+            .setIndexType(IndexType.kTwoLevelIndexSearch)
+            .setPartitionFilters(true)
+            .setPinTopLevelIndexAndFilter(true);
+    var env = isInMemory ? own(new RocksMemEnv(Env.getDefault())) : Env.getDefault();
+    var buffers = own(new WriteBufferManager(3 * bufferBytes, cache));
+    database =
+        own(new Options())
+            .setEnv(env)
+            .setTableFormatConfig(tables)
+            .setCompressionType(CompressionType.LZ4_COMPRESSION)
+            .setWriteBufferManager(buffers)
+            .setWriteBufferSize(bufferBytes)
+            .setMaxWriteBufferNumber(3)
+            .setAllowConcurrentMemtableWrite(false)
+            .setMaxBackgroundJobs(Math.max(2, Runtime.getRuntime().availableProcessors() / 2))
+            // Checkpoints flush small files; more of them share the cost of one merge.
+            .setLevel0FileNumCompactionTrigger(8)
+            .setTargetFileSizeBase(FILE_BYTES)
+            // A compaction must fit into the reserve of a disk that is nearly full.
+            .setMaxBytesForLevelBase(4 * FILE_BYTES)
+            .setMaxCompactionBytes(8 * FILE_BYTES)
+            .setAllowFAllocate(false)
+            // The journal shares the disk; one large sync would delay its small ones.
+            .setBytesPerSync(MIB)
+            // The time to open the store must not grow with the number of its files.
+            .setMaxOpenFiles(2048)
+            .setSkipStatsUpdateOnDbOpen(true)
+            .setMaxManifestFileSize(4 * MIB)
+            .setInfoLogLevel(InfoLogLevel.WARN_LEVEL)
+            .setMaxLogFileSize(MIB)
+            .setKeepLogFileNum(3)
+            .setStatsDumpPeriodSec(0);
+  }
+
+  private <T extends AbstractNativeReference> T own(T object) {
+    owned.push(object);
+    return object;
+  }
+
+  @Override
+  public void close() {
+    owned.forEach(AbstractNativeReference::close);
+  }
+}

@@ -1,0 +1,87 @@
+package io.pekkoraft.internal.eventstore.rocksdb;
+
+import java.util.List;
+import java.util.Optional;
+import java.util.function.BiPredicate;
+import java.util.function.Consumer;
+
+/**
+ * Numbered ranges, each a map of bytes that is sorted as unsigned bytes. The store has no
+ * write-ahead log: a crash keeps the writes and drops up to some moment at or after the start of
+ * the last completed {@link #flush}.
+ *
+ * <p>Thread-safe. All methods block, and throw a {@link Failure} if the disk fails or the store is
+ * closed.
+ */
+public interface StorageEngine extends AutoCloseable {
+  /** The name of the store's directory within the data directory. */
+  String DIRECTORY = "state";
+
+  /** Atomically writes the changes that {@code content} makes. */
+  void write(Consumer<Changes> content);
+
+  /** The current content, which later writes do not change. */
+  View view();
+
+  /** The ranges that have a key, in ascending order. */
+  List<Integer> ranges();
+
+  /** Makes all earlier writes durable. */
+  void flush();
+
+  /** Fills an empty range without delaying writes. A crash may keep any part of the range. */
+  Loader load(int range);
+
+  /** Deletes all keys of a range. */
+  void drop(int range);
+
+  /** Frees the disk space of the deleted keys of a range that no view needs. */
+  void compact(int range);
+
+  /** Waits for running calls and ends all views. Unflushed writes may be lost. Idempotent. */
+  @Override
+  void close();
+
+  /** Puts and deletes, which take effect in their order. */
+  interface Changes {
+    void put(int range, byte[] key, byte[] value);
+
+    void delete(int range, byte[] key);
+  }
+
+  /** The content at one moment. For one thread at a time. */
+  interface View extends AutoCloseable {
+    Optional<byte[]> get(int range, byte[] key);
+
+    /**
+     * Visits keys in ascending order, while {@code visitor} returns true.
+     *
+     * @param to the first key that is not visited; empty for a bulk read to the end of the range,
+     *     which does not displace cached data
+     */
+    void scan(int range, byte[] from, Optional<byte[]> to, BiPredicate<byte[], byte[]> visitor);
+
+    @Override
+    void close();
+  }
+
+  /** Takes keys in ascending order. For one thread at a time. */
+  interface Loader extends AutoCloseable {
+    void put(byte[] key, byte[] value);
+
+    /** Makes all keys visible and durable. */
+    void finish();
+
+    @Override
+    void close();
+  }
+
+  /** An operation has failed. The message tells an operator what to do. */
+  final class Failure extends RuntimeException {
+    private static final long serialVersionUID = 1L;
+
+    public Failure(String message, Throwable cause) {
+      super(message, cause);
+    }
+  }
+}

@@ -1,0 +1,111 @@
+package io.pekkoraft.internal.eventstore.schema;
+
+import io.pekkoraft.internal.eventstore.SnapshotCriteria;
+import io.pekkoraft.internal.eventstore.replica.StoreView;
+import java.util.List;
+import java.util.Optional;
+import org.apache.pekko.Done;
+
+/**
+ * Deletes events or a whole entity. The new {@link Head} hides the data at once. The same batch
+ * removes as many keys as fit. If keys are left, it sets a sweep mark, and this writer or a later
+ * one sweeps them batch by batch, between the other requests of the id.
+ *
+ * <p>Keys are deleted one by one: each event has index keys elsewhere, and range deletions slow
+ * down RocksDB's reads.
+ */
+final class Deletion {
+  private final String id;
+  private final Keys keys;
+  private final Head before;
+  private final StoreView view;
+  private final Garbage garbage = new Garbage();
+  private Head head;
+
+  Deletion(String persistenceId, Head head, StoreView view) {
+    this.id = persistenceId;
+    this.keys = new Keys(persistenceId);
+    this.before = head;
+    this.head = head;
+    this.view = view;
+  }
+
+  Decision<Done> ofEvents(long toSequenceNr) {
+    head = head.withEventsDeletedTo(toSequenceNr);
+    return head.equals(before) ? change -> Done.done() : sweep();
+  }
+
+  Decision<Done> sweep() {
+    collect();
+    return change -> {
+      write(change);
+      return Done.done();
+    };
+  }
+
+  Decision<Long> ofEntity(long expectedSequenceNr) {
+    head.requireHighest(id, expectedSequenceNr);
+    if (!head.exists()) {
+      return change -> head.highest();
+    }
+    var state = erase();
+    return change -> {
+      if (state.isPresent()) {
+        head = head.withRevision(head.revision() + 1);
+        States.put(id, States.tombstone(head.revision(), States.ADMIN_WRITE_ID), state, change);
+      }
+      write(change);
+      return head.highest();
+    };
+  }
+
+  Decision<Boolean> purge() {
+    erase();
+    head = garbage.hasMore() ? head.withRevision(0) : Head.NONE;
+    return change -> {
+      change.delete(keys.state());
+      write(change);
+      return !garbage.hasMore();
+    };
+  }
+
+  /** Returns the durable state, whose own key the caller replaces or deletes. */
+  private Optional<States.Stored> erase() {
+    var state = States.read(id, head, view);
+    garbage.offer(
+        Keys.indexEntry(Index.IDS, "", head.firstOffset()),
+        0,
+        state.map(stored -> stored.dependentKeys(id)).orElse(List.of()));
+    head = head.erased(Snapshots.newestSequenceNr(keys, view));
+    collect();
+    return state;
+  }
+
+  private void collect() {
+    if (head.sweptTo() < head.deletedTo()) {
+      var from = keys.event(head.sweptTo() + 1);
+      head = head.withSweptTo(head.deletedTo());
+      view.scan(from, Keys.after(keys.event(head.deletedTo())), this::collectEvent);
+    }
+    Snapshots.collect(keys, SnapshotCriteria.upTo(head.erasedAt() - 1), view, garbage);
+  }
+
+  private boolean collectEvent(byte[] key, byte[] value) {
+    var accepted = garbage.offer(key, value.length, Events.Stored.decode(value).indexKeys(id));
+    if (!accepted) {
+      head = head.withSweptTo(Keys.numberOf(key) - 1);
+    }
+    return accepted;
+  }
+
+  private void write(MutationBuilder change) {
+    garbage.deleteIn(change);
+    change.putHead(keys, head);
+    if (garbage.hasMore()) {
+      change.put(keys.sweepMark(), new byte[0]);
+      change.followWith(MutationBuilder.FollowUp.SWEEP);
+    } else {
+      change.delete(keys.sweepMark());
+    }
+  }
+}

@@ -1,0 +1,43 @@
+package io.pekkoraft.internal.eventstore.schema;
+
+import io.pekkoraft.internal.eventstore.replica.Mutations;
+import java.util.ArrayList;
+import java.util.List;
+
+/** The keys that one batch deletes. A record is deleted together with its index keys or pieces. */
+final class Garbage {
+  private static final int MAX_KEY_BYTES = 32 << 10;
+
+  /** Limits the time for which a deletion occupies a reader thread. */
+  private static final int MAX_VALUE_BYTES = 4 << 20;
+
+  private final List<byte[]> keys = new ArrayList<>();
+  private int keyBytes;
+  private int valueBytes;
+  private boolean hasMore;
+
+  /**
+   * Adds a record, unless the batch is full. The first record is always accepted: its keys have
+   * fitted into the batch that wrote them.
+   */
+  boolean offer(byte[] key, int valueSize, List<byte[]> dependentKeys) {
+    keyBytes += Mutations.OVERHEAD + key.length;
+    dependentKeys.forEach(dependent -> keyBytes += Mutations.OVERHEAD + dependent.length);
+    valueBytes += valueSize;
+    hasMore = !keys.isEmpty() && (keyBytes > MAX_KEY_BYTES || valueBytes > MAX_VALUE_BYTES);
+    if (!hasMore) {
+      keys.add(key);
+      keys.addAll(dependentKeys);
+    }
+    return !hasMore;
+  }
+
+  /** Whether a record was not accepted. */
+  boolean hasMore() {
+    return hasMore;
+  }
+
+  void deleteIn(MutationBuilder change) {
+    keys.forEach(change::delete);
+  }
+}

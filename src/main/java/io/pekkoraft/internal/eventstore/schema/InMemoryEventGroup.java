@@ -1,0 +1,88 @@
+package io.pekkoraft.internal.eventstore.schema;
+
+import io.pekkoraft.internal.eventstore.EventGroup;
+import io.pekkoraft.internal.eventstore.EventRequest;
+import io.pekkoraft.internal.eventstore.EventRequest.IdRequest;
+import io.pekkoraft.internal.eventstore.EventRequest.Sweep;
+import io.pekkoraft.internal.eventstore.replica.Mutations;
+import io.pekkoraft.internal.eventstore.replica.StoreView;
+import java.util.Arrays;
+import java.util.NavigableMap;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.function.BiConsumer;
+import java.util.function.BiPredicate;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Applies the rules to a sorted map, without Raft, for the test kits. A request has ended when
+ * {@link #submit} returns. Not thread-safe.
+ */
+public final class InMemoryEventGroup implements EventGroup, StoreView {
+  private final NavigableMap<byte[], byte[]> data = new TreeMap<>(Arrays::compareUnsigned);
+  private final int maxStepBytes;
+  private final LongSupplier wallClock;
+  private long lastBatch;
+
+  /**
+   * @param wallClock returns milliseconds since 1970
+   */
+  public InMemoryEventGroup(int maxBatchBytes, LongSupplier wallClock) {
+    this.maxStepBytes = maxBatchBytes - WriterHandover.LAST_OFFSET_BYTES;
+    this.wallClock = wallClock;
+  }
+
+  @Override
+  public <R> void submit(
+      EventRequest<R> request, BiConsumer<@Nullable R, @Nullable Throwable> callback) {
+    R result;
+    try {
+      result = execute(request);
+    } catch (RuntimeException refusal) {
+      callback.accept(null, refusal);
+      return;
+    }
+    callback.accept(result, null);
+  }
+
+  /** Returns the result, or throws the refusal. */
+  public <R> R execute(EventRequest<R> request) {
+    var change =
+        new MutationBuilder(WriterHandover.lastOffset(this), wallClock.getAsLong(), maxStepBytes);
+    @SuppressWarnings("unchecked") // The rules give each request a result of its type.
+    var result = (R) RequestRules.decide(request, this).decision().applyTo(change);
+    var batch = Mutations.builder();
+    change.finish().forEach(batch::addAll);
+    WriterHandover.putLastOffset(batch, change.lastOffset());
+    write(batch.build());
+    if (change.followUp() == MutationBuilder.FollowUp.SWEEP) {
+      execute(new Sweep(((IdRequest<?>) request).persistenceId()));
+    }
+    return change.followUp() == MutationBuilder.FollowUp.REPEAT ? execute(request) : result;
+  }
+
+  public void write(Mutations batch) {
+    batch.forEach(data::put, data::remove);
+    lastBatch++;
+  }
+
+  @Override
+  public long lastBatch() {
+    return lastBatch;
+  }
+
+  @Override
+  public Optional<byte[]> get(byte[] key) {
+    return Optional.ofNullable(data.get(key));
+  }
+
+  @Override
+  public void scan(byte[] from, byte[] to, BiPredicate<byte[], byte[]> visitor) {
+    for (var entry : data.subMap(from, to).entrySet()) {
+      if (!visitor.test(entry.getKey(), entry.getValue())) {
+        return;
+      }
+    }
+  }
+}

@@ -1,0 +1,42 @@
+package io.pekkoraft.internal.eventstore.schema;
+
+import io.pekkoraft.internal.eventstore.RecordOutput;
+
+/**
+ * The orders in which queries read a group. Each event and each change of a durable state has an
+ * offset of its own. Offsets ascend in the order of the commits, with gaps, and are never reused.
+ */
+enum Index {
+  /** Events, by the entity type of their persistence id. */
+  EVENTS_BY_TYPE('E'),
+  EVENTS_BY_TAG('T'),
+  /** The last change of each durable state, by the entity type of its persistence id. */
+  STATES_BY_TYPE('D'),
+  STATES_BY_TAG('C'),
+  /** Persistence ids, at the offset of their first event. The name is empty. */
+  IDS('I');
+
+  private final char kind;
+
+  Index(char kind) {
+    this.kind = kind;
+  }
+
+  char kind() {
+    return kind;
+  }
+
+  /**
+   * The value of an index key.
+   *
+   * @param number the sequence number or the revision
+   */
+  static byte[] entry(String persistenceId, long number) {
+    return new RecordOutput().text(persistenceId).number(number).toArray();
+  }
+
+  /** Like Pekko's {@code PersistenceId.extractEntityType}: empty for an id without a separator. */
+  static String typeOf(String persistenceId) {
+    return persistenceId.substring(0, Math.max(0, persistenceId.indexOf('|')));
+  }
+}

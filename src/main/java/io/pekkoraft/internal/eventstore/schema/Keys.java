@@ -1,0 +1,156 @@
+package io.pekkoraft.internal.eventstore.schema;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.pekkoraft.RaftException.CommandRefused;
+import io.pekkoraft.internal.common.util.Slices;
+import io.pekkoraft.internal.eventstore.RecordOutput;
+import java.nio.ByteBuffer;
+import java.util.Arrays;
+
+/**
+ * The keys of a group. Numbers are big-endian, so that they sort by value. A name that is followed
+ * by a number is preceded by its length.
+ *
+ * <pre>
+ * h slice id              the {@link Head}
+ * e slice id sequenceNr   an event
+ * s slice id ~sequenceNr  a snapshot; the newest comes first
+ * d slice id              the durable state
+ * p slice blob index      a piece of a {@link Blob}
+ * g slice id              the id has deleted keys that are still to be swept
+ * index name offset       persistence id and sequence number: see {@link Index}
+ * l ~offset               the timeline that begins at the offset: see {@link Timelines}
+ * n                       the last offset that the group has assigned
+ * u                       the blob whose pieces are being written
+ * </pre>
+ *
+ * <p>{@link Regrouping} must know each kind of key, and each value that has an offset.
+ */
+final class Keys {
+  static final int MAX_NAME_BYTES = 4096;
+  static final byte[] LAST_OFFSET = {'n'};
+  static final byte[] UNFINISHED_BLOB = {'u'};
+  static final byte[] SWEEP_MARKS = {'g'};
+  private static final int ID_START = 3;
+
+  private final int slice;
+  private final byte[] id;
+
+  /** The keys of one persistence id. */
+  Keys(String persistenceId) {
+    this.slice = Slices.sliceOf(persistenceId);
+    this.id = name(persistenceId);
+  }
+
+  byte[] head() {
+    return key('h', slice, id);
+  }
+
+  byte[] state() {
+    return key('d', slice, id);
+  }
+
+  byte[] sweepMark() {
+    return key('g', slice, id);
+  }
+
+  byte[] event(long sequenceNr) {
+    return numbered('e', sequenceNr);
+  }
+
+  byte[] snapshot(long sequenceNr) {
+    return numbered('s', ~sequenceNr);
+  }
+
+  private byte[] numbered(char kind, long number) {
+    return begin(kind, slice, Short.BYTES + id.length + Long.BYTES)
+        .putShort((short) id.length)
+        .put(id)
+        .putLong(number)
+        .array();
+  }
+
+  /** The common beginning of the heads in a slice whose ids begin with {@code prefix}. */
+  static byte[] heads(int slice, String prefix) {
+    return key('h', slice, name(prefix));
+  }
+
+  static byte[] piece(int slice, long blob, int index) {
+    return begin('p', slice, Long.BYTES + Integer.BYTES).putLong(blob).putInt(index).array();
+  }
+
+  static byte[] indexEntry(Index index, String name, long offset) {
+    var bytes = name(name);
+    return begin(index.kind(), bytes.length, bytes.length + Long.BYTES)
+        .put(bytes)
+        .putLong(offset)
+        .array();
+  }
+
+  static byte[] timeline(long firstOffset) {
+    return ByteBuffer.allocate(1 + Long.BYTES).put((byte) 'l').putLong(~firstOffset).array();
+  }
+
+  /** The persistence id in the key of a head or a sweep mark. */
+  static String idOf(byte[] key) {
+    return new String(key, ID_START, key.length - ID_START, UTF_8);
+  }
+
+  /** The number at the end of the key of an event or an index entry. */
+  static long numberOf(byte[] key) {
+    return ByteBuffer.wrap(key).getLong(key.length - Long.BYTES);
+  }
+
+  /** The key of an index entry, with another offset. */
+  static byte[] withNumber(byte[] key, long number) {
+    return ByteBuffer.wrap(key.clone()).putLong(key.length - Long.BYTES, number).array();
+  }
+
+  /** The slice in a key that has one. */
+  static int sliceOf(byte[] key) {
+    return ByteBuffer.wrap(key).getShort(1);
+  }
+
+  static long sequenceNrOfSnapshot(byte[] key) {
+    return ~numberOf(key);
+  }
+
+  /** The lowest key above {@code key}. */
+  static byte[] after(byte[] key) {
+    return Arrays.copyOf(key, key.length + 1);
+  }
+
+  /**
+   * A key above all that continue {@code prefix} with text or a slice; neither begins with 0xff.
+   */
+  static byte[] endOf(byte[] prefix) {
+    var end = after(prefix);
+    end[prefix.length] = (byte) 0xff;
+    return end;
+  }
+
+  private static byte[] key(char kind, int slice, byte[] id) {
+    return begin(kind, slice, id.length).put(id).array();
+  }
+
+  private static ByteBuffer begin(char kind, int sliceOrLength, int furtherBytes) {
+    return ByteBuffer.allocate(ID_START + furtherBytes)
+        .put((byte) kind)
+        .putShort((short) sliceOrLength);
+  }
+
+  private static byte[] name(String name) {
+    var bytes = RecordOutput.utf8(name);
+    if (bytes.length > MAX_NAME_BYTES) {
+      throw new CommandRefused(
+          CommandRefused.Reason.TOO_LARGE,
+          "A persistence id or tag has "
+              + bytes.length
+              + " bytes; at most "
+              + MAX_NAME_BYTES
+              + " are allowed.");
+    }
+    return bytes;
+  }
+}

@@ -1,0 +1,200 @@
+package io.pekkoraft.internal.eventstore.schema;
+
+import io.pekkoraft.RaftException.CommandFailed;
+import io.pekkoraft.RaftException.CommandRefused;
+import io.pekkoraft.internal.eventstore.EventRequest;
+import io.pekkoraft.internal.eventstore.EventRequest.Append;
+import io.pekkoraft.internal.eventstore.EventRequest.Confirm;
+import io.pekkoraft.internal.eventstore.EventRequest.DeleteEntity;
+import io.pekkoraft.internal.eventstore.EventRequest.DeleteEvents;
+import io.pekkoraft.internal.eventstore.EventRequest.DeleteSnapshots;
+import io.pekkoraft.internal.eventstore.EventRequest.DeleteState;
+import io.pekkoraft.internal.eventstore.EventRequest.Describe;
+import io.pekkoraft.internal.eventstore.EventRequest.Fetch;
+import io.pekkoraft.internal.eventstore.EventRequest.IdRequest;
+import io.pekkoraft.internal.eventstore.EventRequest.ListIds;
+import io.pekkoraft.internal.eventstore.EventRequest.ListTypes;
+import io.pekkoraft.internal.eventstore.EventRequest.Load;
+import io.pekkoraft.internal.eventstore.EventRequest.LoadSnapshot;
+import io.pekkoraft.internal.eventstore.EventRequest.LoadState;
+import io.pekkoraft.internal.eventstore.EventRequest.Purge;
+import io.pekkoraft.internal.eventstore.EventRequest.Replay;
+import io.pekkoraft.internal.eventstore.EventRequest.SaveSnapshot;
+import io.pekkoraft.internal.eventstore.EventRequest.SaveState;
+import io.pekkoraft.internal.eventstore.EventRequest.Sweep;
+import io.pekkoraft.internal.eventstore.IdSummary;
+import io.pekkoraft.internal.eventstore.Loaded;
+import io.pekkoraft.internal.eventstore.SequenceConflict;
+import io.pekkoraft.internal.eventstore.SnapshotRecord;
+import io.pekkoraft.internal.eventstore.replica.StoreException;
+import io.pekkoraft.internal.eventstore.replica.StoreView;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.BiPredicate;
+import org.apache.pekko.Done;
+
+/** Decides the requests. The caller ensures that no other request of the same id is under way. */
+public final class RequestRules {
+  private static final int MAX_BYTES_PER_READ = 1 << 20;
+
+  private RequestRules() {}
+
+  /** Decides a request that needs nothing but the head; empty for the others. */
+  public static Optional<Decision<?>> decideFromHead(IdRequest<?> request, Head head) {
+    if (request instanceof Append append && Events.follows(append, head)) {
+      return Optional.of(change -> Events.append(append, head, change));
+    } else if (request instanceof Confirm confirm) {
+      return Optional.of(
+          change -> {
+            head.requireHighest(confirm.persistenceId(), confirm.sequenceNr());
+            return Done.done();
+          });
+    } else if (request instanceof Describe) {
+      return Optional.of(result(head.summary(request.persistenceId())));
+    }
+    return Optional.empty();
+  }
+
+  /**
+   * A decision that no longer needs the view.
+   *
+   * @param head the stored head of the request's id, if it was read
+   */
+  public record Decided(Decision<?> decision, Optional<Head> head) {}
+
+  /**
+   * Decides the first requests, at least one. It stops early after large snapshots or states, so
+   * that few of them are in memory at a time.
+   */
+  public static List<Decided> decideSome(List<? extends EventRequest<?>> requests, StoreView view) {
+    var metered = new MeteredView(view);
+    var decided = new ArrayList<Decided>();
+    while (decided.size() < requests.size() && metered.bytes < MAX_BYTES_PER_READ) {
+      decided.add(decide(requests.get(decided.size()), metered));
+    }
+    return decided;
+  }
+
+  /** Counts the bytes of single values. Each scan has a limit of its own. */
+  private static final class MeteredView implements StoreView {
+    private final StoreView view;
+    private long bytes;
+
+    MeteredView(StoreView view) {
+      this.view = view;
+    }
+
+    @Override
+    public long lastBatch() {
+      return view.lastBatch();
+    }
+
+    @Override
+    public Optional<byte[]> get(byte[] key) {
+      var value = view.get(key);
+      bytes += value.map(present -> present.length).orElse(0);
+      return value;
+    }
+
+    @Override
+    public void scan(byte[] from, byte[] to, BiPredicate<byte[], byte[]> visitor) {
+      view.scan(from, to, visitor);
+    }
+  }
+
+  /** Reads what the request needs. The decision of a refused request throws the reason. */
+  static Decided decide(EventRequest<?> request, StoreView view) {
+    try {
+      if (request instanceof IdRequest<?> ofId) {
+        var head = Head.read(view, ofId.persistenceId());
+        return new Decided(
+            decideFromHead(ofId, head).orElseGet(() -> decide(ofId, head, view)),
+            Optional.of(head));
+      }
+      if (request instanceof ListTypes types) {
+        return new Decided(result(TypeScan.read(types, view)), Optional.empty());
+      }
+      if (request instanceof Fetch fetch) {
+        return new Decided(result(FeedScan.read(fetch, view)), Optional.empty());
+      }
+      return new Decided(result(list((ListIds) request, view)), Optional.empty());
+    } catch (SequenceConflict | CommandRefused refusal) {
+      return new Decided(refusal(refusal), Optional.empty());
+    } catch (StoreException diskFailure) {
+      throw diskFailure;
+    } catch (RuntimeException e) { // An unreadable record must not fail the requests of other ids.
+      return new Decided(
+          refusal(new CommandFailed("The event store can't read a record: " + e, e)),
+          Optional.empty());
+    }
+  }
+
+  private static Decision<?> refusal(RuntimeException reason) {
+    return change -> {
+      throw reason;
+    };
+  }
+
+  private static Decision<?> decide(IdRequest<?> request, Head head, StoreView view) {
+    var id = request.persistenceId();
+    if (request instanceof Append append) {
+      return result(Events.requireRepetition(append, head, view));
+    } else if (request instanceof Load load) {
+      var snapshot = Snapshots.load(id, load.criteria(), load.maxSnapshotBytes(), head, view);
+      var from = snapshot.map(SnapshotRecord::sequenceNr).orElse(0L) + 1;
+      return result(
+          new Loaded(
+              snapshot,
+              Events.replay(new Replay(id, from, Long.MAX_VALUE, Long.MAX_VALUE), head, view)));
+    } else if (request instanceof Replay replay) {
+      return result(Events.replay(replay, head, view));
+    } else if (request instanceof LoadSnapshot load) {
+      return result(Snapshots.load(id, load.criteria(), Long.MAX_VALUE, head, view));
+    } else if (request instanceof SaveSnapshot save) {
+      return Snapshots.save(save, head, view);
+    } else if (request instanceof DeleteSnapshots delete) {
+      return Snapshots.delete(delete, view);
+    } else if (request instanceof LoadState) {
+      return result(States.read(id, head, view).map(stored -> stored.load(view)));
+    } else if (request instanceof SaveState save) {
+      return States.save(id, save.state(), head, view);
+    } else if (request instanceof DeleteState delete) {
+      return States.save(id, States.tombstone(delete.revision(), delete.writeId()), head, view);
+    } else if (request instanceof DeleteEvents delete) {
+      return new Deletion(id, head, view).ofEvents(delete.toSequenceNr());
+    } else if (request instanceof DeleteEntity delete) {
+      return new Deletion(id, head, view).ofEntity(delete.expectedSequenceNr());
+    } else if (request instanceof Purge) {
+      return new Deletion(id, head, view).purge();
+    } else if (request instanceof Sweep) {
+      return new Deletion(id, head, view).sweep();
+    }
+    throw new IllegalArgumentException("There is no rule for " + request + ".");
+  }
+
+  private static List<IdSummary> list(ListIds request, StoreView view) {
+    var ids = new ArrayList<IdSummary>();
+    for (var slice = request.slice();
+        slice <= request.lastSlice() && ids.size() < request.limit();
+        slice++) {
+      var from = Keys.heads(slice, request.prefix());
+      var to = Keys.endOf(from);
+      if (slice == request.slice() && !request.after().isEmpty()) {
+        from = Keys.after(Keys.heads(slice, request.after()));
+      }
+      view.scan(
+          from,
+          to,
+          (key, value) -> {
+            ids.add(Head.decode(value).summary(Keys.idOf(key)));
+            return ids.size() < request.limit();
+          });
+    }
+    return ids;
+  }
+
+  private static Decision<?> result(Object result) {
+    return change -> result;
+  }
+}

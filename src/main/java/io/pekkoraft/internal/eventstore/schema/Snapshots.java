@@ -1,0 +1,147 @@
+package io.pekkoraft.internal.eventstore.schema;
+
+import io.pekkoraft.internal.eventstore.EventRequest.DeleteSnapshots;
+import io.pekkoraft.internal.eventstore.EventRequest.SaveSnapshot;
+import io.pekkoraft.internal.eventstore.Payload;
+import io.pekkoraft.internal.eventstore.RecordInput;
+import io.pekkoraft.internal.eventstore.RecordOutput;
+import io.pekkoraft.internal.eventstore.SequenceConflict;
+import io.pekkoraft.internal.eventstore.SnapshotCriteria;
+import io.pekkoraft.internal.eventstore.SnapshotRecord;
+import io.pekkoraft.internal.eventstore.replica.StoreView;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Predicate;
+import org.apache.pekko.Done;
+
+/** Saves, selects and deletes the snapshots of one persistence id. */
+final class Snapshots {
+  private Snapshots() {}
+
+  private record Stored(long sequenceNr, long timestamp, Blob blob, Optional<Payload> metadata) {
+    static Stored decode(byte[] key, byte[] value) {
+      var in = new RecordInput(value);
+      return new Stored(
+          Keys.sequenceNrOfSnapshot(key),
+          in.number(),
+          Blob.read(in),
+          in.optional(RecordInput::payload));
+    }
+
+    byte[] encode() {
+      return Blob.write(new RecordOutput().number(timestamp), blob)
+          .optional(metadata, RecordOutput::payload)
+          .toArray();
+    }
+  }
+
+  static Decision<Done> save(SaveSnapshot request, Head head, StoreView view) {
+    var snapshot = request.snapshot();
+    if (snapshot.sequenceNr() < head.erasedAt()) {
+      throw new SequenceConflict(
+          "Snapshot "
+              + snapshot.sequenceNr()
+              + " of "
+              + request.persistenceId()
+              + " was not stored, because the entity was deleted at sequence number "
+              + head.erasedAt()
+              + ".");
+    }
+    var keys = new Keys(request.persistenceId());
+    var key = keys.snapshot(snapshot.sequenceNr());
+    var replaced =
+        view.get(key).map(value -> Stored.decode(key, value).blob().pieceKeys()).orElse(List.of());
+    return change -> {
+      replaced.forEach(change::delete);
+      var blob = change.putBlob(request.slice(), snapshot.payload());
+      change.put(
+          key,
+          new Stored(
+                  snapshot.sequenceNr(),
+                  change.timestampFor(snapshot.timestamp()),
+                  blob,
+                  snapshot.metadata())
+              .encode());
+      if (!head.equals(head.withSnapshot())) {
+        change.putHead(keys, head.withSnapshot());
+      }
+      return Done.done();
+    };
+  }
+
+  static Optional<SnapshotRecord> load(
+      String persistenceId, SnapshotCriteria criteria, long maxBytes, Head head, StoreView view) {
+    if (!head.mayHaveSnapshots()) {
+      return Optional.empty();
+    }
+    return newest(new Keys(persistenceId), criteria, view)
+        .filter(stored -> stored.sequenceNr() >= head.erasedAt())
+        .map(
+            stored ->
+                new SnapshotRecord(
+                    stored.sequenceNr(),
+                    stored.timestamp(),
+                    stored.blob().requireAtMost(maxBytes).load(view),
+                    stored.metadata()));
+  }
+
+  static long newestSequenceNr(Keys keys, StoreView view) {
+    return newest(keys, SnapshotCriteria.ALL, view).map(Stored::sequenceNr).orElse(0L);
+  }
+
+  private static Optional<Stored> newest(Keys keys, SnapshotCriteria criteria, StoreView view) {
+    var found = new ArrayList<Stored>();
+    select(
+        keys,
+        criteria,
+        view,
+        stored -> {
+          found.add(stored);
+          return false;
+        });
+    return found.stream().findFirst();
+  }
+
+  static Decision<Done> delete(DeleteSnapshots request, StoreView view) {
+    var garbage = new Garbage();
+    collect(new Keys(request.persistenceId()), request.criteria(), view, garbage);
+    return change -> {
+      garbage.deleteIn(change);
+      if (garbage.hasMore()) {
+        change.followWith(MutationBuilder.FollowUp.REPEAT);
+      }
+      return Done.done();
+    };
+  }
+
+  static void collect(Keys keys, SnapshotCriteria criteria, StoreView view, Garbage garbage) {
+    select(
+        keys,
+        criteria,
+        view,
+        stored ->
+            garbage.offer(
+                keys.snapshot(stored.sequenceNr()),
+                stored.blob().inline().bytes().size(),
+                stored.blob().pieceKeys()));
+  }
+
+  /** Visits the selected snapshots, the newest first, while the visitor returns true. */
+  private static void select(
+      Keys keys, SnapshotCriteria criteria, StoreView view, Predicate<Stored> visitor) {
+    var min = Math.max(0, criteria.minSequenceNr());
+    if (min > criteria.maxSequenceNr()) {
+      return;
+    }
+    view.scan(
+        keys.snapshot(criteria.maxSequenceNr()),
+        Keys.after(keys.snapshot(min)),
+        (key, value) -> {
+          var stored = Stored.decode(key, value);
+          return stored.timestamp() < criteria.minTimestamp()
+              || stored.timestamp() > criteria.maxTimestamp()
+              || visitor.test(stored);
+        });
+  }
+}

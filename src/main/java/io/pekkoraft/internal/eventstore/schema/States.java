@@ -1,0 +1,133 @@
+package io.pekkoraft.internal.eventstore.schema;
+
+import io.pekkoraft.internal.common.util.Slices;
+import io.pekkoraft.internal.eventstore.RecordInput;
+import io.pekkoraft.internal.eventstore.RecordOutput;
+import io.pekkoraft.internal.eventstore.SequenceConflict;
+import io.pekkoraft.internal.eventstore.StateRecord;
+import io.pekkoraft.internal.eventstore.replica.StoreView;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import org.apache.pekko.Done;
+
+/** Saves, loads and deletes the durable state of one persistence id. */
+final class States {
+  /** Of the tombstone that the deletion of a whole entity writes. */
+  static final long ADMIN_WRITE_ID = 0;
+
+  private States() {}
+
+  /** The value of a state's key. A tombstone has no blob. */
+  record Stored(
+      long offset, long revision, long timestamp, long writeId, String tag, Optional<Blob> blob) {
+    static Stored decode(byte[] value) {
+      var in = new RecordInput(value);
+      return new Stored(
+          in.number(), in.number(), in.number(), in.number(), in.text(), in.optional(Blob::read));
+    }
+
+    byte[] encode() {
+      return new RecordOutput()
+          .number(offset)
+          .number(revision)
+          .number(timestamp)
+          .number(writeId)
+          .text(tag)
+          .optional(blob, Blob::write)
+          .toArray();
+    }
+
+    Stored withOffsetRaisedBy(long distance) {
+      return new Stored(offset + distance, revision, timestamp, writeId, tag, blob);
+    }
+
+    StateRecord load(StoreView view) {
+      return new StateRecord(
+          revision, timestamp, writeId, blob.map(present -> present.load(view)), tag);
+    }
+
+    private List<byte[]> indexKeys(String persistenceId) {
+      var byType = Keys.indexEntry(Index.STATES_BY_TYPE, Index.typeOf(persistenceId), offset);
+      return tag.isEmpty()
+          ? List.of(byType)
+          : List.of(byType, Keys.indexEntry(Index.STATES_BY_TAG, tag, offset));
+    }
+
+    /** The index keys and the pieces. */
+    List<byte[]> dependentKeys(String persistenceId) {
+      var keys = new ArrayList<>(indexKeys(persistenceId));
+      blob.ifPresent(present -> keys.addAll(present.pieceKeys()));
+      return keys;
+    }
+  }
+
+  static Optional<Stored> read(String persistenceId, Head head, StoreView view) {
+    return head.revision() == 0
+        ? Optional.empty()
+        : view.get(new Keys(persistenceId).state()).map(Stored::decode);
+  }
+
+  static Decision<Done> save(String persistenceId, StateRecord state, Head head, StoreView view) {
+    var old = read(persistenceId, head, view);
+    if (state.revision() == head.revision()
+        && old.filter(stored -> stored.writeId() == state.writeId()).isPresent()) {
+      return change -> Done.done();
+    }
+    if (state.revision() < 1 || (old.isPresent() && !follows(state, old.get()))) {
+      throw new SequenceConflict(
+          "Revision "
+              + state.revision()
+              + " of "
+              + persistenceId
+              + " was not stored, because it does not follow the stored revision "
+              + head.revision()
+              + ". Another writer uses the same persistence id, or the entity was deleted.");
+    }
+    return change -> {
+      old.ifPresent(stored -> stored.dependentKeys(persistenceId).forEach(change::delete));
+      put(persistenceId, state, old, change);
+      change.putHead(new Keys(persistenceId), head.existing().withRevision(state.revision()));
+      return Done.done();
+    };
+  }
+
+  /**
+   * A state may also take over the revision of a deletion from the same actor system. Pekko 1.7
+   * reuses that revision if the next command was stashed: see {@code
+   * findings/pekko-durable-state-reuses-revision.sh}.
+   */
+  private static boolean follows(StateRecord state, Stored old) {
+    var replacesOwnDeletion =
+        old.blob().isEmpty()
+            && state.payload().isPresent()
+            && old.writeId() != ADMIN_WRITE_ID
+            && old.writeId() >> Integer.SIZE == state.writeId() >> Integer.SIZE;
+    return state.revision() == old.revision() + 1
+        || (state.revision() == old.revision() && replacesOwnDeletion);
+  }
+
+  static StateRecord tombstone(long revision, long writeId) {
+    return new StateRecord(revision, 0, writeId, Optional.empty(), "");
+  }
+
+  /** A tombstone keeps the old tag, so that the readers of that tag learn of the deletion. */
+  static void put(
+      String persistenceId, StateRecord state, Optional<Stored> old, MutationBuilder change) {
+    var blob =
+        state.payload().map(payload -> change.putBlob(Slices.sliceOf(persistenceId), payload));
+    var tag = blob.isPresent() ? state.tag() : old.map(Stored::tag).orElse(state.tag());
+    var stored =
+        new Stored(
+            change.nextOffset(),
+            state.revision(),
+            change.timestampFor(state.timestamp()),
+            state.writeId(),
+            tag,
+            blob);
+    change.put(new Keys(persistenceId).state(), stored.encode());
+    stored
+        .indexKeys(persistenceId)
+        .forEach(key -> change.put(key, Index.entry(persistenceId, state.revision())));
+  }
+}

@@ -1,0 +1,35 @@
+package io.pekkoraft.internal.eventstore.schema;
+
+import io.pekkoraft.internal.eventstore.EventRequest.Append;
+import io.pekkoraft.internal.eventstore.EventRequest.IdRequest;
+import io.pekkoraft.internal.eventstore.Feed;
+import io.pekkoraft.internal.eventstore.Feed.Kind;
+import java.util.TreeSet;
+import java.util.function.Consumer;
+
+/** Connects a write with the feeds to which it may add entries. */
+public record Topic(Kind kind, String name) {
+  /** The deletion of a state does not name its tag, so all tags of states share a topic. */
+  private static final Topic TAGGED_STATES = new Topic(Kind.STATES_BY_TAG, "");
+
+  public static Topic of(Feed feed) {
+    return feed.kind() == Kind.STATES_BY_TAG ? TAGGED_STATES : new Topic(feed.kind(), feed.name());
+  }
+
+  /** Visits each topic of a write at least once. */
+  public static void forEachOf(IdRequest<?> write, Consumer<Topic> visitor) {
+    var type = Index.typeOf(write.persistenceId());
+    if (write instanceof Append append) {
+      visitor.accept(new Topic(Kind.IDS, ""));
+      visitor.accept(new Topic(Kind.EVENTS_BY_ID, write.persistenceId()));
+      visitor.accept(new Topic(Kind.EVENTS_BY_TYPE, type));
+      for (var event : append.events()) {
+        new TreeSet<>(event.tags())
+            .forEach(tag -> visitor.accept(new Topic(Kind.EVENTS_BY_TAG, tag)));
+      }
+    } else {
+      visitor.accept(new Topic(Kind.STATES_BY_TYPE, type));
+      visitor.accept(TAGGED_STATES);
+    }
+  }
+}

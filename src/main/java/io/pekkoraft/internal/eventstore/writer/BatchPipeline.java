@@ -1,0 +1,125 @@
+package io.pekkoraft.internal.eventstore.writer;
+
+import io.pekkoraft.internal.eventstore.replica.Fence;
+import io.pekkoraft.internal.eventstore.replica.Mutations;
+import io.pekkoraft.internal.eventstore.replica.ReplicaCommand;
+import io.pekkoraft.internal.eventstore.schema.WriterHandover;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.List;
+import java.util.function.Consumer;
+
+/**
+ * The batches of one epoch whose outcome is open. The fence accepts batches only in the order of
+ * their numbers, so the committed ones are always a prefix.
+ *
+ * @param <W> a write that waits for its batch
+ */
+final class BatchPipeline<W> {
+  /** Bounds the bytes in flight. */
+  static final int MAX_IN_FLIGHT = 4;
+
+  /** A group is busy while so many writes are in flight. With fewer, latency matters more. */
+  static final int BUSY_WRITES = 3;
+
+  private final long epoch;
+  private final int maxStepBytes;
+  private final Deque<Unsent<W>> unsent = new ArrayDeque<>();
+  private final Deque<Sent<W>> sent = new ArrayDeque<>();
+  private long lastSent;
+  private long lastCommitted;
+
+  private static final class Unsent<W> {
+    final Mutations.Builder mutations = Mutations.builder();
+    final List<W> writes = new ArrayList<>();
+
+    /** Of the last write that ends in this batch; 0 if there is none. */
+    long lastOffset;
+  }
+
+  private record Sent<W>(long number, List<W> writes) {}
+
+  BatchPipeline(Fence claimed, int maxBatchBytes) {
+    this.epoch = claimed.epoch();
+    this.lastSent = claimed.lastBatch();
+    this.lastCommitted = claimed.lastBatch();
+    this.maxStepBytes = maxBatchBytes - WriterHandover.LAST_OFFSET_BYTES;
+  }
+
+  int maxStepBytes() {
+    return maxStepBytes;
+  }
+
+  long lastCommitted() {
+    return lastCommitted;
+  }
+
+  boolean hasInFlight() {
+    return !sent.isEmpty();
+  }
+
+  void addStep(Mutations step) {
+    if (unsent.isEmpty() || unsent.getLast().mutations.size() + step.size() > maxStepBytes) {
+      unsent.add(new Unsent<>());
+    }
+    unsent.getLast().mutations.addAll(step);
+  }
+
+  /** Adds a write, which is committed with the last of its steps. */
+  void add(W write, List<Mutations> steps, long lastOffset) {
+    steps.forEach(this::addStep);
+    unsent.getLast().writes.add(write);
+    unsent.getLast().lastOffset = lastOffset;
+  }
+
+  /**
+   * Proposes the batches that the window allows. In a busy group, the last one keeps growing,
+   * because a batch costs the replicas several times as much as a write in it.
+   */
+  void send(Consumer<ReplicaCommand.Batch> propose) {
+    while (unsent.size() > (isBusy() ? 1 : 0) && sent.size() < MAX_IN_FLIGHT) {
+      var batch = unsent.remove();
+      if (batch.lastOffset > 0) {
+        WriterHandover.putLastOffset(batch.mutations, batch.lastOffset);
+      }
+      sent.add(new Sent<>(++lastSent, batch.writes));
+      propose.accept(new ReplicaCommand.Batch(epoch, lastSent, batch.mutations.build()));
+    }
+  }
+
+  private boolean isBusy() {
+    var writes = 0;
+    for (var batch : sent) {
+      writes += batch.writes().size();
+    }
+    return writes >= BUSY_WRITES;
+  }
+
+  /** Removes and returns the writes that the fence has accepted. */
+  List<W> takeCommitted(Fence fence) {
+    var writes = new ArrayList<W>();
+    while (!sent.isEmpty() && fence.contains(epoch, sent.getFirst().number())) {
+      lastCommitted = sent.getFirst().number();
+      writes.addAll(sent.remove().writes());
+    }
+    return writes;
+  }
+
+  /** Removes and returns the writes of the proposed batches from {@code number} on. */
+  List<W> takeSentFrom(long number) {
+    var writes = new ArrayList<W>();
+    while (!sent.isEmpty() && sent.getLast().number() >= number) {
+      writes.addAll(0, sent.removeLast().writes());
+    }
+    return writes;
+  }
+
+  List<W> takeUnsent() {
+    var writes = new ArrayList<W>();
+    while (!unsent.isEmpty()) {
+      writes.addAll(unsent.remove().writes);
+    }
+    return writes;
+  }
+}

@@ -1,0 +1,234 @@
+package io.pekkoraft.internal.eventstore.writer;
+
+import io.pekkoraft.RaftException.NotLeader;
+import io.pekkoraft.internal.eventstore.EventGroup;
+import io.pekkoraft.internal.eventstore.EventRequest;
+import io.pekkoraft.internal.eventstore.replica.Fence;
+import io.pekkoraft.internal.eventstore.replica.ReplicaCommand;
+import io.pekkoraft.internal.eventstore.schema.WriterHandover;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The writer of one group on one node. It claims the group through the local peer, which succeeds
+ * only if that peer leads, and then executes requests in an {@link WriterSession}. After any
+ * failure it claims again.
+ *
+ * <p>A claim also settles the batches that were in flight, because it fixes the last batch of the
+ * previous epoch. A deposed writer reads the fence until its successor has claimed. So an outcome
+ * stays unknown only if the local peer can't reach a leader in time.
+ */
+public final class EventWriter implements EventGroup {
+  private static final Duration POLL_INTERVAL = Duration.ofMillis(50);
+
+  private final WriterHost host;
+  private final int maxBatchBytes;
+  private final Duration doubtTimeout;
+  private final JobQueue jobs = new JobQueue();
+
+  /** The local peer that was last seen leading. */
+  private @Nullable LocalReplica replica;
+
+  private @Nullable WriterSession epoch;
+
+  /** The last epoch for which {@link #poll} was started. */
+  private @Nullable WriterSession polled;
+
+  /** Identifies the claim under way, so that the replies to earlier ones are ignored. */
+  private @Nullable Object claim;
+
+  private boolean isAdvanceQueued;
+
+  private final List<Pause> pauses = new ArrayList<>();
+
+  private static final class Pause {
+    /** Null once it has run. */
+    @Nullable Runnable onDrained;
+
+    Pause(Runnable onDrained) {
+      this.onDrained = onDrained;
+    }
+  }
+
+  /**
+   * @param maxBatchBytes the maximum size of the mutations of a batch, at least 63 KiB
+   * @param doubtTimeout how long the writer tries to learn the outcome of a batch that has failed
+   */
+  public EventWriter(WriterHost host, int maxBatchBytes, Duration doubtTimeout) {
+    this.host = new AdvancingHost(host);
+    this.maxBatchBytes = maxBatchBytes;
+    this.doubtTimeout = doubtTimeout;
+  }
+
+  @Override
+  public <R> void submit(
+      EventRequest<R> request, BiConsumer<@Nullable R, @Nullable Throwable> callback) {
+    var job = new WriterRequest(request, callback);
+    host.execute(() -> jobs.offer(job));
+  }
+
+  /**
+   * Claims the group without waiting for a request, since a deposed writer may wait. Thread-safe.
+   */
+  public void leadershipGained(LocalReplica leader) {
+    host.execute(
+        () -> {
+          replica = leader;
+          if (epoch != null) {
+            epoch.end(WriterSession.superseded());
+          }
+          claim();
+        });
+  }
+
+  /** Ends the epoch. Held fetches do not touch the fence, and would not notice. Thread-safe. */
+  public void leadershipLost() {
+    host.execute(
+        () -> {
+          claim = null;
+          if (epoch != null) {
+            epoch.end(new NotLeader(Optional.empty()));
+          }
+        });
+  }
+
+  /**
+   * Proposes no further batch for a while. Writes wait meanwhile; reads of other ids go on.
+   * Thread-safe.
+   *
+   * @param limit the pause ends by itself after this time
+   * @param onDrained runs when no batch is in flight, unless the pause ends first; must not block
+   * @return ends the pause
+   */
+  public Runnable pause(Duration limit, Runnable onDrained) {
+    var pause = new Pause(onDrained);
+    host.execute(
+        () -> {
+          pauses.add(pause);
+          host.schedule(limit, () -> pauses.remove(pause));
+        });
+    return () -> host.execute(() -> pauses.remove(pause));
+  }
+
+  private void reportDrained() {
+    for (var pause : pauses) {
+      if (pause.onDrained != null) {
+        pause.onDrained.run();
+        pause.onDrained = null;
+      }
+    }
+  }
+
+  private void advance() {
+    isAdvanceQueued = false;
+    if (!pauses.isEmpty() && (epoch == null || !epoch.hasInFlight())) {
+      reportDrained();
+    }
+    if (replica == null) {
+      jobs.refuseReady(new NotLeader(Optional.empty()));
+    } else if (epoch != null && !epoch.hasEnded()) {
+      epoch.advance(pauses.isEmpty());
+    } else {
+      if (epoch != null && epoch.isInDoubt() && polled != epoch) {
+        polled = epoch;
+        host.schedule(doubtTimeout, epoch::giveUp);
+        poll(epoch);
+      }
+      if (claim == null && jobs.hasReady()) {
+        claim();
+      }
+    }
+  }
+
+  private void poll(WriterSession ended) {
+    if (!ended.isInDoubt()) {
+      return;
+    }
+    if (claim == null) {
+      claim(); // If the peer still leads, there is no successor to wait for.
+    }
+    replica.readFence(
+        host.asTask(
+            (fence, failure) -> {
+              if (failure == null) {
+                ended.learn(fence);
+              }
+              host.schedule(POLL_INTERVAL, () -> poll(ended));
+            }));
+  }
+
+  private void claim() {
+    claim = new Object();
+    replica.propose(new ReplicaCommand.Claim(), stepOfClaim(this::onClaimed));
+  }
+
+  private void onClaimed(Fence fence) {
+    if (epoch != null) {
+      epoch.learn(fence);
+    }
+    replica.read(
+        fence.lastBatch(),
+        WriterHandover::read,
+        stepOfClaim(
+            handover -> {
+              claim = null;
+              epoch = new WriterSession(fence, handover, replica, host, jobs, maxBatchBytes);
+            }));
+  }
+
+  private <T> BiConsumer<@Nullable T, @Nullable Throwable> stepOfClaim(Consumer<T> next) {
+    var own = claim;
+    return host.asTask(
+        (result, failure) -> {
+          if (claim != own) {
+            return;
+          }
+          if (failure == null) {
+            next.accept(result);
+          } else {
+            claim = null;
+            jobs.refuseReady(WriterSession.refusalFor(failure));
+          }
+        });
+  }
+
+  /**
+   * Follows tasks with one call of {@link #advance}. That call queues behind the tasks that are
+   * already waiting, so their requests share a batch.
+   */
+  private final class AdvancingHost implements WriterHost {
+    private final WriterHost delegate;
+
+    AdvancingHost(WriterHost delegate) {
+      this.delegate = delegate;
+    }
+
+    @Override
+    public void execute(Runnable task) {
+      delegate.execute(() -> run(task));
+    }
+
+    @Override
+    public void schedule(Duration delay, Runnable task) {
+      delegate.schedule(delay, () -> run(task));
+    }
+
+    @Override
+    public long currentTimeMillis() {
+      return delegate.currentTimeMillis();
+    }
+
+    private void run(Runnable task) {
+      task.run();
+      if (!isAdvanceQueued) {
+        isAdvanceQueued = true;
+        delegate.execute(EventWriter.this::advance);
+      }
+    }
+  }
+}

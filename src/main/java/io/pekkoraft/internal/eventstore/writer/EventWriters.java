@@ -1,0 +1,56 @@
+package io.pekkoraft.internal.eventstore.writer;
+
+import io.pekkoraft.PeerId;
+import io.pekkoraft.RaftEvent.RoleChanged;
+import io.pekkoraft.RaftSettings;
+import io.pekkoraft.RaftStatus;
+import io.pekkoraft.internal.common.util.RaftDispatchers;
+import io.pekkoraft.internal.eventstore.replica.ReplicaStateMachine;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.function.LongSupplier;
+import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.actor.typed.Behavior;
+import org.apache.pekko.actor.typed.javadsl.Adapter;
+import org.apache.pekko.actor.typed.javadsl.Behaviors;
+
+/** Starts the writers of a node, and connects each to the local peer that leads its group. */
+public final class EventWriters {
+  private EventWriters() {}
+
+  /**
+   * Call it once for an actor system, before the peers start: a peer reports its election only
+   * once.
+   *
+   * @param groups the names of the groups, which run a {@link ReplicaStateMachine}
+   * @param wallClock returns milliseconds since 1970
+   * @return the writers, in the order of {@code groups}
+   */
+  public static List<EventWriter> start(
+      ActorSystem<?> system, List<String> groups, RaftSettings raft, LongSupplier wallClock) {
+    var timeout = raft.client().timeout();
+    var writers = new LinkedHashMap<String, EventWriter>();
+    for (var group : groups) {
+      var host = new ActorHost(system, "raft-writer-" + group, wallClock);
+      writers.put(group, new EventWriter(host, ReplicaStateMachine.maxBatchBytes(raft), timeout));
+    }
+    var leaders = new LinkedHashMap<String, PeerId>(); // One JVM may run several peers of a group.
+    Behavior<RoleChanged> listener =
+        Behaviors.receiveMessage(
+            change -> {
+              var writer = writers.get(change.group());
+              if (writer != null && change.role() == RaftStatus.Role.LEADER) {
+                leaders.put(change.group(), change.peer());
+                writer.leadershipGained(
+                    new PeerReplica(system, change.group(), change.peer(), timeout));
+              } else if (leaders.remove(change.group(), change.peer())) {
+                writer.leadershipLost();
+              }
+              return Behaviors.same();
+            });
+    var actor = system.systemActorOf(listener, "raft-writers", RaftDispatchers.PEERS);
+    // Unlike the typed event stream, the classic one has subscribed when the call returns.
+    system.classicSystem().eventStream().subscribe(Adapter.toClassic(actor), RoleChanged.class);
+    return List.copyOf(writers.values());
+  }
+}

@@ -1,0 +1,106 @@
+package io.pekkoraft.internal.eventstore.writer;
+
+import io.pekkoraft.RaftException;
+import io.pekkoraft.RaftException.Overloaded;
+import io.pekkoraft.internal.eventstore.EventRequest.IdRequest;
+import io.pekkoraft.internal.eventstore.EventRequest.Sweep;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The unanswered requests of a group. A request is ready when the one before it for the same
+ * persistence id has ended, so it is always decided on committed data.
+ */
+final class JobQueue {
+  /** Requests are refused while the unanswered ones have this size. */
+  static final int MAX_BYTES = 16 << 20;
+
+  private static final int MAX_ATTEMPTS = 3;
+  private static final Logger LOG = LoggerFactory.getLogger(JobQueue.class);
+
+  private final Deque<WriterRequest> ready = new ArrayDeque<>();
+  private final Map<String, WriterRequest> lastById = new LinkedHashMap<>();
+  private long bytes;
+
+  void offer(WriterRequest job) {
+    if (bytes < MAX_BYTES) {
+      add(job);
+    } else {
+      reply(
+          job,
+          null,
+          new Overloaded(
+              "Requests with "
+                  + bytes
+                  + " bytes wait for one group of the event store. Try again later."));
+    }
+  }
+
+  /** If the sweep fails, its mark stays, and the next epoch resumes it. */
+  void sweep(String persistenceId) {
+    add(new WriterRequest(new Sweep(persistenceId), (done, failure) -> {}));
+  }
+
+  private void add(WriterRequest job) {
+    bytes += job.bytes;
+    var previous =
+        job.request instanceof IdRequest<?> ofId ? lastById.put(ofId.persistenceId(), job) : null;
+    if (previous == null) {
+      ready.add(job);
+    } else {
+      previous.next = job;
+    }
+  }
+
+  boolean hasReady() {
+    return !ready.isEmpty();
+  }
+
+  WriterRequest takeReady() {
+    return ready.remove();
+  }
+
+  /** Makes a job ready again that has done a part of its work. */
+  void repeat(WriterRequest job) {
+    ready.add(job);
+  }
+
+  /** Makes a job ready again that has had no effect, or gives it up. */
+  void retry(WriterRequest job, RaftException reason) {
+    if (++job.attempts < MAX_ATTEMPTS) {
+      ready.add(job);
+    } else {
+      end(job, null, reason);
+    }
+  }
+
+  void refuseReady(RaftException reason) {
+    while (hasReady()) {
+      end(takeReady(), null, reason);
+    }
+  }
+
+  void end(WriterRequest job, @Nullable Object result, @Nullable Throwable failure) {
+    bytes -= job.bytes;
+    if (job.next != null) {
+      ready.add(job.next);
+    } else if (job.request instanceof IdRequest<?> ofId) {
+      lastById.remove(ofId.persistenceId());
+    }
+    reply(job, result, failure);
+  }
+
+  private static void reply(
+      WriterRequest job, @Nullable Object result, @Nullable Throwable failure) {
+    try {
+      job.callback.accept(result, failure);
+    } catch (RuntimeException e) {
+      LOG.error("The callback of a request to the event store has failed.", e);
+    }
+  }
+}

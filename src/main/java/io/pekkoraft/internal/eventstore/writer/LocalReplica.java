@@ -1,0 +1,30 @@
+package io.pekkoraft.internal.eventstore.writer;
+
+import io.pekkoraft.Command;
+import io.pekkoraft.internal.eventstore.replica.Fence;
+import io.pekkoraft.internal.eventstore.replica.StoreView;
+import java.util.Optional;
+import java.util.function.BiConsumer;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/** A peer in this actor system, and its data. Each callback is called once, on any thread. */
+public interface LocalReplica {
+  /** Proposes a command to this peer and no other, once, in the order of the calls. */
+  void propose(Command<Fence> command, BiConsumer<@Nullable Fence, @Nullable Throwable> callback);
+
+  /** Reads the fence linearizably. */
+  void readFence(BiConsumer<@Nullable Fence, @Nullable Throwable> callback);
+
+  /** Runs {@code reader} on a view that includes the batch with the number {@code minBatch}. */
+  <T> void read(
+      long minBatch,
+      Function<StoreView, T> reader,
+      BiConsumer<@Nullable T, @Nullable Throwable> callback);
+
+  /** Why no data should be added now; empty unless a disk is nearly full. */
+  Optional<String> writeRefusal();
+
+  /** Whether the peer takes requests. A leader that stops reports no change of its role. */
+  boolean isRunning();
+}

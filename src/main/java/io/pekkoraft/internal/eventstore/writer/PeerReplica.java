@@ -1,0 +1,93 @@
+package io.pekkoraft.internal.eventstore.writer;
+
+import io.pekkoraft.ClientMessage.Propose;
+import io.pekkoraft.ClientMessage.Read;
+import io.pekkoraft.ClientMessage.Request;
+import io.pekkoraft.Command;
+import io.pekkoraft.PeerId;
+import io.pekkoraft.RaftException.NotLeader;
+import io.pekkoraft.internal.common.util.Ask;
+import io.pekkoraft.internal.eventstore.replica.Fence;
+import io.pekkoraft.internal.eventstore.replica.NodeStore;
+import io.pekkoraft.internal.eventstore.replica.ReplicaCommand;
+import io.pekkoraft.internal.eventstore.replica.ReplicaStore;
+import io.pekkoraft.internal.eventstore.replica.StoreView;
+import io.pekkoraft.internal.group.PeerRegistry;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.function.BiConsumer;
+import java.util.function.Function;
+import org.apache.pekko.actor.typed.ActorRef;
+import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.pattern.StatusReply;
+import org.jspecify.annotations.Nullable;
+
+/** A peer's actor and its part of the node's store. */
+final class PeerReplica implements LocalReplica {
+  private final PeerRegistry registry;
+  private final Ask ask;
+  private final ReplicaStore store;
+  private final String group;
+  private final PeerId peer;
+  private final Duration timeout;
+
+  PeerReplica(ActorSystem<?> system, String group, PeerId peer, Duration timeout) {
+    this.registry = PeerRegistry.get(system);
+    this.ask = Ask.in(system);
+    this.store = NodeStore.get(system).replica(group, peer);
+    this.group = group;
+    this.peer = peer;
+    this.timeout = timeout;
+  }
+
+  @Override
+  public void propose(
+      Command<Fence> command, BiConsumer<@Nullable Fence, @Nullable Throwable> callback) {
+    send(replyTo -> new Propose<>(command, replyTo), callback);
+  }
+
+  @Override
+  public void readFence(BiConsumer<@Nullable Fence, @Nullable Throwable> callback) {
+    send(replyTo -> new Read<>(new ReplicaCommand.ReadFence(), replyTo), callback);
+  }
+
+  private void send(
+      Function<ActorRef<StatusReply<Fence>>, Request<Fence>> request,
+      BiConsumer<@Nullable Fence, @Nullable Throwable> callback) {
+    var isRunning =
+        registry.ask(
+            group,
+            peer,
+            request,
+            ask.deadlineAfter(timeout),
+            Runnable::run,
+            (reply, failure) -> {
+              if (failure == null && reply.isSuccess()) {
+                callback.accept(reply.getValue(), null);
+              } else {
+                callback.accept(null, failure == null ? reply.getError() : failure);
+              }
+            });
+    if (!isRunning) {
+      callback.accept(null, new NotLeader(Optional.empty()));
+    }
+  }
+
+  @Override
+  public <T> void read(
+      long minBatch,
+      Function<StoreView, T> reader,
+      BiConsumer<@Nullable T, @Nullable Throwable> callback) {
+    store.read(minBatch, reader::apply).whenComplete(callback);
+  }
+
+  @Override
+  public Optional<String> writeRefusal() {
+    return store.writeRefusal();
+  }
+
+  @Override
+  public boolean isRunning() {
+    return registry.find(group, peer).isPresent();
+  }
+}

@@ -1,0 +1,35 @@
+package io.pekkoraft.internal.eventstore.writer;
+
+import io.pekkoraft.internal.eventstore.EventRequest;
+import io.pekkoraft.internal.eventstore.EventRequest.Insertion;
+import java.util.function.BiConsumer;
+import org.jspecify.annotations.Nullable;
+
+/** A request on its way through the writer. */
+final class WriterRequest {
+  /** An estimate of the memory that a request needs besides its payloads. */
+  private static final int OVERHEAD_BYTES = 256;
+
+  final EventRequest<?> request;
+  final BiConsumer<@Nullable Object, @Nullable Throwable> callback;
+  final long bytes;
+
+  /** The number of epochs that have ended while they executed the request, without an effect. */
+  int attempts;
+
+  /** The next request of the same persistence id. */
+  @Nullable WriterRequest next;
+
+  @SuppressWarnings("unchecked") // The rules give each request a result of its type.
+  <R> WriterRequest(
+      EventRequest<R> request, BiConsumer<@Nullable R, @Nullable Throwable> callback) {
+    this.request = request;
+    this.callback = (BiConsumer<Object, Throwable>) callback;
+    // Idle readers must not fill the queue. Each has one fetch, which is held for a limited time.
+    this.bytes =
+        request.waits()
+            ? 0
+            : OVERHEAD_BYTES
+                + (request instanceof Insertion insertion ? insertion.payloadBytes() : 0);
+  }
+}

@@ -1,0 +1,334 @@
+package io.pekkoraft.internal.eventstore.writer;
+
+import io.pekkoraft.RaftException;
+import io.pekkoraft.RaftException.CommandRefused;
+import io.pekkoraft.RaftException.NotLeader;
+import io.pekkoraft.RaftException.OutcomeUnknown;
+import io.pekkoraft.RaftException.Overloaded;
+import io.pekkoraft.internal.eventstore.EventRequest.IdRequest;
+import io.pekkoraft.internal.eventstore.EventRequest.Insertion;
+import io.pekkoraft.internal.eventstore.EventRequest.Load;
+import io.pekkoraft.internal.eventstore.FeedPage;
+import io.pekkoraft.internal.eventstore.replica.Fence;
+import io.pekkoraft.internal.eventstore.replica.Mutations;
+import io.pekkoraft.internal.eventstore.replica.ReplicaCommand;
+import io.pekkoraft.internal.eventstore.schema.Decision;
+import io.pekkoraft.internal.eventstore.schema.Head;
+import io.pekkoraft.internal.eventstore.schema.MutationBuilder;
+import io.pekkoraft.internal.eventstore.schema.RequestRules;
+import io.pekkoraft.internal.eventstore.schema.RequestRules.Decided;
+import io.pekkoraft.internal.eventstore.schema.Timelines;
+import io.pekkoraft.internal.eventstore.schema.WriterHandover;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Executes requests from one claim until the first failure. While the epoch is the group's current
+ * one, the store has no other writer, so the local replica and the cached heads are up to date. A
+ * write proves this by passing the fence. A read or refusal waits for a linearizable read of the
+ * fence that begins after it was decided; one such read confirms many requests. A {@link Load} does
+ * not wait.
+ */
+final class WriterSession {
+  private static final int MAX_CACHED_HEADS = 4096;
+  private static final int MAX_JOBS_PER_READ = 32;
+
+  /** For reads of the store, and separately for reads of the fence. */
+  private static final int MAX_READS_IN_FLIGHT = 2;
+
+  private final long number;
+  private final LocalReplica replica;
+  private final WriterHost host;
+  private final JobQueue jobs;
+  private final BatchPipeline<Write> pipeline;
+
+  /** Committed heads, the least recently used first. */
+  private final Map<String, Head> heads = new LinkedHashMap<>(16, 0.75f, true);
+
+  private final Stage<WriterRequest> reads = new Stage<>();
+  private final Stage<Answer> confirmations = new Stage<>();
+  private final HeldFetches fetches;
+  private final long inheritedOffset;
+  private long lastOffset;
+  private @Nullable RaftException endReason;
+
+  private record Write(
+      WriterRequest job, Object result, Optional<Head> head, MutationBuilder.FollowUp followUp) {}
+
+  private record Answer(
+      WriterRequest job, @Nullable Object result, @Nullable RuntimeException refusal) {}
+
+  /** Items that are served together, by few operations at a time. */
+  private static final class Stage<T> {
+    final Deque<T> waiting = new ArrayDeque<>();
+    final List<List<T>> inFlight = new ArrayList<>();
+
+    void start(int maxItems, Consumer<List<T>> operation) {
+      while (!waiting.isEmpty() && inFlight.size() < MAX_READS_IN_FLIGHT) {
+        var items = new ArrayList<T>();
+        while (!waiting.isEmpty() && items.size() < maxItems) {
+          items.add(waiting.remove());
+        }
+        inFlight.add(items);
+        operation.accept(items);
+      }
+    }
+
+    /** False if the items were drained meanwhile. */
+    boolean finish(List<T> items) {
+      return inFlight.removeIf(started -> started == items);
+    }
+
+    void drain(Consumer<T> action) {
+      inFlight.forEach(items -> items.forEach(action));
+      inFlight.clear();
+      waiting.forEach(action);
+      waiting.clear();
+    }
+  }
+
+  WriterSession(
+      Fence claimed,
+      WriterHandover handover,
+      LocalReplica replica,
+      WriterHost host,
+      JobQueue jobs,
+      int maxBatchBytes) {
+    this.number = claimed.epoch();
+    this.replica = replica;
+    this.host = host;
+    this.jobs = jobs;
+    this.pipeline = new BatchPipeline<>(claimed, maxBatchBytes);
+    this.fetches = new HeldFetches(host, jobs);
+    this.inheritedOffset = handover.lastOffset();
+    this.lastOffset = handover.lastOffset();
+    handover.cleanup().ifPresent(pipeline::addStep);
+    handover.unswept().forEach(jobs::sweep);
+  }
+
+  boolean hasEnded() {
+    return endReason != null;
+  }
+
+  /** Whether the epoch has ended with batches that may or may not be committed. */
+  boolean isInDoubt() {
+    return hasEnded() && pipeline.hasInFlight();
+  }
+
+  boolean hasInFlight() {
+    return pipeline.hasInFlight();
+  }
+
+  /** Decides the ready requests, and starts the reads and proposals that they need. */
+  void advance(boolean mayPropose) {
+    while (jobs.hasReady()) {
+      var job = jobs.takeReady();
+      if (job.request.waits()) {
+        fetches.watch(job);
+      }
+      decideFromCache(job)
+          .ifPresentOrElse(decision -> apply(job, decision), () -> reads.waiting.add(job));
+    }
+    if (mayPropose) {
+      pipeline.send(this::propose);
+    }
+    reads.start(MAX_JOBS_PER_READ, this::read);
+    confirmations.start(Integer.MAX_VALUE, this::confirm);
+  }
+
+  private Optional<Decision<?>> decideFromCache(WriterRequest job) {
+    return job.request instanceof IdRequest<?> request
+        ? Optional.ofNullable(heads.get(request.persistenceId()))
+            .flatMap(head -> RequestRules.decideFromHead(request, head))
+        : Optional.empty();
+  }
+
+  private void read(List<WriterRequest> readers) {
+    replica.read(
+        pipeline.lastCommitted(),
+        view -> RequestRules.decideSome(readers.stream().map(job -> job.request).toList(), view),
+        host.<List<Decided>>asTask((decided, failure) -> onRead(readers, decided, failure)));
+  }
+
+  private void onRead(
+      List<WriterRequest> readers, @Nullable List<Decided> decided, @Nullable Throwable failure) {
+    if (failure != null) {
+      end(failure);
+    } else if (reads.finish(readers)) {
+      reads.waiting.addAll(readers.subList(decided.size(), readers.size()));
+      for (var i = 0; i < decided.size(); i++) {
+        cache(readers.get(i), decided.get(i).head());
+        apply(readers.get(i), decided.get(i).decision());
+      }
+    }
+  }
+
+  private void apply(WriterRequest job, Decision<?> decision) {
+    var isUnchanged = job.request.waits() && fetches.unwatch(job);
+    var change = new MutationBuilder(lastOffset, host.currentTimeMillis(), pipeline.maxStepBytes());
+    Object result;
+    List<Mutations> steps;
+    try {
+      result = decision.applyTo(change);
+      steps = change.finish();
+      if (job.request instanceof Insertion && !steps.isEmpty()) {
+        requireDiskSpace();
+      }
+    } catch (RuntimeException refusal) {
+      confirmations.waiting.add(new Answer(job, null, refusal));
+      return;
+    }
+    if (job.request.waits() && replica.isRunning()) {
+      if (isUnchanged) {
+        fetches.answerOrHold(job, (FeedPage) result);
+      } else {
+        jobs.end(job, result, null);
+      }
+    } else if (job.request instanceof Load) {
+      jobs.end(job, result, null);
+    } else if (steps.isEmpty()) {
+      confirmations.waiting.add(new Answer(job, result, null));
+    } else {
+      if (lastOffset == inheritedOffset && change.lastOffset() > lastOffset) {
+        pipeline.addStep(Timelines.begin(lastOffset + 1, host.currentTimeMillis()));
+      }
+      lastOffset = change.lastOffset();
+      pipeline.add(new Write(job, result, change.head(), change.followUp()), steps, lastOffset);
+    }
+  }
+
+  private void requireDiskSpace() {
+    var refusal = replica.writeRefusal();
+    if (refusal.isPresent()) {
+      throw new CommandRefused(CommandRefused.Reason.DISK_FULL, refusal.get());
+    }
+  }
+
+  private void confirm(List<Answer> answers) {
+    replica.readFence(
+        host.asTask(
+            (fence, failure) -> {
+              if (failure != null) {
+                end(failure);
+              } else if (fence.epoch() != number) {
+                learn(fence);
+              } else if (confirmations.finish(answers)) {
+                answers.forEach(
+                    answer -> jobs.end(answer.job(), answer.result(), answer.refusal()));
+              }
+            }));
+  }
+
+  private void propose(ReplicaCommand.Batch batch) {
+    var batchNumber = batch.number();
+    replica.propose(
+        batch, host.asTask((fence, failure) -> onProposed(batchNumber, fence, failure)));
+  }
+
+  private void onProposed(long batch, @Nullable Fence fence, @Nullable Throwable failure) {
+    if (failure == null) {
+      if (!fence.contains(number, batch)) {
+        end(superseded());
+        retry(pipeline.takeSentFrom(batch));
+      }
+      learn(fence);
+    } else {
+      end(failure);
+      if (failure instanceof NotLeader
+          || failure instanceof Overloaded
+          || failure instanceof CommandRefused) {
+        retry(pipeline.takeSentFrom(batch));
+      }
+    }
+  }
+
+  /** Settles the batches whose outcome follows from a committed state of the fence. */
+  void learn(Fence fence) {
+    pipeline.takeCommitted(fence).forEach(this::committed);
+    if (fence.epoch() > number) {
+      end(superseded());
+      if (fence.lastBatchOf(number).isPresent()) {
+        retry(pipeline.takeSentFrom(0));
+      } else {
+        giveUp();
+      }
+    }
+  }
+
+  private void committed(Write write) {
+    cache(write.job(), write.head());
+    fetches.committed((IdRequest<?>) write.job().request, reads.waiting::add);
+    if (write.followUp() == MutationBuilder.FollowUp.REPEAT) {
+      jobs.repeat(write.job());
+      return;
+    }
+    jobs.end(write.job(), write.result(), null);
+    if (write.followUp() == MutationBuilder.FollowUp.SWEEP) {
+      jobs.sweep(idOf(write.job()));
+    }
+  }
+
+  /** Stops deciding, and returns the requests that have certainly had no effect to the queue. */
+  void end(Throwable cause) {
+    if (!hasEnded()) {
+      endReason = refusalFor(cause);
+      heads.clear();
+      retry(pipeline.takeUnsent());
+      confirmations.drain(answer -> jobs.retry(answer.job(), endReason));
+      reads.drain(job -> jobs.retry(job, endReason));
+      fetches.drain(job -> jobs.retry(job, endReason));
+    }
+  }
+
+  /** Answers the writes that are still in doubt. */
+  void giveUp() {
+    for (var write : pipeline.takeSentFrom(0)) {
+      jobs.end(
+          write.job(),
+          null,
+          new OutcomeUnknown(
+              "The write to "
+                  + idOf(write.job())
+                  + " may or may not be stored: its group's leader has lost contact with a"
+                  + " quorum."));
+    }
+  }
+
+  /** The error for a request that {@code cause} has kept from having an effect. */
+  static RaftException refusalFor(Throwable cause) {
+    if (cause instanceof NotLeader || cause instanceof Overloaded) {
+      return (RaftException) cause;
+    }
+    return new NotLeader(
+        "The request had no effect, because this node can't serve its group now. The group's last"
+            + " error was: "
+            + cause,
+        Optional.empty());
+  }
+
+  static NotLeader superseded() {
+    return new NotLeader("Another writer has claimed the group.", Optional.empty());
+  }
+
+  private void retry(List<Write> writes) {
+    writes.forEach(write -> jobs.retry(write.job(), endReason));
+  }
+
+  private void cache(WriterRequest job, Optional<Head> head) {
+    head.ifPresent(present -> heads.put(idOf(job), present));
+    if (heads.size() > MAX_CACHED_HEADS) {
+      heads.remove(heads.keySet().iterator().next());
+    }
+  }
+
+  private static String idOf(WriterRequest job) {
+    return ((IdRequest<?>) job.request).persistenceId();
+  }
+}

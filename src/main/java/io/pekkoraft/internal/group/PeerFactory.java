@@ -1,0 +1,230 @@
+package io.pekkoraft.internal.group;
+
+import io.pekkoraft.ClientMessage;
+import io.pekkoraft.Configuration;
+import io.pekkoraft.PeerId;
+import io.pekkoraft.RaftMessage;
+import io.pekkoraft.RaftSettings;
+import io.pekkoraft.StateMachine;
+import io.pekkoraft.internal.common.util.ApplicationCode;
+import io.pekkoraft.internal.common.util.Ask;
+import io.pekkoraft.internal.common.util.NameRule;
+import io.pekkoraft.internal.common.util.RaftDispatchers;
+import io.pekkoraft.internal.raft.peer.PeerSetup;
+import io.pekkoraft.internal.raft.peer.PeerSetup.PeerEnvironment;
+import io.pekkoraft.internal.raft.persistence.MemoryBudget;
+import io.pekkoraft.internal.raft.persistence.OnDiskStateMachine;
+import io.pekkoraft.internal.raft.persistence.PeerPersistence;
+import io.pekkoraft.internal.raft.role.Recovering;
+import io.pekkoraft.internal.raft.serialization.PekkoCommandCodec;
+import io.pekkoraft.internal.raft.wal.WalExtension;
+import io.pekkoraft.journal.JournalException;
+import java.security.SecureRandom;
+import java.util.Set;
+import java.util.SplittableRandom;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.actor.typed.Behavior;
+import org.apache.pekko.actor.typed.eventstream.EventStream;
+import org.apache.pekko.actor.typed.javadsl.ActorContext;
+import org.apache.pekko.actor.typed.javadsl.Behaviors;
+import org.apache.pekko.serialization.SerializationExtension;
+
+/** Creates peers, together with everything they need from the actor system. */
+public final class PeerFactory {
+  private static final int MAX_GROUP_NAME_LENGTH = 128;
+  private static final NameRule GROUP_NAME = new NameRule("A group name", MAX_GROUP_NAME_LENGTH);
+
+  /**
+   * Creates the seeds for the peers' random number generators. The seeds differ even between nodes
+   * that start at the same moment, so that the ids of groups and incarnations are unique.
+   */
+  private static final SecureRandom SEEDS = new SecureRandom();
+
+  private PeerFactory() {}
+
+  /**
+   * Creates a peer that uses the network and the clock of its actor system. The public entry point
+   * is {@code io.pekkoraft.javadsl.Raft}.
+   *
+   * @param founders the initial configuration of the group; {@link Configuration#NONE} for a peer
+   *     that joins an existing group
+   * @param machine creates the state machine; called again when a supervisor restarts the peer
+   */
+  public static Behavior<ClientMessage> create(
+      String group,
+      PeerId id,
+      Configuration founders,
+      Supplier<? extends StateMachine<?>> machine,
+      RaftSettings settings) {
+    return Behaviors.<RaftMessage>setup(
+            context -> {
+              warnIfOnWrongDispatcher(context, group, id);
+              return createPeer(
+                  context.getSystem(),
+                  group,
+                  id,
+                  founders,
+                  ApplicationCode.call(machine::get),
+                  settings);
+            })
+        .narrow();
+  }
+
+  private static void warnIfOnWrongDispatcher(ActorContext<?> context, String group, PeerId id) {
+    var configured = RaftDispatchers.peers(context.getSystem());
+    if (!context.getExecutionContext().equals(configured)) {
+      context
+          .getLog()
+          .warn(
+              "Peer {}/{} does not run on the dispatcher {}. Blocking calls of other actors on its"
+                  + " current dispatcher can delay its heartbeats and cause elections. Spawn the"
+                  + " peer with DispatcherSelector.fromConfig(\"{}\").",
+              group,
+              id,
+              RaftDispatchers.PEERS_ID,
+              RaftDispatchers.PEERS_ID);
+    }
+  }
+
+  private static Behavior<RaftMessage> createPeer(
+      ActorSystem<?> system,
+      String group,
+      PeerId id,
+      Configuration founders,
+      StateMachine<?> machine,
+      RaftSettings settings) {
+    if (founders.peers().size() == 1) {
+      PeerStorage.requireNoLostGroup(system, group, founders.peers(), settings);
+    }
+    var network =
+        FaultInjection.get(system).around(group, id, PeerRegistry.get(system).networkOf(group, id));
+    SnapshotExports.get(system).register(group, id, settings);
+    var simulated = SimulatedRuntime.of(system);
+    var environment =
+        new PeerEnvironment(
+            MessageListeners.get(system).observeNetwork(group, id, network),
+            Ask.in(system)::nanoTime,
+            new SplittableRandom(
+                simulated.map(SimulatedRuntime::nextSeed).orElseGet(SEEDS::nextLong)),
+            simulated
+                .map(runtime -> runtime.snapshotsOf(group, id))
+                .orElseGet(() -> PeerStorage.snapshotsOf(group, id, settings)),
+            event -> system.eventStream().tell(new EventStream.Publish<>(event)),
+            MetricsExtension.createMetrics(system, group, id),
+            PeerRegistry.get(system).failureDetectorOf(group),
+            MemoryBudget.get(system));
+    return createPeer(
+        system,
+        group,
+        id,
+        founders,
+        machine,
+        settings,
+        environment,
+        PeerStorage.journalLoss(system, settings));
+  }
+
+  /**
+   * Creates a peer with its own network, clock and random numbers, for simulations.
+   *
+   * @param founders the initial configuration of the group; {@link Configuration#NONE} for a peer
+   *     that joins an existing group
+   * @param journalLoss see {@link PeerPersistence#factory}
+   */
+  public static Behavior<RaftMessage> create(
+      String group,
+      PeerId id,
+      Configuration founders,
+      StateMachine<?> machine,
+      RaftSettings settings,
+      PeerEnvironment environment,
+      LongSupplier journalLoss) {
+    return Behaviors.setup(
+        context ->
+            createPeer(
+                context.getSystem(),
+                group,
+                id,
+                founders,
+                machine,
+                settings,
+                environment,
+                journalLoss));
+  }
+
+  private static Behavior<RaftMessage> createPeer(
+      ActorSystem<?> system,
+      String group,
+      PeerId id,
+      Configuration founders,
+      StateMachine<?> machine,
+      RaftSettings settings,
+      PeerEnvironment environment,
+      LongSupplier journalLoss) {
+    requireValidNameAndJournalConfig(system, group, settings);
+    if (machine instanceof OnDiskStateMachine onDisk) {
+      onDisk.attach(system, group, id);
+    }
+    var persistence = PeerStorage.persistenceOf(group, id, settings).factory(journalLoss);
+    return Recovering.create(
+        new PeerSetup(
+            group,
+            id,
+            founders,
+            settings,
+            machine,
+            new PekkoCommandCodec(SerializationExtension.get(system)),
+            GuardedSnapshotFormat.of(system, machine),
+            persistence,
+            environment));
+  }
+
+  /**
+   * Checks that a peer of this group can be started, and opens the embedded journal if the peer
+   * uses it. Call this before spawning the peer, so that errors reach the caller.
+   *
+   * @throws IllegalArgumentException if the name or a setting is invalid, or the state machine's
+   *     state cannot be written to a snapshot
+   * @throws JournalException if the embedded journal cannot be opened
+   */
+  public static void validateAndOpenJournal(
+      ActorSystem<?> system, String group, StateMachine<?> machine, RaftSettings settings) {
+    requireValidNameAndJournalConfig(system, group, settings);
+    MetricsExtension.initialize(system);
+    GuardedSnapshotFormat.of(system, machine); // Throws if the empty state can't be written.
+    if (PeerStorage.usesEmbeddedJournal(settings)) {
+      WalExtension.open(system);
+    }
+  }
+
+  /**
+   * Creates an actor that runs one peer under a {@link GroupGuardian}. The actor itself handles no
+   * messages.
+   *
+   * @param founders the initial configuration of the group; {@link Configuration#NONE} if {@code
+   *     self} joins an existing group
+   */
+  public static <T> Behavior<T> createHost(
+      String group,
+      PeerId self,
+      Configuration founders,
+      Supplier<? extends StateMachine<?>> machine,
+      RaftSettings settings) {
+    return Behaviors.setup(
+        context -> {
+          context.spawn(
+              GroupGuardian.create(group, PeerId.sorted(Set.of(self)), founders, machine, settings),
+              "guardian",
+              RaftDispatchers.PEERS);
+          return Behaviors.empty();
+        });
+  }
+
+  private static void requireValidNameAndJournalConfig(
+      ActorSystem<?> system, String group, RaftSettings settings) {
+    GROUP_NAME.require(group);
+    JournalConfigCheck.requireSafeConfig(system, settings.wal().journalPluginId());
+  }
+}

@@ -1,0 +1,512 @@
+package io.pekkoraft.internal.group;
+
+import static java.util.stream.Collectors.groupingBy;
+import static java.util.stream.Collectors.mapping;
+import static java.util.stream.Collectors.toCollection;
+import static java.util.stream.Collectors.toSet;
+
+import io.pekkoraft.ClientMessage;
+import io.pekkoraft.ClientMessage.PrepareToStop;
+import io.pekkoraft.ClientMessage.ReadRequest;
+import io.pekkoraft.GroupId;
+import io.pekkoraft.PeerId;
+import io.pekkoraft.RaftMessage;
+import io.pekkoraft.internal.common.util.Ask;
+import io.pekkoraft.internal.common.util.Ask.Deadline;
+import io.pekkoraft.internal.common.util.ExtensionKey;
+import io.pekkoraft.internal.common.util.InternalLimits;
+import io.pekkoraft.internal.common.util.MessageBatcher;
+import io.pekkoraft.internal.common.util.RaftDispatchers;
+import io.pekkoraft.internal.common.util.ShutdownPhases;
+import io.pekkoraft.internal.raft.protocol.Envelope;
+import io.pekkoraft.internal.raft.protocol.PeerFailureDetector;
+import io.pekkoraft.internal.raft.protocol.PeerNetwork;
+import io.pekkoraft.internal.raft.protocol.ReadBatch;
+import io.pekkoraft.internal.raft.protocol.SelfMessage.PeerDown;
+import io.pekkoraft.internal.transport.LocalPeers;
+import io.pekkoraft.internal.transport.PeerKey;
+import io.pekkoraft.internal.transport.PeerLocator;
+import io.pekkoraft.internal.transport.node.RaftNode;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.SortedSet;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentMap;
+import java.util.concurrent.Executor;
+import java.util.function.BiConsumer;
+import java.util.function.Function;
+import java.util.stream.Stream;
+import org.apache.pekko.Done;
+import org.apache.pekko.actor.Address;
+import org.apache.pekko.actor.CoordinatedShutdown;
+import org.apache.pekko.actor.typed.ActorRef;
+import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.actor.typed.Extension;
+import org.jspecify.annotations.Nullable;
+
+/** Registers the peers that run in this actor system, and sends messages to peers on any node. */
+public final class PeerRegistry implements Extension, LocalPeers {
+  private static final ExtensionKey<PeerRegistry> ID = new ExtensionKey<>(PeerRegistry::new);
+
+  private final ActorSystem<?> system;
+  private final Ask ask;
+  private final ConcurrentMap<PeerKey, LocalPeer> peers = new ConcurrentHashMap<>();
+
+  /** The id of each group that a running local peer belongs to, by the group's name. */
+  private final ConcurrentMap<String, GroupId> groupIds = new ConcurrentHashMap<>();
+
+  private volatile RaftNode connectedNode;
+  private final Set<Runnable> terminationTasks = ConcurrentHashMap.newKeySet();
+  private volatile boolean hasTerminated;
+
+  private final PeerDeathWatch peerDeathWatch = new PeerDeathWatch(this::downNotification);
+
+  /** A peer that runs in this actor system, from its start or restart to its next stop. */
+  private static final class LocalPeer {
+    private final ActorRef<RaftMessage> actor;
+    private final MessageBatcher<ReadRequest<?>> reads;
+
+    /** Whether the peer is about to be stopped. */
+    private volatile boolean isLeaving;
+
+    private LocalPeer(ActorRef<RaftMessage> actor) {
+      this.actor = actor;
+      this.reads = new MessageBatcher<>(batch -> actor.tell(new ReadBatch(batch)));
+    }
+
+    private boolean acceptsRequests() {
+      return !isLeaving && !Ask.hasStopped(actor);
+    }
+
+    private void send(ClientMessage request) {
+      if (request instanceof ReadRequest<?> read) {
+        reads.tell(read);
+      } else {
+        actor.tell(request);
+      }
+    }
+  }
+
+  private PeerRegistry(ActorSystem<?> system) {
+    this.system = system;
+    this.ask = Ask.in(system);
+    if (SimulatedRuntime.of(system).isEmpty()) { // The check would dominate each simulated boot.
+      UnknownSettingsCheck.warnOfUnknownKeys(system.settings().config());
+    }
+    system.getWhenTerminated().thenRun(this::onTermination);
+    UndeliveredRequests.start(system);
+    CoordinatedShutdown.get(system)
+        .addTask(
+            ShutdownPhases.of(system).transferLeadership(),
+            "pekko-raft-transfer-leadership",
+            () -> prepareToStop());
+  }
+
+  private void onTermination() {
+    // Set the flag first, so that a caller that adds its task too late to be run sees the flag.
+    hasTerminated = true;
+    // Run the tasks on other threads, because a callback that one task invokes may wait for a
+    // request that another task fails.
+    terminationTasks.forEach(RaftDispatchers.clients(system)::execute);
+  }
+
+  /** The clock for timeouts of requests, in nanoseconds. */
+  public long nanoTime() {
+    return ask.nanoTime();
+  }
+
+  /** See {@link Ask#deadlineAfter}. */
+  Deadline deadlineAfter(Duration timeout) {
+    return ask.deadlineAfter(timeout);
+  }
+
+  /**
+   * The tasks that run when the actor system has terminated. They fail the requests that wait for a
+   * timer, because timers no longer fire after termination.
+   */
+  Set<Runnable> terminationTasks() {
+    return terminationTasks;
+  }
+
+  boolean hasTerminated() {
+    return hasTerminated;
+  }
+
+  public static PeerRegistry get(ActorSystem<?> system) {
+    return ID.apply(system);
+  }
+
+  /**
+   * Whether this registry exists, that is, whether the application has used any group in {@code
+   * system}.
+   */
+  public static boolean isUsed(ActorSystem<?> system) {
+    return system.hasExtension(ID);
+  }
+
+  /** The actor of a peer; empty if it does not run here or is about to be stopped. */
+  public Optional<ActorRef<RaftMessage>> find(String group, PeerId peer) {
+    return Optional.ofNullable(peers.get(new PeerKey(group, peer)))
+        .filter(LocalPeer::acceptsRequests)
+        .map(local -> local.actor);
+  }
+
+  /**
+   * This actor system's {@link RaftNode}; empty if none was started. The first call that finds the
+   * node connects this registry to it, so that messages from other nodes reach the local peers.
+   */
+  private Optional<RaftNode> node() {
+    if (connectedNode == null) {
+      RaftNode.find(system).ifPresent(this::connect);
+    }
+    return Optional.ofNullable(connectedNode);
+  }
+
+  /** Uses {@code locator} to find the peers of {@code group}. */
+  public void useLocator(String group, PeerLocator locator) {
+    var node = RaftNode.get(system);
+    node.useLocator(group, locator);
+    connect(node);
+  }
+
+  private synchronized void connect(RaftNode node) {
+    if (connectedNode == null) {
+      node.serve(this);
+      node.subscribe(event -> peerDeathWatch.checkAll());
+      connectedNode = node;
+    }
+  }
+
+  /** The node of a peer that runs on another node; empty if it runs here or is unknown. */
+  private Optional<Address> remoteNodeOf(String group, PeerId peer) {
+    return node()
+        .flatMap(
+            localNode ->
+                localNode
+                    .nodeOf(group, peer)
+                    .filter(address -> !address.equals(localNode.address())));
+  }
+
+  /** Whether requests can be sent to the peer: it runs here or on a reachable node. */
+  boolean isReachable(String group, PeerId peer) {
+    return find(group, peer).isPresent()
+        || remoteNodeOf(group, peer)
+            .flatMap(address -> node().orElseThrow().uidOf(address))
+            .isPresent();
+  }
+
+  /**
+   * Sends a request to a peer on any node.
+   *
+   * @return the reply, which fails with a {@link java.util.concurrent.TimeoutException} after
+   *     {@code timeout}; empty if the peer cannot be reached
+   */
+  <R> Optional<CompletableFuture<R>> ask(
+      String group,
+      PeerId peer,
+      Function<ActorRef<R>, ? extends ClientMessage> message,
+      Duration timeout) {
+    var reply = new CompletableFuture<R>();
+    return ask(
+            group,
+            peer,
+            message,
+            deadlineAfter(timeout),
+            RaftDispatchers.clients(system),
+            Ask.completing(reply))
+        ? Optional.of(reply)
+        : Optional.empty();
+  }
+
+  /**
+   * Sends a request to a peer on any node.
+   *
+   * @param callback called once, on {@code executor}, with the reply, or with a {@link
+   *     java.util.concurrent.TimeoutException} at the deadline
+   * @return whether the peer can be reached; otherwise the callback is not called
+   */
+  public <R> boolean ask(
+      String group,
+      PeerId peer,
+      Function<ActorRef<R>, ? extends ClientMessage> message,
+      Deadline deadline,
+      Executor executor,
+      BiConsumer<@Nullable R, @Nullable Throwable> callback) {
+    var local = peers.get(new PeerKey(group, peer));
+    if (local != null && local.acceptsRequests()) {
+      ask.<ClientMessage, R>ask(local.actor, local::send, message, deadline, executor, callback);
+      return true;
+    }
+    var timeout = deadline.timeout();
+    var address =
+        remoteNodeOf(group, peer).filter(remote -> node().orElseThrow().uidOf(remote).isPresent());
+    address.ifPresent(
+        remote ->
+            PeerRegistry.<R>castReply(
+                    node()
+                        .orElseThrow()
+                        .ask(remote, group, peer, message.apply(system.ignoreRef()), timeout))
+                .whenComplete(ask.expect(timeout, executor, callback)));
+    return address.isPresent();
+  }
+
+  @SuppressWarnings("unchecked") // A peer answers a request with the request's reply type.
+  private static <R> CompletableFuture<R> castReply(CompletableFuture<Object> reply) {
+    return (CompletableFuture<R>) reply;
+  }
+
+  @Override
+  public boolean tell(String group, PeerId to, Envelope envelope) {
+    var peer = peers.get(new PeerKey(group, to));
+    if (peer != null) {
+      peer.actor.tell(envelope);
+    }
+    return peer != null;
+  }
+
+  private boolean hasLocalPeer(String group) {
+    return peers.keySet().stream().anyMatch(peerKey -> peerKey.group().equals(group));
+  }
+
+  @Override
+  public GroupId groupIdOf(String group) {
+    return groupIds.getOrDefault(group, GroupId.NONE);
+  }
+
+  @Override
+  public Optional<CompletionStage<Object>> askHere(
+      String group,
+      PeerId to,
+      Function<ActorRef<Object>, ClientMessage> message,
+      Duration timeout) {
+    return find(group, to)
+        .map(
+            peer ->
+                Ask.<RaftMessage, Object>ask(
+                    system, peer, message::apply, timeout, RaftDispatchers.peers(system)));
+  }
+
+  /**
+   * Marks a peer as about to be stopped. Client requests are no longer sent to it, but messages
+   * from the other peers of its group still are.
+   */
+  void markLeaving(String group, PeerId peer) {
+    Optional.ofNullable(peers.get(new PeerKey(group, peer)))
+        .ifPresent(local -> local.isLeaving = true);
+  }
+
+  private CompletionStage<Done> prepareToStop() {
+    var timeout = InternalLimits.TRANSFER_TIMEOUT;
+    var groups =
+        peers.keySet().stream()
+            .collect(
+                groupingBy(PeerKey::group, mapping(PeerKey::peer, toCollection(TreeSet::new))));
+    return whenAllEnded(
+        groups.entrySet().stream()
+            .map(group -> prepareToStop(group.getKey(), group.getValue(), timeout)));
+  }
+
+  /**
+   * Tells the peers in {@code stopping} that they are about to be stopped. Completes when each of
+   * them no longer leads, has given up transferring leadership, or has not replied within {@code
+   * timeout}.
+   */
+  public CompletionStage<Done> prepareToStop(
+      String group, SortedSet<PeerId> stopping, Duration timeout) {
+    return whenAllEnded(
+        stopping.stream()
+            .flatMap(peer -> find(group, peer).stream())
+            .map(
+                peer ->
+                    Ask.<RaftMessage, Done>ask(
+                        system, peer, replyTo -> new PrepareToStop(stopping, replyTo), timeout)));
+  }
+
+  private static CompletionStage<Done> whenAllEnded(
+      Stream<? extends CompletionStage<Done>> stages) {
+    return CompletableFuture.allOf(
+            stages
+                .map(stage -> stage.exceptionally(noReply -> Done.done()).toCompletableFuture())
+                .toArray(CompletableFuture<?>[]::new))
+        .thenApply(all -> Done.done());
+  }
+
+  /** The running peers, except those that are about to be stopped. */
+  Set<PeerKey> running() {
+    return peers.entrySet().stream()
+        .filter(entry -> !entry.getValue().isLeaving)
+        .map(Map.Entry::getKey)
+        .collect(toSet());
+  }
+
+  /** The peers of a group that run here, and those on other nodes that this node knows. */
+  public SortedSet<PeerId> peersOf(String group) {
+    var all = new TreeSet<PeerId>();
+    peers.keySet().stream()
+        .filter(peerKey -> peerKey.group().equals(group))
+        .forEach(peerKey -> all.add(peerKey.peer()));
+    node().ifPresent(localNode -> all.addAll(localNode.peersOf(group)));
+    return all;
+  }
+
+  /**
+   * @throws IllegalStateException if the peer is running
+   */
+  public void requireNotRunning(String group, PeerId peer) {
+    var peerKey = new PeerKey(group, peer);
+    var other = peers.get(peerKey);
+    if (other != null) {
+      throw alreadyRunning(peerKey, other.actor);
+    }
+  }
+
+  private static IllegalStateException alreadyRunning(
+      PeerKey peerKey, ActorRef<RaftMessage> other) {
+    return new IllegalStateException(
+        "Peer "
+            + peerKey.peer()
+            + " of group "
+            + peerKey.group()
+            + " is already running as "
+            + other.path()
+            + ". Stop it first: two instances would write to the same journal.");
+  }
+
+  /** The network between {@code self} and the other peers of its group. */
+  public PeerNetwork networkOf(String group, PeerId self) {
+    return new RegistryNetwork(group, new PeerKey(group, self));
+  }
+
+  private OptionalLong uidOf(PeerKey peerKey) {
+    var peer = peers.get(peerKey);
+    if (peer != null) {
+      return OptionalLong.of(peer.actor.path().uid());
+    }
+    return remoteNodeOf(peerKey.group(), peerKey.peer())
+        .flatMap(address -> node().orElseThrow().uidOf(address))
+        .map(OptionalLong::of)
+        .orElse(OptionalLong.empty());
+  }
+
+  /** The notification for a watch; empty while the watched peer still runs with the watched uid. */
+  private Optional<PeerDown> downNotification(PeerDeathWatch.Watch watch) {
+    var peerKey = watch.peer();
+    var uid = watch.uid();
+    if (!uidOf(peerKey).equals(OptionalLong.of(uid))) {
+      return Optional.of(
+          new PeerDown(peerKey.peer(), uid, watch.isLocal() || hasNodeEnded(peerKey, uid)));
+    }
+    return watch.isLocal() && FaultInjection.get(system).isIsolated(peerKey)
+        ? Optional.of(new PeerDown(peerKey.peer(), uid, false))
+        : Optional.empty();
+  }
+
+  /** Notifies the watchers of a peer if it is down or isolated. */
+  void checkWatchesOf(PeerKey peerKey) {
+    peerDeathWatch.checkWatchesOf(peerKey);
+  }
+
+  /** Whether the process with {@code uid} on the peer's remote node has certainly ended. */
+  private boolean hasNodeEnded(PeerKey peerKey, long uid) {
+    return remoteNodeOf(peerKey.group(), peerKey.peer())
+        .filter(address -> node().orElseThrow().hasEnded(address, uid))
+        .isPresent();
+  }
+
+  /** Tells a peer whether the other peers of its group, or their nodes, are running. */
+  PeerFailureDetector failureDetectorOf(String group) {
+    return new GroupFailureDetector(group);
+  }
+
+  private final class GroupFailureDetector implements PeerFailureDetector {
+    private final String group;
+    private final List<PeerDeathWatch.Watch> watches = new ArrayList<>();
+
+    private GroupFailureDetector(String group) {
+      this.group = group;
+    }
+
+    @Override
+    public OptionalLong uid(PeerId peer) {
+      return PeerRegistry.this.uidOf(new PeerKey(group, peer));
+    }
+
+    @Override
+    public void watch(PeerId peer, long uid, ActorRef<? super PeerDown> self) {
+      var peerKey = new PeerKey(group, peer);
+      var watch = new PeerDeathWatch.Watch(peerKey, uid, peers.containsKey(peerKey), self);
+      watches.add(watch);
+      peerDeathWatch.add(watch);
+    }
+
+    @Override
+    public void unwatchAll() {
+      watches.forEach(peerDeathWatch::remove);
+      watches.clear();
+    }
+  }
+
+  private final class RegistryNetwork implements PeerNetwork {
+    private final String group;
+    private final PeerKey peerKey;
+    private LocalPeer registered;
+
+    private RegistryNetwork(String group, PeerKey peerKey) {
+      this.group = group;
+      this.peerKey = peerKey;
+    }
+
+    @Override
+    public void register(ActorRef<RaftMessage> self) {
+      var local = peers.computeIfAbsent(peerKey, absent -> new LocalPeer(self));
+      if (!local.actor.equals(self)) {
+        throw alreadyRunning(peerKey, local.actor);
+      }
+      registered = local;
+      peerDeathWatch.checkWatchesOf(peerKey);
+    }
+
+    @Override
+    public void setGroupId(GroupId groupId) {
+      groupIds.put(group, groupId);
+    }
+
+    @Override
+    public void unregister() {
+      if (registered != null) {
+        peers.remove(peerKey, registered);
+        groupIds.computeIfPresent(group, (name, id) -> hasLocalPeer(name) ? id : null);
+        peerDeathWatch.checkWatchesOf(peerKey);
+      }
+    }
+
+    @Override
+    public void send(PeerId to, Envelope envelope) {
+      if (!tell(group, to, envelope)) {
+        remoteNodeOf(group, to)
+            .ifPresent(address -> node().orElseThrow().send(address, group, to, envelope));
+      }
+    }
+
+    @Override
+    public void sendCoalesced(PeerId to, Envelope envelope) {
+      if (!tell(group, to, envelope)) {
+        remoteNodeOf(group, to)
+            .ifPresent(address -> node().orElseThrow().sendCoalesced(address, group, to, envelope));
+      }
+    }
+
+    @Override
+    public boolean isMoving(PeerId peer) {
+      return node().filter(localNode -> localNode.isMoving(group, peer)).isPresent();
+    }
+  }
+}

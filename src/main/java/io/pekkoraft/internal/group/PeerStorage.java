@@ -1,0 +1,189 @@
+package io.pekkoraft.internal.group;
+
+import io.pekkoraft.PeerId;
+import io.pekkoraft.RaftSettings;
+import io.pekkoraft.internal.common.util.RaftDispatchers;
+import io.pekkoraft.internal.eventstore.replica.NodeStore;
+import io.pekkoraft.internal.raft.persistence.JournalEraser;
+import io.pekkoraft.internal.raft.persistence.PeerEvent;
+import io.pekkoraft.internal.raft.persistence.PeerPersistence;
+import io.pekkoraft.internal.raft.protocol.SelfMessage.Recovered;
+import io.pekkoraft.internal.raft.rules.snapshot.SnapshotStorage;
+import io.pekkoraft.internal.raft.snapshotfile.FileSnapshotStorage;
+import io.pekkoraft.internal.raft.snapshotfile.WriteThrottle;
+import io.pekkoraft.internal.raft.wal.WalExtension;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.SortedSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.Function;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+import org.apache.pekko.Done;
+import org.apache.pekko.actor.ExtendedActorSystem;
+import org.apache.pekko.actor.typed.ActorSystem;
+
+/** Locates, checks and deletes the journal and the snapshots of a peer. */
+public final class PeerStorage {
+  /** Small enough that a journal on the same disk hardly waits for the sync of a snapshot. */
+  private static final int SNAPSHOT_SYNC_BYTES = 1 << 20;
+
+  /** A snapshot pauses as long as it writes, which leaves half of the disk to the journal. */
+  private static final int SNAPSHOT_PAUSE_FACTOR = 1;
+
+  private static final String EMBEDDED_JOURNAL_PLUGIN_ID = "pekko-raft.local-journal";
+  private static final AtomicLong ERASER_COUNT = new AtomicLong();
+
+  private PeerStorage() {}
+
+  public static boolean usesEmbeddedJournal(RaftSettings settings) {
+    return settings.wal().journalPluginId().equals(EMBEDDED_JOURNAL_PLUGIN_ID);
+  }
+
+  static PeerPersistence persistenceOf(String group, PeerId id, RaftSettings settings) {
+    return new PeerPersistence(
+        PeerPersistence.persistenceId(group, id),
+        settings.wal().journalPluginId(),
+        settings.snapshots().policy().keepBytes());
+  }
+
+  /**
+   * See {@link PeerPersistence#factory}. Only the embedded journal detects that it has lost writes.
+   */
+  static LongSupplier journalLoss(ActorSystem<?> system, RaftSettings settings) {
+    return usesEmbeddedJournal(settings) ? () -> WalExtension.lastLoss(system) : () -> 0;
+  }
+
+  static Path snapshotDirectory(String group, PeerId id, RaftSettings settings) {
+    return Path.of(settings.snapshots().directory(), group, id.value());
+  }
+
+  /**
+   * Supplies the peer's snapshot store. The persistence actor is opened on first use, because
+   * opening it blocks.
+   */
+  public static Supplier<SnapshotStorage> snapshotsOf(
+      String group, PeerId id, RaftSettings settings) {
+    return new Supplier<>() {
+      private SnapshotStorage opened;
+
+      @Override
+      public synchronized SnapshotStorage get() {
+        if (opened == null) {
+          var directory = snapshotDirectory(group, id, settings);
+          var pause =
+              new WriteThrottle.Pause(
+                  SNAPSHOT_PAUSE_FACTOR, System::nanoTime, LockSupport::parkNanos);
+          opened = FileSnapshotStorage.open(directory, SNAPSHOT_SYNC_BYTES, pause);
+        }
+        return opened;
+      }
+    };
+  }
+
+  /**
+   * Checks that the data directory does not belong to another peer of the group. A peer that starts
+   * with another peer's directory would not know its own votes. Only the embedded journal is
+   * checked.
+   *
+   * @param peers the peers of the group, on all nodes
+   * @throws IllegalArgumentException if the directory contains the journal of another peer of the
+   *     group but no journal for {@code self}
+   */
+  public static void requireOwnDirectory(
+      ActorSystem<?> system,
+      String group,
+      PeerId self,
+      SortedSet<PeerId> peers,
+      RaftSettings settings) {
+    if (!usesEmbeddedJournal(settings) || hasJournalOf(system, group, self)) {
+      return;
+    }
+    for (var other : peers) {
+      if (!other.equals(self) && hasJournalOf(system, group, other)) {
+        throw new IllegalArgumentException(
+            "The data directory ["
+                + system.settings().config().getString("pekko-raft.data-dir")
+                + "] belongs to peer "
+                + other
+                + " of group "
+                + group
+                + ", but this node was started as "
+                + self
+                + ". Start the node with the directory of "
+                + self
+                + ", or with an empty directory if the node is new.");
+      }
+    }
+  }
+
+  /**
+   * Checks that founders which all use this journal do not replace a lost group by an empty one.
+   * After a loss of writes, a new group looks like one that has lost all its events.
+   *
+   * @throws IllegalStateException if no founder has events, and the journal has a loss that no
+   *     operator has accepted
+   */
+  public static void requireNoLostGroup(
+      ActorSystem<?> system, String group, SortedSet<PeerId> founders, RaftSettings settings) {
+    if (usesEmbeddedJournal(settings)
+        && WalExtension.hasUnacceptedLoss(system)
+        && founders.stream().noneMatch(founder -> hasJournalOf(system, group, founder))) {
+      throw new IllegalStateException(
+          "Group "
+              + group
+              + " is not founded, because the journal has lost acknowledged writes, which may"
+              + " include the whole group. Restore a backup. To start with an empty group, stop"
+              + " the node and run `pekko-raft journal accept-loss --actors` on its data"
+              + " directory.");
+    }
+  }
+
+  /** Whether the embedded journal has ever stored events of a peer. */
+  public static boolean hasJournalOf(ActorSystem<?> system, String group, PeerId id) {
+    return WalExtension.hasEverStored(system, PeerPersistence.persistenceId(group, id));
+  }
+
+  /**
+   * Deletes the journal, the snapshots and the data in the event store of a peer that has stopped
+   * and is no longer a member of its group.
+   *
+   * @return completes when the journal and the snapshots are deleted
+   */
+  public static CompletionStage<Done> erase(
+      ActorSystem<?> system, String group, PeerId peer, RaftSettings settings) {
+    var erased = new CompletableFuture<Done>();
+    ((ExtendedActorSystem) system.classicSystem())
+        .systemActorOf(
+            new JournalEraser(persistenceOf(group, peer, settings))
+                .props(
+                    failure ->
+                        failure.ifPresentOrElse(
+                            erased::completeExceptionally, () -> erased.complete(Done.done()))),
+            "raft-eraser-" + ERASER_COUNT.incrementAndGet());
+    return erased.thenApplyAsync(
+        done -> {
+          NodeStore.ifUsed(system).ifPresent(persistence -> persistence.erase(group, peer));
+          SimulatedRuntime.of(system)
+              .ifPresentOrElse(
+                  runtime -> runtime.deleteSnapshots(group, peer),
+                  () -> FileSnapshotStorage.delete(snapshotDirectory(group, peer, settings)));
+          return done;
+        },
+        RaftDispatchers.blocking(system));
+  }
+
+  /** See {@link JournalEditor#edit}. */
+  public static CompletionStage<Recovered> edit(
+      ActorSystem<?> system,
+      String group,
+      PeerId peer,
+      RaftSettings settings,
+      Function<Recovered, List<PeerEvent>> edit) {
+    return JournalEditor.edit(
+        system, persistenceOf(group, peer, settings).factory(journalLoss(system, settings)), edit);
+  }
+}

@@ -1,0 +1,173 @@
+package io.pekkoraft.internal.group.client;
+
+import io.pekkoraft.ClientMessage.CloseSession;
+import io.pekkoraft.ClientMessage.KeepAlive;
+import io.pekkoraft.ClientMessage.OpenSession;
+import io.pekkoraft.ClientMessage.Request;
+import io.pekkoraft.RaftException;
+import io.pekkoraft.SessionId;
+import java.util.Optional;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import org.apache.pekko.actor.typed.ActorRef;
+import org.apache.pekko.pattern.StatusReply;
+
+/** Opens the session of a client, keeps it alive and closes it (thesis §6.3). */
+final class ClientSession {
+  private final ClientSetup setup;
+  private final RequestRetrier requests;
+  private Optional<CommandSequence> current = Optional.empty();
+  private Optional<PendingRequest<SessionId>> opening = Optional.empty();
+  private boolean answeredSinceKeepAlive;
+  private boolean keepAliveInFlight;
+
+  ClientSession(ClientSetup setup, RequestRetrier requests) {
+    this.setup = setup;
+    this.requests = requests;
+  }
+
+  /** The command sequence of the open session; empty while no session is open. */
+  Optional<CommandSequence> current() {
+    return current;
+  }
+
+  /**
+   * Opens a session, unless a request for one is in flight.
+   *
+   * @param whenDone called when the session is open, or when the request has timed out
+   * @param whenRefused called when the request was refused permanently
+   */
+  void open(Runnable whenDone, Consumer<Throwable> whenRefused) {
+    if (opening.isPresent()) {
+      return;
+    }
+    var request =
+        newRequest(
+            OpenSession::new,
+            new SessionCallback(whenDone) {
+              @Override
+              public void succeeded(SessionId session) {
+                opening = Optional.empty();
+                current = Optional.of(new CommandSequence(session));
+                answeredSinceKeepAlive = true;
+                whenDone.run();
+              }
+
+              @Override
+              public void failed(Throwable failure) {
+                opening = Optional.empty();
+                whenRefused.accept(failure);
+              }
+
+              @Override
+              public void timedOut(boolean hadNoEffect, Optional<RaftException> refusal) {
+                opening = Optional.empty();
+                whenDone.run();
+              }
+            });
+    opening = Optional.of(request);
+    requests.add(request);
+  }
+
+  /** The error with which a peer last refused the pending request to open a session, if any. */
+  Optional<RaftException> openingRefusal() {
+    return opening.flatMap(PendingRequest::refusal);
+  }
+
+  /**
+   * Records that a peer has answered a command of this session, which also keeps the session alive.
+   */
+  void commandAnswered(CommandSequence commandSequence) {
+    answeredSinceKeepAlive |= isCurrent(commandSequence);
+  }
+
+  /** Records that the session has expired. */
+  void markExpired(CommandSequence commandSequence) {
+    if (isCurrent(commandSequence)) {
+      current = Optional.empty();
+    }
+  }
+
+  private boolean isCurrent(CommandSequence commandSequence) {
+    return current.filter(open -> open == commandSequence).isPresent();
+  }
+
+  /**
+   * Sends a keep-alive, unless one is in flight or a command was answered since the last call.
+   * Called periodically.
+   */
+  void keepAlive() {
+    if (!answeredSinceKeepAlive && !keepAliveInFlight) {
+      current.ifPresent(this::sendKeepAlive);
+    }
+    answeredSinceKeepAlive = false;
+  }
+
+  private void sendKeepAlive(CommandSequence commandSequence) {
+    keepAliveInFlight = true;
+    requests.add(
+        newRequest(
+            replyTo ->
+                new KeepAlive(
+                    commandSequence.session(), commandSequence.lowestUnanswered(), replyTo),
+            new SessionCallback(() -> keepAliveInFlight = false) {
+              @Override
+              public void expired(boolean hadNoEffect) {
+                markExpired(commandSequence);
+                super.expired(hadNoEffect);
+              }
+            }));
+  }
+
+  /** Closes the session, if there is one, so that the peers need not keep it until it expires. */
+  void close() {
+    var sequenceToClose = current;
+    current = Optional.empty();
+    sequenceToClose.ifPresent(
+        commandSequence ->
+            requests.add(
+                newRequest(
+                    replyTo -> new CloseSession(commandSequence.session(), replyTo),
+                    new SessionCallback(() -> {}))));
+  }
+
+  private PendingRequest<SessionId> newRequest(
+      Function<ActorRef<StatusReply<SessionId>>, Request<SessionId>> request,
+      PendingRequest.Callback<SessionId> callback) {
+    return new PendingRequest<>(
+        request,
+        PendingRequest.Target.LEADER,
+        PendingRequest.Retry.UNTIL_DEADLINE,
+        setup.nanoTime().getAsLong() + setup.settings().client().timeout().toNanos(),
+        callback);
+  }
+
+  /** Calls {@code whenDone} when the request has ended, with any result. */
+  private static class SessionCallback implements PendingRequest.Callback<SessionId> {
+    private final Runnable whenDone;
+
+    private SessionCallback(Runnable whenDone) {
+      this.whenDone = whenDone;
+    }
+
+    @Override
+    public void succeeded(SessionId session) {
+      whenDone.run();
+    }
+
+    @Override
+    public void failed(Throwable failure) {
+      whenDone.run();
+    }
+
+    @Override
+    public void expired(boolean hadNoEffect) {
+      whenDone.run();
+    }
+
+    @Override
+    public void timedOut(boolean hadNoEffect, Optional<RaftException> refusal) {
+      whenDone.run();
+    }
+  }
+}

@@ -1,0 +1,195 @@
+package io.pekkoraft.internal.group.client;
+
+import io.pekkoraft.RaftClientRequest;
+import io.pekkoraft.RaftClientRequest.Close;
+import io.pekkoraft.RaftClientRequest.Propose;
+import io.pekkoraft.RaftClientRequest.Read;
+import io.pekkoraft.RaftException.Overloaded;
+import io.pekkoraft.RaftSettings;
+import io.pekkoraft.internal.common.util.InternalLimits;
+import io.pekkoraft.internal.group.client.ClientEvent.PeerReply;
+import io.pekkoraft.internal.group.client.ClientEvent.TimerKey;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import org.apache.pekko.Done;
+import org.apache.pekko.actor.typed.ActorRef;
+import org.apache.pekko.actor.typed.Behavior;
+import org.apache.pekko.actor.typed.PostStop;
+import org.apache.pekko.actor.typed.javadsl.AbstractBehavior;
+import org.apache.pekko.actor.typed.javadsl.ActorContext;
+import org.apache.pekko.actor.typed.javadsl.Behaviors;
+import org.apache.pekko.actor.typed.javadsl.Receive;
+import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
+import org.apache.pekko.pattern.StatusReply;
+
+/**
+ * The actor behind a {@code RaftClient}. It accepts a limited number of requests, passes them to
+ * {@link ClientCommands} and {@link ClientReads}, and runs the timers for retries and keep-alives.
+ */
+public final class RaftClientActor extends AbstractBehavior<Object> {
+  private static final int KEEP_ALIVES_PER_EXPIRY = 3;
+
+  private final TimerScheduler<Object> timers;
+  private final ClientSetup setup;
+  private final RaftSettings.Client settings;
+  private final int maxPending;
+  private final RequestRetrier requests;
+  private final ClientSession session;
+  private final ClientReads reads;
+  private final ClientCommands commands;
+  private final List<ActorRef<Done>> closeWaiters = new ArrayList<>();
+  private boolean isSessionClosing;
+
+  private RaftClientActor(
+      ActorContext<Object> context, TimerScheduler<Object> timers, ClientSetup setup) {
+    super(context);
+    this.timers = timers;
+    this.setup = setup;
+    this.settings = setup.settings().client();
+    this.maxPending = setup.settings().limits().clientMaxPending();
+    this.requests = new RequestRetrier(setup, context.getSelf()::tell, this::ensureTickTimer);
+    this.session = new ClientSession(setup, requests);
+    this.reads = new ClientReads(requests);
+    this.commands = new ClientCommands(setup, requests, session, reads);
+    timers.startTimerWithFixedDelay(TimerKey.KEEP_ALIVE, TimerKey.KEEP_ALIVE, keepAliveInterval());
+  }
+
+  public static Behavior<RaftClientRequest> create(ClientSetup setup) {
+    return Behaviors.<Object>setup(
+            context -> Behaviors.withTimers(timers -> new RaftClientActor(context, timers, setup)))
+        .narrow();
+  }
+
+  private Duration keepAliveInterval() {
+    var interval = setup.settings().sessions().expireAfter().dividedBy(KEEP_ALIVES_PER_EXPIRY);
+    return interval.compareTo(InternalLimits.RETRY_BACKOFF) > 0
+        ? interval
+        : InternalLimits.RETRY_BACKOFF;
+  }
+
+  @Override
+  public Receive<Object> createReceive() {
+    return newReceiveBuilder()
+        .onMessage(PeerReply.class, this::onReply)
+        .onMessage(Propose.class, this::onPropose)
+        .onMessage(Read.class, this::onRead)
+        .onMessageEquals(TimerKey.TICK, this::onTick)
+        .onMessageEquals(TimerKey.KEEP_ALIVE, this::onKeepAlive)
+        .onMessage(Close.class, this::onClose)
+        .onSignal(PostStop.class, stop -> onPostStop())
+        .build();
+  }
+
+  // Requests.
+
+  private Behavior<Object> onPropose(Propose<?> request) {
+    if (admit(request.replyTo())) {
+      commands.propose(request, deadline());
+    }
+    return Behaviors.same();
+  }
+
+  private Behavior<Object> onRead(Read<?> request) {
+    if (admit(request.replyTo())) {
+      reads.read(request, deadline());
+    }
+    return Behaviors.same();
+  }
+
+  /** Returns whether the client accepts a request; otherwise replies with the reason. */
+  private <R> boolean admit(ActorRef<StatusReply<R>> replyTo) {
+    if (!closeWaiters.isEmpty()) {
+      replyTo.tell(StatusReply.error(clientClosedError(setup.group())));
+      return false;
+    }
+    if (pendingCount() >= maxPending) {
+      replyTo.tell(
+          StatusReply.error(
+              new Overloaded(
+                  "The client of group "
+                      + setup.group()
+                      + " has "
+                      + maxPending
+                      + " pending requests, which is its limit. Send fewer at once.")));
+      return false;
+    }
+    return true;
+  }
+
+  public static IllegalStateException clientClosedError(String group) {
+    return new IllegalStateException(
+        "The client of group " + group + " is closed. Create a new client.");
+  }
+
+  private Behavior<Object> onClose(Close request) {
+    closeWaiters.add(request.replyTo());
+    return closeWhenIdle();
+  }
+
+  /**
+   * Closes the session when all requests have ended, and then stops the client, even if the session
+   * could not be closed.
+   */
+  private Behavior<Object> closeWhenIdle() {
+    if (closeWaiters.isEmpty() || pendingCount() > 0) {
+      return Behaviors.same();
+    }
+    if (!isSessionClosing) {
+      isSessionClosing = true;
+      session.close();
+      return closeWhenIdle();
+    }
+    return Behaviors.stopped(() -> closeWaiters.forEach(caller -> caller.tell(Done.done())));
+  }
+
+  // Replies and timers.
+
+  private Behavior<Object> onReply(PeerReply peerReply) {
+    requests.answered(peerReply);
+    return closeWhenIdle();
+  }
+
+  private Behavior<Object> onTick() {
+    // commands.tick() must run first. A command that times out reports why no session could be
+    // opened, and requests.tick() may discard that reason.
+    commands.tick();
+    requests.tick();
+    if (pendingCount() == 0) {
+      timers.cancel(TimerKey.TICK);
+    }
+    return closeWhenIdle();
+  }
+
+  private void ensureTickTimer() {
+    if (!timers.isTimerActive(TimerKey.TICK)) {
+      timers.startTimerWithFixedDelay(TimerKey.TICK, TimerKey.TICK, InternalLimits.RETRY_BACKOFF);
+    }
+  }
+
+  private Behavior<Object> onKeepAlive() {
+    if (closeWaiters.isEmpty()) {
+      session.keepAlive();
+    }
+    return Behaviors.same();
+  }
+
+  private Behavior<Object> onPostStop() {
+    commands.stop();
+    requests.stop();
+    return Behaviors.same();
+  }
+
+  /** The number of requests that have not ended, including commands that wait to be sent. */
+  private int pendingCount() {
+    return requests.size() + commands.waitingCount();
+  }
+
+  private long deadline() {
+    return now() + settings.timeout().toNanos();
+  }
+
+  private long now() {
+    return setup.nanoTime().getAsLong();
+  }
+}

@@ -1,0 +1,62 @@
+package io.pekkoraft.internal.plugin;
+
+import io.pekkoraft.internal.eventstore.EventPage;
+import io.pekkoraft.internal.eventstore.EventRecord;
+import io.pekkoraft.internal.eventstore.EventRequest.Replay;
+import io.pekkoraft.internal.eventstore.SequenceConflict;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
+import java.util.function.Consumer;
+import java.util.function.Function;
+
+/**
+ * Replays events page by page. A replay is complete or it fails: Pekko would not notice missing
+ * events.
+ *
+ * @param executor runs {@code consumer}
+ */
+record PagedReplay(
+    Function<Replay, CompletionStage<EventPage>> read,
+    Executor executor,
+    Consumer<EventRecord> consumer) {
+
+  CompletionStage<Void> run(Replay range) {
+    return read.apply(range).thenComposeAsync(page -> begin(range, page), executor);
+  }
+
+  /** Pekko has loaded the snapshot with an earlier request, and would revive a deleted state. */
+  private CompletionStage<Void> begin(Replay range, EventPage page) {
+    var snapshot = range.fromSequenceNr() - 1;
+    if (snapshot > 0 && snapshot < page.erasedAt()) {
+      throw new SequenceConflict(
+          range.persistenceId()
+              + " was deleted after its snapshot "
+              + snapshot
+              + ". Restart the actor; if it uses another snapshot store, delete its snapshots there"
+              + " first.");
+    }
+    return deliver(range, page);
+  }
+
+  private CompletionStage<Void> deliver(Replay range, EventPage page) {
+    page.events().forEach(consumer);
+    var left = range.max() - page.events().size();
+    if (!page.hasMore() || left == 0) {
+      return CompletableFuture.completedStage(null);
+    }
+    var rest = new Replay(range.persistenceId(), page.nextSequenceNr(), range.toSequenceNr(), left);
+    return read.apply(rest)
+        .thenComposeAsync(
+            next -> {
+              if (next.deletedTo() >= rest.fromSequenceNr() || next.events().isEmpty()) {
+                throw new SequenceConflict(
+                    "Events of "
+                        + rest.persistenceId()
+                        + " were deleted during their replay. Restart the actor.");
+              }
+              return deliver(rest, next);
+            },
+            executor);
+  }
+}

@@ -1,0 +1,207 @@
+package io.pekkoraft.internal.plugin;
+
+import io.pekkoraft.RaftException.CommandRefused;
+import io.pekkoraft.internal.common.util.CallOrder;
+import io.pekkoraft.internal.common.util.Causes;
+import io.pekkoraft.internal.common.util.Slices;
+import io.pekkoraft.internal.eventstore.EventRequest.DeleteState;
+import io.pekkoraft.internal.eventstore.EventRequest.Describe;
+import io.pekkoraft.internal.eventstore.EventRequest.LoadState;
+import io.pekkoraft.internal.eventstore.EventRequest.SaveState;
+import io.pekkoraft.internal.eventstore.Feed;
+import io.pekkoraft.internal.eventstore.Feed.Kind;
+import io.pekkoraft.internal.eventstore.SequenceConflict;
+import io.pekkoraft.internal.eventstore.StateRecord;
+import io.pekkoraft.internal.plugin.Feeds.Mode;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Supplier;
+import org.apache.pekko.Done;
+import org.apache.pekko.NotUsed;
+import org.apache.pekko.japi.Pair;
+import org.apache.pekko.persistence.Persistence;
+import org.apache.pekko.persistence.query.DeletedDurableState;
+import org.apache.pekko.persistence.query.DurableStateChange;
+import org.apache.pekko.persistence.query.Offset;
+import org.apache.pekko.persistence.query.UpdatedDurableState;
+import org.apache.pekko.persistence.query.javadsl.DurableStateStorePagedPersistenceIdsQuery;
+import org.apache.pekko.persistence.query.javadsl.DurableStateStoreQuery;
+import org.apache.pekko.persistence.query.typed.javadsl.DurableStateStoreBySliceQuery;
+import org.apache.pekko.persistence.state.exception.DeleteRevisionException;
+import org.apache.pekko.persistence.state.javadsl.DurableStateUpdateStore;
+import org.apache.pekko.persistence.state.javadsl.GetObjectResult;
+import org.apache.pekko.stream.javadsl.Source;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** The durable state store, with Pekko's Java interface. Thread-safe. */
+final class ReplicatedDurableStateStore
+    implements DurableStateUpdateStore<Object>,
+        DurableStateStoreQuery<Object>,
+        DurableStateStoreBySliceQuery<Object>,
+        DurableStateStorePagedPersistenceIdsQuery<Object> {
+  private static final Logger LOG = LoggerFactory.getLogger(ReplicatedDurableStateStore.class);
+
+  private final PluginStore store;
+  private final Persistence persistence;
+  private final CallOrder order;
+  private final long writer = ThreadLocalRandom.current().nextInt();
+  private final AtomicInteger writes = new AtomicInteger();
+
+  ReplicatedDurableStateStore(PluginStore store, Persistence persistence) {
+    this.persistence = persistence;
+    this.store = store;
+    this.order = new CallOrder(store.executor());
+  }
+
+  /** A deleted state keeps its revision, from which its entity counts on. */
+  @Override
+  public CompletionStage<GetObjectResult<Object>> getObject(String persistenceId) {
+    return run(persistenceId, () -> store.ask(new LoadState(persistenceId)))
+        .thenApply(
+            state ->
+                new GetObjectResult<>(
+                    state.flatMap(StateRecord::payload).map(store.codec()::decode),
+                    state.map(StateRecord::revision).orElse(0L)));
+  }
+
+  @Override
+  public CompletionStage<Done> upsertObject(
+      String persistenceId, long revision, Object value, String tag) {
+    var counters = store.countersOf(persistenceId);
+    var start = System.nanoTime();
+    try {
+      var state =
+          new StateRecord(
+              revision,
+              0,
+              newWriteId(),
+              Optional.of(store.codec().encode(value)),
+              Objects.requireNonNullElse(tag, ""));
+      return run(
+          persistenceId,
+          () ->
+              store
+                  .ask(new SaveState(persistenceId, state))
+                  .whenComplete((done, failure) -> counters.completed(start, failure != null)));
+    } catch (CommandRefused notSerializable) {
+      counters.completed(start, true);
+      return CompletableFuture.failedStage(notSerializable);
+    }
+  }
+
+  @Override
+  @Deprecated
+  public CompletionStage<Done> deleteObject(String persistenceId) {
+    return run(
+        persistenceId,
+        () ->
+            store
+                .ask(new Describe(persistenceId))
+                .thenCompose(
+                    id ->
+                        id.revision() == 0
+                            ? CompletableFuture.completedStage(Done.done())
+                            : delete(persistenceId, id.revision() + 1)));
+  }
+
+  /**
+   * @param revision the stored revision plus one, as {@code DurableStateBehavior} passes it
+   */
+  @Override
+  public CompletionStage<Done> deleteObject(String persistenceId, long revision) {
+    return run(persistenceId, () -> delete(persistenceId, revision));
+  }
+
+  @Override
+  public Source<DurableStateChange<Object>, NotUsed> changes(String tag, Offset offset) {
+    return changesOf(new Feed(Kind.STATES_BY_TAG, tag), offset, Mode.LIVE);
+  }
+
+  @Override
+  public Source<DurableStateChange<Object>, NotUsed> currentChanges(String tag, Offset offset) {
+    return changesOf(new Feed(Kind.STATES_BY_TAG, tag), offset, Mode.CURRENT);
+  }
+
+  @Override
+  public Source<DurableStateChange<Object>, NotUsed> changesBySlices(
+      String entityType, int minSlice, int maxSlice, Offset offset) {
+    return changesOf(
+        new Feed(Kind.STATES_BY_TYPE, entityType, minSlice, maxSlice), offset, Mode.LIVE);
+  }
+
+  @Override
+  public Source<DurableStateChange<Object>, NotUsed> currentChangesBySlices(
+      String entityType, int minSlice, int maxSlice, Offset offset) {
+    return changesOf(
+        new Feed(Kind.STATES_BY_TYPE, entityType, minSlice, maxSlice), offset, Mode.CURRENT);
+  }
+
+  @Override
+  public Source<String, NotUsed> currentPersistenceIds(Optional<String> afterId, long limit) {
+    return store.feeds().ids(id -> id.exists() && id.revision() > 0, afterId, limit);
+  }
+
+  @Override
+  public int sliceForPersistenceId(String persistenceId) {
+    return Slices.sliceOf(persistenceId);
+  }
+
+  @Override
+  public List<Pair<Integer, Integer>> sliceRanges(int numberOfRanges) {
+    return persistence.getSliceRanges(numberOfRanges);
+  }
+
+  private Source<DurableStateChange<Object>, NotUsed> changesOf(
+      Feed feed, Offset offset, Mode mode) {
+    return store
+        .feeds()
+        .read(feed, offset, mode, entry -> List.of(entry.payload()))
+        .map(
+            change -> {
+              var entry = change.entry();
+              return change.value().isEmpty()
+                  ? new DeletedDurableState<>(
+                      entry.persistenceId(), entry.number(), change.offset(), entry.timestamp())
+                  : new UpdatedDurableState<>(
+                      entry.persistenceId(),
+                      entry.number(),
+                      store.decode(entry, change.value().get()),
+                      change.offset(),
+                      entry.timestamp());
+            });
+  }
+
+  private CompletionStage<Done> delete(String persistenceId, long revision) {
+    return store
+        .ask(new DeleteState(persistenceId, revision, newWriteId()))
+        .exceptionallyCompose(
+            failure -> {
+              var cause = Causes.unwrapped(failure);
+              // DurableStateBehavior ignores the result of a deletion.
+              LOG.error(
+                  "The deletion of the durable state of {} has failed: {}",
+                  persistenceId,
+                  cause.getMessage());
+              return CompletableFuture.failedStage(
+                  cause instanceof SequenceConflict
+                      ? new DeleteRevisionException(cause.getMessage())
+                      : cause);
+            });
+  }
+
+  private <R> CompletionStage<R> run(String persistenceId, Supplier<CompletionStage<R>> call) {
+    return order
+        .run(persistenceId, call)
+        .whenCompleteAsync((result, failure) -> {}, store.executor());
+  }
+
+  private long newWriteId() {
+    return writer << Integer.SIZE | Integer.toUnsignedLong(writes.incrementAndGet());
+  }
+}

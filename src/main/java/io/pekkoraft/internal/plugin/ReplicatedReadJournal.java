@@ -1,0 +1,210 @@
+package io.pekkoraft.internal.plugin;
+
+import io.pekkoraft.internal.common.util.Slices;
+import io.pekkoraft.internal.eventstore.EventRequest.Describe;
+import io.pekkoraft.internal.eventstore.Feed;
+import io.pekkoraft.internal.eventstore.Feed.Kind;
+import io.pekkoraft.internal.eventstore.FeedPage.Entry;
+import io.pekkoraft.internal.plugin.Feeds.Element;
+import io.pekkoraft.internal.plugin.Feeds.Mode;
+import io.pekkoraft.persistence.javadsl.RaftReadJournal;
+import java.time.Instant;
+import java.util.List;
+import java.util.NoSuchElementException;
+import java.util.Optional;
+import java.util.concurrent.CompletionStage;
+import org.apache.pekko.NotUsed;
+import org.apache.pekko.actor.ExtendedActorSystem;
+import org.apache.pekko.japi.Pair;
+import org.apache.pekko.persistence.Persistence;
+import org.apache.pekko.persistence.journal.EventAdapters;
+import org.apache.pekko.persistence.query.EventEnvelope;
+import org.apache.pekko.persistence.query.Offset;
+import org.apache.pekko.persistence.typed.PersistenceId;
+import org.apache.pekko.stream.javadsl.Sink;
+import org.apache.pekko.stream.javadsl.Source;
+import scala.Option;
+import scala.jdk.javaapi.CollectionConverters;
+import scala.jdk.javaapi.OptionConverters;
+
+/** The read journal, with Pekko's Java interfaces. Serializers and adapters run in the stream. */
+final class ReplicatedReadJournal implements RaftReadJournal {
+  private final ExtendedActorSystem system;
+  private final PluginStore store;
+  private final Persistence persistence;
+  private final EventAdapters adapters;
+
+  ReplicatedReadJournal(ExtendedActorSystem system) {
+    this.system = system;
+    this.store = PluginStore.get(system);
+    this.persistence = Persistence.get(system);
+    this.adapters = persistence.adaptersFor("pekko-raft.persistence.journal");
+  }
+
+  @Override
+  public Source<String, NotUsed> persistenceIds() {
+    return ids(Mode.LIVE);
+  }
+
+  @Override
+  public Source<String, NotUsed> currentPersistenceIds() {
+    return ids(Mode.CURRENT);
+  }
+
+  @Override
+  public Source<EventEnvelope, NotUsed> eventsByPersistenceId(
+      String persistenceId, long from, long to) {
+    return byId(persistenceId, from, to, Mode.LIVE);
+  }
+
+  @Override
+  public Source<EventEnvelope, NotUsed> currentEventsByPersistenceId(
+      String persistenceId, long from, long to) {
+    return byId(persistenceId, from, to, Mode.CURRENT);
+  }
+
+  @Override
+  public Source<EventEnvelope, NotUsed> eventsByTag(String tag, Offset offset) {
+    return events(new Feed(Kind.EVENTS_BY_TAG, tag), offset, Mode.LIVE).map(this::envelope);
+  }
+
+  @Override
+  public Source<EventEnvelope, NotUsed> currentEventsByTag(String tag, Offset offset) {
+    return events(new Feed(Kind.EVENTS_BY_TAG, tag), offset, Mode.CURRENT).map(this::envelope);
+  }
+
+  @Override
+  public <E>
+      Source<org.apache.pekko.persistence.query.typed.EventEnvelope<E>, NotUsed> eventsBySlices(
+          String entityType, int minSlice, int maxSlice, Offset offset) {
+    return events(new Feed(Kind.EVENTS_BY_TYPE, entityType, minSlice, maxSlice), offset, Mode.LIVE)
+        .map(this::typedEnvelope);
+  }
+
+  @Override
+  public <E>
+      Source<org.apache.pekko.persistence.query.typed.EventEnvelope<E>, NotUsed>
+          currentEventsBySlices(String entityType, int minSlice, int maxSlice, Offset offset) {
+    return events(
+            new Feed(Kind.EVENTS_BY_TYPE, entityType, minSlice, maxSlice), offset, Mode.CURRENT)
+        .map(this::typedEnvelope);
+  }
+
+  @Override
+  public Source<String, NotUsed> currentPersistenceIds(Optional<String> afterId, long limit) {
+    return store.feeds().ids(id -> id.exists() && id.highestSequenceNr() > 0, afterId, limit);
+  }
+
+  @Override
+  public int sliceForPersistenceId(String persistenceId) {
+    return Slices.sliceOf(persistenceId);
+  }
+
+  @Override
+  public List<Pair<Integer, Integer>> sliceRanges(int numberOfRanges) {
+    return persistence.getSliceRanges(numberOfRanges);
+  }
+
+  @Override
+  public CompletionStage<Optional<Long>> currentLastSequenceNumberByPersistenceId(
+      String persistenceId) {
+    return store
+        .ask(new Describe(persistenceId))
+        .thenApply(
+            id -> Optional.of(id.highestSequenceNr()).filter(highest -> id.exists() && highest > 0))
+        .whenCompleteAsync((result, failure) -> {}, store.executor());
+  }
+
+  @Override
+  public CompletionStage<Optional<Instant>> timestampOf(String persistenceId, long sequenceNr) {
+    return entryAt(persistenceId, sequenceNr)
+        .map(entry -> Instant.ofEpochMilli(entry.timestamp()))
+        .runWith(Sink.headOption(), system);
+  }
+
+  @Override
+  public <E>
+      CompletionStage<org.apache.pekko.persistence.query.typed.EventEnvelope<E>> loadEnvelope(
+          String persistenceId, long sequenceNr) {
+    return entryAt(persistenceId, sequenceNr)
+        .mapConcat(this::numbered)
+        .runWith(Sink.headOption(), system)
+        .thenApply(
+            found ->
+                typedEnvelope(
+                    found.orElseThrow(
+                        () ->
+                            new NoSuchElementException(
+                                persistenceId + " has no event " + sequenceNr + "."))));
+  }
+
+  private Source<Entry, NotUsed> entryAt(String persistenceId, long sequenceNr) {
+    return store.feeds().eventsOf(persistenceId, sequenceNr, sequenceNr, Mode.CURRENT);
+  }
+
+  private Source<String, NotUsed> ids(Mode mode) {
+    return store
+        .feeds()
+        .read(
+            new Feed(Kind.IDS, ""),
+            Offset.noOffset(),
+            mode,
+            entry -> List.of(entry.persistenceId()))
+        .map(Element::value);
+  }
+
+  private Source<EventEnvelope, NotUsed> byId(String persistenceId, long from, long to, Mode mode) {
+    return store
+        .feeds()
+        .eventsOf(persistenceId, from, to, mode)
+        .mapConcat(this::numbered)
+        .map(this::envelope);
+  }
+
+  private Source<Element<Object>, NotUsed> events(Feed feed, Offset offset, Mode mode) {
+    return store.feeds().read(feed, offset, mode, this::adapted);
+  }
+
+  private List<Element<Object>> numbered(Entry entry) {
+    return adapted(entry).stream()
+        .map(event -> new Element<>(Offset.sequence(entry.number()), entry, event))
+        .toList();
+  }
+
+  private List<Object> adapted(Entry entry) {
+    var event = store.decode(entry, entry.payload().orElseThrow());
+    return CollectionConverters.asJava(
+        adapters.get(event.getClass()).fromJournal(event, entry.adapterManifest()).events());
+  }
+
+  private EventEnvelope envelope(Element<Object> element) {
+    var entry = element.entry();
+    return new EventEnvelope(
+        element.offset(),
+        entry.persistenceId(),
+        entry.number(),
+        element.value(),
+        entry.timestamp(),
+        metadata(entry));
+  }
+
+  @SuppressWarnings("unchecked") // Pekko's interface lets the caller name the type of the events.
+  private <E> org.apache.pekko.persistence.query.typed.EventEnvelope<E> typedEnvelope(
+      Element<Object> element) {
+    var entry = element.entry();
+    var id = entry.persistenceId();
+    return new org.apache.pekko.persistence.query.typed.EventEnvelope<>(
+        element.offset(),
+        id,
+        entry.number(),
+        Option.apply((E) element.value()),
+        entry.timestamp(),
+        metadata(entry),
+        PersistenceId.extractEntityType(id),
+        Slices.sliceOf(id));
+  }
+
+  private Option<Object> metadata(Entry entry) {
+    return OptionConverters.toScala(entry.metadata().map(payload -> store.decode(entry, payload)));
+  }
+}

@@ -1,0 +1,324 @@
+package io.pekkoraft.internal.raft.leader;
+
+import io.pekkoraft.ClientMessage.PrepareToStop;
+import io.pekkoraft.ClientMessage.TransferLeadership;
+import io.pekkoraft.PeerId;
+import io.pekkoraft.RaftEvent.LeadershipTransferEnded;
+import io.pekkoraft.RaftEvent.LeadershipTransferEnded.Outcome;
+import io.pekkoraft.RaftEvent.LeadershipTransferStarted;
+import io.pekkoraft.RaftEvent.LeadershipTransferStarted.Cause;
+import io.pekkoraft.RaftException;
+import io.pekkoraft.RaftException.ChangeRefused;
+import io.pekkoraft.RaftException.OutcomeUnknown;
+import io.pekkoraft.internal.raft.peer.ApplyRetry;
+import io.pekkoraft.internal.raft.peer.LeaderContact;
+import io.pekkoraft.internal.raft.peer.Outbox;
+import io.pekkoraft.internal.raft.peer.PeerContext;
+import io.pekkoraft.internal.raft.peer.PeerState;
+import io.pekkoraft.internal.raft.peer.TransferReply;
+import io.pekkoraft.internal.raft.protocol.PeerMessage.TimeoutNow;
+import io.pekkoraft.internal.raft.rules.apply.Applier;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Consumer;
+import org.apache.pekko.Done;
+import org.apache.pekko.pattern.StatusReply;
+
+/** Transfers leadership to another peer, one transfer at a time (thesis §3.10). */
+public final class LeadershipTransfer {
+  private final PeerContext context;
+  private final PeerState state;
+  private final Outbox outbox;
+  private final Applier<?> applier;
+  private final ApplyRetry applyRetry;
+  private final LeaderContact leaderContact;
+  private final TransferReply transferReply;
+  private final Replicator replicator;
+  private Optional<PendingTransfer> currentTransfer = Optional.empty();
+
+  /**
+   * Whether this leader has sent {@code TimeoutNow} in any transfer. The receiver may still win an
+   * election, even if the transfer has timed out.
+   */
+  private boolean timeoutNowSent;
+
+  public LeadershipTransfer(
+      PeerContext context,
+      PeerState state,
+      Outbox outbox,
+      Applier<?> applier,
+      ApplyRetry applyRetry,
+      LeaderContact leaderContact,
+      TransferReply transferReply,
+      Replicator replicator) {
+    this.context = context;
+    this.state = state;
+    this.outbox = outbox;
+    this.applier = applier;
+    this.applyRetry = applyRetry;
+    this.leaderContact = leaderContact;
+    this.transferReply = transferReply;
+    this.replicator = replicator;
+  }
+
+  public boolean isUnderWay() {
+    return currentTransfer.isPresent();
+  }
+
+  /**
+   * Whether a successor may take over: a transfer is under way, or an earlier transfer has timed
+   * out after {@code TimeoutNow} was sent.
+   */
+  public boolean successorMayTakeOver() {
+    return isUnderWay() || timeoutNowSent;
+  }
+
+  /** The successor while a transfer is under way. */
+  public Optional<PeerId> successor() {
+    return currentTransfer.map(PendingTransfer::to);
+  }
+
+  public void request(TransferLeadership request) {
+    try {
+      if (currentTransfer.isPresent()) {
+        throw new ChangeRefused(
+            ChangeRefused.Reason.IN_PROGRESS,
+            state.id()
+                + " is already transferring leadership to "
+                + currentTransfer.get().to()
+                + ". Try again shortly.");
+      }
+      var to = request.to().or(() -> bestSuccessor(PeerId.setOf())).orElseThrow(this::noSuccessor);
+      if (to.equals(state.id())) {
+        request.replyTo().tell(StatusReply.success(to));
+      } else if (!state.configuration().isVoter(to)) {
+        throw new ChangeRefused(
+            ChangeRefused.Reason.NO_SUCH_PEER,
+            to
+                + " is not a voter of group "
+                + state.group()
+                + ". The voters are "
+                + state.configuration().voters()
+                + ".");
+      } else {
+        begin(to, Cause.REQUESTED).whenEnded(result -> reply(request, result));
+        transferIfReady();
+      }
+    } catch (RaftException refusal) {
+      request.replyTo().tell(StatusReply.error(refusal));
+    }
+  }
+
+  /**
+   * Replies at once if the transfer has ended with an error. Otherwise the reply waits for the
+   * result of the successor's election.
+   */
+  private void reply(TransferLeadership request, StatusReply<PeerId> result) {
+    if (result.isSuccess()) {
+      transferReply.awaitElection(result.getValue(), request.replyTo());
+    } else {
+      request.replyTo().tell(result);
+    }
+  }
+
+  private PendingTransfer begin(PeerId to, Cause cause) {
+    var pendingTransfer = new PendingTransfer(to, leaderContact.clock().now());
+    currentTransfer = Optional.of(pendingTransfer);
+    context.publish(
+        new LeadershipTransferStarted(state.group(), state.id(), state.term(), to, cause));
+    replicator.endBatch();
+    return pendingTransfer;
+  }
+
+  private Optional<PeerId> bestSuccessor(Set<PeerId> leaving) {
+    return replicator.bestSuccessor(successor -> !leaving.contains(successor));
+  }
+
+  /**
+   * Transfers leadership before the leader is stopped. Replies when the transfer has ended, or at
+   * once if there is no successor.
+   */
+  public void prepareToStop(PrepareToStop request) {
+    if (currentTransfer.isEmpty()) {
+      bestSuccessor(request.leaving()).ifPresent(to -> begin(to, Cause.STOPPING));
+    }
+    currentTransfer.ifPresentOrElse(
+        pendingTransfer -> pendingTransfer.whenEnded(result -> request.replyTo().tell(Done.done())),
+        () -> request.replyTo().tell(Done.done()));
+    transferIfReady();
+  }
+
+  /**
+   * Starts a transfer on the leader's own initiative, unless a transfer is under way.
+   *
+   * @param to the successor; empty for the best one
+   */
+  public void start(Optional<PeerId> to, Cause cause) {
+    if (currentTransfer.isEmpty()) {
+      to.or(() -> bestSuccessor(PeerId.setOf())).ifPresent(successor -> begin(successor, cause));
+      transferIfReady();
+    }
+  }
+
+  private ChangeRefused noSuccessor() {
+    return new ChangeRefused(
+        ChangeRefused.Reason.NO_SUCH_PEER,
+        "Group " + state.group() + " has no other voter that could lead. Add one first.");
+  }
+
+  /**
+   * Asks the successor to take over once it has the whole log. The leader also waits until it has
+   * applied all entries, so that its clients receive their results. A leader that cannot apply an
+   * entry does not wait for that, because its clients have already received an error.
+   */
+  public void transferIfReady() {
+    currentTransfer
+        .filter(pendingTransfer -> !pendingTransfer.isTimeoutNowSent())
+        .filter(this::isReady)
+        .ifPresent(
+            pendingTransfer -> {
+              outbox.sendNow(pendingTransfer.to(), new TimeoutNow(state.id(), state.term()));
+              pendingTransfer.recordTimeoutNowSent();
+              timeoutNowSent = true;
+            });
+  }
+
+  private boolean isReady(PendingTransfer pendingTransfer) {
+    var successor = pendingTransfer.to();
+    var lastIndex = state.log().lastIndex();
+    return state.configuration().isVoter(successor)
+        && replicator.match(successor).equals(lastIndex)
+        && (applier.lastApplied().equals(lastIndex) || applyRetry.failedEntry().isPresent());
+  }
+
+  /**
+   * Asks the best successor to take over, if it has the whole log, so that the group does not wait
+   * for an election timeout. Called when this leader steps down because it is no longer a voter.
+   */
+  public void sendTimeoutNowToBestSuccessor() {
+    replicator
+        .bestSuccessor(successor -> true)
+        .filter(best -> replicator.match(best).equals(state.log().lastIndex()))
+        .ifPresent(best -> outbox.sendNow(best, new TimeoutNow(state.id(), state.term())));
+  }
+
+  /** Ends a transfer that has taken longer than an election timeout. */
+  public void giveUpIfTimedOut() {
+    var limit = leaderContact.electionTimeout().max();
+    currentTransfer
+        .filter(
+            pendingTransfer ->
+                leaderContact.clock().now() - pendingTransfer.beganAt() > limit.toNanos())
+        .ifPresent(
+            pendingTransfer -> {
+              currentTransfer = Optional.empty();
+              pendingTransfer.timedOut(limit);
+              publishEnded(pendingTransfer, Outcome.TIMED_OUT);
+            });
+  }
+
+  /**
+   * Records that no quorum answers. The successor may not have received {@code TimeoutNow}, so the
+   * transfer is not reported as completed when this leader steps down.
+   */
+  public void quorumLost() {
+    currentTransfer.ifPresent(PendingTransfer::quorumLost);
+  }
+
+  /** Ends the transfer, because this peer no longer leads. */
+  public void abandon() {
+    currentTransfer.ifPresent(
+        pendingTransfer -> {
+          pendingTransfer.leaderSteppedDown();
+          publishEnded(
+              pendingTransfer,
+              pendingTransfer.isTimeoutNowSent() ? Outcome.COMPLETED : Outcome.SUPERSEDED);
+        });
+  }
+
+  private void publishEnded(PendingTransfer pendingTransfer, Outcome outcome) {
+    context.publish(
+        new LeadershipTransferEnded(
+            state.group(), state.id(), state.term(), pendingTransfer.to(), outcome));
+  }
+
+  /** A transfer that is under way, and the clients that wait for its result. */
+  static final class PendingTransfer {
+    private final PeerId to;
+    private final long beganAt;
+    private final List<Consumer<StatusReply<PeerId>>> waiting = new ArrayList<>();
+    private boolean timeoutNowSent;
+
+    /**
+     * @param beganAt when the transfer began, in nanoseconds
+     */
+    PendingTransfer(PeerId to, long beganAt) {
+      this.to = to;
+      this.beganAt = beganAt;
+    }
+
+    PeerId to() {
+      return to;
+    }
+
+    long beganAt() {
+      return beganAt;
+    }
+
+    void whenEnded(Consumer<StatusReply<PeerId>> callback) {
+      waiting.add(callback);
+    }
+
+    boolean isTimeoutNowSent() {
+      return timeoutNowSent;
+    }
+
+    void recordTimeoutNowSent() {
+      timeoutNowSent = true;
+    }
+
+    /**
+     * @param limit the election timeout, within which the successor did not take over
+     */
+    void timedOut(Duration limit) {
+      var failure =
+          to + " did not take over within an election timeout (" + limit.toMillis() + " ms)";
+      end(
+          StatusReply.error(
+              timeoutNowSent
+                  ? new OutcomeUnknown(
+                      failure
+                          + ", but may still do so. Check which peer leads before you repeat the"
+                          + " transfer.")
+                  : new ChangeRefused(
+                      ChangeRefused.Reason.TIMED_OUT,
+                      failure
+                          + ". The leader is unchanged. Check that the peer runs, and try"
+                          + " again.")));
+    }
+
+    /** Counts {@code TimeoutNow} as not sent, because it may not have reached the successor. */
+    void quorumLost() {
+      timeoutNowSent = false;
+    }
+
+    void leaderSteppedDown() {
+      end(
+          timeoutNowSent
+              ? StatusReply.success(to)
+              : StatusReply.error(
+                  new OutcomeUnknown(
+                      "The leader stepped down without knowing whether "
+                          + to
+                          + " takes over. Check which peer leads before you repeat the"
+                          + " transfer.")));
+    }
+
+    private void end(StatusReply<PeerId> result) {
+      waiting.forEach(callback -> callback.accept(result));
+    }
+  }
+}

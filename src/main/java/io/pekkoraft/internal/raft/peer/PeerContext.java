@@ -1,0 +1,147 @@
+package io.pekkoraft.internal.raft.peer;
+
+import io.pekkoraft.Configuration;
+import io.pekkoraft.PeerId;
+import io.pekkoraft.RaftEvent;
+import io.pekkoraft.RaftMessage;
+import io.pekkoraft.RaftMetrics;
+import io.pekkoraft.RaftSettings;
+import io.pekkoraft.SnapshotFormat;
+import io.pekkoraft.internal.raft.persistence.DiskState;
+import io.pekkoraft.internal.raft.persistence.MemoryBudget;
+import io.pekkoraft.internal.raft.protocol.PeerFailureDetector;
+import io.pekkoraft.internal.raft.protocol.SelfMessage;
+import io.pekkoraft.internal.raft.rules.apply.CommandCodec;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.random.RandomGenerator;
+import org.apache.pekko.actor.typed.javadsl.ActorContext;
+import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
+
+/**
+ * The surroundings of a peer's parts: its actor, settings, clock, random numbers and event log. It
+ * gives no access to the parts.
+ */
+public final class PeerContext {
+  private static final SelfMessage FLUSH = new SelfMessage.Flush();
+
+  private final ActorContext<RaftMessage> actor;
+  private final TimerScheduler<RaftMessage> timers;
+  private final PeerSetup setup;
+  private final MemoryBudget.Account memory;
+  private final RaftEventLog peerEventLog;
+  private long lastNumber;
+  private boolean flushRequested;
+
+  PeerContext(
+      ActorContext<RaftMessage> actor,
+      TimerScheduler<RaftMessage> timers,
+      PeerSetup setup,
+      MemoryBudget.Account memory,
+      RaftEventLog peerEventLog) {
+    this.actor = actor;
+    this.timers = timers;
+    this.setup = setup;
+    this.memory = memory;
+    this.peerEventLog = peerEventLog;
+    this.lastNumber = random().nextLong() >>> 2; // Small enough never to overflow.
+  }
+
+  public ActorContext<RaftMessage> actor() {
+    return actor;
+  }
+
+  public RaftSettings settings() {
+    return setup.settings();
+  }
+
+  /** The founders with which this peer was started. Its group may have had other founders. */
+  Configuration founders() {
+    return setup.founders();
+  }
+
+  /** See {@link PeerSetup#diskState}. */
+  public Optional<DiskState> diskState() {
+    return setup.diskState();
+  }
+
+  /** Whether the peer must wait for its {@link #diskState} before it applies more entries. */
+  boolean isDiskStateLagging() {
+    return diskState().filter(DiskState::isLagging).isPresent();
+  }
+
+  public CommandCodec codec() {
+    return setup.codec();
+  }
+
+  @SuppressWarnings("unchecked") // The format is the state machine's own.
+  SnapshotFormat<Object> format() {
+    return (SnapshotFormat<Object>) setup.format();
+  }
+
+  public long nanoTime() {
+    return setup.environment().nanoTime().getAsLong();
+  }
+
+  /** How late a timer may be on an idle machine. */
+  Duration usualTimerDelay() {
+    return settings().heartbeatInterval().dividedBy(4);
+  }
+
+  public TimerScheduler<RaftMessage> timers() {
+    return timers;
+  }
+
+  public RandomGenerator random() {
+    return setup.environment().random();
+  }
+
+  /**
+   * Returns a number that identifies a request or a session. Counting starts at a random number, so
+   * that other peers and earlier starts of this peer use different numbers.
+   */
+  public long nextNumber() {
+    return ++lastNumber;
+  }
+
+  public PeerFailureDetector failureDetector() {
+    return setup.environment().failureDetector();
+  }
+
+  /** See {@link io.pekkoraft.internal.raft.protocol.PeerNetwork#isMoving}. */
+  public boolean isMoving(PeerId other) {
+    return setup.environment().network().isMoving(other);
+  }
+
+  public void publish(RaftEvent event) {
+    peerEventLog.publish(event);
+  }
+
+  public RaftEventLog peerEventLog() {
+    return peerEventLog;
+  }
+
+  public RaftMetrics metrics() {
+    return setup.environment().metrics();
+  }
+
+  public MemoryBudget sharedMemory() {
+    return setup.environment().memory();
+  }
+
+  MemoryBudget.Account memory() {
+    return memory;
+  }
+
+  /** Requests a {@code Flush} through the mailbox, so that several messages can share one write. */
+  public void requestFlush() {
+    if (!flushRequested) {
+      flushRequested = true;
+      actor.getSelf().tell(FLUSH);
+    }
+  }
+
+  void flushReceived() {
+    flushRequested = false;
+  }
+}

@@ -1,0 +1,93 @@
+package io.pekkoraft.internal.raft.peer;
+
+import io.pekkoraft.Configuration;
+import io.pekkoraft.PeerId;
+import io.pekkoraft.RaftEvent;
+import io.pekkoraft.RaftMetrics;
+import io.pekkoraft.RaftSettings;
+import io.pekkoraft.SnapshotFormat;
+import io.pekkoraft.StateMachine;
+import io.pekkoraft.internal.raft.persistence.DiskState;
+import io.pekkoraft.internal.raft.persistence.MemoryBudget;
+import io.pekkoraft.internal.raft.persistence.OnDiskStateMachine;
+import io.pekkoraft.internal.raft.persistence.PeerPersistence;
+import io.pekkoraft.internal.raft.protocol.PeerFailureDetector;
+import io.pekkoraft.internal.raft.protocol.PeerNetwork;
+import io.pekkoraft.internal.raft.rules.apply.CommandCodec;
+import io.pekkoraft.internal.raft.rules.snapshot.SnapshotStorage;
+import java.util.Optional;
+import java.util.function.Consumer;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+import java.util.random.RandomGenerator;
+
+/**
+ * Everything that is needed to create a peer.
+ *
+ * @param group the name of the group
+ * @param founders the first configuration of the group, which contains {@code id}; {@link
+ *     Configuration#NONE} for a peer that joins a group and receives the configuration from the
+ *     leader. The founders are only used while the journal is empty
+ * @param codec serializes and deserializes the state machine's commands
+ * @param format how the state machine's state is written to snapshots
+ * @param persistence starts the child actor that stores the persistent state
+ */
+public record PeerSetup(
+    String group,
+    PeerId id,
+    Configuration founders,
+    RaftSettings settings,
+    StateMachine<?> machine,
+    CommandCodec codec,
+    SnapshotFormat<?> format,
+    PeerPersistence.Factory persistence,
+    PeerEnvironment environment) {
+  public PeerSetup {
+    if (!founders.equals(Configuration.NONE) && !founders.contains(id)) {
+      throw new IllegalArgumentException(
+          "founders must contain the peer " + id + " itself, but are " + founders.peers() + ".");
+    }
+  }
+
+  /** The data that the state machine keeps on disk; empty if it keeps none. */
+  public Optional<DiskState> diskState() {
+    return machine instanceof OnDiskStateMachine onDisk ? onDisk.diskState() : Optional.empty();
+  }
+
+  /**
+   * The parts of a peer's environment that a simulation replaces.
+   *
+   * @param nanoTime a monotonic clock, in nanoseconds
+   * @param snapshots opens the persistence actor of this peer's snapshots; returns the same store
+   *     each time
+   * @param events receives each event that the peer publishes
+   * @param memory the memory budget that all peers of the actor system share
+   */
+  public record PeerEnvironment(
+      PeerNetwork network,
+      LongSupplier nanoTime,
+      RandomGenerator random,
+      Supplier<SnapshotStorage> snapshots,
+      Consumer<RaftEvent> events,
+      RaftMetrics metrics,
+      PeerFailureDetector failureDetector,
+      MemoryBudget memory) {
+    /** Creates an environment without metrics, failure detection or memory limit. */
+    public PeerEnvironment(
+        PeerNetwork network,
+        LongSupplier nanoTime,
+        RandomGenerator random,
+        Supplier<SnapshotStorage> snapshots,
+        Consumer<RaftEvent> events) {
+      this(
+          network,
+          nanoTime,
+          random,
+          snapshots,
+          events,
+          RaftMetrics.NONE,
+          PeerFailureDetector.UNKNOWN,
+          MemoryBudget.unlimited());
+    }
+  }
+}

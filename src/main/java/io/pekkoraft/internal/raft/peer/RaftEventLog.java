@@ -1,0 +1,101 @@
+package io.pekkoraft.internal.raft.peer;
+
+import io.pekkoraft.PeerId;
+import io.pekkoraft.RaftEvent;
+import io.pekkoraft.RaftStatus;
+import io.pekkoraft.internal.common.util.PrintableText;
+import io.pekkoraft.internal.raft.persistence.OnDiskStateMachine;
+import java.util.List;
+import java.util.function.Supplier;
+import org.apache.pekko.actor.typed.javadsl.ActorContext;
+import org.slf4j.MDC;
+import org.slf4j.event.Level;
+
+/**
+ * Publishes the events of a peer and logs them with SLF4J. Each log line has the peer's {@code
+ * group}, {@code peer}, {@code role} and {@code term} in its MDC. The MDC is filled only when a
+ * line is logged, not for each message that the peer handles, because most messages cause no log
+ * line.
+ */
+public final class RaftEventLog {
+  private static final List<String> MDC_KEYS = List.of("group", "peer", "role", "term");
+
+  private final ActorContext<?> context;
+  private final PeerSetup setup;
+  private final Supplier<?> term;
+  private RaftStatus.Role role = RaftStatus.Role.RECOVERING;
+
+  public RaftEventLog(ActorContext<?> context, PeerSetup setup, Supplier<?> term) {
+    this.context = context;
+    this.setup = setup;
+    this.term = term;
+    // Otherwise Pekko names the logger after the first class that uses it, such as a timer's.
+    context.setLoggerName(RaftEventLog.class);
+  }
+
+  String group() {
+    return setup.group();
+  }
+
+  PeerId peer() {
+    return setup.id();
+  }
+
+  public void roleChanged(RaftStatus.Role next) {
+    role = next;
+  }
+
+  public void publish(RaftEvent event) {
+    var level = levelOf(event);
+    if (context.getLog().isEnabledForLevel(level)) {
+      log(level, "{}", PrintableText.line(event.description()));
+    }
+    setup.environment().events().accept(event);
+  }
+
+  private Level levelOf(RaftEvent event) {
+    if (event.isWarning()) {
+      return Level.WARN;
+    }
+    if (endsProblem(event)) {
+      return Level.INFO;
+    }
+    return event.isRoutine() ? Level.DEBUG : levelOfChanges();
+  }
+
+  private static boolean endsProblem(RaftEvent event) {
+    return event instanceof RaftEvent.QuorumRegained
+        || event instanceof RaftEvent.DiskRecovered
+        || event instanceof RaftEvent.DataRepaired
+        || event instanceof RaftEvent.ApplyResumed;
+  }
+
+  /**
+   * The level for ordinary changes, such as a new leader. It is DEBUG in entity groups, the only
+   * ones with a state on disk: a node has many of them, and logs a summary instead.
+   */
+  Level levelOfChanges() {
+    return setup.machine() instanceof OnDiskStateMachine ? Level.DEBUG : Level.INFO;
+  }
+
+  /**
+   * Writes a log line that begins with the names of the group and the peer.
+   *
+   * @param message the rest of the line, with a {@code {}} placeholder for each of {@code values}
+   */
+  public void log(Level level, String message, Object... values) {
+    MDC.put("group", group());
+    MDC.put("peer", peer().value());
+    MDC.put("role", role.name());
+    MDC.put("term", term.get().toString());
+    try {
+      var line = context.getLog().atLevel(level).addArgument(group()).addArgument(peer());
+      for (var value : values) {
+        line = line.addArgument(value);
+      }
+      line.log("{}/{} " + message);
+    } finally {
+      MDC_KEYS.forEach(MDC::remove);
+    }
+  }
+}

@@ -1,0 +1,45 @@
+package io.pekkoraft.internal.raft.peer;
+
+import io.pekkoraft.RaftMessage;
+import io.pekkoraft.SnapshotFormat;
+import io.pekkoraft.internal.common.util.RaftDispatchers;
+import io.pekkoraft.internal.raft.persistence.CancellationFlag;
+import io.pekkoraft.internal.raft.persistence.SnapshotReader;
+import io.pekkoraft.internal.raft.persistence.SnapshotWriter;
+import org.apache.pekko.actor.typed.ActorRef;
+import org.apache.pekko.actor.typed.javadsl.ActorContext;
+
+/**
+ * The child actors of a peer that read and write snapshots. They block, so they run on their own
+ * dispatcher.
+ *
+ * @param cancellationFlag cancels the current work of {@code writer} when the peer stops
+ */
+public record SnapshotWorkers(
+    ActorRef<SnapshotWriter.Command> writer,
+    ActorRef<SnapshotReader.Command> reader,
+    CancellationFlag cancellationFlag) {
+  public static SnapshotWorkers spawn(ActorContext<RaftMessage> context, PeerSetup setup) {
+    var cancellationFlag = new CancellationFlag();
+    var self = context.getSelf();
+    var storage = setup.environment().snapshots();
+    var dispatcher = RaftDispatchers.SNAPSHOTS;
+    @SuppressWarnings("unchecked") // The format matches the type of the machine's state.
+    var format = (SnapshotFormat<Object>) setup.format();
+    var peerName = setup.group() + "/" + setup.id();
+    var writer =
+        context.spawn(
+            SnapshotWriter.create(
+                peerName, storage, format, setup.diskState(), cancellationFlag, self.narrow()),
+            "snapshot-writer",
+            dispatcher);
+    var reader =
+        context.spawn(
+            SnapshotReader.create(storage, setup.diskState(), self.narrow()),
+            "snapshot-reader",
+            dispatcher);
+    context.watch(writer);
+    context.watch(reader);
+    return new SnapshotWorkers(writer, reader, cancellationFlag);
+  }
+}

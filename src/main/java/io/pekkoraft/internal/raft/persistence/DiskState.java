@@ -1,0 +1,83 @@
+package io.pekkoraft.internal.raft.persistence;
+
+import io.pekkoraft.Bytes;
+import io.pekkoraft.GroupId;
+import io.pekkoraft.PeerId;
+import io.pekkoraft.internal.raft.rules.snapshot.SnapshotStorage;
+import java.io.IOException;
+import java.io.InputStream;
+import java.util.Optional;
+
+/**
+ * The data that a state machine keeps on disk, as one run of its peer sees it.
+ *
+ * <p>A snapshot of such a state machine is a <em>checkpoint</em>: it holds only the state object,
+ * and promises that the data on disk is at least as new. A follower gets a <em>copy</em>: a
+ * checkpoint and the data. The data may always be newer than the state object, because it results
+ * from committed entries only; the state machine then ignores the changes that it already has.
+ */
+public interface DiskState {
+  /**
+   * The bytes by which a command may exceed {@code max-command-size}, so that a value of that size
+   * fits together with its keys.
+   */
+  int COMMAND_ALLOWANCE = 64 * 1024;
+
+  /** Receives notifications on any thread, and must not block. */
+  interface Listener {
+    /** The disk has caught up after {@link #isLagging} returned true. */
+    void caughtUp();
+
+    /** Applied changes may be lost. The peer must stop, and restart from its checkpoint. */
+    void failed(Throwable cause);
+  }
+
+  /** The disk could not be used. Unlike missing data, this is no reason to ask for a copy. */
+  class Unavailable extends RuntimeException {
+    private static final long serialVersionUID = 1L;
+
+    protected Unavailable(String message, Throwable cause) {
+      super(message, cause);
+    }
+  }
+
+  /** The bytes of a copy, which stay the same until it is closed. */
+  interface Copy extends SnapshotStorage.OpenSnapshot {
+    long length();
+
+    /** The CRC-32C of all bytes. */
+    int checksum();
+  }
+
+  // Methods that do not block.
+
+  /** Called before the peer applies its first entry. */
+  void start(GroupId group, Listener listener);
+
+  /** Called when the peer stops. Aborts the preparation of copies. */
+  void stop();
+
+  /** Whether so many changes wait for the disk that the peer must not apply more entries. */
+  boolean isLagging();
+
+  /** The free bytes of the disk beyond its reserve; negative if the disk is nearly full. */
+  long spareBytes();
+
+  /** Names a follower whose disk is nearly full; empty if this peer, as leader, knows of none. */
+  void fullFollower(Optional<PeerId> follower);
+
+  // Methods that block.
+
+  /** Makes the changes of all entries that have been applied durable. */
+  void flush();
+
+  /** Prepares a copy of the current data and of the content of a checkpoint. */
+  Copy copy(Bytes checkpoint);
+
+  /**
+   * Durably replaces the data by that of a copy, unless it is already as new.
+   *
+   * @return the content of the copy's checkpoint
+   */
+  Bytes restore(InputStream copy) throws IOException;
+}

@@ -1,0 +1,98 @@
+package io.pekkoraft.internal.raft.persistence;
+
+import io.pekkoraft.Bytes;
+import io.pekkoraft.LogEntry;
+import io.pekkoraft.LogPosition;
+import io.pekkoraft.PeerId;
+import io.pekkoraft.Term;
+import io.pekkoraft.internal.raft.persistence.PeerEvent.EntriesAppended;
+import io.pekkoraft.internal.raft.rules.log.EntryBatch;
+import io.pekkoraft.internal.raft.rules.membership.PeerIdentity;
+import io.pekkoraft.internal.raft.rules.snapshot.SnapshotMeta;
+import java.util.Optional;
+
+/**
+ * Checks the events of a journal with the same rules as a peer's recovery. The payloads of the
+ * entries are neither checked nor kept in memory.
+ */
+public final class JournalVerifier {
+  private final RecoveredState state = new RecoveredState();
+
+  /**
+   * A summary of the state that a peer would recover from the journal.
+   *
+   * @param snapshot the snapshot that the peer would load; empty if the log was never compacted
+   * @param base the position before the first entry of the log
+   * @param last the last position in the log
+   * @param isComplete false if the peer has lost writes and is not repaired yet
+   */
+  public record Summary(
+      Optional<PeerIdentity> identity,
+      Term term,
+      Optional<PeerId> votedFor,
+      Optional<SnapshotMeta> snapshot,
+      LogPosition base,
+      LogPosition last,
+      boolean isComplete) {}
+
+  /**
+   * Applies the next event.
+   *
+   * @throws IllegalStateException if the event contradicts the previous ones. This object must not
+   *     be used after that
+   */
+  public void apply(PeerEvent event) {
+    state.apply(event instanceof EntriesAppended appended ? withoutPayloads(appended) : event);
+  }
+
+  private static EntriesAppended withoutPayloads(EntriesAppended appended) {
+    var emptyEntries =
+        appended.entries().entries().stream()
+            .map(entry -> new LogEntry(entry.term(), entry.kind(), Bytes.EMPTY))
+            .toList();
+    return new EntriesAppended(appended.first(), EntryBatch.pack(emptyEntries));
+  }
+
+  /**
+   * Checks the log as a whole, and returns the summary. Must be called only once, after the last
+   * event.
+   *
+   * @param journalLoss see {@link PeerPersistence#factory}
+   * @throws IllegalStateException if the beginning of the log is missing, the terms of its entries
+   *     decrease (§5.3), or an entry has a later term than the peer
+   */
+  public Summary summary(long journalLoss) {
+    var recovered = state.toRecovered(journalLoss);
+    var term = recovered.base().term();
+    var index = recovered.base().index();
+    for (var entry : recovered.entries()) {
+      index = index.next();
+      if (term.isNewerThan(entry.term())) {
+        throw termDecreases(term, new LogPosition(entry.term(), index));
+      }
+      term = entry.term();
+    }
+    if (term.isNewerThan(recovered.term())) {
+      throw new IllegalStateException(
+          "The log ends in term " + term + ", but the peer's term is only " + recovered.term());
+    }
+    return new Summary(
+        recovered.identity(),
+        recovered.term(),
+        recovered.votedFor(),
+        recovered.snapshot(),
+        recovered.base(),
+        new LogPosition(term, index),
+        recovered.isComplete());
+  }
+
+  private static IllegalStateException termDecreases(Term previous, LogPosition entry) {
+    return new IllegalStateException(
+        "The term of the log's entries decreases from "
+            + previous
+            + " to "
+            + entry.term()
+            + " at index "
+            + entry.index());
+  }
+}

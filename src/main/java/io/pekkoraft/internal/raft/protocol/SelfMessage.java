@@ -1,0 +1,122 @@
+package io.pekkoraft.internal.raft.protocol;
+
+import io.pekkoraft.LogPosition;
+import io.pekkoraft.PeerId;
+import io.pekkoraft.RaftMessage;
+import io.pekkoraft.Term;
+import io.pekkoraft.internal.raft.rules.log.EntryList;
+import io.pekkoraft.internal.raft.rules.membership.PeerIdentity;
+import io.pekkoraft.internal.raft.rules.snapshot.SnapshotMeta;
+import java.util.Optional;
+
+/** A message that a peer receives from itself or from another actor of its node. */
+public sealed interface SelfMessage extends RaftMessage
+    permits SelfMessage.ElectionTimeout,
+        SelfMessage.HeartbeatTick,
+        SelfMessage.Flush,
+        SelfMessage.CheckDisk,
+        SelfMessage.ContinueApplying,
+        SelfMessage.RetryApply,
+        SelfMessage.RetryDiscovery,
+        SelfMessage.PeerDown,
+        SelfMessage.Recovered,
+        SelfMessage.Stored,
+        SelfMessage.JournalRead,
+        SelfMessage.PersistenceFailed,
+        SnapshotProgress {
+  /** Tells the peer to check whether its election timer has expired (§5.2). */
+  record ElectionTimeout() implements SelfMessage {}
+
+  /** The next heartbeat of a leader is due (§5.2). */
+  record HeartbeatTick() implements SelfMessage {}
+
+  /**
+   * Tells the peer to write the changes that it has collected since the last flush, as one batch.
+   */
+  record Flush() implements SelfMessage {}
+
+  /**
+   * Tells the peer to check whether its current journal write has exceeded {@code disk-timeout}.
+   */
+  record CheckDisk() implements SelfMessage {}
+
+  /**
+   * A {@linkplain PeerFailureDetector#watch watched} peer does not answer, has stopped or was
+   * restarted.
+   *
+   * @param uid the uid with which the peer was watched
+   * @param hasEnded whether the peer has certainly stopped. If false, the peer may just be slow or
+   *     disconnected
+   */
+  record PeerDown(PeerId peer, long uid, boolean hasEnded) implements SelfMessage {}
+
+  /** Tells a peer that belongs to no group to send {@code DiscoverGroup} to the founders again. */
+  record RetryDiscovery() implements SelfMessage {}
+
+  /**
+   * Tells the peer to apply the next batch of committed entries. Between two batches, the peer
+   * handles other messages.
+   */
+  record ContinueApplying() implements SelfMessage {}
+
+  /** Tells the peer to retry an entry that it has failed to apply. */
+  record RetryApply() implements SelfMessage {}
+
+  /**
+   * The state that the peer has recovered from its journal. The peer's persistence actor sends it
+   * once, before any {@link Stored}.
+   *
+   * @param leaseNanos the duration of the longest lease that this peer has promised to a leader and
+   *     that may still be valid, in nanoseconds
+   * @param base the position before {@code entries}
+   * @param identity the identity of the peer; empty if the journal is empty
+   * @param isComplete false if the journal may lack something that the peer has acknowledged
+   * @param journalLoss identifies the last loss of writes that the journal has detected; 0 if none
+   */
+  record Recovered(
+      Term term,
+      Optional<PeerId> votedFor,
+      long leaseNanos,
+      Optional<SnapshotMeta> snapshot,
+      LogPosition base,
+      EntryList entries,
+      Optional<PeerIdentity> identity,
+      boolean isComplete,
+      long journalLoss)
+      implements SelfMessage {
+    /** The same state after the peer has joined a group. */
+    public Recovered with(PeerIdentity joined) {
+      return new Recovered(
+          term,
+          votedFor,
+          leaseNanos,
+          snapshot,
+          base,
+          entries,
+          Optional.of(joined),
+          isComplete,
+          journalLoss);
+    }
+  }
+
+  /**
+   * The peer's persistence actor has written all peer events up to and including number {@code
+   * eventNumber}.
+   */
+  record Stored(long eventNumber) implements SelfMessage {}
+
+  /** The result of reading entries from the journal for a follower. */
+  sealed interface JournalRead extends SelfMessage {
+    /** The number of the request. */
+    long number();
+  }
+
+  /** The requested entry with its neighbors, which follow {@code previous}. */
+  record EntriesRead(long number, LogPosition previous, EntryList entries) implements JournalRead {}
+
+  /** The requested entry is deleted, or could not be read. */
+  record EntriesNotRead(long number) implements JournalRead {}
+
+  /** The peer's persistence actor has failed and is stopping. */
+  record PersistenceFailed(Throwable cause) implements SelfMessage {}
+}

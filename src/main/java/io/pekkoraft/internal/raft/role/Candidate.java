@@ -1,0 +1,78 @@
+package io.pekkoraft.internal.raft.role;
+
+import io.pekkoraft.RaftMessage;
+import io.pekkoraft.RaftStatus;
+import io.pekkoraft.internal.raft.peer.Peer;
+import io.pekkoraft.internal.raft.protocol.PeerMessage.FromLeader;
+import io.pekkoraft.internal.raft.protocol.PeerMessage.RequestVote;
+import io.pekkoraft.internal.raft.protocol.PeerMessage.VoteReply;
+import io.pekkoraft.internal.raft.protocol.SelfMessage.ElectionTimeout;
+import org.apache.pekko.actor.typed.javadsl.Receive;
+
+/**
+ * Asks for votes in a new term, until it wins, another candidate wins, or the election timer
+ * expires (§5.2).
+ */
+final class Candidate extends AbstractCandidate {
+  /** The number of the peer event that holds this peer's vote for itself. */
+  private final long ownVoteEvent;
+
+  private final boolean transfer;
+
+  /**
+   * @param transfer whether the previous leader has asked for this election to transfer leadership
+   */
+  Candidate(Peer peer, RoleTransitions become, boolean transfer) {
+    super(peer, become);
+    this.transfer = transfer;
+    this.ownVoteEvent = peer.persistence().lastStagedEvent();
+  }
+
+  @Override
+  public Receive<RaftMessage> createReceive() {
+    return withCommonRules(
+        newReceiveBuilder()
+            .onMessage(VoteReply.class, this::onVoteReply)
+            .onMessage(FromLeader.class, this::follow)
+            .onMessage(ElectionTimeout.class, this::onElectionTimer));
+  }
+
+  @Override
+  RaftStatus.Role name() {
+    return RaftStatus.Role.CANDIDATE;
+  }
+
+  Role begin() {
+    // The request implies that this peer has voted for itself, so the vote must be durable first.
+    var request = new RequestVote(state.id(), state.term(), state.log().last(), transfer);
+    state.otherVoters().forEach(other -> peer.outbox().sendWhenDurable(other, request));
+    return this;
+  }
+
+  @Override
+  Role onDurable() {
+    return peer.persistence().isDurable(ownVoteEvent) ? count(state.id()) : this;
+  }
+
+  /**
+   * Starts no new election while this peer's vote for itself is not on disk. Another election could
+   * not succeed either, and would only add another vote to store.
+   */
+  @Override
+  Role onElectionTimeout() {
+    if (peer.persistence().isDurable(ownVoteEvent)) {
+      return super.onElectionTimeout();
+    }
+    peer.electionTimer().restart();
+    return this;
+  }
+
+  private Role onVoteReply(VoteReply reply) {
+    return reply.granted() ? count(reply.from()) : this;
+  }
+
+  @Override
+  Role won() {
+    return become.toLeader();
+  }
+}

@@ -1,0 +1,150 @@
+package io.pekkoraft.internal.raft.role;
+
+import io.pekkoraft.PeerId;
+import io.pekkoraft.internal.raft.peer.ElectionTimer;
+import io.pekkoraft.internal.raft.peer.LeaderContact;
+import io.pekkoraft.internal.raft.peer.Outbox;
+import io.pekkoraft.internal.raft.peer.PeerContext;
+import io.pekkoraft.internal.raft.peer.PeerState;
+import io.pekkoraft.internal.raft.protocol.PeerMessage.Quiesce;
+import io.pekkoraft.internal.raft.protocol.PeerMessage.QuiesceAck;
+import io.pekkoraft.internal.raft.protocol.PeerMessage.Wake;
+import io.pekkoraft.internal.raft.protocol.SelfMessage.PeerDown;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.OptionalLong;
+
+/**
+ * The quiescence of a follower ({@code pekko-raft.quiescence}). A quiescent follower waits for the
+ * failure detector to report that the leader's node is down. In case this report is lost, the
+ * follower also runs its election timer, with a long timeout.
+ */
+final class FollowerQuiescence {
+  /** The minimum timeout of a quiescent follower, in heartbeat intervals of a quiescent group. */
+  private static final int MIN_TIMEOUT_INTERVALS = 4;
+
+  private final PeerContext context;
+  private final PeerState state;
+  private final Outbox outbox;
+  private final LeaderContact leaderContact;
+  private final ElectionTimer electionTimer;
+
+  /**
+   * The uid of the leader's node. A different uid means that the node was restarted, so that its
+   * peer no longer leads.
+   */
+  private OptionalLong leaderUid = OptionalLong.empty();
+
+  private boolean quiescent;
+
+  /** The round of the leader's last request for quiescence. */
+  private long requestRound;
+
+  FollowerQuiescence(
+      PeerContext context,
+      PeerState state,
+      Outbox outbox,
+      LeaderContact leaderContact,
+      ElectionTimer electionTimer) {
+    this.context = context;
+    this.state = state;
+    this.outbox = outbox;
+    this.leaderContact = leaderContact;
+    this.electionTimer = electionTimer;
+  }
+
+  boolean isQuiescent() {
+    return quiescent;
+  }
+
+  /**
+   * Whether this follower is quiescent, and the leader's node answers and has not been restarted.
+   */
+  boolean assumesLeaderIsAlive(Optional<PeerId> leader) {
+    return quiescent && leader.filter(this::hasSameUid).isPresent();
+  }
+
+  /** Whether the leader's node answers and has not been restarted. */
+  boolean hasSameUid(PeerId leader) {
+    return leaderUid.isPresent() && context.failureDetector().uid(leader).equals(leaderUid);
+  }
+
+  /**
+   * Records a message of the leader, and starts to watch the leader's node as soon as its uid is
+   * known.
+   */
+  void heard(PeerId leader) {
+    if (leaderUid.isEmpty()) {
+      leaderUid = context.failureDetector().uid(leader);
+      leaderUid.ifPresent(uid -> watch(leader));
+    }
+  }
+
+  private void watch(PeerId leader) {
+    var self = context.actor().getSelf();
+    context.failureDetector().unwatchAll();
+    context.failureDetector().watch(leader, leaderUid.getAsLong(), self.narrow());
+  }
+
+  /**
+   * Whether a message of {@code round} was sent before the leader's request for quiescence and is
+   * therefore outdated.
+   */
+  boolean predatesQuiesceRequest(long round) {
+    return quiescent && round < requestRound;
+  }
+
+  /**
+   * Handles the leader's request for quiescence. The follower declines if it still needs the
+   * leader, for example for an entry that it lacks, or if its failure detector could not report a
+   * failure of the leader.
+   *
+   * @param needsLeader whether this follower has pending reads, is receiving a snapshot or has lost
+   *     data
+   */
+  void onQuiesce(Quiesce request, boolean needsLeader) {
+    var hasCommittedWholeLog =
+        state.log().last().equals(request.last())
+            && state.log().committed().equals(request.last().index());
+    if (!context.settings().quiescence().isOn()
+        || !hasCommittedWholeLog
+        || needsLeader
+        || state.hasIncarnationMismatch()
+        || !hasSameUid(request.from())) {
+      end();
+      outbox.sendNow(request.from(), new Wake(state.id(), state.term()));
+      return;
+    }
+    quiescent = true;
+    leaderContact.leaderQuiescent();
+    requestRound = request.round();
+    electionTimer.restartQuiescent(timeout());
+    outbox.sendWhenDurable(
+        request.from(),
+        new QuiesceAck(state.id(), state.term(), request.round(), state.incarnation()));
+    watch(request.from()); // Watch again, in case the leader's node is down already.
+  }
+
+  /**
+   * The timeout of a quiescent follower. It is random, so that the timeouts of a node's groups do
+   * not all end at the same time.
+   */
+  private Duration timeout() {
+    var interval = context.settings().quiescence().heartbeatInterval().toNanos();
+    return Duration.ofNanos(MIN_TIMEOUT_INTERVALS * interval + context.random().nextLong(interval));
+  }
+
+  /** Whether {@code report} is about the leader that this follower watches. */
+  boolean isAboutLeader(PeerDown report, Optional<PeerId> leader) {
+    return leader.equals(Optional.of(report.peer()))
+        && leaderUid.equals(OptionalLong.of(report.uid()));
+  }
+
+  /** Ends quiescence: from now on the leader has to send a message within each election timeout. */
+  void end() {
+    if (quiescent) {
+      quiescent = false;
+      electionTimer.restart();
+    }
+  }
+}

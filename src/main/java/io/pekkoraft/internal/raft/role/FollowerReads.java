@@ -1,0 +1,125 @@
+package io.pekkoraft.internal.raft.role;
+
+import io.pekkoraft.ClientMessage.ReadRequest;
+import io.pekkoraft.LogIndex;
+import io.pekkoraft.PeerId;
+import io.pekkoraft.RaftException.NotLeader;
+import io.pekkoraft.ReadConsistency;
+import io.pekkoraft.internal.raft.peer.Outbox;
+import io.pekkoraft.internal.raft.peer.PeerContext;
+import io.pekkoraft.internal.raft.peer.PeerState;
+import io.pekkoraft.internal.raft.protocol.PeerMessage.ReadIndexReply;
+import io.pekkoraft.internal.raft.protocol.PeerMessage.ReadIndexRequest;
+import io.pekkoraft.internal.raft.rules.apply.Applier;
+import io.pekkoraft.internal.raft.rules.read.ReadIndex;
+import java.util.Optional;
+import java.util.function.Consumer;
+import org.apache.pekko.pattern.StatusReply;
+
+/**
+ * The reads of a follower (thesis §6.4). The follower asks its leader for a read index, once for
+ * all reads that are waiting, and answers them from its own state when it has applied that index.
+ */
+final class FollowerReads {
+  private final PeerContext context;
+  private final PeerState state;
+  private final Outbox outbox;
+  private final Applier<?> applier;
+  private final ReadIndex<ReadRequest<?>> reads = new ReadIndex<>(1);
+
+  /** When the current request to the leader was first sent, in nanoseconds. */
+  private long firstSentAt;
+
+  /** When the current request was last sent, in nanoseconds. */
+  private long lastSentAt;
+
+  private ConfirmedIndex confirmed = new ConfirmedIndex(Optional.empty(), LogIndex.ZERO);
+
+  /**
+   * The last read index that the leader has confirmed.
+   *
+   * @param requestedAt when this follower first requested {@code index}, in nanoseconds; empty if
+   *     the leader has not confirmed any index
+   */
+  private record ConfirmedIndex(Optional<Long> requestedAt, LogIndex index) {}
+
+  FollowerReads(PeerContext context, PeerState state, Outbox outbox, Applier<?> applier) {
+    this.context = context;
+    this.state = state;
+    this.outbox = outbox;
+    this.applier = applier;
+  }
+
+  boolean isFull() {
+    return reads.size() >= context.settings().limits().maxPendingReads();
+  }
+
+  /** Whether reads wait for a read index or for its entries. */
+  boolean isWaiting() {
+    return reads.size() > 0;
+  }
+
+  /** Whether the current state satisfies {@code consistency}. */
+  boolean isFreshEnough(ReadConsistency consistency) {
+    var applied = applier.lastApplied();
+    if (consistency instanceof ReadConsistency.AtLeast atLeast) {
+      return applied.isAtLeast(atLeast.index());
+    }
+    return consistency instanceof ReadConsistency.Stale stale
+        && applied.isAtLeast(confirmed.index())
+        && confirmed
+            .requestedAt()
+            .map(requested -> context.nanoTime() - requested <= stale.maxStaleness().toNanos())
+            .orElse(false);
+  }
+
+  void add(ReadRequest<?> read) {
+    reads.add(read);
+    context.requestFlush();
+  }
+
+  /** Asks the leader for a read index if reads wait for one. */
+  void requestIndex(Optional<PeerId> leader) {
+    if (leader.isPresent() && reads.needsRound()) {
+      reads.begin(context.nextNumber());
+      firstSentAt = context.nanoTime();
+      send(leader.get());
+    }
+  }
+
+  /** Repeats the request after a heartbeat interval, because it may have been lost. */
+  void repeatRequest(PeerId leader) {
+    var timeout = context.settings().heartbeatInterval().toNanos();
+    if (reads.isRoundInProgress() && context.nanoTime() - lastSentAt > timeout) {
+      send(leader);
+    }
+  }
+
+  private void send(PeerId leader) {
+    lastSentAt = context.nanoTime();
+    outbox.sendNow(leader, new ReadIndexRequest(state.id(), state.term(), reads.lastRound()));
+  }
+
+  void onReadIndexReply(ReadIndexReply reply, Optional<PeerId> leader) {
+    if (!reads.isRoundInProgress() || reply.number() != reads.lastRound()) {
+      return;
+    }
+    // The reply may answer the first of several copies of the request, so the age of the index
+    // counts from when the first copy was sent.
+    confirmed = new ConfirmedIndex(Optional.of(firstSentAt), reply.index());
+    reads.confirmed(reply.number(), reply.index());
+    requestIndex(leader);
+  }
+
+  /** Passes the reads whose read index is applied to {@code answer}. */
+  void answerApplied(Consumer<ReadRequest<?>> answer) {
+    reads.applied(applier.lastApplied(), answer);
+  }
+
+  /**
+   * Refuses all waiting reads with {@code NotLeader}, and names {@code leader} as the peer to ask.
+   */
+  void abandon(Optional<PeerId> leader) {
+    reads.abandon(read -> read.replyTo().tell(StatusReply.error(new NotLeader(leader))));
+  }
+}

@@ -1,0 +1,574 @@
+package io.pekkoraft.internal.raft.role;
+
+import io.pekkoraft.ClientMessage.Explain;
+import io.pekkoraft.ClientMessage.GetStatus;
+import io.pekkoraft.ClientMessage.Inspect;
+import io.pekkoraft.ClientMessage.PrepareToStop;
+import io.pekkoraft.ClientMessage.ReadRequest;
+import io.pekkoraft.ClientMessage.Request;
+import io.pekkoraft.ClientMessage.TakeSnapshot;
+import io.pekkoraft.LogEntry;
+import io.pekkoraft.LogIndex;
+import io.pekkoraft.LogPosition;
+import io.pekkoraft.PeerId;
+import io.pekkoraft.RaftException;
+import io.pekkoraft.RaftException.CommandRefused;
+import io.pekkoraft.RaftException.NotLeader;
+import io.pekkoraft.RaftException.Overloaded;
+import io.pekkoraft.RaftMessage;
+import io.pekkoraft.RaftStatus;
+import io.pekkoraft.RaftStatus.FollowerStatus;
+import io.pekkoraft.ReadConsistency;
+import io.pekkoraft.internal.common.util.SafetyViolation;
+import io.pekkoraft.internal.raft.peer.Peer;
+import io.pekkoraft.internal.raft.peer.PeerContext;
+import io.pekkoraft.internal.raft.peer.PeerState;
+import io.pekkoraft.internal.raft.protocol.Envelope;
+import io.pekkoraft.internal.raft.protocol.PeerMessage;
+import io.pekkoraft.internal.raft.protocol.PeerMessage.AppendEntries;
+import io.pekkoraft.internal.raft.protocol.PeerMessage.AppendRejected;
+import io.pekkoraft.internal.raft.protocol.PeerMessage.DiscoverGroup;
+import io.pekkoraft.internal.raft.protocol.PeerMessage.IncarnationMismatch;
+import io.pekkoraft.internal.raft.protocol.PeerMessage.PreVote;
+import io.pekkoraft.internal.raft.protocol.PeerMessage.ReadIndexReply;
+import io.pekkoraft.internal.raft.protocol.PeerMessage.Reply;
+import io.pekkoraft.internal.raft.protocol.PeerMessage.RequestVote;
+import io.pekkoraft.internal.raft.protocol.PeerMessage.StateDigestReply;
+import io.pekkoraft.internal.raft.protocol.PeerMessage.TimeoutNow;
+import io.pekkoraft.internal.raft.protocol.PeerMessage.Wake;
+import io.pekkoraft.internal.raft.protocol.ReadBatch;
+import io.pekkoraft.internal.raft.protocol.SelfMessage;
+import io.pekkoraft.internal.raft.protocol.SelfMessage.CheckDisk;
+import io.pekkoraft.internal.raft.protocol.SelfMessage.ContinueApplying;
+import io.pekkoraft.internal.raft.protocol.SelfMessage.ElectionTimeout;
+import io.pekkoraft.internal.raft.protocol.SelfMessage.Flush;
+import io.pekkoraft.internal.raft.protocol.SelfMessage.HeartbeatTick;
+import io.pekkoraft.internal.raft.protocol.SelfMessage.JournalRead;
+import io.pekkoraft.internal.raft.protocol.SelfMessage.PeerDown;
+import io.pekkoraft.internal.raft.protocol.SelfMessage.PersistenceFailed;
+import io.pekkoraft.internal.raft.protocol.SelfMessage.Recovered;
+import io.pekkoraft.internal.raft.protocol.SelfMessage.RetryApply;
+import io.pekkoraft.internal.raft.protocol.SelfMessage.RetryDiscovery;
+import io.pekkoraft.internal.raft.protocol.SelfMessage.Stored;
+import io.pekkoraft.internal.raft.protocol.SnapshotProgress;
+import io.pekkoraft.internal.raft.rules.apply.Applier.Outcome;
+import io.pekkoraft.internal.raft.rules.diagnosis.Diagnosis;
+import io.pekkoraft.internal.raft.rules.diagnosis.PeerFacts;
+import io.pekkoraft.internal.raft.rules.snapshot.SnapshotMeta;
+import java.util.Collection;
+import java.util.List;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import org.apache.pekko.Done;
+import org.apache.pekko.actor.typed.ActorRef;
+import org.apache.pekko.actor.typed.Behavior;
+import org.apache.pekko.actor.typed.ChildFailed;
+import org.apache.pekko.actor.typed.PostStop;
+import org.apache.pekko.actor.typed.PreRestart;
+import org.apache.pekko.actor.typed.javadsl.AbstractBehavior;
+import org.apache.pekko.actor.typed.javadsl.Receive;
+import org.apache.pekko.actor.typed.javadsl.ReceiveBuilder;
+import org.apache.pekko.pattern.StatusReply;
+
+/**
+ * The behavior of a peer in one role. This class has the rules for all servers (Figure 2); each
+ * role adds its own in {@code createReceive}. A message of another peer reaches a role only through
+ * {@link TermCheck}.
+ */
+public abstract class Role extends AbstractBehavior<RaftMessage> {
+  protected final Peer peer;
+  protected final PeerContext context;
+  protected final PeerState state;
+  protected final RoleTransitions become;
+  private final TermCheck termCheck;
+  private final VoteHandler voteHandler;
+  private boolean stopped;
+
+  Role(Peer peer, RoleTransitions become) {
+    super(peer.context().actor());
+    this.peer = peer;
+    this.context = peer.context();
+    this.state = peer.state();
+    this.become = become;
+    this.termCheck = new TermCheck(peer, become);
+    this.voteHandler = new VoteHandler(state, peer.outbox());
+  }
+
+  /**
+   * Completes the handlers of a role with those for all servers. The first handler that matches is
+   * used.
+   */
+  protected final Receive<RaftMessage> withCommonRules(ReceiveBuilder<RaftMessage> own) {
+    return own.onMessage(Envelope.class, envelope -> termCheck.receive(this, envelope))
+        .onMessage(Flush.class, flush -> onFlush())
+        .onMessage(Stored.class, this::onStored)
+        // Clients.
+        .onMessage(ReadBatch.class, batch -> onReads(batch.reads().take()))
+        .onMessage(ReadRequest.class, read -> onReads(List.of(read)))
+        .onMessage(TakeSnapshot.class, this::onTakeSnapshot)
+        .onMessage(Request.class, this::refuse)
+        .onMessage(PrepareToStop.class, this::onPrepareToStop)
+        .onMessage(GetStatus.class, this::onGetStatus)
+        .onMessage(Inspect.class, this::onInspect)
+        .onMessage(Explain.class, this::onExplain)
+        // Other peers.
+        .onMessage(PreVote.class, this::onPreVote)
+        .onMessage(RequestVote.class, this::onRequestVote)
+        .onMessage(Wake.class, this::onWake)
+        .onMessage(IncarnationMismatch.class, this::onIncarnationMismatch)
+        .onMessage(DiscoverGroup.class, this::onDiscoverGroup)
+        // Timers and child actors.
+        .onMessage(ContinueApplying.class, next -> onContinueApplying())
+        .onMessage(RetryApply.class, retry -> onRetryApply())
+        .onMessage(CheckDisk.class, check -> onCheckDisk())
+        .onMessage(SnapshotProgress.Digested.class, this::onDigested)
+        .onMessage(SnapshotProgress.TakeResult.class, this::onSnapshotTakeResult)
+        .onMessage(Recovered.class, this::onRecovered)
+        .onMessage(SnapshotProgress.Loaded.class, this::onRecovered)
+        .onMessage(PersistenceFailed.class, failure -> onFailed("persistence", failure.cause()))
+        .onMessage(RaftMessage.class, Role::isForAnotherRole, late -> this)
+        .onSignal(
+            ChildFailed.class, failure -> onFailed(failure.getRef().path().name(), failure.cause()))
+        .onSignal(PostStop.class, stop -> onStop())
+        .onSignal(PreRestart.class, restart -> onStop())
+        .build();
+  }
+
+  /**
+   * Whether a role without a handler for the message may ignore it, because it was meant for an
+   * earlier role.
+   */
+  private static boolean isForAnotherRole(RaftMessage message) {
+    return message instanceof PeerMessage.FromMember
+        || message instanceof PeerMessage.Formation
+        || message instanceof ReadIndexReply
+        || message instanceof TimeoutNow
+        || message instanceof ElectionTimeout
+        || message instanceof HeartbeatTick
+        || message instanceof RetryDiscovery
+        || message instanceof PeerDown
+        || message instanceof JournalRead
+        || message instanceof SnapshotProgress.ReceiveResult
+        || message instanceof SnapshotProgress.ReadResult;
+  }
+
+  /** Handles a message that has passed {@link TermCheck}, and returns the next role. */
+  final Behavior<RaftMessage> handle(PeerMessage message) throws Exception {
+    return receive(getContext(), message);
+  }
+
+  /**
+   * Stops the peer after one of its child actors has failed. The peer releases its resources at
+   * once, because its {@code PostStop} signal only arrives after all other children have stopped.
+   */
+  Behavior<RaftMessage> onFailed(String child, Throwable cause) {
+    onStop();
+    throw Recovering.childFailure(state.group(), state.id(), child, cause);
+  }
+
+  /**
+   * Releases the peer's resources and fails its waiting requests. The peer is unregistered first,
+   * so that clients that retry do not find the stopped peer.
+   */
+  Role onStop() {
+    if (!stopped) {
+      stopped = true;
+      peer.releaseResources();
+      abandonRequests();
+      peer.transferReply().abandon();
+    }
+    return this;
+  }
+
+  abstract RaftStatus.Role name();
+
+  abstract Optional<PeerId> leader();
+
+  /** Ends the role before the next one begins. */
+  void leave() {}
+
+  /** Fails all client requests that wait in this role. */
+  void abandonRequests() {}
+
+  // Messages of other peers.
+
+  /**
+   * Handles another peer's report that the group knows this peer under another incarnation. Unlike
+   * most messages, the report does not change this peer's term.
+   */
+  Role onIncarnationMismatch(IncarnationMismatch message) {
+    var byLeader =
+        message.term().equals(state.term()) && leader().equals(Optional.of(message.from()));
+    return state.acceptMismatch(message, byLeader) ? onOwnIncarnationMismatch() : this;
+  }
+
+  /** Called when this peer learns that the group knows it under another incarnation. */
+  abstract Role onOwnIncarnationMismatch();
+
+  /** Called after a message of another group has arrived. */
+  Role onOtherGroup() {
+    return this;
+  }
+
+  Role onDiscoverGroup(DiscoverGroup request) {
+    new GroupDiscoveryReplies(state, peer.outbox(), peer.otherGroupDetector())
+        .answer(this, request);
+    return this;
+  }
+
+  /**
+   * Admits the sender, which belongs to no group yet, if it is being added to this group.
+   *
+   * @return whether the peer is admitted
+   */
+  boolean admit(DiscoverGroup request) {
+    return false; // Only a leader adds peers.
+  }
+
+  /**
+   * Whether to ignore a vote request and its term. This peer does so while it may have an active
+   * leader (thesis §4.2.3), unless the request is part of a leadership transfer. A removed or
+   * reconnected peer therefore does not disrupt the group with a newer term, and a leader can rely
+   * on a quorum that has answered it recently (thesis §6.4.1).
+   */
+  boolean isDisruptive(RequestVote request) {
+    // A vote in the current term can't depose the leader of that term. But if this peer knows no
+    // leader, a leader of an earlier term may still rely on this peer's lease promise.
+    var mayDepose = request.term().isNewerThan(state.term()) || leader().isEmpty();
+    return mayDepose && mayHaveActiveLeader() && !request.transfer();
+  }
+
+  /** Returns whether the sender has the incarnation that the group knows, if it knows one. */
+  boolean checkIncarnation(Reply reply) {
+    return state.configuration().allows(reply.from(), reply.incarnation());
+  }
+
+  /** Called for a message of a peer whose incarnation differs from the one that the group knows. */
+  void onOtherIncarnation(PeerId from) {
+    // Only a leader tracks the progress of other peers.
+  }
+
+  boolean isMember(PeerId other) {
+    return state.configuration().contains(other);
+  }
+
+  /**
+   * Creates a rejection of {@code request}. The rejection names the last position at which this
+   * peer's log could match the leader's.
+   */
+  protected final AppendRejected rejection(AppendEntries request, long round) {
+    var previous = request.previous();
+    return new AppendRejected(
+        state.id(),
+        state.term(),
+        previous.index(),
+        state.log().lastThatCouldMatch(previous),
+        round,
+        state.incarnation());
+  }
+
+  /**
+   * Creates the error for a second leader in the current term, which violates Election Safety
+   * (§5.2).
+   */
+  protected final SafetyViolation twoLeaders(PeerId other) {
+    return new SafetyViolation(
+        "Two leaders in term "
+            + state.term()
+            + " of group "
+            + state.group()
+            + ": "
+            + leader().orElseThrow()
+            + " and "
+            + other
+            + ". A node of the group may have voted twice, because it was started from an old copy"
+            + " of its data directory. Replace that node, then restart this one.");
+  }
+
+  Role onPreVote(PreVote request) {
+    onLeaderlessPeer(request.from());
+    voteHandler.answer(request, mayHaveActiveLeader() || peer.leaderContact().hasJustVoted());
+    return this;
+  }
+
+  /**
+   * Whether a leader may still be active, so that this peer must not help to elect another one.
+   * This is so if the peer has heard from the leader recently (thesis §4.2.3) or has promised it a
+   * lease. The promise also holds after a crash, and in a newer term in which the peer knows no
+   * leader (thesis §6.4.1). This default checks only the promise; {@link Follower} also checks the
+   * contact with its leader.
+   */
+  boolean mayHaveActiveLeader() {
+    return peer.leasePromise().isValid();
+  }
+
+  private Role onRequestVote(RequestVote request) {
+    if (!voteHandler.answer(request)) {
+      return this;
+    }
+    peer.leaderContact().voted();
+    return awaitElection();
+  }
+
+  /** Waits for the result of the election in which this peer has voted for another peer. */
+  Role awaitElection() {
+    return become.toFollowerOf(Optional.empty());
+  }
+
+  // Quiescence.
+
+  Role onWake(Wake message) {
+    onLeaderlessPeer(message.from());
+    return this;
+  }
+
+  /** Called when {@code from} seems to have no contact with a leader. A quiescent peer wakes up. */
+  void onLeaderlessPeer(PeerId from) {}
+
+  boolean isQuiescent() {
+    return false;
+  }
+
+  // Client requests.
+
+  private Role onReads(List<ReadRequest<?>> reads) {
+    reads.forEach(this::onRead);
+    return this;
+  }
+
+  /** Handles a read, which never changes the role. */
+  void onRead(ReadRequest<?> request) {
+    refuse(request);
+  }
+
+  /** Replies at once, because a peer that does not lead has no leadership to transfer. */
+  Role onPrepareToStop(PrepareToStop request) {
+    peer.prepareToStop();
+    request.replyTo().tell(Done.done());
+    return this;
+  }
+
+  /** Called before a request is refused with {@code NotLeader}. */
+  void onRefusal() {}
+
+  protected final Role refuse(Request<?> request) {
+    onRefusal();
+    request.replyTo().tell(StatusReply.error(new NotLeader(leader())));
+    return this;
+  }
+
+  Role onGetStatus(GetStatus request) {
+    request.replyTo().tell(peerInspector().status());
+    return this;
+  }
+
+  Role onInspect(Inspect request) {
+    request.replyTo().tell(peerInspector().details(request.entries()));
+    return this;
+  }
+
+  Role onExplain(Explain request) {
+    request.replyTo().tell(Diagnosis.about(peerInspector().facts(), context.settings()));
+    return this;
+  }
+
+  private PeerInspector peerInspector() {
+    return new PeerInspector(peer, state, become, this);
+  }
+
+  /** The peers that have granted a vote or pre-vote; empty if this peer is not asking for votes. */
+  Optional<SortedSet<PeerId>> votes() {
+    return Optional.empty();
+  }
+
+  /** The position of the snapshot that the leader is sending to this peer. */
+  Optional<LogPosition> incomingSnapshot() {
+    return Optional.empty();
+  }
+
+  /** The facts that only a leader knows. */
+  Optional<PeerFacts.LeaderFacts> leaderFacts() {
+    return Optional.empty();
+  }
+
+  /** The followers' status as the leader knows it. */
+  SortedMap<PeerId, FollowerStatus> followers() {
+    return new TreeMap<>();
+  }
+
+  // Messages of the peer to itself.
+
+  final Role onElectionTimer(ElectionTimeout message) {
+    if (!peer.electionTimer().handleTimerMessage()) {
+      return this;
+    }
+    peer.transferReply().abandon();
+    return onElectionTimeout();
+  }
+
+  /** Called when no leader has sent a message for an election timeout (§5.2). */
+  Role onElectionTimeout() {
+    return peer.mayCampaign() ? become.toPreCandidate() : become.toFollowerOf(Optional.empty());
+  }
+
+  Role onFlush() {
+    peer.flush();
+    return this;
+  }
+
+  Role onStored(Stored stored) {
+    context.metrics().written(peer.diskStallDetector().writingFor().toNanos());
+    peer.diskStallDetector().writeConfirmed();
+    peer.stored(stored.eventNumber());
+    peer.diskStallDetector().watchWrite();
+    peer.outbox().release();
+    peer.snapshots().deleteSuperseded(this::snapshotsBeingSent);
+    return onDurable();
+  }
+
+  Role onCheckDisk() {
+    return peer.diskStallDetector().check() ? onDiskStalled() : this;
+  }
+
+  /**
+   * Handles a stalled disk. Only a leader has to act; in other roles, {@code Peer.mayCampaign}
+   * keeps the peer from becoming a candidate.
+   */
+  Role onDiskStalled() {
+    return this;
+  }
+
+  /** Handles the confirmation that more changes are durable. */
+  Role onDurable() {
+    return this;
+  }
+
+  /** Fails the peer, because recovery ends before the first role begins and happens only once. */
+  Role onRecovered(SelfMessage recovered) {
+    throw new IllegalStateException(
+        state.id() + " has recovered already, but received another recovery result.");
+  }
+
+  // Snapshots (§7).
+
+  /** Handles the result of taking a snapshot. */
+  Role onSnapshotTakeResult(SnapshotProgress.TakeResult result) {
+    peer.snapshots().onTakeResult(result);
+    return this;
+  }
+
+  Role onDigested(SnapshotProgress.Digested result) {
+    peer.consistencyCheck().digestComputed();
+    result
+        .digest()
+        .ifPresent(
+            digest ->
+                reportDigest(
+                    new StateDigestReply(state.id(), state.term(), result.index(), digest)));
+    return this;
+  }
+
+  /** Sends this peer's digest to the leader, if there is one. */
+  void reportDigest(StateDigestReply digest) {
+    leader().ifPresent(to -> peer.outbox().sendNow(to, digest));
+  }
+
+  Role onTakeSnapshot(TakeSnapshot request) {
+    peer.snapshots().request(request);
+    return this;
+  }
+
+  /** The snapshots that are being sent to followers. */
+  Collection<SnapshotMeta> snapshotsBeingSent() {
+    return List.of();
+  }
+
+  // Committing and applying (§5.3).
+
+  protected final Role commitThrough(LogIndex index) {
+    if (peer.applyLoop().commitThrough(index)) {
+      afterApplying(peer.applyLoop().applyCommitted(this::onApplied));
+    }
+    return this;
+  }
+
+  Role onContinueApplying() {
+    afterApplying(peer.applyLoop().continueApplying(this::onApplied));
+    return this;
+  }
+
+  Role onRetryApply() {
+    peer.applyRetry().backoffOver();
+    return onContinueApplying();
+  }
+
+  private void afterApplying(boolean failed) {
+    if (failed) {
+      onApplyFailed();
+    }
+    onEntriesApplied();
+  }
+
+  /** Called when this peer cannot apply a committed entry. */
+  void onApplyFailed() {}
+
+  /** Called for each applied entry. */
+  void onApplied(LogIndex index, LogEntry entry, Outcome outcome) {}
+
+  /** Called after entries were applied. */
+  void onEntriesApplied() {}
+
+  /** Answers a read from the current state. */
+  protected final void answer(ReadRequest<?> read) {
+    @SuppressWarnings("unchecked") // Only the state machine's results are sent to it.
+    var replyTo = (ActorRef<StatusReply<Object>>) (ActorRef<?>) read.replyTo();
+    var applier = peer.applier();
+    try {
+      requireExistingIndex(read.consistency());
+      var result = applier.answer(read.query());
+      replyTo.tell(StatusReply.success(read.answer(result, applier.lastApplied())));
+      context.metrics().read(read.consistency());
+    } catch (RaftException failure) {
+      replyTo.tell(StatusReply.error(failure));
+    }
+  }
+
+  /**
+   * Refuses an {@code AtLeast} read whose index the group has not committed. If this peer has not
+   * applied the index, the read has first waited for ReadIndex. After ReadIndex, this peer has
+   * applied every index that a client can have received before the read.
+   */
+  private void requireExistingIndex(ReadConsistency consistency) {
+    if (consistency instanceof ReadConsistency.AtLeast atLeast
+        && !peer.applier().lastApplied().isAtLeast(atLeast.index())) {
+      throw new CommandRefused(
+          CommandRefused.Reason.NO_SUCH_INDEX,
+          "Group "
+              + state.group()
+              + " has not committed index "
+              + atLeast.index()
+              + "; "
+              + state.id()
+              + " has applied its log through index "
+              + peer.applier().lastApplied()
+              + ". The index may come from another group, or the group has lost data. Read without"
+              + " the index.");
+    }
+  }
+
+  /** Refuses a read, because the limit of pending reads is reached. */
+  protected final void refuseAsOverloaded(ReadRequest<?> read) {
+    var max = context.settings().limits().maxPendingReads();
+    read.replyTo()
+        .tell(
+            StatusReply.error(
+                new Overloaded(
+                    state.id()
+                        + " has "
+                        + max
+                        + " pending reads, which is its limit. Try again"
+                        + " later.")));
+  }
+}

@@ -1,0 +1,148 @@
+package io.pekkoraft.internal.raft.role;
+
+import io.pekkoraft.LogPosition;
+import io.pekkoraft.PeerId;
+import io.pekkoraft.RaftEvent;
+import io.pekkoraft.internal.raft.peer.Outbox;
+import io.pekkoraft.internal.raft.peer.PeerContext;
+import io.pekkoraft.internal.raft.peer.PeerSnapshots;
+import io.pekkoraft.internal.raft.peer.PeerState;
+import io.pekkoraft.internal.raft.persistence.SnapshotWriter;
+import io.pekkoraft.internal.raft.protocol.PeerMessage.InstallSnapshot;
+import io.pekkoraft.internal.raft.protocol.PeerMessage.InstallSnapshotReply;
+import io.pekkoraft.internal.raft.protocol.SnapshotProgress.Appended;
+import io.pekkoraft.internal.raft.protocol.SnapshotProgress.NotReceived;
+import io.pekkoraft.internal.raft.protocol.SnapshotProgress.Opened;
+import io.pekkoraft.internal.raft.protocol.SnapshotProgress.ReceiveResult;
+import io.pekkoraft.internal.raft.protocol.SnapshotProgress.Received;
+import io.pekkoraft.internal.raft.rules.snapshot.SnapshotAck;
+import io.pekkoraft.internal.raft.rules.snapshot.SnapshotMeta;
+import io.pekkoraft.internal.raft.rules.snapshot.SnapshotReceiver;
+import io.pekkoraft.internal.raft.rules.snapshot.SnapshotReceiver.Step;
+import java.util.List;
+import java.util.Optional;
+
+/** Receives a leader's snapshot chunk by chunk into a file and installs it in one step (§7). */
+final class SnapshotInstaller {
+  private final PeerContext context;
+  private final PeerState state;
+  private final Outbox outbox;
+  private final PeerSnapshots snapshots;
+  private final SnapshotReceiver receiver;
+
+  /** The progress that was last published, in tenths of the snapshot. */
+  private int publishedTenths;
+
+  SnapshotInstaller(PeerContext context, PeerState state, Outbox outbox, PeerSnapshots snapshots) {
+    this.context = context;
+    this.state = state;
+    this.outbox = outbox;
+    this.snapshots = snapshots;
+    this.receiver = new SnapshotReceiver(context::nextNumber);
+  }
+
+  /**
+   * The position of the snapshot that is being received; empty if there is none, or if this peer
+   * has already committed all entries that the snapshot includes.
+   */
+  Optional<LogPosition> receiving() {
+    return receiver.receiving().map(SnapshotMeta::position).filter(this::isNeeded);
+  }
+
+  private boolean isNeeded(LogPosition snapshot) {
+    var committed = state.log().committed();
+    return snapshot.index().isAfter(committed)
+        || state.dataLoss().isSnapshotLost() && snapshot.index().equals(committed);
+  }
+
+  void onInstallSnapshot(InstallSnapshot request) {
+    var chunk = request.chunk();
+    if (!isNeeded(chunk.meta().position())) {
+      outbox.sendWhenDurable(request.from(), reply(SnapshotReceiver.replyInstalled(chunk)));
+      return;
+    }
+    var step = receiver.onChunk(chunk);
+    if (step instanceof Step.Open open) {
+      tellWriter(new SnapshotWriter.Open(open.attempt(), open.meta()));
+    } else if (step instanceof Step.Write write) {
+      tellWriter(new SnapshotWriter.Append(write.attempt(), write.offset(), write.content()));
+    } else if (step instanceof Step.Reply reply) {
+      outbox.sendNow(request.from(), reply(reply.ack()));
+    }
+  }
+
+  private void tellWriter(SnapshotWriter.Command command) {
+    snapshots.workers().writer().tell(command);
+  }
+
+  private InstallSnapshotReply reply(SnapshotAck ack) {
+    return new InstallSnapshotReply(state.id(), state.term(), ack, state.incarnation());
+  }
+
+  /**
+   * Handles the result of a file operation.
+   *
+   * @return whether the snapshot has replaced the state
+   */
+  boolean onReceiveResult(ReceiveResult result, Optional<PeerId> leader) {
+    if (result instanceof Received received) {
+      return onReceived(received, leader);
+    }
+    if (result instanceof NotReceived failed) {
+      onNotReceived(failed);
+    } else if (result instanceof Opened opened) {
+      acknowledge(result, receiver.opened(opened.attempt(), opened.next()), leader);
+    } else if (result instanceof Appended appended) {
+      acknowledge(result, receiver.written(appended.attempt(), appended.writtenBytes()), leader);
+    }
+    return false;
+  }
+
+  private void onNotReceived(NotReceived failed) {
+    receiver
+        .failed(failed.attempt())
+        .ifPresent(meta -> snapshots.publishFailure(meta.position(), failed.reason()));
+    // Deletes the received file, which is unusable even if it is complete.
+    snapshots.keepOnly(List.of());
+  }
+
+  private void acknowledge(
+      ReceiveResult result, Optional<SnapshotAck> ack, Optional<PeerId> leader) {
+    if (ack.isEmpty()) {
+      return; // The attempt was cancelled.
+    }
+    leader.ifPresent(to -> outbox.sendNow(to, reply(ack.get())));
+    publishProgress();
+    if (receiver.isComplete()) {
+      tellWriter(new SnapshotWriter.Finish(result.attempt()));
+    }
+  }
+
+  private void publishProgress() {
+    var tenths = (int) (receiver.progress() * 10);
+    if (tenths != publishedTenths) {
+      publishedTenths = tenths;
+      receiver
+          .receiving()
+          .ifPresent(
+              meta ->
+                  context.publish(
+                      new RaftEvent.ReceivingSnapshot(
+                          state.group(), state.id(), meta.position(), meta.length(), 10 * tenths)));
+    }
+  }
+
+  private boolean onReceived(Received received, Optional<PeerId> leader) {
+    var ack = receiver.installed(received.attempt());
+    if (ack.isEmpty()) {
+      return false; // The attempt was cancelled.
+    }
+    // The follower may have received the same entries through the log meanwhile.
+    var isNew = isNeeded(received.meta().position());
+    if (isNew) {
+      snapshots.install(received.meta(), received.state());
+    }
+    leader.ifPresent(to -> outbox.sendWhenDurable(to, reply(ack.get())));
+    return isNew;
+  }
+}

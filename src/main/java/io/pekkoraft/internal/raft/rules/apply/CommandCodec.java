@@ -1,0 +1,29 @@
+package io.pekkoraft.internal.raft.rules.apply;
+
+import io.pekkoraft.Bytes;
+import io.pekkoraft.internal.common.util.ApplicationCode.ApplicationFailure;
+
+/** Serializes the application's objects, such as commands and results. */
+public interface CommandCodec {
+  /**
+   * @throws ApplicationFailure when the value has no serializer, or its serializer fails
+   */
+  Bytes encode(Object value);
+
+  /**
+   * @throws ApplicationFailure when the bytes cannot be deserialized
+   */
+  Object decode(Bytes payload);
+
+  /**
+   * Serializes a value and checks that it can be deserialized. Use this method if the bytes may
+   * become the only copy of the value.
+   *
+   * @throws ApplicationFailure when the value cannot be serialized or deserialized
+   */
+  default Bytes encodeReadable(Object value) {
+    var bytes = encode(value);
+    decode(bytes);
+    return bytes;
+  }
+}

@@ -1,0 +1,133 @@
+package io.pekkoraft.internal.raft.serialization;
+
+import io.pekkoraft.Bytes;
+import io.pekkoraft.internal.common.util.ApplicationCode;
+import io.pekkoraft.internal.raft.rules.apply.CommandCodec;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import org.apache.pekko.Done;
+import org.apache.pekko.serialization.Serialization;
+import org.apache.pekko.serialization.Serialization$;
+import org.apache.pekko.serialization.Serializers;
+
+/**
+ * Serializes the application's objects, such as commands, results and events, with Pekko
+ * Serialization. Not thread-safe.
+ *
+ * <pre>
+ *   payload := serializer id (4 bytes)
+ *              manifest length (2 bytes)
+ *              manifest (UTF-8)
+ *              output of the serializer
+ * </pre>
+ *
+ * <p>The payload of {@link Done} is empty, because its serializer belongs to Pekko's remoting,
+ * which an application in one JVM does not need.
+ */
+public final class PekkoCommandCodec implements CommandCodec {
+  private static final int MAX_MANIFEST_BYTES = 0xFFFF;
+
+  private final Serialization serialization;
+  private final Deserializer deserializer;
+  private final ManifestCache manifests = new ManifestCache();
+
+  public PekkoCommandCodec(Serialization serialization) {
+    this.serialization = serialization;
+    this.deserializer = Deserializer.of(serialization);
+  }
+
+  @Override
+  public Bytes encode(Object value) {
+    return encode(value, false);
+  }
+
+  @Override
+  public Bytes encodeReadable(Object value) {
+    return encode(value, true);
+  }
+
+  /** Serializers need the transport information to write and read an ActorRef. */
+  private Bytes encode(Object value, boolean mustReadBack) {
+    return ApplicationCode.call(
+        () ->
+            Serialization$.MODULE$.withTransportInformation(
+                serialization.system(), () -> write(value, mustReadBack)));
+  }
+
+  private Bytes write(Object value, boolean mustReadBack) {
+    if (value instanceof Done) {
+      return Bytes.EMPTY;
+    }
+    var serializer = serialization.findSerializerFor(value);
+    var manifestText = Serializers.manifestFor(serializer, value);
+    var manifest = manifestText.getBytes(StandardCharsets.UTF_8);
+    if (manifest.length > MAX_MANIFEST_BYTES) {
+      throw new IllegalArgumentException(
+          "The manifest of "
+              + value.getClass().getName()
+              + " must have at most "
+              + MAX_MANIFEST_BYTES
+              + " bytes, but its serializer returned "
+              + manifest.length
+              + ".");
+    }
+    var bytes = serializer.toBinary(value);
+    var payload =
+        ByteBuffer.allocate(Integer.BYTES + Short.BYTES + manifest.length + bytes.length)
+            .putInt(serializer.identifier())
+            .putShort((short) manifest.length)
+            .put(manifest)
+            .put(bytes);
+    if (mustReadBack) {
+      deserializer.requireReadable(bytes, serializer, manifestText);
+    }
+    return Bytes.wrap(payload.array());
+  }
+
+  @Override
+  public Object decode(Bytes payload) {
+    return ApplicationCode.call(() -> read(payload));
+  }
+
+  private Object read(Bytes payload) {
+    if (payload.size() == 0) {
+      return Done.done();
+    }
+    var buffer = payload.buffer();
+    var serializerId = buffer.getInt();
+    var manifest = new byte[Short.toUnsignedInt(buffer.getShort())];
+    buffer.get(manifest);
+    var bytes = new byte[buffer.remaining()];
+    buffer.get(bytes);
+    return deserializer.read(bytes, serializerId, manifests.decode(manifest));
+  }
+
+  /**
+   * Caches the most recently decoded manifest strings, because the commands, events and states of a
+   * group usually have only a few types.
+   */
+  private static final class ManifestCache {
+    private static final int MAX_CACHED = 8;
+
+    private record Manifest(byte[] bytes, String text) {}
+
+    private final List<Manifest> cached = new ArrayList<>();
+
+    String decode(byte[] bytes) {
+      for (var manifest : cached) {
+        if (Arrays.equals(manifest.bytes(), bytes)) {
+          return manifest.text();
+        }
+      }
+      if (cached.size() == MAX_CACHED) {
+        cached.remove(0);
+      }
+      var manifest = new Manifest(bytes, new String(bytes, StandardCharsets.UTF_8));
+      cached.add(manifest);
+      return manifest.text();
+    }
+  }
+}

@@ -1,0 +1,81 @@
+package io.pekkoraft.internal.raft.snapshotfile;
+
+import io.pekkoraft.internal.common.files.DirectoryLock;
+import io.pekkoraft.internal.raft.rules.snapshot.SnapshotId;
+import io.pekkoraft.internal.raft.rules.snapshot.SnapshotMeta;
+import io.pekkoraft.internal.raft.rules.snapshot.SnapshotStorage;
+import io.pekkoraft.internal.raft.snapshotfile.FileAccess.OperatingSystemFiles;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/** Inspects the snapshot directory of a peer that is not running, without changing it. */
+public final class SnapshotDirectory {
+  private SnapshotDirectory() {}
+
+  /** The kind of a file, by its name. */
+  public enum Kind {
+    /** A committed snapshot, possibly damaged. */
+    COMMITTED,
+    /** An incomplete snapshot from a leader. */
+    RECEIVING,
+    /** An incomplete snapshot of the peer's own state. */
+    WRITING,
+    LOCK,
+    OTHER
+  }
+
+  /**
+   * A file in the directory.
+   *
+   * @param id the id of the snapshot, if the file name contains it
+   * @param bytes the size of the file
+   */
+  public record Item(Path file, Kind kind, Optional<SnapshotId> id, long bytes) {}
+
+  /** The files in the directory, sorted by name; empty if the directory does not exist. */
+  public static List<Item> list(Path directory) throws IOException {
+    var items = new ArrayList<Item>();
+    if (Files.isDirectory(directory)) {
+      try (var files = Files.list(directory)) {
+        for (var file : files.sorted().toList()) {
+          items.add(new Item(file, kind(file), SnapshotFileNames.id(file), Files.size(file)));
+        }
+      }
+    }
+    return items;
+  }
+
+  private static Kind kind(Path file) {
+    if (SnapshotFileNames.isCommitted(file)) {
+      return Kind.COMMITTED;
+    }
+    if (SnapshotFileNames.isReceiving(file)) {
+      return Kind.RECEIVING;
+    }
+    if (SnapshotFileNames.isWriting(file)) {
+      return Kind.WRITING;
+    }
+    return file.getFileName().toString().equals(DirectoryLock.FILE) ? Kind.LOCK : Kind.OTHER;
+  }
+
+  /** Opens a committed snapshot. */
+  public static SnapshotStorage.OpenSnapshot open(Path directory, SnapshotId id) {
+    return SnapshotFileReader.open(new OperatingSystemFiles(), directory, id);
+  }
+
+  /**
+   * Reads a snapshot completely to verify it.
+   *
+   * @throws io.pekkoraft.internal.raft.rules.snapshot.SnapshotException if the snapshot is damaged
+   *     or can't be read
+   */
+  public static SnapshotMeta check(Path directory, SnapshotId id) {
+    try (var reading = SnapshotFileReader.open(new OperatingSystemFiles(), directory, id)) {
+      return reading.check();
+    }
+  }
+}

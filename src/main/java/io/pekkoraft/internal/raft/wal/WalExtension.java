@@ -1,0 +1,262 @@
+package io.pekkoraft.internal.raft.wal;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import com.typesafe.config.Config;
+import io.pekkoraft.journal.JournalException;
+import io.pekkoraft.journal.JournalMetrics;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.Executor;
+import java.util.concurrent.Executors;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import org.apache.pekko.actor.AbstractExtensionId;
+import org.apache.pekko.actor.ActorSystem;
+import org.apache.pekko.actor.ClassicActorSystemProvider;
+import org.apache.pekko.actor.ExtendedActorSystem;
+import org.apache.pekko.actor.Extension;
+import org.apache.pekko.event.Logging;
+import org.apache.pekko.event.LoggingAdapter;
+import scala.concurrent.Future;
+import scala.concurrent.Promise;
+
+/**
+ * Holds the {@link Wal} of an actor system. The WAL is opened by {@link #open} or when the journal
+ * plugin starts, and is closed when all actors have stopped.
+ *
+ * <p>If the WAL cannot be opened, the plugin still starts and logs the reason, and every operation
+ * fails immediately with that reason. Without a running plugin, persistent actors would wait until
+ * their recovery times out.
+ */
+public final class WalExtension implements Extension {
+  /** The least time between two attempts to reopen a failed journal. */
+  private static final Duration REOPEN_BACKOFF = Duration.ofSeconds(1);
+
+  private static final Id ID = new Id();
+
+  /**
+   * The pause between two calls of {@link Wal#maintain}. After a crash, the loss of writes that are
+   * newer than the last call can't be detected.
+   */
+  private static final long MAINTENANCE_PAUSE_MILLIS = 200;
+
+  private final LoggingAdapter log;
+  private final ReopeningWal wal;
+  private final RuntimeException openFailure;
+  private final long lastLoss;
+
+  private WalExtension(ExtendedActorSystem system) {
+    log = Logging.getLogger(system, WalExtension.class);
+    Config config = system.settings().config().getConfig("pekko-raft");
+    var executors =
+        new WalExecutors(
+            system
+                .dispatchers()
+                .lookup(
+                    system
+                        .settings()
+                        .config()
+                        .getString("pekko-raft.local-journal.plugin-dispatcher")),
+            writerThread(system),
+            system.dispatchers().lookup("pekko-raft.blocking-dispatcher"));
+    ReopeningWal openedWal = null;
+    RuntimeException failureToOpen = null;
+    long loss = 0;
+    try {
+      WalSettings settings = WalSettings.of(config);
+      var metrics = metrics(system);
+      ReopeningWal reopeningWal =
+          new ReopeningWal(
+              (failed, onFailure) -> Wal.open(settings, failed, executors, metrics, onFailure),
+              executors.readers(),
+              REOPEN_BACKOFF,
+              error ->
+                  log.error(
+                      error,
+                      "The journal in [{}] is unavailable, and will be reopened automatically. If"
+                          + " this error repeats, check the disk for free space and for errors."
+                          + " Cause: {}",
+                      settings.directory(),
+                      error.getMessage()));
+      openedWal = reopeningWal;
+      loss = reopeningWal.ifOpen().orElseThrow().lastLoss();
+      metrics.freeSpace(settings.directory().toFile()::getUsableSpace);
+      metrics.queuedWrites(() -> reopeningWal.queued().writes());
+      metrics.queuedBytes(() -> reopeningWal.queued().bytes());
+      system.registerOnTermination(openedWal::close);
+      startMaintenance(system, openedWal);
+    } catch (RuntimeException e) {
+      if (openedWal != null) {
+        // The WAL is open, but a later step has failed. For example, registerOnTermination throws
+        // if the actor system has already terminated.
+        openedWal.close();
+      }
+      failureToOpen = e;
+    }
+    this.wal = openedWal;
+    this.openFailure = failureToOpen;
+    this.lastLoss = loss;
+  }
+
+  /** Uses a thread of its own, so that long replays and busy dispatchers can't delay the work. */
+  private static void startMaintenance(ExtendedActorSystem system, ReopeningWal wal) {
+    var executor =
+        Executors.newSingleThreadScheduledExecutor(
+            task -> {
+              var thread = new Thread(task, system.name() + "-pekko-raft.journal-maintenance");
+              thread.setDaemon(true);
+              return thread;
+            });
+    system.registerOnTermination(executor::shutdown);
+    executor.scheduleWithFixedDelay(
+        () -> wal.ifOpen().ifPresent(Wal::maintain),
+        MAINTENANCE_PAUSE_MILLIS,
+        MAINTENANCE_PAUSE_MILLIS,
+        TimeUnit.MILLISECONDS);
+  }
+
+  /** One thread that ends when it is idle. On a shared pool, commits could wait for snapshots. */
+  private static Executor writerThread(ExtendedActorSystem system) {
+    return new ThreadPoolExecutor(
+        0,
+        1,
+        1,
+        TimeUnit.SECONDS,
+        new LinkedBlockingQueue<>(),
+        task -> {
+          var thread = system.threadFactory().newThread(task);
+          thread.setName(system.name() + "-journal-writer");
+          return thread;
+        });
+  }
+
+  private static JournalMetrics metrics(ExtendedActorSystem system) {
+    return FactorySetting.create(system, "pekko-raft.wal.metrics", JournalMetrics.Factory.class)
+        .map(factory -> factory.of(system))
+        .orElse(JournalMetrics.NONE);
+  }
+
+  /**
+   * Opens the WAL now instead of at its first use, for applications that should not start without
+   * it.
+   *
+   * @throws JournalException.NotOpened if the directory cannot be used
+   * @throws JournalException.Damaged if acknowledged writes cannot be recovered
+   * @throws IllegalArgumentException if a setting is invalid
+   */
+  public static void open(ClassicActorSystemProvider system) {
+    var extension = ID.get(system);
+    if (extension.openFailure != null) {
+      throw extension.openFailure;
+    }
+  }
+
+  /**
+   * Whether events of a persistence id were ever stored, even if they have since been deleted.
+   * Blocks while the WAL is being reopened. Throws the same exceptions as {@link #open}.
+   *
+   * @throws CompletionException if the WAL has failed and cannot be reopened
+   */
+  public static boolean hasEverStored(ClassicActorSystemProvider system, String persistenceId) {
+    open(system);
+    return ID.get(system).wal.use(wal -> completedFuture(wal.hasEverStored(persistenceId))).join();
+  }
+
+  /**
+   * Identifies the last time that the journal found acknowledged writes missing from the end of its
+   * log; 0 if that has never happened. Any persistence id may have lost its newest events then, or
+   * all of them. The value is durable, is never reset, and does not change while the actor system
+   * runs. Throws the same exceptions as {@link #open}.
+   */
+  public static long lastLoss(ClassicActorSystemProvider system) {
+    open(system);
+    return ID.get(system).lastLoss;
+  }
+
+  /**
+   * Whether the {@link #lastLoss} awaits {@link #acceptLoss}. May block like {@link
+   * #hasEverStored}.
+   */
+  public static boolean hasUnacceptedLoss(ClassicActorSystemProvider system) {
+    return lastLoss(system) != 0
+        && ID.get(system).wal.use(wal -> completedFuture(wal.hasUnacceptedLoss())).join();
+  }
+
+  /**
+   * Lets ordinary persistent actors recover from the events that the {@link #lastLoss} has left.
+   * Blocks. Throws the same exceptions as {@link #open}.
+   *
+   * @throws CompletionException if the journal can't be written
+   */
+  public static void acceptLoss(ClassicActorSystemProvider system) {
+    open(system);
+    ID.get(system).wal.use(Wal::acceptLoss).join();
+  }
+
+  /** Why the journal is unavailable; empty if it works, or if the actor system does not use it. */
+  public static Optional<String> problem(ClassicActorSystemProvider system) {
+    if (!system.classicSystem().hasExtension(ID)) {
+      return Optional.empty();
+    }
+    var extension = ID.get(system);
+    return Optional.ofNullable(extension.openFailure)
+        .or(() -> extension.wal.problem())
+        .map(Throwable::getMessage);
+  }
+
+  /** Returns the extension, and logs an error if its WAL could not be opened. */
+  static WalExtension get(ActorSystem system) {
+    var extension = ID.get(system);
+    if (extension.openFailure != null) {
+      extension.log.error(
+          extension.openFailure,
+          "The journal of actor system {} can't be opened, so all its reads and writes fail."
+              + " Correct the cause and restart the node. Cause: {}",
+          system.name(),
+          extension.openFailure.getMessage());
+    }
+    return extension;
+  }
+
+  /** Runs an operation on the WAL. Every exception becomes a failed future. */
+  <T> Future<T> use(Function<Wal, CompletableFuture<T>> operation) {
+    Promise<T> promise = Promise.apply();
+    try {
+      if (openFailure != null) {
+        throw openFailure;
+      }
+      wal.use(operation)
+          .whenComplete(
+              (value, failure) -> {
+                if (failure == null) {
+                  promise.success(value);
+                } else {
+                  promise.failure(causeOf(failure));
+                }
+              });
+    } catch (Exception e) {
+      // A serializer in Scala can throw checked exceptions that it does not declare.
+      promise.failure(e);
+    }
+    return promise.future();
+  }
+
+  /** Unwraps the {@link CompletionException} in which a dependent future wraps a failure. */
+  private static Throwable causeOf(Throwable failure) {
+    return failure instanceof CompletionException && failure.getCause() != null
+        ? failure.getCause()
+        : failure;
+  }
+
+  private static final class Id extends AbstractExtensionId<WalExtension> {
+    @Override
+    public WalExtension createExtension(ExtendedActorSystem system) {
+      return new WalExtension(system);
+    }
+  }
+}

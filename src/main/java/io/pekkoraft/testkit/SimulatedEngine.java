@@ -1,0 +1,218 @@
+package io.pekkoraft.testkit;
+
+import io.pekkoraft.internal.eventstore.rocksdb.StorageEngine;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.function.BiPredicate;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import java.util.random.RandomGenerator;
+import org.apache.pekko.annotation.InternalApi;
+
+/**
+ * The files of an event store on a simulated disk. Opening them again is a crash: it loses
+ * unflushed writes. Thread-safe.
+ */
+@InternalApi
+public final class SimulatedEngine {
+  private final RandomGenerator random;
+  private final BooleanSupplier failsWrite;
+  private final BooleanSupplier failsRead;
+
+  /** For each range and key, its values by the number of the write; empty for a delete. */
+  private final Map<Integer, NavigableMap<byte[], NavigableMap<Long, Optional<byte[]>>>> ranges =
+      new TreeMap<>();
+
+  private long lastWrite;
+  private long lastFlushed;
+  private Opened current;
+
+  /** A store that never fails, and loses all unflushed writes in a crash. */
+  public SimulatedEngine() {
+    this(() -> 0, () -> false, () -> false);
+  }
+
+  /**
+   * @param random decides how many unflushed writes survive a crash
+   * @param failsWrite decides for each change or flush whether it fails
+   * @param failsRead decides for each read whether it fails
+   */
+  public SimulatedEngine(
+      RandomGenerator random, BooleanSupplier failsWrite, BooleanSupplier failsRead) {
+    this.random = random;
+    this.failsWrite = failsWrite;
+    this.failsRead = failsRead;
+  }
+
+  /** Opens the store, and ends its previous use. */
+  public synchronized StorageEngine open() {
+    if (random.nextBoolean()) {
+      lastFlushed = random.nextLong(lastFlushed, lastWrite + 1);
+    }
+    lastWrite = lastFlushed;
+    for (var keys : ranges.values()) {
+      keys.values().forEach(versions -> versions.tailMap(lastWrite, false).clear());
+      keys.values().removeIf(versions -> valueAt(versions, lastWrite).isEmpty());
+    }
+    current = new Opened();
+    return current;
+  }
+
+  private NavigableMap<byte[], NavigableMap<Long, Optional<byte[]>>> keys(int range) {
+    return ranges.computeIfAbsent(range, absent -> new TreeMap<>(Arrays::compareUnsigned));
+  }
+
+  private void set(int range, byte[] key, long write, Optional<byte[]> value) {
+    keys(range).computeIfAbsent(key, absent -> new TreeMap<>()).put(write, value);
+  }
+
+  private static Optional<byte[]> valueAt(
+      NavigableMap<Long, Optional<byte[]>> versions, long write) {
+    return Optional.ofNullable(versions)
+        .map(all -> all.floorEntry(write))
+        .flatMap(Map.Entry::getValue)
+        .map(byte[]::clone);
+  }
+
+  private final class Opened implements StorageEngine {
+    private <T> T call(BooleanSupplier fails, Supplier<T> operation) {
+      synchronized (SimulatedEngine.this) {
+        if (current != this) {
+          throw new Failure("The simulated event store is closed.", null);
+        }
+        if (fails.getAsBoolean()) {
+          throw new Failure("The simulated event store failed.", null);
+        }
+        return operation.get();
+      }
+    }
+
+    private void run(BooleanSupplier fails, Runnable operation) {
+      call(
+          fails,
+          () -> {
+            operation.run();
+            return this;
+          });
+    }
+
+    @Override
+    public void write(Consumer<Changes> content) {
+      var steps = new ArrayList<Runnable>();
+      content.accept(
+          new Changes() {
+            @Override
+            public void put(int range, byte[] key, byte[] value) {
+              steps.add(() -> set(range, key, lastWrite, Optional.of(value)));
+            }
+
+            @Override
+            public void delete(int range, byte[] key) {
+              steps.add(() -> set(range, key, lastWrite, Optional.empty()));
+            }
+          });
+      run(
+          failsWrite,
+          () -> {
+            lastWrite++;
+            steps.forEach(Runnable::run);
+          });
+    }
+
+    @Override
+    public View view() {
+      long write = call(() -> false, () -> lastWrite);
+      return new View() {
+        @Override
+        public Optional<byte[]> get(int range, byte[] key) {
+          return call(failsRead, () -> valueAt(keys(range).get(key), write));
+        }
+
+        @Override
+        public void scan(
+            int range, byte[] from, Optional<byte[]> to, BiPredicate<byte[], byte[]> visitor) {
+          run(
+              failsRead,
+              () -> {
+                for (var entry : keys(range).tailMap(from).entrySet()) {
+                  var key = entry.getKey().clone();
+                  if (to.isPresent() && Arrays.compareUnsigned(key, to.get()) >= 0
+                      || !valueAt(entry.getValue(), write)
+                          .map(value -> visitor.test(key, value))
+                          .orElse(true)) {
+                    return;
+                  }
+                }
+              });
+        }
+
+        @Override
+        public void close() {}
+      };
+    }
+
+    @Override
+    public List<Integer> ranges() {
+      return call(failsRead, () -> ranges.keySet().stream().filter(this::hasKey).toList());
+    }
+
+    private boolean hasKey(int range) {
+      return keys(range).values().stream()
+          .anyMatch(versions -> valueAt(versions, lastWrite).isPresent());
+    }
+
+    @Override
+    public void flush() {
+      run(failsWrite, () -> lastFlushed = lastWrite);
+    }
+
+    @Override
+    public Loader load(int range) {
+      return new Loader() {
+        @Override
+        public void put(byte[] key, byte[] value) {
+          // As in RocksDB, a loaded key survives a crash that loses earlier writes.
+          run(() -> false, () -> set(range, key, lastFlushed, Optional.of(value)));
+        }
+
+        @Override
+        public void finish() {
+          run(failsWrite, () -> {});
+        }
+
+        @Override
+        public void close() {}
+      };
+    }
+
+    @Override
+    public void drop(int range) {
+      run(
+          failsWrite,
+          () -> {
+            lastWrite++;
+            keys(range).values().forEach(versions -> versions.put(lastWrite, Optional.empty()));
+          });
+    }
+
+    @Override
+    public void compact(int range) {
+      flush();
+    }
+
+    @Override
+    public void close() {
+      synchronized (SimulatedEngine.this) {
+        if (current == this) {
+          current = null;
+        }
+      }
+    }
+  }
+}

@@ -1,0 +1,283 @@
+package io.pekkoraft.tool.cli;
+
+import io.pekkoraft.PeerId;
+import io.pekkoraft.backup.BackupException;
+import io.pekkoraft.backup.BackupInfo;
+import io.pekkoraft.backup.BackupProgress;
+import io.pekkoraft.backup.RestoreResult;
+import io.pekkoraft.backup.RestoreTarget;
+import io.pekkoraft.backup.javadsl.Backups;
+import io.pekkoraft.internal.admin.backup.BackupJson;
+import io.pekkoraft.internal.admin.backup.BackupNode;
+import io.pekkoraft.internal.admin.backup.BackupWriter;
+import io.pekkoraft.internal.common.util.PrintableText;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.concurrent.CancellationException;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
+
+/** Verifies and restores backups. {@link Create}, which needs a running cluster, is part of ctl. */
+@Command(
+    name = "backup",
+    description = "Verifies or restores a backup that `ctl backup` has made.",
+    subcommands = {BackupCommand.Verify.class, BackupCommand.Restore.class})
+final class BackupCommand {
+  private static final int MIB = 1 << 20;
+
+  private BackupCommand() {}
+
+  /** Shows the progress of an operation, and lets it clean up after Ctrl-C. */
+  static final class Progress {
+    private static final Duration CLEANUP_TIMEOUT = Duration.ofSeconds(5);
+
+    @Spec(Spec.Target.MIXEE)
+    private CommandSpec spec;
+
+    @Option(names = "--progress", description = "Shows a progress bar even without a terminal.")
+    private boolean isForced;
+
+    private volatile boolean isCancelled;
+    private long shownMib = -1;
+    private int shownPercent;
+
+    <T> T of(Function<Consumer<BackupProgress>, T> operation) {
+      var ended = new CompletableFuture<Void>();
+      var hook =
+          new Thread(
+              () -> {
+                isCancelled = true;
+                ended
+                    .completeOnTimeout(null, CLEANUP_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
+                    .join();
+              });
+      Runtime.getRuntime().addShutdownHook(hook);
+      try (var bar =
+          new ProgressBar(spec.commandLine().getErr(), isForced || StandardOutput.isTerminal())) {
+        return operation.apply(progress -> show(bar, progress));
+      } catch (BackupException e) {
+        throw new CommandException(
+            e.reason() == BackupException.Reason.DAMAGED ? ExitCode.DAMAGED : ExitCode.FAILED,
+            e.getMessage());
+      } finally {
+        ended.complete(null);
+        if (!isCancelled) {
+          Runtime.getRuntime().removeShutdownHook(hook);
+        }
+      }
+    }
+
+    private void show(ProgressBar bar, BackupProgress progress) {
+      if (isCancelled) {
+        throw new CancellationException("The command was interrupted.");
+      }
+      var mib = progress.bytes() / MIB;
+      var percent = (int) (100 * progress.fraction());
+      if (mib != shownMib || percent != shownPercent) {
+        shownMib = mib;
+        shownPercent = percent;
+        bar.show(percent, mib == 0 ? "" : mib + " MiB");
+      }
+    }
+  }
+
+  private static String describe(BackupInfo backup) {
+    var parts = new ArrayList<String>();
+    if (backup.entityGroups() > 0) {
+      parts.add(count(backup.entityGroups(), "entity group"));
+    }
+    backup.plainGroups().forEach(group -> parts.add("group " + group));
+    return String.format(
+        Locale.ROOT,
+        "%s as of %s, %s",
+        String.join(", ", parts),
+        backup.time().truncatedTo(ChronoUnit.SECONDS),
+        ClusterCommands.bytes(backup.bytes()));
+  }
+
+  private static String count(int number, String noun) {
+    return number + " " + noun + (number == 1 ? "" : "s");
+  }
+
+  @Command(
+      name = "backup",
+      description = {
+        "Writes a backup to a directory on this machine, while the cluster keeps running.",
+        "It has the entities of the whole cluster at one instant, and the plain groups of the node"
+            + " that answers."
+      })
+  static final class Create extends CtlCommand.Subcommand {
+    /** Longer than the node waits for another node, so that its error arrives first. */
+    private static final Duration TIMEOUT = Duration.ofSeconds(30);
+
+    @Parameters(paramLabel = "DIR", description = "A new or empty directory.")
+    private Path directory;
+
+    @Option(
+        names = "--rate",
+        paramLabel = "MIB",
+        description = "Limits the bandwidth, in MiB per second. Default: ${DEFAULT-VALUE}.")
+    private int rate = (int) (Backups.DEFAULT_BYTES_PER_SECOND / MIB);
+
+    @Mixin private Progress progress;
+
+    @Override
+    public Integer call() {
+      if (rate < 1) {
+        throw new CommandException(
+            ExitCode.USAGE, "--rate must be at least 1, but was " + rate + ".");
+      }
+      var endpoints = ctl.endpoints(TIMEOUT);
+      var backup =
+          progress.of(
+              listener ->
+                  new BackupWriter(
+                          directory, (long) rate * MIB, listener, () -> progress.isCancelled)
+                      .write(() -> endpoints.download("/raft/backup", BackupNode.MEDIA_TYPE)));
+      var json = BackupJson.toJson(backup);
+      try {
+        ctl.post(CtlCommand.DEFAULT_TIMEOUT, "/raft/backup/complete", json, "id");
+      } catch (CommandException e) {
+        progress
+            .spec
+            .commandLine()
+            .getErr()
+            .println(
+                "The backup is complete, but the cluster may not show it as its last backup: "
+                    + PrintableText.lines(e.getMessage()));
+      }
+      return ctl.show(
+          json,
+          () ->
+              ctl.println(
+                  "The backup in [" + directory + "] is complete: " + describe(backup) + "."));
+    }
+  }
+
+  @Command(
+      name = "verify",
+      description = "Checks that a backup is complete and matches its checksums.")
+  static final class Verify implements Runnable {
+    @Spec private CommandSpec spec;
+
+    @Parameters(paramLabel = "BACKUP", description = "The directory of the backup.")
+    private Path directory;
+
+    @Mixin private Progress progress;
+
+    @Override
+    public void run() {
+      var backup = progress.of(listener -> Backups.verify(directory, listener));
+      spec.commandLine()
+          .getOut()
+          .println("The backup in [" + directory + "] is intact: " + describe(backup) + ".");
+    }
+  }
+
+  @Command(
+      name = "restore",
+      description = {
+        "Founds a new cluster from a backup, by writing one data directory for each node.",
+        "A damaged backup, or a directory with data, is refused, and nothing is changed."
+      })
+  static final class Restore implements Runnable {
+    @Spec private CommandSpec spec;
+
+    @Parameters(index = "0", paramLabel = "BACKUP", description = "The directory of the backup.")
+    private Path directory;
+
+    @Parameters(
+        index = "1..*",
+        arity = "1..*",
+        paramLabel = "DIR",
+        description = "A new or empty data directory for each node.")
+    private List<Path> targets;
+
+    @Option(
+        names = "--groups",
+        paramLabel = "N",
+        description = "Another number of entity groups. Projections must then start again.")
+    private Optional<Integer> groups = Optional.empty();
+
+    @Option(
+        names = "--replicas",
+        paramLabel = "N",
+        description = "Replicas of each entity group. Default: as before, at most one per node.")
+    private Optional<Integer> replicas = Optional.empty();
+
+    @Option(
+        names = "--cluster",
+        negatable = true,
+        description = "For one DIR: whether its entities run on Pekko Cluster. Default: as before.")
+    private Boolean isCluster;
+
+    @Option(
+        names = "--peers",
+        paramLabel = "ID",
+        split = ",",
+        description = "The peers of plain groups, one for each DIR. Default: the former voters.")
+    private List<String> peers = new ArrayList<>();
+
+    @Mixin private Progress progress;
+
+    @Override
+    public void run() {
+      var target =
+          new RestoreTarget(
+              targets,
+              groups,
+              replicas,
+              Optional.ofNullable(isCluster),
+              peers.stream().map(PeerId::of).toList());
+      print(progress.of(listener -> Backups.restore(directory, target, listener)));
+    }
+
+    private void print(RestoreResult result) {
+      var out = spec.commandLine().getOut();
+      out.println("Restored " + describe(result.backup()) + ".");
+      out.println(
+          "Stop the former cluster. Then start "
+              + (targets.size() == 1 ? "the node on " : "one node on each of ")
+              + targets
+              + ".");
+      result
+          .peers()
+          .forEach(
+              (group, ids) ->
+                  out.println("Group " + group + " has the peers " + ids + ", in this order."));
+      if (result.groups() == 0) {
+        return;
+      }
+      out.println(
+          "Run the entities "
+              + (result.cluster() ? "on" : "without")
+              + " Pekko Cluster, with pekko-raft.event-store { groups = "
+              + result.groups()
+              + ", replicas = "
+              + result.replicas()
+              + " }.");
+      out.println(
+          result.keepsOffsets()
+              ? "Projections continue from their offsets. An offset that is newer than the backup"
+                  + " is refused."
+              : "Projections start again, because the number of groups has changed from "
+                  + result.backup().entityGroups()
+                  + " to "
+                  + result.groups()
+                  + ". Their offsets are refused: clear each offset and what was built from it.");
+    }
+  }
+}

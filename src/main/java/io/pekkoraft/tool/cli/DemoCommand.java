@@ -1,0 +1,80 @@
+package io.pekkoraft.tool.cli;
+
+import com.typesafe.config.Config;
+import com.typesafe.config.ConfigException;
+import com.typesafe.config.ConfigFactory;
+import io.pekkoraft.tool.demo.Demo;
+import io.pekkoraft.tool.demo.StartupException;
+import io.pekkoraft.tool.demo.TicketOfficeDemo;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.Map;
+import org.slf4j.LoggerFactory;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+
+/** Runs the demo, and returns when it has started. */
+@Command(
+    name = "demo",
+    description = {
+      "Runs three peers of a replicated key-value store in this process, with HTTP and a"
+          + " dashboard.",
+      "Stop it with Ctrl-C. The data is kept for the next start."
+    })
+final class DemoCommand implements Runnable {
+  @Option(
+      names = "--host",
+      paramLabel = "HOST",
+      description =
+          "Address to listen on. Any address other than a loopback address requires an admin token"
+              + " in PEKKO_RAFT_ADMIN_TOKEN. Default: 127.0.0.1.")
+  private String host;
+
+  @Option(
+      names = {"-p", "--port"},
+      paramLabel = "PORT",
+      description = "Port to listen on; 0 selects a free port. Default: 8080.")
+  private Integer port;
+
+  @Option(
+      names = {"-d", "--data"},
+      paramLabel = "DIR",
+      description = "Data directory. Default: ./data.")
+  private Path data;
+
+  @Option(
+      names = "--sharding",
+      description = "Runs a ticket office with replicated entities instead of the key-value store.")
+  private boolean sharding;
+
+  @Override
+  public void run() {
+    // Initializes SLF4J now, before Pekko begins to log from many threads at once.
+    LoggerFactory.getILoggerFactory();
+    try {
+      if (sharding) {
+        System.out.println("Starting the nodes of the ticket office ...");
+        TicketOfficeDemo.start(config());
+      } else {
+        System.out.println("Starting the key-value store: three peers ...");
+        Demo.start(config());
+      }
+    } catch (StartupException | ConfigException | IllegalArgumentException e) {
+      throw new CommandException(ExitCode.FAILED, "The demo can't start: " + e.getMessage());
+    }
+  }
+
+  private Config config() {
+    Map<String, Object> settings = new HashMap<>();
+    putIfGiven(settings, "pekko-raft.demo.host", host);
+    putIfGiven(settings, "pekko-raft.demo.port", port);
+    putIfGiven(settings, "pekko-raft.data-dir", data == null ? null : data.toString());
+    return ConfigFactory.parseMap(settings, "the command line").withFallback(ConfigFactory.load());
+  }
+
+  private static void putIfGiven(Map<String, Object> settings, String key, Object value) {
+    if (value != null) {
+      settings.put(key, value);
+    }
+  }
+}

@@ -1,0 +1,75 @@
+package io.pekkoraft.tool.cli;
+
+import io.pekkoraft.internal.eventstore.replica.CheckpointFormat;
+import io.pekkoraft.internal.eventstore.replica.Fence;
+import io.pekkoraft.internal.eventstore.replica.StoredReplica;
+import io.pekkoraft.internal.eventstore.rocksdb.RocksEngine;
+import io.pekkoraft.internal.eventstore.rocksdb.StorageEngine;
+import io.pekkoraft.internal.raft.persistence.JournalVerifier;
+import io.pekkoraft.internal.raft.persistence.SnapshotContent;
+import io.pekkoraft.internal.raft.rules.membership.PeerIdentity;
+import io.pekkoraft.internal.raft.snapshotfile.SnapshotDirectory;
+import io.pekkoraft.internal.raft.snapshotfile.SnapshotInputStream;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.Optional;
+
+/** Checks the event store of a data directory, and compares it with the journal. */
+final class EventStoreVerifier {
+  /** Empty if the store is damaged. */
+  private Optional<Map<String, StoredReplica>> replicas = Optional.of(Map.of());
+
+  /** Reads all files of the store, if there is one, and returns their damage. */
+  Optional<String> read(Path dataDirectory) {
+    var directory = dataDirectory.resolve(StorageEngine.DIRECTORY);
+    if (RocksEngine.hasTables(directory)) {
+      try (var store = RocksEngine.openReadOnly(directory)) {
+        store.verify();
+        replicas = Optional.of(StoredReplica.listAll(store));
+      } catch (StorageEngine.Failure e) {
+        replicas = Optional.empty();
+        return Optional.of(e.getMessage());
+      }
+    }
+    return Optional.empty();
+  }
+
+  /** The damage of a peer whose journal and snapshot are intact: its data does not match them. */
+  Optional<String> compare(String peer, JournalVerifier.Summary journal, Path snapshots)
+      throws IOException {
+    if (replicas.isEmpty()) {
+      return Optional.empty();
+    }
+    var stored = Optional.ofNullable(replicas.get().get(peer));
+    var group = journal.identity().filter(PeerIdentity::hasGroup).map(PeerIdentity::group);
+    if (stored.isPresent() && group.isPresent() && !stored.get().group().equals(group.get())) {
+      return Optional.of(
+          "the event store has data of the group "
+              + stored.get().group()
+              + ", but the journal belongs to "
+              + group.get());
+    }
+    long lastBatch = stored.map(StoredReplica::lastBatch).orElse(0L);
+    return checkpoint(journal, snapshots)
+        .filter(fence -> fence.lastBatch() > lastBatch)
+        .map(
+            fence ->
+                "the event store ends at batch "
+                    + lastBatch
+                    + ", but the checkpoint includes batch "
+                    + fence.lastBatch());
+  }
+
+  private static Optional<Fence> checkpoint(JournalVerifier.Summary journal, Path snapshots)
+      throws IOException {
+    if (journal.snapshot().isEmpty()) {
+      return Optional.empty();
+    }
+    try (var snapshot = SnapshotDirectory.open(snapshots, journal.snapshot().get().id())) {
+      var in = new SnapshotInputStream(snapshot);
+      SnapshotContent.readSessions(in);
+      return CheckpointFormat.parse(in);
+    }
+  }
+}

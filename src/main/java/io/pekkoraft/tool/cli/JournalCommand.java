@@ -1,0 +1,90 @@
+package io.pekkoraft.tool.cli;
+
+import io.pekkoraft.internal.raft.wal.ReadOnlyWal;
+import io.pekkoraft.journal.JournalException;
+import java.io.PrintWriter;
+import java.nio.file.Path;
+import java.util.concurrent.Callable;
+import java.util.function.ToIntFunction;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.ParentCommand;
+import picocli.CommandLine.Spec;
+
+/** Inspects and repairs the data directory of a node that is not running. */
+@Command(
+    name = "journal",
+    description = {"Inspects and repairs a data directory. The node must not be running."},
+    subcommands = {
+      VerifyCommand.class,
+      DumpCommand.class,
+      RepairCommand.class,
+      AcceptLossCommand.class,
+      ForceNewGroupCommand.class
+    })
+final class JournalCommand implements Runnable {
+  @Spec private CommandSpec spec;
+
+  @Override
+  public void run() {
+    throw new ParameterException(spec.commandLine(), "A subcommand is required.");
+  }
+
+  PrintWriter out() {
+    return spec.commandLine().getOut();
+  }
+
+  PrintWriter err() {
+    return spec.commandLine().getErr();
+  }
+
+  /** A subcommand that verifies the whole data directory before it acts. */
+  abstract static class DirectoryCommand implements Callable<Integer> {
+    @ParentCommand JournalCommand journal;
+
+    @Parameters(paramLabel = "DIR", description = "pekko-raft.data-dir of the node.")
+    Path directory;
+
+    @Option(
+        names = "--snapshots",
+        paramLabel = "DIR",
+        description =
+            "pekko-raft.snapshots.dir of the node. Default: snapshots in the data directory.")
+    Path snapshots;
+
+    /**
+     * Verifies the directory.
+     *
+     * @param onReport receives the report while the directory is still locked
+     * @return the result of {@code onReport}
+     * @throws CommandException when {@code directory} can't be opened
+     */
+    final int verify(boolean showProgress, ToIntFunction<DataVerifier.Report> onReport) {
+      try (var progress = new ProgressBar(journal.err(), showProgress)) {
+        return DataVerifier.verify(
+            directory,
+            DataVerifier.snapshotsDirectory(directory, snapshots),
+            progress,
+            report -> {
+              progress.clear();
+              return onReport.applyAsInt(report);
+            });
+      } catch (JournalException.NotOpened e) {
+        throw notOpened(directory, e);
+      }
+    }
+  }
+
+  static CommandException notOpened(Path directory, JournalException.NotOpened e) {
+    var subdirectory = directory.resolve("journal");
+    var hint = ReadOnlyWal.exists(subdirectory) ? " Did you mean [" + subdirectory + "]?" : "";
+    return new CommandException(ExitCode.FAILED, capitalized(e.getMessage()) + "." + hint);
+  }
+
+  private static String capitalized(String text) {
+    return Character.toUpperCase(text.charAt(0)) + text.substring(1);
+  }
+}

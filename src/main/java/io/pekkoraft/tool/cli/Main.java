@@ -1,0 +1,227 @@
+package io.pekkoraft.tool.cli;
+
+import io.pekkoraft.internal.common.util.PrintableText;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.io.PrintWriter;
+import java.nio.ByteBuffer;
+import java.nio.charset.CharacterCodingException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.function.UnaryOperator;
+import picocli.AutoComplete;
+import picocli.CommandLine;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.IVersionProvider;
+import picocli.CommandLine.ScopeType;
+
+/** The command line. Without a subcommand it runs the demo. */
+@Command(
+    name = "pekko-raft",
+    subcommands = {
+      DemoCommand.class,
+      NodeCommand.class,
+      CtlCommand.class,
+      BackupCommand.class,
+      JournalCommand.class,
+      MigrateCommand.class,
+      AutoComplete.GenerateCompletion.class
+    },
+    versionProvider = Main.Version.class,
+    mixinStandardHelpOptions = true,
+    scope = ScopeType.INHERIT,
+    description = {
+      "A Raft library for Apache Pekko: demo, nodes and administration.%n",
+      "  pekko-raft              runs the demo on http://127.0.0.1:8080",
+      "  pekko-raft ctl --help   lists the commands for a running group",
+      "  source <(pekko-raft generate-completion)   enables completion for bash and zsh"
+    },
+    synopsisSubcommandLabel = "[COMMAND]",
+    parameterListHeading = "%n",
+    optionListHeading = "%n",
+    commandListHeading = "%nCommands:%n",
+    exitCodeListHeading = "%nExit codes:%n",
+    exitCodeList = {
+      "0:Success.",
+      "1:The request was refused or failed.",
+      "2:The command line is invalid.",
+      "3:No node answered, or no leader was available for a read. The request had no effect.",
+      "4:It is unknown whether the request took effect.",
+      "5:The data directory or the backup is damaged.",
+      "6:The node was removed from the cluster and has to be restarted.",
+      "7:The output could not be written; the request may have taken effect."
+    })
+public final class Main implements Runnable {
+  private final DemoCommand defaultCommand = new DemoCommand();
+
+  private UnaryOperator<String> terminal = Main::askOnConsole;
+
+  private Main() {}
+
+  public static void main(String[] args) {
+    var exitCode =
+        execute(commandLine().setOut(StandardOutput.ofProcess()), args, Arguments::restore);
+    if (exitCode != ExitCode.OK) { // After a success, a started server must keep running.
+      System.exit(exitCode);
+    }
+  }
+
+  /** Runs a command with other output streams and another terminal, for tests. */
+  static int run(
+      OutputStream out, PrintWriter err, UnaryOperator<String> terminal, String... args) {
+    var commandLine = commandLine().setOut(StandardOutput.to(out)).setErr(err);
+    commandLine.<Main>getCommand().terminal = terminal;
+    return execute(commandLine, args, given -> given);
+  }
+
+  /** The line that the user types after a question; empty without a terminal. */
+  String ask(String question) {
+    return terminal.apply(question);
+  }
+
+  private static String askOnConsole(String question) {
+    return StandardOutput.isTerminal()
+        ? Objects.requireNonNullElse(System.console().readLine("%s", question), "")
+        : "";
+  }
+
+  private static int execute(
+      CommandLine commandLine, String[] args, UnaryOperator<String[]> restoreArguments) {
+    try {
+      var exitCode = commandLine.execute(restoreArguments.apply(args));
+      commandLine.getOut().flush();
+      return exitCode;
+    } catch (CommandException failure) {
+      return printFailure(failure, commandLine, null);
+    } finally {
+      commandLine.getErr().flush();
+    }
+  }
+
+  static CommandLine commandLine() {
+    return new CommandLine(new Main())
+        .setCaseInsensitiveEnumValuesAllowed(true)
+        .setUsageHelpAutoWidth(true)
+        .setExpandAtFiles(false) // A value may begin with @.
+        .setExecutionStrategy(Main::runParsed)
+        .setExecutionExceptionHandler(Main::printFailure);
+  }
+
+  /** Runs the command or prints the help. Either can throw a {@link CommandException}. */
+  private static int runParsed(CommandLine.ParseResult parsed) {
+    try {
+      return new CommandLine.RunLast().execute(parsed);
+    } catch (CommandException failure) {
+      return printFailure(failure, parsed.commandSpec().commandLine(), parsed);
+    }
+  }
+
+  private static int printFailure(
+      Exception failure, CommandLine commandLine, CommandLine.ParseResult parsed) {
+    var message = PrintableText.lines(messageOf(failure));
+    if (!message.isEmpty()) {
+      commandLine.getErr().println(commandLine.getColorScheme().errorText(message));
+    }
+    return failure instanceof CommandException commandException
+        ? commandException.exitCode()
+        : ExitCode.FAILED;
+  }
+
+  private static String messageOf(Exception failure) {
+    return failure instanceof CommandException || failure.getMessage() != null
+        ? failure.getMessage()
+        : failure.toString();
+  }
+
+  @Override
+  public void run() {
+    defaultCommand.run();
+  }
+
+  /** The versions of this program and of Java, and the name of the operating system. */
+  static final class Version implements IVersionProvider {
+    @Override
+    public String[] getVersion() {
+      var release =
+          Optional.ofNullable(Version.class.getPackage().getImplementationVersion())
+              .orElse("(not from a release)");
+      return new String[] {
+        "pekko-raft " + release,
+        "Java " + Runtime.version() + ", " + System.getProperty("os.name") + " ${os.arch}"
+      };
+    }
+  }
+
+  /**
+   * Restores the process's arguments as they were typed. The JVM replaces each character that the
+   * locale cannot decode with {@code U+FFFD}.
+   */
+  static final class Arguments {
+    private static final char REPLACEMENT = '\uFFFD';
+
+    private Arguments() {}
+
+    /**
+     * @throws CommandException when an argument can't be restored
+     */
+    static String[] restore(String[] arguments) {
+      return restore(arguments, Path.of("/proc/self/cmdline"));
+    }
+
+    /**
+     * @param commandLine the Linux file that contains the process's arguments, each followed by a
+     *     NUL
+     */
+    static String[] restore(String[] arguments, Path commandLine) {
+      var restoredArguments = arguments.clone();
+      for (var i = 0; i < restoredArguments.length; i++) {
+        if (restoredArguments[i].indexOf(REPLACEMENT) >= 0) {
+          restoredArguments[i] = decoded(read(commandLine), arguments.length - i);
+        }
+      }
+      return restoredArguments;
+    }
+
+    /**
+     * @param fromEnd the position of the argument, where 1 is the last; counted from the end
+     *     because the JVM's own arguments come first
+     */
+    private static String decoded(List<byte[]> rawArguments, int fromEnd) {
+      try {
+        if (fromEnd <= rawArguments.size()) {
+          var bytes = ByteBuffer.wrap(rawArguments.get(rawArguments.size() - fromEnd));
+          return StandardCharsets.UTF_8.newDecoder().decode(bytes).toString();
+        }
+      } catch (CharacterCodingException e) {
+        // Reported below.
+      }
+      throw new CommandException(
+          ExitCode.USAGE,
+          "An argument has characters that can't be read in this locale. Set LC_ALL=C.UTF-8. For a"
+              + " value that is not UTF-8, use ctl put KEY --file FILE.");
+    }
+
+    private static List<byte[]> read(Path commandLine) {
+      var rawArguments = new ArrayList<byte[]>();
+      try {
+        var bytes = Files.readAllBytes(commandLine);
+        var start = 0;
+        for (var i = 0; i < bytes.length; i++) {
+          if (bytes[i] == 0) {
+            rawArguments.add(Arrays.copyOfRange(bytes, start, i));
+            start = i + 1;
+          }
+        }
+      } catch (IOException e) {
+        rawArguments.clear(); // Only Linux has this file.
+      }
+      return rawArguments;
+    }
+  }
+}

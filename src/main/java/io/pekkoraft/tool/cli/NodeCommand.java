@@ -1,0 +1,93 @@
+package io.pekkoraft.tool.cli;
+
+import com.typesafe.config.ConfigException;
+import io.pekkoraft.PeerId;
+import io.pekkoraft.tool.demo.NodeArguments;
+import io.pekkoraft.tool.demo.NodeArguments.HostPort;
+import io.pekkoraft.tool.demo.NodeProcess;
+import io.pekkoraft.tool.demo.StartupException;
+import java.nio.file.Path;
+import java.util.Optional;
+import org.slf4j.LoggerFactory;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+
+/** Starts one node of a cluster, and returns when the node accepts requests. */
+@Command(
+    name = "node",
+    description = {
+      "Runs one node of a replicated key-value store. The other nodes are started with the same"
+          + " --cluster.",
+      "Nodes can be started in any order, and each accepts all requests. Ctrl-C transfers"
+          + " leadership and stops the node."
+    })
+final class NodeCommand implements Runnable {
+  /** Port 0 is allowed, and selects a free port. */
+  private static final int LOWEST_HTTP_PORT = 0;
+
+  @Option(names = "--id", required = true, paramLabel = "ID", description = "Id of this node.")
+  private String id;
+
+  @Option(
+      names = "--cluster",
+      required = true,
+      paramLabel = "ID=HOST:PORT,...",
+      description = "Addresses of all nodes, including this one, for messages between nodes.")
+  private String cluster;
+
+  @Option(
+      names = "--http",
+      defaultValue = "127.0.0.1:8080",
+      paramLabel = "HOST:PORT",
+      description = "Address for clients. Default: 127.0.0.1:8080.")
+  private String http;
+
+  @Option(
+      names = {"-d", "--data"},
+      required = true,
+      paramLabel = "DIR",
+      description = "Data directory. Each node needs its own, and the same one at every start.")
+  private Path data;
+
+  @Option(names = "--config", paramLabel = "FILE", description = "Configuration file in HOCON.")
+  private Path config;
+
+  @Option(
+      names = "--join",
+      description =
+          "Joins an existing group. The node waits until you add it with `ctl add`. It announces"
+              + " its address, so the --cluster of the other nodes need not list it.")
+  private boolean joins;
+
+  @Option(
+      names = "--sharding",
+      description = "Runs a ticket office with replicated entities instead of the key-value store.")
+  private boolean sharding;
+
+  @Option(
+      names = "--plain",
+      description =
+          "With --sharding: also runs shows on plain Pekko Cluster Sharding over the replicated"
+              + " journal, and turns Pekko's split brain resolver on.")
+  private boolean plain;
+
+  @Override
+  public void run() {
+    // Initializes SLF4J now, before Pekko begins to log from many threads at once.
+    LoggerFactory.getILoggerFactory();
+    try {
+      NodeProcess.start(
+          new NodeArguments(
+              PeerId.of(id),
+              NodeArguments.parseCluster(cluster),
+              HostPort.parse("--http", http, LOWEST_HTTP_PORT),
+              data,
+              Optional.ofNullable(config),
+              joins,
+              sharding,
+              plain));
+    } catch (StartupException | ConfigException | IllegalArgumentException e) {
+      throw new CommandException(ExitCode.FAILED, "The node can't start: " + e.getMessage());
+    }
+  }
+}

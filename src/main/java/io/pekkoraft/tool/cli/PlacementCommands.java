@@ -1,0 +1,347 @@
+package io.pekkoraft.tool.cli;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import io.pekkoraft.internal.placement.plan.PlacementTable;
+import java.time.Duration;
+import java.util.Set;
+import java.util.concurrent.Callable;
+import java.util.concurrent.TimeUnit;
+import java.util.function.ToIntFunction;
+import java.util.stream.IntStream;
+import java.util.stream.StreamSupport;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.ParentCommand;
+
+/** Commands that show and control the placement of the replicas of entities. */
+final class PlacementCommands {
+  private static final String PATH = "/raft/placement";
+  private static final String DATA_DIRS = "dataDirs";
+  private static final int NOT_FOUND = 404;
+  private static final Duration TIMEOUT = Duration.ofSeconds(30);
+
+  /**
+   * After this many consecutive polls without a move in progress, the command prints the possible
+   * reasons why no replica moves.
+   */
+  private static final int IDLE_POLLS_BEFORE_HINT = 20;
+
+  private PlacementCommands() {}
+
+  private static JsonNode placementOf(Endpoints.Response response) {
+    if (response.status() == NOT_FOUND) {
+      throw new CommandException(
+          ExitCode.FAILED,
+          "The node at "
+              + response.http().uri().getAuthority()
+              + " does not report the placement of entities. Use --endpoint to select a node that"
+              + " runs entities.");
+    }
+    return Endpoints.requireOk(response).json();
+  }
+
+  private static JsonNode fetchPlacement(CtlCommand ctl) {
+    return placementOf(ctl.endpoints().get(PATH, response -> response.has(DATA_DIRS)));
+  }
+
+  static JsonNode post(CtlCommand ctl, String action, JsonNode body) {
+    return placementOf(
+        ctl.endpoints(TIMEOUT)
+            .post(
+                PATH + "/" + action,
+                body,
+                response -> response.has(DATA_DIRS) || response.has("plan")));
+  }
+
+  private static JsonNode bodyWithNode(String name) {
+    return JsonNodeFactory.instance.objectNode().put("node", name);
+  }
+
+  private static void print(CtlCommand ctl, JsonNode placement) {
+    var table = new Table("NODE", "STATE", "ZONE", "REPLICAS", "LEADERS");
+    placement
+        .path(DATA_DIRS)
+        .forEach(
+            dataDir ->
+                table.row(
+                    dataDir.path("node").asText(),
+                    dataDir.path("state").asText(),
+                    dataDir.path("zone").asText(""),
+                    dataDir.path("replicas").asInt(),
+                    dataDir.path("leaders").asInt()));
+    table.print(ctl.out());
+    if (!placement.path("moves").isEmpty()) {
+      ctl.out().println();
+      moves(placement.path("moves")).print(ctl.out());
+    }
+    ctl.println(summary(placement));
+  }
+
+  static Table moves(JsonNode moves) {
+    var table = new Table("GROUP", "FROM", "TO", "PROGRESS");
+    for (var move : moves) {
+      table.row(
+          move.path("group").asText(),
+          move.path("from").asText(),
+          move.path("to").asText(),
+          Math.round(100 * move.path("progress").asDouble()) + " %");
+    }
+    return table;
+  }
+
+  private static String summary(JsonNode placement) {
+    if (!placement.path("withoutQuorum").isEmpty()) {
+      return "Groups without a quorum: "
+          + placement.path("withoutQuorum").size()
+          + ". "
+          + RecoverCommand.ADVICE;
+    }
+    if (placement.path("paused").asBoolean()) {
+      return "Paused: no further replicas and leaders are moved. Continue with `ctl placement"
+          + " resume`.";
+    }
+    return placement.path("balanced").asBoolean()
+        ? "The placement is balanced."
+        : "The placement is not balanced yet.";
+  }
+
+  /**
+   * Waits until no replica is left to move, and shows the progress.
+   *
+   * @param countLeft counts the replicas that are left to move
+   */
+  private static JsonNode awaitMoves(
+      CtlCommand ctl, JsonNode initialPlacement, ToIntFunction<JsonNode> countLeft)
+      throws InterruptedException {
+    var bar = new ProgressBar(ctl);
+    var placement = initialPlacement;
+    var idlePolls = 0;
+    for (var left = countLeft.applyAsInt(placement);
+        left > 0;
+        left = countLeft.applyAsInt(placement)) {
+      bar.show(left);
+      idlePolls = placement.path("moves").isEmpty() ? idlePolls + 1 : 0;
+      if (idlePolls == IDLE_POLLS_BEFORE_HINT) {
+        bar.printHint(
+            placement.path("paused").asBoolean()
+                ? "No replica is being moved, because the placement is paused. Continue with `ctl"
+                    + " placement resume`."
+                : "No replica is being moved. Too few other nodes may be running, or groups may"
+                    + " have no leader. `ctl explain` prints why a group has no leader. The"
+                    + " replicas of a dead node move after `ctl declare-lost`.");
+      }
+      TimeUnit.MILLISECONDS.sleep(ProgressBar.INTERVAL_MILLIS);
+      placement = poll(ctl);
+    }
+    bar.end();
+    return placement;
+  }
+
+  private static JsonNode poll(CtlCommand ctl) {
+    try {
+      return fetchPlacement(ctl);
+    } catch (CommandException e) {
+      throw new CommandException(
+          ExitCode.UNKNOWN,
+          "The progress is unknown. The moves do not depend on this command; repeat it to wait for"
+              + " them.\n"
+              + e.getMessage());
+    }
+  }
+
+  @Command(
+      name = "placement",
+      description =
+          "Prints the number of replicas and leaders on each node, and the moves in progress.",
+      subcommands = {Pause.class, Resume.class})
+  static final class Placement extends CtlCommand.Subcommand {
+    @Option(
+        names = "--wait",
+        description =
+            "Waits until replicas and leaders are balanced across the nodes, and shows the"
+                + " progress.")
+    private boolean waits;
+
+    @Override
+    public Integer call() throws InterruptedException {
+      var placement =
+          waits
+              ? awaitMoves(ctl, fetchPlacement(ctl), Placement::estimateReplicasLeft)
+              : fetchPlacement(ctl);
+      return ctl.show(placement, () -> print(ctl, placement));
+    }
+
+    /**
+     * The number of replicas by which the data directories exceed the average; at least 1 until the
+     * placement is balanced.
+     */
+    private static int estimateReplicasLeft(JsonNode placement) {
+      if (placement.path("balanced").asBoolean()) {
+        return 0;
+      }
+      var replicaCounts =
+          StreamSupport.stream(placement.path(DATA_DIRS).spliterator(), false)
+              .filter(dataDir -> dataDir.path("state").asText().equals("up"))
+              .mapToInt(dataDir -> dataDir.path("replicas").asInt())
+              .toArray();
+      var average =
+          replicaCounts.length == 0
+              ? 0
+              : (int) Math.ceil(IntStream.of(replicaCounts).average().orElse(0));
+      var surplus =
+          IntStream.of(replicaCounts).map(replicas -> Math.max(0, replicas - average)).sum();
+      return Math.max(1, surplus);
+    }
+  }
+
+  @Command(name = "pause", description = "Pauses the moving of replicas and leaders.")
+  static final class Pause extends PlacementAction {
+    Pause() {
+      super("pause");
+    }
+  }
+
+  @Command(name = "resume", description = "Resumes the moving of replicas and leaders.")
+  static final class Resume extends PlacementAction {
+    Resume() {
+      super("resume");
+    }
+  }
+
+  /** A subcommand of {@code placement} that posts an action and prints the resulting placement. */
+  abstract static class PlacementAction implements Callable<Integer> {
+    private final String action;
+
+    @ParentCommand private Placement parent;
+
+    private PlacementAction(String action) {
+      this.action = action;
+    }
+
+    @Override
+    public Integer call() {
+      var ctl = parent.ctl;
+      var placement = post(ctl, action, JsonNodeFactory.instance.objectNode());
+      return ctl.show(placement, () -> print(ctl, placement));
+    }
+  }
+
+  @Command(
+      name = "drain",
+      description = {
+        "Moves all replicas of entities from a node to other nodes, and waits until the node can be"
+            + " stopped permanently.",
+        "Ctrl-C only stops waiting; the node keeps draining."
+      })
+  static final class Drain extends CtlCommand.Subcommand {
+    @Parameters(paramLabel = "NODE", description = "Name of the node.")
+    private String name;
+
+    @Option(names = "--no-wait", description = "Returns before the replicas have moved.")
+    private boolean noWait;
+
+    @Override
+    public Integer call() throws InterruptedException {
+      var placement = post(ctl, "drain", bodyWithNode(name));
+      if (noWait) {
+        return ctl.show(
+            placement,
+            () -> ctl.println(name + " is draining. `ctl placement` shows the progress."));
+      }
+      var finalPlacement = awaitMoves(ctl, placement, this::replicasLeft);
+      return ctl.show(finalPlacement, () -> ctl.println(name + " can be stopped permanently."));
+    }
+
+    /** The number of replicas left on the node; at least 1 until the node can be stopped. */
+    private int replicasLeft(JsonNode placement) {
+      return StreamSupport.stream(placement.path(DATA_DIRS).spliterator(), false)
+          .filter(dataDir -> dataDir.path("node").asText().equals(name))
+          .filter(dataDir -> !Set.of("drained", "lost").contains(dataDir.path("state").asText()))
+          .mapToInt(dataDir -> Math.max(1, dataDir.path("replicas").asInt()))
+          .sum();
+    }
+  }
+
+  @Command(
+      name = "undrain",
+      description = "Cancels the draining of a node, so that it gets replicas again.")
+  static final class Undrain extends CtlCommand.Subcommand {
+    @Parameters(paramLabel = "NODE", description = "Name of the node.")
+    private String name;
+
+    @Override
+    public Integer call() {
+      var placement = post(ctl, "undrain", bodyWithNode(name));
+      return ctl.show(placement, () -> print(ctl, placement));
+    }
+  }
+
+  @Command(
+      name = "declare-lost",
+      description = "Recreates the replicas of a dead node on other nodes now. No write is lost.")
+  static final class DeclareLost extends CtlCommand.Subcommand {
+    @Parameters(paramLabel = "NODE", description = "Name of the node.")
+    private String name;
+
+    @Override
+    public Integer call() {
+      for (var group : fetchPlacement(ctl).path("withoutQuorum")) {
+        if (group.asText().equals(PlacementTable.GROUP)) {
+          throw new CommandException(
+              ExitCode.FAILED,
+              "The group that stores the placement has no quorum. " + RecoverCommand.ADVICE);
+        }
+      }
+      var placement = post(ctl, "declare-lost", bodyWithNode(name));
+      return ctl.show(placement, () -> print(ctl, placement));
+    }
+  }
+
+  /** The progress of moves: a bar on a terminal, otherwise a line for each change. */
+  private static final class ProgressBar {
+    private static final long INTERVAL_MILLIS = 500;
+    private static final int WIDTH = 30;
+
+    private final CtlCommand ctl;
+    private final boolean isTerminal = StandardOutput.isTerminal();
+    private int maxLeft;
+    private int lastShown = -1;
+
+    private ProgressBar(CtlCommand ctl) {
+      this.ctl = ctl;
+    }
+
+    private void show(int left) {
+      maxLeft = Math.max(maxLeft, left);
+      if (ctl.isJson() || left == lastShown) {
+        return;
+      }
+      lastShown = left;
+      var text = left + (left == 1 ? " replica" : " replicas") + " left to move";
+      if (isTerminal) {
+        var filled = WIDTH * (maxLeft - left) / maxLeft;
+        ctl.out()
+            .print("\r[" + "#".repeat(filled) + "-".repeat(WIDTH - filled) + "] " + text + "  ");
+      } else {
+        ctl.out().println(text);
+      }
+      ctl.out().flush();
+    }
+
+    private void printHint(String hint) {
+      if (!ctl.isJson()) {
+        end();
+        ctl.println(hint);
+        ctl.out().flush();
+      }
+    }
+
+    private void end() {
+      if (isTerminal && lastShown >= 0 && !ctl.isJson()) {
+        ctl.out().println();
+      }
+    }
+  }
+}

@@ -1,0 +1,96 @@
+package io.pekkoraft.tool.cli;
+
+import java.io.BufferedWriter;
+import java.io.Console;
+import java.io.FileDescriptor;
+import java.io.FileOutputStream;
+import java.io.FilterOutputStream;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.io.OutputStreamWriter;
+import java.io.PrintWriter;
+import java.nio.charset.StandardCharsets;
+
+/**
+ * The standard output of a command. It writes text as UTF-8 in any locale, and bytes unchanged.
+ * When a write fails, for example on a full disk, it throws a {@link CommandException}; a {@link
+ * PrintWriter} alone would ignore the error.
+ */
+final class StandardOutput extends PrintWriter {
+  private final OutputStream bytes;
+
+  private StandardOutput(OutputStream bytes) {
+    super(new BufferedWriter(new OutputStreamWriter(bytes, StandardCharsets.UTF_8)));
+    this.bytes = bytes;
+  }
+
+  static StandardOutput to(OutputStream out) {
+    return new StandardOutput(new ThrowingStream(out));
+  }
+
+  /** The standard output of the process. It bypasses {@code System.out}, which hides errors. */
+  static StandardOutput ofProcess() {
+    return to(new FileOutputStream(FileDescriptor.out));
+  }
+
+  void write(byte[] content) {
+    flush();
+    try {
+      bytes.write(content);
+    } catch (IOException e) {
+      throw new IllegalStateException("ThrowingStream throws only CommandException.", e);
+    }
+  }
+
+  /**
+   * Whether the output is a terminal. From JDK 22 on, a console may exist even if the output is a
+   * pipe, so {@code Console.isTerminal} decides. JDK 17 lacks that method, so it is called by
+   * reflection.
+   */
+  static boolean isTerminal() {
+    var console = System.console();
+    try {
+      return console != null
+          && (Runtime.version().feature() < 22
+              || (boolean) Console.class.getMethod("isTerminal").invoke(console));
+    } catch (ReflectiveOperationException e) {
+      return false;
+    }
+  }
+
+  private static final class ThrowingStream extends FilterOutputStream {
+    private ThrowingStream(OutputStream out) {
+      super(out);
+    }
+
+    @Override
+    public void write(int singleByte) {
+      write(new byte[] {(byte) singleByte}, 0, 1);
+    }
+
+    @Override
+    public void write(byte[] content, int offset, int length) {
+      try {
+        out.write(content, offset, length);
+      } catch (IOException e) {
+        throw failed(e);
+      }
+    }
+
+    @Override
+    public void flush() {
+      try {
+        out.flush();
+      } catch (IOException e) {
+        throw failed(e);
+      }
+    }
+
+    private static CommandException failed(IOException e) {
+      // A command such as `head` closes the pipe when it has read enough. That needs no message.
+      var isClosedPipe = String.valueOf(e.getMessage()).contains("Broken pipe");
+      return new CommandException(
+          ExitCode.NO_OUTPUT, isClosedPipe ? "" : "The output could not be written: " + e + ".");
+    }
+  }
+}

@@ -1,0 +1,238 @@
+package io.pekkoraft.tool.demo;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.pekkoraft.internal.admin.http.AdminDirectives;
+import io.pekkoraft.internal.admin.http.RaftJson;
+import io.pekkoraft.sharding.PlacementStatus;
+import io.pekkoraft.tool.demo.OutageMeasurements.Measurement;
+import io.pekkoraft.tool.demo.TicketOfficeNodes.NodeSlot;
+import io.pekkoraft.tool.demo.TicketOfficeNodes.NodeSlot.Phase;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.StreamSupport;
+import org.apache.pekko.actor.Address;
+import org.apache.pekko.cluster.ClusterEvent.CurrentClusterState;
+import org.apache.pekko.http.javadsl.model.HttpResponse;
+import org.apache.pekko.http.javadsl.model.StatusCodes;
+import org.apache.pekko.http.javadsl.server.PathMatchers;
+import org.apache.pekko.http.javadsl.server.Route;
+
+/**
+ * Controls the nodes that the ticket office demo runs in this process. Each show of the ticket
+ * office is an entity.
+ *
+ * <ul>
+ *   <li>{@code GET /demo/nodes} returns the nodes, and {@code POST /demo/nodes} adds a node.
+ *   <li>{@code POST /demo/nodes/{id}/kill} stops a node as if it had crashed.
+ *   <li>{@code POST /demo/nodes/{id}/start} restarts a node with the same address and data.
+ *   <li>{@code POST /demo/nodes/{id}/remove} drains a node and then removes it.
+ *   <li>{@code GET /demo/outages} returns how long shows were unavailable after each kill, the
+ *       latest kill first.
+ * </ul>
+ */
+final class NodesRoute extends AdminDirectives {
+  private static final Duration STATUS_TIMEOUT = Duration.ofMillis(500);
+
+  private final TicketOfficeNodes nodes;
+  private final OutageMeasurements outageMeasurements;
+
+  NodesRoute(TicketOfficeNodes nodes, OutageMeasurements outageMeasurements) {
+    this.nodes = nodes;
+    this.outageMeasurements = outageMeasurements;
+  }
+
+  Route route() {
+    return pathPrefix(
+        "demo",
+        () ->
+            concat(
+                path(
+                    "nodes",
+                    () ->
+                        concat(
+                            get(() -> completeWithFuture(listNodes())),
+                            adminPost(() -> completeWithFuture(add())))),
+                path("outages", () -> get(() -> complete(RaftJson.ok(outagesJson())))),
+                path(
+                    PathMatchers.segment("nodes").slash(PathMatchers.segment()).slash("kill"),
+                    id -> adminPost(() -> completeWithFuture(kill(id)))),
+                path(
+                    PathMatchers.segment("nodes").slash(PathMatchers.segment()).slash("start"),
+                    id -> adminPost(() -> completeWithFuture(start(id)))),
+                path(
+                    PathMatchers.segment("nodes").slash(PathMatchers.segment()).slash("remove"),
+                    id -> adminPost(() -> complete(remove(id))))));
+  }
+
+  private CompletionStage<HttpResponse> add() {
+    return nodes
+        .add()
+        .thenCompose(slot -> nodeJson(slot, observer()))
+        .thenApply(json -> RaftJson.ok(json).withStatus(StatusCodes.CREATED));
+  }
+
+  private CompletionStage<HttpResponse> kill(String id) {
+    var consequence = consequenceOfKill(id);
+    return outageMeasurements
+        .kill(id)
+        .thenApply(
+            measurement ->
+                RaftJson.ok(
+                    RaftJson.object()
+                        .put("killed", id)
+                        .put("led", measurement.groupsLed())
+                        .put("then", consequence)));
+  }
+
+  private CompletionStage<HttpResponse> start(String id) {
+    return nodes
+        .start(id)
+        .thenApply(started -> HttpResponse.create().withStatus(StatusCodes.NO_CONTENT));
+  }
+
+  private HttpResponse remove(String id) {
+    nodes.remove(id);
+    return HttpResponse.create().withStatus(StatusCodes.ACCEPTED);
+  }
+
+  /** The node whose view of the cluster is reported; empty when all nodes are down. */
+  private Optional<TicketOfficeNode> observer() {
+    return nodes.available().stream().findFirst();
+  }
+
+  private CompletionStage<HttpResponse> listNodes() {
+    var observer = observer();
+    var nodeStates = new ArrayList<CompletableFuture<ObjectNode>>();
+    for (var slot : nodes.all()) {
+      nodeStates.add(nodeJson(slot, observer).toCompletableFuture());
+    }
+    var placementRequest = placement(observer);
+    return CompletableFuture.allOf(nodeStates.toArray(CompletableFuture<?>[]::new))
+        .thenCombine(
+            placementRequest,
+            (done, placement) -> {
+              var json = RaftJson.object();
+              var list = json.putArray("nodes");
+              nodeStates.forEach(node -> list.add(node.join()));
+              placement.ifPresent(
+                  status ->
+                      json.put("moving", status.moves().size()).put("balanced", status.balanced()));
+              return RaftJson.ok(json);
+            });
+  }
+
+  /**
+   * The placement; empty unless the observer is ready and replies within {@link #STATUS_TIMEOUT}.
+   */
+  private static CompletionStage<Optional<PlacementStatus>> placement(
+      Optional<TicketOfficeNode> observer) {
+    return observer
+        .filter(TicketOfficeNode::isReady)
+        .map(
+            node ->
+                node.placement()
+                    .status()
+                    .toCompletableFuture()
+                    .orTimeout(STATUS_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
+                    .handle((status, failure) -> Optional.ofNullable(status)))
+        .orElseGet(() -> CompletableFuture.completedFuture(Optional.empty()));
+  }
+
+  private CompletionStage<ObjectNode> nodeJson(NodeSlot slot, Optional<TicketOfficeNode> observer) {
+    var json =
+        RaftJson.object()
+            .put("id", slot.id())
+            .put("address", slot.address().hostPort())
+            .put("state", slot.phase().name().toLowerCase(Locale.ROOT))
+            .put(
+                "member",
+                observer
+                    .map(node -> memberStatus(node.cluster().state(), slot.address()))
+                    .orElse("unknown"));
+    slot.node().flatMap(TicketOfficeNode::adminUrl).ifPresent(url -> json.put("console", url));
+    return slot.node()
+        .map(node -> putRunningNodeFields(json, slot.id(), node))
+        .orElseGet(() -> CompletableFuture.completedStage(json));
+  }
+
+  private CompletionStage<ObjectNode> putRunningNodeFields(
+      ObjectNode json, String id, TicketOfficeNode node) {
+    return node.countPeers(STATUS_TIMEOUT)
+        .thenApply(
+            peers -> {
+              if (!node.isReady()) {
+                json.put("state", Phase.STARTING.name().toLowerCase(Locale.ROOT));
+              }
+              return json.put("replicas", peers.expected())
+                  .put("leads", peers.leading())
+                  .put("withoutLeader", peers.expected() - peers.serving())
+                  .put("ifKilled", consequenceOfKill(id));
+            });
+  }
+
+  /** The state of a node in the cluster, as the observer sees it. */
+  private static String memberStatus(CurrentClusterState view, Address address) {
+    return StreamSupport.stream(view.getMembers().spliterator(), false)
+        .filter(member -> member.address().equals(address))
+        .findFirst()
+        .map(
+            member ->
+                member.status().toString().toLowerCase(Locale.ROOT)
+                    + (view.getUnreachable().contains(member) ? ", unreachable" : ""))
+        .orElse("none");
+  }
+
+  /** Describes for the user what happens to the shows if this node is killed. */
+  private String consequenceOfKill(String id) {
+    var others = nodes.all().stream().filter(other -> !other.id().equals(id)).toList();
+    var running = others.stream().filter(other -> other.phase() == Phase.UP).count();
+    if (running == others.size()) {
+      return "The other nodes have a quorum of each group, so replicated shows get new leaders at"
+          + " once. Plain shows on "
+          + id
+          + " restart on another node when the cluster has removed "
+          + id
+          + ".";
+    }
+    return running > 0
+        ? "Another node is not running either. A group with two replicas on stopped nodes has no"
+            + " quorum: it sells no seats until one of these nodes starts. No sold seat is lost."
+            + " The split brain resolver may stop further nodes."
+        : "No other node is running. A show is available again when a quorum of its group has"
+            + " started.";
+  }
+
+  private JsonNode outagesJson() {
+    var json = RaftJson.object();
+    var list = json.putArray("outages");
+    outageMeasurements.latest().forEach(measurement -> list.add(measurementJson(measurement)));
+    return json;
+  }
+
+  private static ObjectNode measurementJson(Measurement measurement) {
+    var json =
+        RaftJson.object()
+            .put("node", measurement.node())
+            .put("killed", measurement.killedAt().toString())
+            .put("led", measurement.groupsLed())
+            .put("down", measurement.nodesDown());
+    var sinceKill = measurement.sinceKill();
+    measurement
+        .outages()
+        .forEach(
+            (variant, outage) ->
+                json.putObject(variant.httpName())
+                    .put("seconds", outage.duration(sinceKill).toMillis() / 1000.0)
+                    .put("state", outage.state().name().toLowerCase(Locale.ROOT))
+                    .put("shows", outage.probed())
+                    .put("waiting", outage.waiting().size())
+                    .put("failed", outage.failedWrites()));
+    return json;
+  }
+}

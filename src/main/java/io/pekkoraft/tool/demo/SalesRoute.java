@@ -1,0 +1,56 @@
+package io.pekkoraft.tool.demo;
+
+import io.pekkoraft.internal.admin.http.Problem;
+import io.pekkoraft.internal.admin.http.RaftJson;
+import io.pekkoraft.tool.demo.SalesProjection.Row;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import org.apache.pekko.http.javadsl.model.HttpResponse;
+import org.apache.pekko.http.javadsl.server.Directives;
+import org.apache.pekko.http.javadsl.server.Route;
+
+/** {@code GET /sales} returns the table of a {@link SalesProjection}. */
+final class SalesRoute {
+  private static final int TIMEOUT_SECONDS = 10;
+
+  private SalesRoute() {}
+
+  /**
+   * @param projections those of the nodes that run in this process; the first with a table answers
+   */
+  static Route of(Supplier<Stream<SalesProjection>> projections) {
+    return Directives.path(
+        "sales",
+        () -> Directives.get(() -> Directives.completeWithFuture(firstTable(projections.get()))));
+  }
+
+  private static CompletionStage<HttpResponse> firstTable(Stream<SalesProjection> projections) {
+    var first = new CompletableFuture<List<Row>>();
+    projections.forEach(projection -> projection.table().thenAccept(first::complete));
+    var unavailable =
+        Problem.unavailable(
+            "No running node has read all stored events yet. Check that each group has a quorum,"
+                + " and try again.");
+    return first
+        .thenApply(SalesRoute::response)
+        .completeOnTimeout(unavailable.response(), TIMEOUT_SECONDS, TimeUnit.SECONDS);
+  }
+
+  private static HttpResponse response(List<Row> rows) {
+    var json = RaftJson.object();
+    var shows = json.putArray("shows");
+    for (var row : rows) {
+      shows
+          .addObject()
+          .put("show", row.show())
+          .put("variant", row.variant().httpName())
+          .put("sold", row.sold())
+          .put("cancelled", row.cancelled());
+    }
+    return RaftJson.ok(json);
+  }
+}

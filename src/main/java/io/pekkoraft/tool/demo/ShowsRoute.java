@@ -1,0 +1,195 @@
+package io.pekkoraft.tool.demo;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.pekkoraft.RaftException.OutcomeUnknown;
+import io.pekkoraft.internal.admin.http.Problem;
+import io.pekkoraft.internal.admin.http.ProblemException;
+import io.pekkoraft.internal.admin.http.RaftJson;
+import io.pekkoraft.internal.admin.http.ServerSentEvents;
+import io.pekkoraft.internal.common.util.Causes;
+import io.pekkoraft.internal.common.util.PrintableText;
+import io.pekkoraft.tool.demo.TicketOffice.Buy;
+import io.pekkoraft.tool.demo.TicketOffice.Cancel;
+import io.pekkoraft.tool.demo.TicketOffice.Command;
+import io.pekkoraft.tool.demo.TicketOffice.Free;
+import io.pekkoraft.tool.demo.TicketOffice.Reply;
+import io.pekkoraft.tool.demo.TicketOffice.Show;
+import io.pekkoraft.tool.demo.TicketOffice.Sold;
+import io.pekkoraft.tool.demo.TicketOffice.Taken;
+import io.pekkoraft.tool.demo.TicketOffice.View;
+import java.time.Duration;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Function;
+import org.apache.pekko.NotUsed;
+import org.apache.pekko.actor.typed.ActorRef;
+import org.apache.pekko.http.javadsl.marshalling.sse.EventStreamMarshalling;
+import org.apache.pekko.http.javadsl.model.HttpResponse;
+import org.apache.pekko.http.javadsl.model.StatusCodes;
+import org.apache.pekko.http.javadsl.model.sse.ServerSentEvent;
+import org.apache.pekko.http.javadsl.server.AllDirectives;
+import org.apache.pekko.http.javadsl.server.PathMatchers;
+import org.apache.pekko.http.javadsl.server.Route;
+import org.apache.pekko.japi.Pair;
+import org.apache.pekko.stream.javadsl.Source;
+
+/**
+ * The HTTP routes for the seats of a show. {@code GET /shows/{show}} returns the sold seats, and
+ * {@code GET /shows/{show}/events} sends them as a server-sent event whenever they change. POST and
+ * DELETE on {@code /shows/{show}/seats/{seat}?customer=NAME} sell and cancel a seat.
+ */
+final class ShowsRoute extends AllDirectives {
+  private static final Duration POLL_INTERVAL = Duration.ofMillis(250);
+  private static final Duration POLL_TIMEOUT = Duration.ofSeconds(1);
+  private static final Duration STALL_TIMEOUT = Duration.ofSeconds(20);
+  private static final int MAX_NAME_LENGTH = 64;
+
+  /** Marks a poll whose result equals that of the previous poll. The marker is never sent. */
+  private static final ServerSentEvent UNCHANGED = ServerSentEvent.heartbeat();
+
+  private static final ServerSentEvent NO_REPLY = ServerSentEvent.create("{}", "no-reply");
+
+  private enum NameKind {
+    SHOW,
+    CUSTOMER
+  }
+
+  private final Shows shows;
+  private final Duration askTimeout;
+
+  private ShowsRoute(Shows shows, Duration askTimeout) {
+    this.shows = shows;
+    this.askTimeout = askTimeout;
+  }
+
+  static Route of(Shows shows, Duration askTimeout) {
+    return new ShowsRoute(shows, askTimeout).route();
+  }
+
+  private Route route() {
+    var show = PathMatchers.segment("shows").slash().concat(PathMatchers.segment());
+    var seat = show.slash("seats").slash().concat(PathMatchers.segment());
+    return concat(
+        path(show, name -> get(() -> completeWithFuture(view(name)))),
+        path(show.slash("events"), name -> get(() -> events(name))),
+        path(
+            seat,
+            (name, seatName) ->
+                parameterOptional(
+                    "customer",
+                    customer ->
+                        seatRoute(
+                            name,
+                            seatName,
+                            requireValidName(NameKind.CUSTOMER, customer.orElse(""))))));
+  }
+
+  private Route seatRoute(String show, String seat, String customer) {
+    if (!TicketOffice.isSeat(seat)) {
+      return complete(
+          Problem.of(
+                  StatusCodes.NOT_FOUND, "There is no seat " + seat + ". The seats are A1 to J10.")
+              .response());
+    }
+    return concat(
+        post(() -> completeWithFuture(ask(show, replyTo -> new Buy(seat, customer, replyTo)))),
+        delete(
+            () -> completeWithFuture(ask(show, replyTo -> new Cancel(seat, customer, replyTo)))));
+  }
+
+  private CompletionStage<HttpResponse> ask(
+      String show, Function<ActorRef<Reply>, Command> command) {
+    return shows
+        .ask(requireValidName(NameKind.SHOW, show), command, askTimeout)
+        .handle(ShowsRoute::replyOrThrow)
+        .thenApply(ShowsRoute::response);
+  }
+
+  private CompletionStage<HttpResponse> view(String name) {
+    return shows
+        .ask(requireValidName(NameKind.SHOW, name), View::new, askTimeout)
+        .handle(ShowsRoute::replyOrThrow)
+        .thenApply(show -> RaftJson.ok(showJson(name, show)));
+  }
+
+  private Route events(String name) {
+    var show = requireValidName(NameKind.SHOW, name);
+    var changes =
+        Source.tick(Duration.ZERO, POLL_INTERVAL, show)
+            .mapMaterializedValue(ticking -> NotUsed.getInstance())
+            .mapAsync(1, this::poll)
+            .statefulMap(
+                () -> UNCHANGED,
+                (previous, current) ->
+                    Pair.create(current, current.equals(previous) ? UNCHANGED : current),
+                last -> Optional.empty())
+            .filter(event -> !event.equals(UNCHANGED));
+    return complete(
+        StatusCodes.OK,
+        ServerSentEvents.live(changes, STALL_TIMEOUT),
+        EventStreamMarshalling.toEventStream());
+  }
+
+  private CompletionStage<ServerSentEvent> poll(String show) {
+    return shows
+        .ask(show, View::new, POLL_TIMEOUT)
+        .thenApply(state -> ServerSentEvent.create(showJson(show, state).toString()))
+        .exceptionally(noReply -> NO_REPLY);
+  }
+
+  private static String requireValidName(NameKind kind, String name) {
+    if (name.isBlank() || name.length() > MAX_NAME_LENGTH || !PrintableText.isPrintable(name)) {
+      throw new ProblemException(
+          StatusCodes.BAD_REQUEST,
+          "The name of the "
+              + kind.name().toLowerCase(Locale.ROOT)
+              + " must have 1 to "
+              + MAX_NAME_LENGTH
+              + " printable characters, and not only spaces, but was \""
+              + PrintableText.line(name)
+              + "\".");
+    }
+    return name;
+  }
+
+  private static <T> T replyOrThrow(T reply, Throwable failure) {
+    if (failure == null) {
+      return reply;
+    }
+    var cause = Causes.unwrapped(failure);
+    if (cause instanceof TimeoutException || cause instanceof OutcomeUnknown) {
+      throw new ProblemException(
+          StatusCodes.GATEWAY_TIMEOUT,
+          "The show did not reply. If the request was to sell or cancel a seat, it may have taken"
+              + " effect. You can safely repeat the request.");
+    }
+    throw failure instanceof RuntimeException unchecked
+        ? unchecked
+        : new CompletionException(failure);
+  }
+
+  private static HttpResponse response(Reply reply) {
+    if (reply instanceof Sold sold) {
+      return RaftJson.ok(seatJson(sold.seat(), sold.customer()));
+    }
+    if (reply instanceof Taken taken) {
+      return RaftJson.ok(seatJson(taken.seat(), taken.customer())).withStatus(StatusCodes.CONFLICT);
+    }
+    return RaftJson.ok(RaftJson.object().put("seat", ((Free) reply).seat()));
+  }
+
+  private static ObjectNode seatJson(String seat, String customer) {
+    return RaftJson.object().put("seat", seat).put("customer", customer);
+  }
+
+  private static ObjectNode showJson(String name, Show show) {
+    var json = RaftJson.object().put("show", name);
+    var taken = json.putObject("taken");
+    new TreeMap<>(show.taken()).forEach(taken::put);
+    return json;
+  }
+}

@@ -1,0 +1,114 @@
+package io.pekkoraft.tool.demo;
+
+import io.pekkoraft.CborSerializable;
+import io.pekkoraft.sharding.Entity;
+import io.pekkoraft.sharding.EntityTypeKey;
+import io.pekkoraft.sharding.RaftEntity;
+import io.pekkoraft.tool.demo.SeatRules.Decision;
+import java.util.Map;
+import java.util.regex.Pattern;
+import org.apache.pekko.actor.typed.ActorRef;
+import org.apache.pekko.persistence.typed.javadsl.CommandHandlerWithReply;
+import org.apache.pekko.persistence.typed.javadsl.EventHandler;
+import org.apache.pekko.persistence.typed.javadsl.ReplyEffect;
+
+/**
+ * The replicated entity that sells the seats of one show, A1 to J10. A sold seat can be sold again
+ * only after its sale was cancelled. Commands are idempotent.
+ */
+public final class TicketOffice
+    extends RaftEntity<TicketOffice.Command, TicketOffice.Event, TicketOffice.Show> {
+  public static final EntityTypeKey<Command> KEY = EntityTypeKey.create(Command.class, "Show");
+
+  private static final Pattern SEAT = Pattern.compile("[A-J]([1-9]|10)");
+
+  /** A command to a show. */
+  public sealed interface Command extends CborSerializable {}
+
+  /** Sells a seat, unless another customer has it. */
+  public record Buy(String seat, String customer, ActorRef<Reply> replyTo) implements Command {}
+
+  /** Frees a seat, if it was sold to {@code customer}. */
+  public record Cancel(String seat, String customer, ActorRef<Reply> replyTo) implements Command {}
+
+  /** Reads the state of the show. */
+  public record View(ActorRef<Show> replyTo) implements Command {}
+
+  /** The reply to {@link Buy} or {@link Cancel}. */
+  public sealed interface Reply extends CborSerializable {}
+
+  /** The customer has the seat. */
+  public record Sold(String seat, String customer) implements Reply {}
+
+  /** The seat is free. */
+  public record Free(String seat) implements Reply {}
+
+  /**
+   * The seat belongs to {@code customer}, who is not the customer in the command. Nothing was
+   * changed.
+   */
+  public record Taken(String seat, String customer) implements Reply {}
+
+  /** An event of a show. */
+  public sealed interface Event extends CborSerializable {}
+
+  /** A seat was sold. */
+  public record SeatSold(String seat, String customer) implements Event {}
+
+  /** The sale of a seat was cancelled, so the seat is free again. */
+  public record SeatCancelled(String seat) implements Event {}
+
+  /**
+   * The state of a show.
+   *
+   * @param taken the customer of each sold seat
+   */
+  public record Show(Map<String, String> taken) implements CborSerializable {
+    public Show {
+      taken = Map.copyOf(taken);
+    }
+  }
+
+  /**
+   * The entity definition to pass to {@code RaftSharding.init}. The entity id is the name of the
+   * show.
+   */
+  public static Entity<Command> entity() {
+    return Entity.of(KEY, context -> new TicketOffice());
+  }
+
+  /** Whether {@code seat} is one of A1 to J10. */
+  static boolean isSeat(String seat) {
+    return SEAT.matcher(seat).matches();
+  }
+
+  @Override
+  public Show emptyState() {
+    return SeatRules.EMPTY;
+  }
+
+  @Override
+  public CommandHandlerWithReply<Command, Event, Show> commandHandler() {
+    return newCommandHandlerWithReplyBuilder()
+        .forAnyState()
+        .onCommand(Buy.class, (show, buy) -> effect(SeatRules.buy(show, buy), buy.replyTo()))
+        .onCommand(
+            Cancel.class,
+            (show, cancel) -> effect(SeatRules.cancel(show, cancel), cancel.replyTo()))
+        .onCommand(View.class, (show, view) -> Effect().reply(view.replyTo(), show))
+        .build();
+  }
+
+  private ReplyEffect<Event, Show> effect(Decision decision, ActorRef<Reply> replyTo) {
+    return Effect().persist(decision.events()).thenReply(replyTo, show -> decision.reply());
+  }
+
+  @Override
+  public EventHandler<Show, Event> eventHandler() {
+    return newEventHandlerBuilder()
+        .forAnyState()
+        .onEvent(SeatSold.class, SeatRules::onSold)
+        .onEvent(SeatCancelled.class, SeatRules::onCancelled)
+        .build();
+  }
+}

@@ -1,0 +1,55 @@
+package io.pekkoraft.tool.demo;
+
+import com.typesafe.config.Config;
+import com.typesafe.config.ConfigFactory;
+import io.pekkoraft.tool.demo.NodeArguments.HostPort;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Function;
+import org.apache.pekko.actor.Address;
+
+/** Builds the Pekko configuration of a node of the ticket office demo. */
+final class TicketOfficeConfig {
+  private static final String REPLICAS = "pekko-raft.event-store.replicas";
+
+  private TicketOfficeConfig() {}
+
+  /**
+   * @param toAddress returns the address of the actor system that listens on a host and port
+   */
+  static Config of(NodeArguments arguments, Function<HostPort, Address> toAddress) {
+    var seeds = arguments.cluster().values().stream().map(toAddress).toList();
+    var cluster = cluster(seeds, arguments.id().value());
+    // A node has at most one replica of a group.
+    var replicas = Math.min(seeds.size(), ConfigFactory.load().getInt(REPLICAS));
+    return (arguments.plain() ? cluster.withFallback(plainShows()) : cluster)
+        .withFallback(ConfigFactory.parseMap(Map.of(REPLICAS, replicas)))
+        .withFallback(ConfigFactory.parseResources("ticket-office-node.conf"));
+  }
+
+  /**
+   * The settings with which a node joins the Pekko Cluster.
+   *
+   * @param seeds the addresses of all nodes, so that a restarted node can join through any node
+   *     that is running
+   */
+  static Config cluster(List<Address> seeds, String nodeName) {
+    return ConfigFactory.parseMap(
+        Map.of(
+            "pekko.cluster.seed-nodes",
+            seeds.stream().map(Address::toString).toList(),
+            "pekko-raft.event-store.node-name",
+            nodeName));
+  }
+
+  /**
+   * The settings of {@link PlainTicketOffice}: Pekko's split brain resolver, because Cluster
+   * Sharding restarts the entities of a failed node only after the node was downed.
+   */
+  static Config plainShows() {
+    return ConfigFactory.parseMap(
+        Map.of(
+            "pekko.cluster.downing-provider-class",
+            "org.apache.pekko.cluster.sbr.SplitBrainResolverProvider"));
+  }
+}

@@ -1,0 +1,492 @@
+package io.pekkoraft.tool.demo;
+
+import com.typesafe.config.Config;
+import com.typesafe.config.ConfigFactory;
+import io.pekkoraft.internal.admin.http.ProblemException;
+import io.pekkoraft.sharding.PlacementStatus;
+import io.pekkoraft.sharding.PlacementStatus.State;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.net.BindException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentNavigableMap;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.apache.pekko.Done;
+import org.apache.pekko.actor.Address;
+import org.apache.pekko.http.javadsl.model.StatusCodes;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Starts, kills, adds and removes the nodes of the ticket office demo, which all run in this
+ * process. The demo has three to six nodes.
+ */
+final class TicketOfficeNodes {
+  private static final Logger LOG = LoggerFactory.getLogger(TicketOfficeNodes.class);
+  private static final int MIN_NODES = 3;
+  private static final long DRAIN_POLL_MILLIS = 500;
+  private static final List<String> IDS = List.of("n1", "n2", "n3", "n4", "n5", "n6");
+
+  private final Config config;
+  private final Executor blockingExecutor;
+  private final Path data;
+  private final ConcurrentNavigableMap<String, NodeSlot> slots = new ConcurrentSkipListMap<>();
+
+  /** The ports of all nodes, including those that are down. */
+  private final Set<Integer> reservedPorts = new HashSet<>();
+
+  /**
+   * The nodes that are being removed. A node stays in this set while it is down, because the
+   * placement driver continues to drain it.
+   */
+  private final Set<String> draining = ConcurrentHashMap.newKeySet();
+
+  /**
+   * @param config the configuration that all nodes share. Each node has a subdirectory of {@code
+   *     pekko-raft.data-dir}; a node whose subdirectory exists from an earlier run is part of the
+   *     demo again
+   * @param blockingExecutor the executor that starts nodes
+   */
+  TicketOfficeNodes(Config config, Executor blockingExecutor) {
+    this.config = sharedConfig(config);
+    this.blockingExecutor = blockingExecutor;
+    this.data = Path.of(config.getString("pekko-raft.data-dir"));
+    IDS.stream().filter(id -> Files.isDirectory(data.resolve(id))).forEach(this::addSlot);
+    while (slots.size() < MIN_NODES) {
+      addSlot(unusedId().orElseThrow());
+    }
+  }
+
+  private static Config sharedConfig(Config config) {
+    return ConfigFactory.defaultOverrides()
+        .withFallback(TicketOfficeConfig.plainShows())
+        .withFallback(ConfigFactory.parseResources("ticket-office-demo.conf"))
+        .withFallback(config);
+  }
+
+  private Optional<String> unusedId() {
+    return IDS.stream()
+        .filter(id -> !slots.containsKey(id) && !Files.exists(data.resolve(id)))
+        .findFirst();
+  }
+
+  private NodeSlot addSlot(String id) {
+    var address =
+        new Address("pekko", TicketOfficeNode.SYSTEM_NAME, TicketOfficeNode.HOST, freePort());
+    // The admin server of node nX listens on the demo's HTTP port plus X, so its URL stays the
+    // same when the node restarts.
+    var demoPort = config.getInt("pekko-raft.demo.port");
+    var adminPort = demoPort == 0 ? 0 : demoPort + 1 + IDS.indexOf(id);
+    var slot = new NodeSlot(id, address, adminPort, data.resolve(id));
+    slots.put(id, slot);
+    return slot;
+  }
+
+  /**
+   * Finds a free Artery port for a node, such that the port of the library's TCP transport (this
+   * port plus {@code port-offset}) is free too.
+   */
+  private int freePort() {
+    var offset = config.getInt("pekko-raft.node.tcp.port-offset");
+    try (var artery = new ServerSocket(0, 1, InetAddress.getByName(TicketOfficeNode.HOST))) {
+      var port = artery.getLocalPort();
+      return isFree(port + offset) && reservedPorts.add(port) && reservedPorts.add(port + offset)
+          ? port
+          : freePort(); // The port is still bound, so the retry gets a different one.
+    } catch (IOException e) {
+      throw new UncheckedIOException(
+          "Can't find a free port on " + TicketOfficeNode.HOST + ": " + e, e);
+    }
+  }
+
+  private static boolean isFree(int port) throws IOException {
+    try (var socket = new ServerSocket(port, 1, InetAddress.getByName(TicketOfficeNode.HOST))) {
+      return socket.isBound();
+    } catch (BindException | IllegalArgumentException taken) {
+      return false;
+    }
+  }
+
+  private Config configOf(NodeSlot slot) {
+    Map<String, Object> nodeSettings = new LinkedHashMap<>();
+    nodeSettings.put("pekko.remote.artery.canonical.hostname", TicketOfficeNode.HOST);
+    nodeSettings.put("pekko.remote.artery.canonical.port", slot.address().port().get());
+    nodeSettings.put("pekko-raft.data-dir", slot.data().toString());
+    // The nodes open no port for health checks, because the demo's HTTP server uses that port.
+    nodeSettings.put("pekko-raft.http.probes-port", 0);
+    return ConfigFactory.parseMap(nodeSettings, "the node")
+        .withFallback(TicketOfficeConfig.cluster(addresses().toList(), slot.id()))
+        .withFallback(config)
+        .resolve();
+  }
+
+  /** The ids of all nodes, including those that are down, in ascending order. */
+  List<String> ids() {
+    return List.copyOf(slots.keySet());
+  }
+
+  /** All nodes, including those that are down, in the order of their ids. */
+  List<NodeSlot> all() {
+    return List.copyOf(slots.values());
+  }
+
+  /**
+   * @throws ProblemException 404 when there is no such node
+   */
+  NodeSlot slot(String id) {
+    return Optional.ofNullable(slots.get(id))
+        .orElseThrow(
+            () ->
+                new ProblemException(
+                    StatusCodes.NOT_FOUND,
+                    "There is no node " + id + ". The nodes are " + ids() + "."));
+  }
+
+  Stream<TicketOfficeNode> running() {
+    return slots.values().stream().flatMap(slot -> slot.node().stream());
+  }
+
+  /**
+   * Starts an additional node, which takes its share of the replicas.
+   *
+   * @return completes with the node when it is running
+   * @throws ProblemException 409 when the demo can have no more nodes
+   */
+  CompletionStage<NodeSlot> add() {
+    var slot = newSlot();
+    return start(slot.id()).thenApply(started -> slot);
+  }
+
+  private synchronized NodeSlot newSlot() {
+    return addSlot(
+        unusedId()
+            .orElseThrow(
+                () ->
+                    conflict(
+                        "This demo can have at most "
+                            + IDS.size()
+                            + " nodes. Remove one, and try again when it has left.")));
+  }
+
+  /**
+   * Moves the replicas of a node to the other nodes. Then the node leaves the cluster, and its data
+   * is deleted. If the node goes down before it has left, the removal continues when it restarts.
+   *
+   * @throws ProblemException 409 when the node is not running, or fewer than three nodes would keep
+   *     running
+   */
+  synchronized void remove(String id) {
+    var node = requireRunning(id);
+    var remainingNodes =
+        slots.values().stream()
+            .filter(slot -> slot.node().isPresent() && !slot.id().equals(id))
+            .filter(slot -> !draining.contains(slot.id()))
+            .count();
+    if (remainingNodes < MIN_NODES) {
+      throw conflict(
+          "Without "
+              + id
+              + ", only "
+              + remainingNodes
+              + " nodes would keep running, but at least "
+              + MIN_NODES
+              + " must. Start or add a node.");
+    }
+    draining.add(id);
+    drain(id, node);
+  }
+
+  /**
+   * Repeats the drain request until all replicas have moved. One request is not enough, because a
+   * new node may not be in the placement table yet.
+   */
+  private void drain(String id, TicketOfficeNode node) {
+    var placement = node.placement();
+    placement
+        .drain(id)
+        .thenCompose(accepted -> placement.status())
+        .whenComplete(
+            (status, failure) -> {
+              if (failure == null && isDrained(status, id)) {
+                leave(id);
+              } else if (running().anyMatch(node::equals)) {
+                CompletableFuture.delayedExecutor(
+                        DRAIN_POLL_MILLIS, TimeUnit.MILLISECONDS, blockingExecutor)
+                    .execute(() -> drain(id, node));
+              }
+            });
+  }
+
+  /**
+   * Whether all stores with this node's name are drained. There can be several, because the
+   * placement table may still list the store of a removed node with the same name.
+   */
+  private static boolean isDrained(PlacementStatus status, String id) {
+    var states =
+        status.dataDirs().stream()
+            .filter(store -> store.node().equals(id))
+            .map(PlacementStatus.DataDir::state)
+            .collect(Collectors.toSet());
+    return states.equals(Set.of(State.DRAINED));
+  }
+
+  private void leave(String id) {
+    var slot = slot(id);
+    slot.takeNode()
+        .ifPresent(
+            node -> {
+              slots.remove(id);
+              draining.remove(id);
+              node.leave().thenRunAsync(() -> delete(slot.data()), blockingExecutor);
+            });
+  }
+
+  private static void delete(Path directory) {
+    try (var files = Files.walk(directory)) {
+      for (var file : files.sorted(Comparator.reverseOrder()).toList()) {
+        Files.delete(file);
+      }
+    } catch (IOException e) {
+      LOG.warn(
+          "Can't delete {}, the data directory of a removed node. Delete it by hand; otherwise the"
+              + " node is started again at the next start of the demo.",
+          directory,
+          e);
+    }
+  }
+
+  /**
+   * Starts a node as soon as its previous actor system has terminated.
+   *
+   * @return completes when the node is running
+   * @throws ProblemException 409 when the node is starting or running already
+   */
+  CompletionStage<Done> start(String id) {
+    return startIfDown(slot(id))
+        .orElseThrow(() -> conflict(id + " is starting or running already."));
+  }
+
+  private Optional<CompletionStage<Done>> startIfDown(NodeSlot slot) {
+    return slot.tryMarkStarting()
+        ? Optional.of(
+            slot.systemTerminated().thenApplyAsync(terminated -> startNow(slot), blockingExecutor))
+        : Optional.empty();
+  }
+
+  private void restartDowned(NodeSlot slot) {
+    startIfDown(slot)
+        .ifPresent(
+            restart ->
+                restart.whenComplete(
+                    (done, failure) -> {
+                      if (failure != null) {
+                        LOG.error(
+                            "The cluster removed node {}, and the node's automatic restart failed."
+                                + " Start the node from the ticket office's web page.",
+                            slot.id(),
+                            failure);
+                      }
+                    }));
+  }
+
+  private Done startNow(NodeSlot slot) {
+    try {
+      var node = new TicketOfficeNode(configOf(slot), slot.adminPort());
+      slot.markUp(node, () -> restartDowned(slot));
+      if (draining.contains(slot.id())) {
+        drain(slot.id(), node);
+      }
+      return Done.done();
+    } catch (RuntimeException e) {
+      slot.markStartFailed();
+      throw e;
+    }
+  }
+
+  private Stream<Address> addresses() {
+    return slots.values().stream().map(NodeSlot::address);
+  }
+
+  /**
+   * Kills a node.
+   *
+   * @throws ProblemException 409 when the node is not running
+   */
+  void kill(String id) {
+    var slot = slot(id);
+    slot.takeNode()
+        .orElseThrow(() -> notRunning(id))
+        .kill(addresses().filter(other -> !other.equals(slot.address())));
+  }
+
+  /**
+   * Returns the running node with this id.
+   *
+   * @throws ProblemException 409 when the node is not running
+   */
+  TicketOfficeNode requireRunning(String id) {
+    return slot(id).node().orElseThrow(() -> notRunning(id));
+  }
+
+  private static ProblemException notRunning(String id) {
+    return conflict(id + " is not running.");
+  }
+
+  private static ProblemException conflict(String detail) {
+    return new ProblemException(StatusCodes.CONFLICT, detail);
+  }
+
+  /** Terminates all nodes at the same time. Completes when all have terminated. */
+  CompletionStage<Done> terminate() {
+    running().forEach(TicketOfficeNode::terminate);
+    return CompletableFuture.allOf(
+            slots.values().stream()
+                .map(slot -> slot.systemTerminated().toCompletableFuture())
+                .toArray(CompletableFuture<?>[]::new))
+        .thenApply(all -> Done.done());
+  }
+
+  /** The nodes that are ready to accept commands, or all running nodes if none is ready yet. */
+  List<TicketOfficeNode> available() {
+    var ready = running().filter(TicketOfficeNode::isReady).toList();
+    return ready.isEmpty() ? running().toList() : ready;
+  }
+
+  /** The node through which commands are sent to a show; empty when all nodes are down. */
+  Optional<TicketOfficeNode> nodeFor(String show) {
+    var available = available();
+    return available.isEmpty()
+        ? Optional.empty()
+        : Optional.of(available.get(Math.floorMod(show.hashCode(), available.size())));
+  }
+
+  /** The address, data directory and state of a node of the ticket office, across restarts. */
+  static final class NodeSlot {
+    private final String id;
+    private final Address address;
+    private final int adminPort;
+    private final Path data;
+    private boolean starting;
+    private Optional<TicketOfficeNode> node = Optional.empty();
+    private CompletionStage<Done> systemTerminated = CompletableFuture.completedStage(Done.done());
+
+    /** The visible state of a node. */
+    enum Phase {
+      UP,
+      STARTING,
+      DOWN
+    }
+
+    /**
+     * @param adminPort the port of the node's console; 0 for any free port
+     */
+    NodeSlot(String id, Address address, int adminPort, Path data) {
+      this.id = id;
+      this.address = address;
+      this.adminPort = adminPort;
+      this.data = data;
+    }
+
+    String id() {
+      return id;
+    }
+
+    Address address() {
+      return address;
+    }
+
+    int adminPort() {
+      return adminPort;
+    }
+
+    Path data() {
+      return data;
+    }
+
+    synchronized Phase phase() {
+      if (node.isPresent()) {
+        return Phase.UP;
+      }
+      return starting ? Phase.STARTING : Phase.DOWN;
+    }
+
+    /** The running node; empty when it is down. */
+    synchronized Optional<TicketOfficeNode> node() {
+      return node;
+    }
+
+    /** Completes when the node's most recent actor system has terminated. */
+    synchronized CompletionStage<Done> systemTerminated() {
+      return systemTerminated;
+    }
+
+    /**
+     * Marks the node as starting.
+     *
+     * @return false when the node is starting or running already
+     */
+    synchronized boolean tryMarkStarting() {
+      var isDown = phase() == Phase.DOWN;
+      starting |= isDown;
+      return isDown;
+    }
+
+    synchronized void markStartFailed() {
+      starting = false;
+    }
+
+    /**
+     * @param onDowned runs when the node has terminated because the cluster has downed it
+     */
+    synchronized void markUp(TicketOfficeNode startedNode, Runnable onDowned) {
+      starting = false;
+      node = Optional.of(startedNode);
+      systemTerminated = startedNode.terminated();
+      systemTerminated.thenRun(
+          () -> {
+            if (markDown(startedNode) && !startedNode.isStopped()) {
+              onDowned.run();
+            }
+          });
+    }
+
+    /**
+     * Marks the node as down and returns it, so that the caller can stop it; empty if the node was
+     * not running.
+     */
+    synchronized Optional<TicketOfficeNode> takeNode() {
+      var takenNode = node;
+      takenNode.ifPresent(this::markDown);
+      return takenNode;
+    }
+
+    /**
+     * Marks the node as down. Does nothing and returns false if this slot no longer holds {@code
+     * stoppedNode}.
+     */
+    private synchronized boolean markDown(TicketOfficeNode stoppedNode) {
+      if (node.filter(stoppedNode::equals).isEmpty()) {
+        return false;
+      }
+      node = Optional.empty();
+      return true;
+    }
+  }
+}

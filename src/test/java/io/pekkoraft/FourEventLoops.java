@@ -1,0 +1,39 @@
+package io.pekkoraft;
+
+import com.typesafe.config.ConfigFactory;
+import java.lang.annotation.ElementType;
+import java.lang.annotation.Retention;
+import java.lang.annotation.RetentionPolicy;
+import java.lang.annotation.Target;
+import org.junit.jupiter.api.extension.AfterAllCallback;
+import org.junit.jupiter.api.extension.BeforeAllCallback;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.api.extension.ExtensionContext;
+
+/**
+ * Gives the nodes of a test class four event loops, as they have on eight cores. On the two cores
+ * of CI they would have one, which hides races between groups. Half of the node tests have this
+ * annotation.
+ */
+@ExtendWith(FourEventLoops.SystemProperty.class)
+@Retention(RetentionPolicy.RUNTIME)
+@Target(ElementType.TYPE)
+public @interface FourEventLoops {
+  /** The system property. Fixtures pass it on to the processes that they start. */
+  String SETTING = "pekko-raft.node.tcp.threads";
+
+  /** Sets the property while the class runs. */
+  final class SystemProperty implements BeforeAllCallback, AfterAllCallback {
+    @Override
+    public void beforeAll(ExtensionContext context) {
+      System.setProperty(SETTING, "4");
+      ConfigFactory.invalidateCaches();
+    }
+
+    @Override
+    public void afterAll(ExtensionContext context) {
+      System.clearProperty(SETTING);
+      ConfigFactory.invalidateCaches();
+    }
+  }
+}

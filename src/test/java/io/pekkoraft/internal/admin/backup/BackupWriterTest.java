@@ -1,0 +1,69 @@
+package io.pekkoraft.internal.admin.backup;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.pekkoraft.Bytes;
+import io.pekkoraft.backup.BackupInfo;
+import io.pekkoraft.backup.javadsl.Backups;
+import io.pekkoraft.internal.admin.backup.Frame.Kind;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class BackupWriterTest {
+  private static final int MIB = 1 << 20;
+
+  @TempDir Path directory;
+
+  private static byte[] stream(int dataBytes) {
+    var group = new BackupManifest.PlainGroup("g", 1, 1, dataBytes, List.of("p1"), true);
+    var manifest = new BackupManifest(1, "id", "2026-01-01T00:00:00Z", 0, 0, false, List.of(group));
+    var out = new ByteArrayOutputStream();
+    Stream.of(
+            Frame.of(Kind.WAITING),
+            new Frame(Kind.MANIFEST, Bytes.wrap(BackupJson.write(manifest))),
+            new Frame(Kind.DATA, Bytes.wrap(new byte[dataBytes])),
+            Frame.of(Kind.END_OF_FILE))
+        .forEach(frame -> out.writeBytes(frame.encode().array()));
+    return out.toByteArray();
+  }
+
+  private BackupInfo write(byte[] stream) {
+    return new BackupWriter(directory.resolve("backup"), MIB, progress -> {}, () -> false)
+        .write(() -> new ByteArrayInputStream(stream));
+  }
+
+  @Test
+  @DisplayName(
+      "a stream that ends early or has a wrong byte fails the backup, which leaves no files")
+  void brokenStream() {
+    var whole = stream(20);
+    for (var at = 0; at < whole.length; at++) {
+      var damaged = whole.clone();
+      damaged[at] ^= 1;
+      for (var broken : List.of(Arrays.copyOf(whole, at), damaged)) {
+        assertThatThrownBy(() -> write(broken)).hasMessageContaining("broke off");
+        assertThat(directory).isEmptyDirectory();
+      }
+    }
+    assertThat(write(whole)).isEqualTo(Backups.verify(directory.resolve("backup")));
+  }
+
+  @Test
+  @DisplayName("a backup is not faster than its rate")
+  void rate() {
+    var stream = stream(MIB / 2);
+    var start = System.nanoTime();
+    write(stream);
+
+    assertThat(Duration.ofNanos(System.nanoTime() - start)).isGreaterThan(Duration.ofMillis(400));
+  }
+}

@@ -1,0 +1,101 @@
+package io.pekkoraft.internal.admin.status;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.pekkoraft.Configuration;
+import io.pekkoraft.LogIndex;
+import io.pekkoraft.PeerId;
+import io.pekkoraft.RaftStatus;
+import io.pekkoraft.RaftStatus.Role;
+import io.pekkoraft.VersionedConfiguration;
+import io.pekkoraft.internal.admin.status.ClusterStatus.Group;
+import io.pekkoraft.internal.admin.status.ClusterStatus.GroupState;
+import java.time.Instant;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.Set;
+import java.util.stream.Collectors;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Test;
+
+class GroupRulesTest {
+  private static final Set<PeerId> VOTERS = PeerId.setOf("p1", "p2", "p3");
+  private static final RaftStatus LEADER = follower("p1").withRole(Role.LEADER);
+
+  private static VersionedConfiguration voters(Set<PeerId> voters) {
+    return VersionedConfiguration.initial(Configuration.of(voters));
+  }
+
+  private static RaftStatus follower(String id) {
+    return RaftStatus.recovering(PeerId.of(id), "g")
+        .withRole(Role.FOLLOWER)
+        .withLeader(Optional.of(PeerId.of("p1")))
+        .withConfiguration(voters(VOTERS));
+  }
+
+  private static Group group(RaftStatus... answers) {
+    var byPeer = Arrays.stream(answers).collect(Collectors.toMap(RaftStatus::id, it -> it));
+    return GroupRules.group("g", VOTERS, byPeer, OptionalInt.of(3), PeerId::value);
+  }
+
+  private static int toleratedFailures(Group group) {
+    return new ClusterStatus(
+            Instant.EPOCH,
+            "p1",
+            List.of(),
+            List.of(group),
+            List.of(),
+            false,
+            List.of(),
+            Optional.empty())
+        .toleratedFailures();
+  }
+
+  @Test
+  @DisplayName("three healthy replicas tolerate one failure, and two tolerate none")
+  void missingReplica() {
+    var complete = group(LEADER, follower("p2"), follower("p3"));
+    var incomplete = group(LEADER, follower("p2"));
+
+    assertThat(complete.state()).isEqualTo(GroupState.HEALTHY);
+    assertThat(toleratedFailures(complete)).isOne();
+    assertThat(incomplete.state()).isEqualTo(GroupState.UNDER_REPLICATED);
+    assertThat(toleratedFailures(incomplete)).isZero();
+  }
+
+  @Test
+  @DisplayName("a replica that answers, but lacks data, does not count")
+  void replicaWithoutData() {
+    var third = follower("p3");
+    for (var unhealthy :
+        List.of(
+            third.withRole(Role.RECOVERING),
+            third.withDataLoss(Optional.of("journal")),
+            third.withIncarnationMismatch(true),
+            third.withDiskStalled(true),
+            third.withLeader(Optional.empty()),
+            third.withCatchUpTarget(LogIndex.of(9)))) {
+      assertThat(group(LEADER, follower("p2"), unhealthy).state())
+          .as("%s", unhealthy)
+          .isEqualTo(GroupState.UNDER_REPLICATED);
+    }
+  }
+
+  @Test
+  @DisplayName("a group is unavailable without a leader, and with a quiescent leader that is alone")
+  void unavailable() {
+    assertThat(List.of(group(), group(follower("p2"), follower("p3")), group(LEADER)))
+        .allMatch(group -> group.state() == GroupState.UNAVAILABLE)
+        .allMatch(group -> group.replicas().size() == 3);
+  }
+
+  @Test
+  @DisplayName("a group that was recovered from one replica is under-replicated")
+  void recoveredGroup() {
+    var alone = group(LEADER.withConfiguration(voters(PeerId.setOf("p1"))));
+
+    assertThat(alone.state()).isEqualTo(GroupState.UNDER_REPLICATED);
+  }
+}

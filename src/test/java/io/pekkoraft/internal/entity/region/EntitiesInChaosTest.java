@@ -1,0 +1,48 @@
+package io.pekkoraft.internal.entity.region;
+
+import io.pekkoraft.Seeds;
+import io.pekkoraft.WithoutLogging;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+
+@Tag("simulated")
+@ExtendWith(WithoutLogging.class)
+class EntitiesInChaosTest {
+  private static final int SEEDS = Seeds.count(8);
+  private static final long FIRST_SEED = Long.getLong("sim.entities.first-seed", 1);
+
+  private static LongStream seeds() {
+    var singleSeed = Long.getLong("sim.seed");
+    return singleSeed == null
+        ? LongStream.range(FIRST_SEED, FIRST_SEED + SEEDS)
+        : LongStream.of(singleSeed);
+  }
+
+  @Test
+  @DisplayName(
+      "under random faults, entities are linearizable, handle each sender's commands in order, and"
+          + " recover")
+  void underFaults() {
+    var seconds = 0.0;
+    for (var seed : seeds().toArray()) {
+      seconds += EntityStories.chaos(seed).virtualSeconds();
+      if (seed % 100 == 0) {
+        System.out.printf("Seed %d: %.2f virtual hours so far%n", seed, seconds / 3600);
+      }
+    }
+    System.out.printf(
+        "Entity chaos: %d seeds with 10 s of faults each, %.2f virtual hours in all%n",
+        seeds().count(), seconds / 3600);
+  }
+
+  @Test
+  @DisplayName(
+      "during leadership transfers, each command gets a reply, and each sender's commands are"
+          + " handled in order")
+  void duringTransfers() {
+    seeds().forEach(EntityStories::transfer);
+  }
+}

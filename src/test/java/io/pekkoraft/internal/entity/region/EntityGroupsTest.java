@@ -1,0 +1,155 @@
+package io.pekkoraft.internal.entity.region;
+
+import static io.pekkoraft.Futures.await;
+import static io.pekkoraft.Futures.awaitUntil;
+import static io.pekkoraft.Futures.awaitValue;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.typesafe.config.ConfigFactory;
+import io.pekkoraft.PeerId;
+import io.pekkoraft.RaftStatus;
+import io.pekkoraft.health.Health;
+import io.pekkoraft.internal.common.util.Slices;
+import io.pekkoraft.internal.group.LocalPeerStatus;
+import io.pekkoraft.javadsl.RaftGroup;
+import io.pekkoraft.sharding.Entity;
+import io.pekkoraft.sharding.EntityTypeKey;
+import io.pekkoraft.sharding.GroupCountMismatchException;
+import io.pekkoraft.sharding.javadsl.RaftSharding;
+import io.pekkoraft.tool.demo.KeyValue;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Map;
+import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
+import org.apache.pekko.actor.testkit.typed.javadsl.LoggingTestKit;
+import org.apache.pekko.persistence.Persistence;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Tests the start of the entity groups in one actor system. */
+class EntityGroupsTest {
+  private static final Duration TIMEOUT = Duration.ofSeconds(60);
+
+  @TempDir private Path directory;
+  private ActorTestKit kit;
+
+  private RaftSharding start(String settings) {
+    kit =
+        ActorTestKit.create(
+            ConfigFactory.parseMap(Map.of("pekko-raft.data-dir", directory.toString()))
+                .withFallback(ConfigFactory.parseString(settings))
+                .withFallback(ConfigFactory.defaultReferenceUnresolved())
+                .resolve());
+    return RaftSharding.get(kit.system());
+  }
+
+  @AfterEach
+  void stop() {
+    kit.shutdownTestKit();
+  }
+
+  private static Entity<Account.Command> accounts(String type) {
+    return Entity.of(EntityTypeKey.create(Account.Command.class, type), context -> new Account());
+  }
+
+  @Test
+  @DisplayName("ten types share 16 groups, keep their entities apart, and are quiescent at rest")
+  void typesShareQuiescentGroups() throws Exception {
+    var sharding = start("pekko-raft.election-timeout { min = 1s, max = 2s }");
+    await(EntityGroups.get(kit.system()).ready()); // The groups start without any type.
+
+    for (var i = 0; i < 10; i++) {
+      var type = accounts("Type" + i);
+      await(sharding.init(type));
+      var account = sharding.entityRefFor(type.typeKey(), "a");
+      assertThat(
+              await(
+                  account.<Account.Balance>askWithStatus(
+                      replyTo -> new Account.Deposit(1, replyTo), TIMEOUT)))
+          .isEqualTo(new Account.Balance(1, 1));
+    }
+
+    assertThat(await(LocalPeerStatus.ask(kit.system(), TIMEOUT)))
+        .as("three peers of 16 entity groups and of the placement group")
+        .hasSize(3 * 17);
+    awaitUntil(
+        () ->
+            await(LocalPeerStatus.ask(kit.system(), TIMEOUT)).stream()
+                .allMatch(peer -> peer.status().filter(RaftStatus::quiescent).isPresent()));
+  }
+
+  @Test
+  @DisplayName("each group has one of Pekko's ranges of slices")
+  void groupsAreSliceRanges() {
+    start("");
+    var pekko = Persistence.get(kit.system());
+
+    for (var i = 0; i < 5000; i++) {
+      var id = "Cart|" + i * 7919;
+      var range = pekko.getSliceRanges(16).get(Slices.groupOf(id, 16));
+      assertThat(Slices.sliceOf(id))
+          .isEqualTo(pekko.sliceForPersistenceId(id))
+          .isBetween(range.first(), range.second());
+    }
+  }
+
+  @Test
+  @DisplayName("a told command that fails is logged and becomes a dead letter")
+  void toldCommandFails() throws Exception {
+    var sharding = start("pekko-raft.event-store { groups = 1, replicas = 1 }");
+    await(sharding.init(accounts("Account")));
+    var deadLetters = kit.createDeadLetterProbe();
+    var command = new Account.Throw(kit.system().ignoreRef());
+
+    LoggingTestKit.warn("entity Account|a with tell has failed")
+        .expect(
+            kit.system(),
+            () -> {
+              sharding.entityRefFor(Account.KEY, "a").tell(command);
+              return null;
+            });
+
+    awaitValue(() -> deadLetters.receiveMessage().message(), command::equals);
+  }
+
+  @Test
+  @DisplayName("a restart with another number of groups is refused, and names the stored number")
+  void keepsNumberOfGroups() throws Exception {
+    await(start("pekko-raft.event-store { groups = 2, replicas = 1 }").init(accounts("Account")));
+    stop();
+
+    var started =
+        start("pekko-raft.event-store { groups = 1, replicas = 1 }").init(accounts("Account"));
+
+    assertThatThrownBy(() -> await(started))
+        .hasCauseInstanceOf(GroupCountMismatchException.class)
+        .hasMessageContaining("pekko-raft.event-store.groups = 2");
+  }
+
+  @Test
+  @DisplayName("a directory in which an entity type has groups of its own is refused")
+  void refusesEarlierFormat() throws Exception {
+    var sharding = start("");
+    await(
+        RaftGroup.spawn(kit.system(), "Account-0", PeerId.setOf("r1"), KeyValue::new)
+            .admin()
+            .members());
+
+    assertThatThrownBy(() -> sharding.init(accounts("Account")))
+        .hasMessageContaining("earlier version");
+  }
+
+  @Test
+  @DisplayName("a node whose groups can't start is not ready, and reports the reason")
+  void cannotStart() throws Exception {
+    var sharding = start("pekko-raft.wal.journal-plugin-id = lossy");
+
+    assertThatThrownBy(() -> sharding.init(accounts("Account")))
+        .hasMessageContaining("lossy.replay-filter.mode");
+    assertThat(await(Health.get(kit.system()).ready()).problems())
+        .anyMatch(problem -> problem.contains("lossy.replay-filter.mode"));
+  }
+}

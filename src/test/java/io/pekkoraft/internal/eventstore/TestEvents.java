@@ -1,0 +1,72 @@
+package io.pekkoraft.internal.eventstore;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.pekkoraft.Bytes;
+import io.pekkoraft.internal.common.util.Ask;
+import io.pekkoraft.internal.common.util.Causes;
+import io.pekkoraft.internal.eventstore.EventRequest.Append;
+import io.pekkoraft.internal.eventstore.EventRequest.Replay;
+import io.pekkoraft.internal.eventstore.replica.StoreView;
+import java.util.Optional;
+import java.util.Random;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.LongStream;
+
+/** Values for the tests of the event store. */
+public final class TestEvents {
+  /** The smallest limit that the settings allow. */
+  public static final int MAX_BATCH_BYTES = 63 << 10;
+
+  private TestEvents() {}
+
+  public static Payload payload(int size) {
+    var bytes = new byte[size];
+    new Random(size).nextBytes(bytes);
+    return new Payload(33, "M", Bytes.wrap(bytes));
+  }
+
+  public static EventRecord event(long sequenceNr, String writer, int size) {
+    return new EventRecord(
+        sequenceNr, 7, writer, payload(size), "v2", Optional.of(payload(1)), Set.of("a", "b"));
+  }
+
+  public static Append append(String id, long from, long to) {
+    return new Append(
+        id,
+        from - 1,
+        LongStream.rangeClosed(from, to).mapToObj(number -> event(number, "w", 2)).toList());
+  }
+
+  public static SnapshotRecord snapshot(long sequenceNr, int size) {
+    return new SnapshotRecord(sequenceNr, 100 + sequenceNr, payload(size));
+  }
+
+  public static StateRecord state(long revision, long writeId, int size) {
+    return new StateRecord(revision, 7, writeId, Optional.of(payload(size)), "t");
+  }
+
+  public static Replay replay(String id, long from) {
+    return new Replay(id, from, Long.MAX_VALUE, Long.MAX_VALUE);
+  }
+
+  /** The first letter of each stored key. */
+  public static String keyKinds(StoreView view) {
+    var kinds = new StringBuilder();
+    view.scan(new byte[0], new byte[] {-1}, (key, value) -> !kinds.append((char) key[0]).isEmpty());
+    return kinds.toString();
+  }
+
+  public static <R> CompletableFuture<R> submit(EventGroup group, EventRequest<R> request) {
+    var result = new CompletableFuture<R>();
+    group.submit(request, Ask.completing(result));
+    return result;
+  }
+
+  /** The failure of a future that has already failed. */
+  public static Throwable failureOf(CompletableFuture<?> future) {
+    assertThat(future).isCompletedExceptionally();
+    return Causes.unwrapped(future.handle((result, failure) -> failure).join());
+  }
+}

@@ -1,0 +1,268 @@
+package io.pekkoraft.internal.eventstore.replica;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.pekkoraft.Bytes;
+import io.pekkoraft.GroupId;
+import io.pekkoraft.PeerId;
+import io.pekkoraft.internal.eventstore.replica.ReplicaCommand.Batch;
+import io.pekkoraft.internal.raft.persistence.DiskState;
+import io.pekkoraft.internal.raft.rules.snapshot.Checksum;
+import io.pekkoraft.testkit.SimulatedEngine;
+import java.io.ByteArrayInputStream;
+import java.io.EOFException;
+import java.io.IOException;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Queue;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Test;
+
+class NodeStoreTest {
+  private static final GroupId GROUP = GroupId.of(7);
+
+  private boolean failsWrites;
+  private boolean failsReads;
+  private final SimulatedEngine files =
+      new SimulatedEngine(() -> 0, () -> failsWrites, () -> failsReads);
+  private final Queue<Runnable> writerThread = new ArrayDeque<>();
+  private NodeStore store = restart();
+
+  private NodeStore restart() {
+    writerThread.clear();
+    return new NodeStore(
+        files::open,
+        new NodeStore.Environment(writerThread::add, Runnable::run, 10_000, () -> 1, bytes -> {}));
+  }
+
+  private void runWriter() {
+    while (!writerThread.isEmpty()) {
+      writerThread.remove().run();
+    }
+  }
+
+  /** One run of a peer, from the start of its log. */
+  private final class Run implements DiskState.Listener {
+    final ReplicaBinding disk;
+    final ReplicaStore replica;
+    final List<String> notifications = new ArrayList<>();
+    Fence fence = Fence.INITIAL;
+
+    Run(String peer) {
+      this(peer, GROUP);
+    }
+
+    Run(String peer, GroupId group) {
+      disk = store.attach("g", PeerId.of(peer));
+      replica = store.replica("g", PeerId.of(peer));
+      disk.start(group, this);
+    }
+
+    /** Applies a batch that stores a value of {@code size} bytes. */
+    Run put(String key, int size) {
+      var mutations = Mutations.builder().put(key.getBytes(UTF_8), new byte[size]).build();
+      fence = fence.after(new Batch(0, fence.lastBatch() + 1, mutations));
+      disk.enqueue(fence, mutations);
+      return this;
+    }
+
+    List<String> content() {
+      var content = new ArrayList<String>();
+      return replica
+          .read(
+              fence.lastBatch(),
+              view -> {
+                view.scan(
+                    new byte[0],
+                    new byte[] {-1},
+                    (key, value) -> content.add(new String(key, UTF_8) + "=" + value.length));
+                return content;
+              })
+          .toCompletableFuture()
+          .join();
+    }
+
+    byte[] copy() {
+      try (var copy = disk.copy(Bytes.wrap(fence.encode()))) {
+        return copy.read(0, Integer.MAX_VALUE).array();
+      }
+    }
+
+    @Override
+    public void caughtUp() {
+      notifications.add("caught up");
+    }
+
+    @Override
+    public void failed(Throwable cause) {
+      notifications.add(cause.getMessage());
+    }
+  }
+
+  @Test
+  @DisplayName("a read sees the applied batches of its own replica, even if they are still queued")
+  void reads() {
+    var p1 = new Run("p1").put("a", 1);
+    new Run("p2").put("b", 2);
+
+    assertThat(p1.content()).containsExactly("a=1");
+  }
+
+  @Test
+  @DisplayName("a batch that is replayed after a restart does not undo later ones")
+  void replay() {
+    new Run("p1").put("a", 1).put("a", 2).disk.flush();
+    store = restart();
+
+    assertThat(new Run("p1").put("a", 1).content()).containsExactly("a=2");
+  }
+
+  @Test
+  @DisplayName(
+      "a failed write stops all peers, and no checkpoint or read relies on the lost batches")
+  void failedWrite() {
+    var p1 = new Run("p1").put("a", 1);
+    runWriter();
+    var p2 = new Run("p2").put("b", 1);
+    failsWrites = true;
+    runWriter();
+    failsWrites = false;
+    var restarted = new Run("p1");
+
+    assertThat(p1.notifications)
+        .containsExactly("The simulated event store failed.")
+        .isEqualTo(p2.notifications);
+    assertThatThrownBy(p1.disk::flush).isInstanceOf(StoreException.class);
+    assertThatThrownBy(p1::content).hasMessageContaining("not yet batch 1");
+    assertThat(restarted.put("a", 1).content()).containsExactly("a=1");
+    assertThat(restarted.notifications).isEmpty();
+  }
+
+  @Test
+  @DisplayName("a failed read stops only its own peer, and an exception of the reader stops none")
+  void failedRead() {
+    var p1 = new Run("p1").put("a", 1);
+    var p2 = new Run("p2");
+    assertThat(p2.replica.read(0, view -> view.get(new byte[1]).orElseThrow()))
+        .isCompletedExceptionally();
+    failsReads = true;
+
+    assertThatThrownBy(p1::content).hasCauseInstanceOf(StoreException.class);
+    assertThat(p1.notifications).hasSize(1);
+    assertThat(p2.notifications).isEmpty();
+  }
+
+  @Test
+  @DisplayName("a store that is behind its checkpoint is noticed")
+  void behindCheckpoint() {
+    var checkpoint = new Run("p1").put("a", 1).fence;
+    store = restart();
+
+    assertThatThrownBy(() -> new Run("p1").disk.requireStored(checkpoint))
+        .isInstanceOf(IOException.class)
+        .hasMessageContaining("has lost data");
+  }
+
+  @Test
+  @DisplayName("data of another group or another log is neither read nor changed")
+  void foreignData() {
+    new Run("p1").put("a", 1).disk.flush();
+
+    assertThatThrownBy(new Run("p1", GroupId.of(8))::content)
+        .hasMessageContaining("belongs to the group");
+    assertThatThrownBy(new Run("p1").put("b", 1).put("c", 1)::content)
+        .hasMessageContaining("other batches");
+    assertThat(new Run("p1").content()).containsExactly("a=1");
+  }
+
+  @Test
+  @DisplayName("peers pause while the queue is full, and are told when it is not")
+  void backPressure() {
+    var p1 = new Run("p1").put("a", 5000);
+    assertThat(p1.disk.isLagging()).isFalse();
+    new Run("p2").put("a", 5000);
+    assertThat(p1.disk.isLagging()).isTrue();
+
+    runWriter();
+
+    assertThat(p1.notifications).containsExactly("caught up");
+    assertThat(p1.disk.isLagging()).isFalse();
+  }
+
+  @Test
+  @DisplayName("a reader is notified of a batch, and of the erasure of its replica")
+  void notifications() {
+    var p1 = new Run("p1");
+    var first = p1.replica.whenStored(1);
+    var second = p1.replica.whenStored(2);
+    p1.put("a", 1);
+    runWriter();
+    assertThat(first).isCompletedWithValue(1L);
+    assertThat(p1.replica.whenStored(1)).isCompletedWithValue(1L);
+    assertThat(second).isNotDone();
+
+    p1.disk.flush();
+    store.erase("g", PeerId.of("p1"));
+
+    assertThat(second).isCompletedExceptionally();
+    assertThat(files.open().ranges()).isEmpty();
+  }
+
+  @Test
+  @DisplayName("a copy durably replaces older data, but not newer data")
+  void restore() throws IOException {
+    var p1 = new Run("p1").put("a", 1);
+    var older = p1.copy();
+    var newer = p1.put("b", 2).copy();
+    var p2 = new Run("p2").put("x", 1);
+
+    assertThat(p2.disk.restore(new ByteArrayInputStream(newer)).array())
+        .isEqualTo(p1.fence.encode());
+    p2.disk.restore(new ByteArrayInputStream(older));
+    store = restart();
+
+    assertThat(new Run("p2").content()).containsExactly("a=1", "b=2");
+    assertThat(new Run("p2").disk.view(true).lastBatch()).isEqualTo(2);
+    assertThat(files.open().ranges()).as("the catalog and two replicas").hasSize(3);
+  }
+
+  @Test
+  @DisplayName("an interrupted copy changes nothing, and its range is dropped at the next start")
+  void interruptedRestore() {
+    var copy = new Run("p1").put("a", 1).put("b", 2).copy();
+    var p2 = new Run("p2").put("a", 1);
+    p2.disk.flush();
+
+    assertThatThrownBy(() -> p2.disk.restore(new ByteArrayInputStream(copy, 0, copy.length - 1)))
+        .isInstanceOf(EOFException.class);
+    assertThat(files.open().ranges()).hasSize(4);
+    store = restart();
+    store.open();
+    store.reclaimSpace(() -> 0);
+
+    assertThat(new Run("p2").content()).containsExactly("a=1");
+    assertThat(files.open().ranges()).hasSize(3);
+  }
+
+  @Test
+  @DisplayName("a copy can be resumed at any offset while the replica changes")
+  void resume() {
+    var p1 = new Run("p1");
+    IntStream.range(0, 200).forEach(key -> p1.put("key" + key, 100_000 + key));
+    var expected = p1.copy();
+    try (var copy = p1.disk.copy(Bytes.wrap(p1.fence.encode()))) {
+      p1.put("a", 1).disk.flush();
+
+      assertThat(copy.checksum()).isEqualTo(Checksum.of(Bytes.wrap(expected)));
+      for (var offset :
+          List.of(18_000_000, 3, 16_600_000, 300_000, expected.length - 2, expected.length)) {
+        assertThat(copy.read(offset, 500_000))
+            .isEqualTo(new Bytes(expected, offset, Math.min(500_000, expected.length - offset)));
+      }
+    }
+  }
+}

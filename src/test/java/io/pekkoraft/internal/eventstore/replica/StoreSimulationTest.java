@@ -1,0 +1,98 @@
+package io.pekkoraft.internal.eventstore.replica;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.pekkoraft.WithoutLogging;
+import java.time.Duration;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+
+@Tag("simulated")
+@ExtendWith(WithoutLogging.class)
+class StoreSimulationTest {
+  @Test
+  @DisplayName("under random faults, every view of a replica is the result of the accepted batches")
+  void chaos() {
+    IntStream.iterate(Integer.getInteger("sim.seed", 1), seed -> seed + 1)
+        .limit(Integer.getInteger("sim.store.seeds", 3))
+        .forEach(StoreStories::chaos);
+  }
+
+  @Test
+  @DisplayName("batches of outdated writers change nothing")
+  void outdatedWriters() {
+    StoreStories.outdatedWriters(1);
+  }
+
+  @Test
+  @DisplayName("a checkpoint and the log after it restore what a crash has lost")
+  void crashes() {
+    StoreStories.crashesAfterCheckpoints(1);
+  }
+
+  @Test
+  @DisplayName(
+      "a follower that has missed discarded entries gets a copy once it has space, and restarts"
+          + " from it")
+  void copy() {
+    StoreStories.run(
+        1,
+        StoreStories.SHORT_LOG,
+        (cluster, story) -> {
+          var follower = cluster.others(cluster.awaitLeader()).get(0);
+          story.write(30);
+          cluster.crash(follower);
+          cluster.runFor(Duration.ofSeconds(3));
+          story.write(100);
+          cluster.disk(follower).nearlyFill(Duration.ofSeconds(3));
+          cluster.start(follower);
+          cluster.runFor(Duration.ofSeconds(2));
+          assertThat(story.replica(follower).whenStored(31)).isNotDone();
+          cluster.await("the copy", story.replica(follower).whenStored(130)::isDone);
+          cluster.awaitAgreement();
+          cluster.restart(follower);
+        });
+  }
+
+  @Test
+  @DisplayName("the leader's writer refuses writes while a running voter's disk is nearly full")
+  void nearlyFull() {
+    StoreStories.run(
+        1,
+        "quiescence.after = 500ms",
+        (cluster, story) -> {
+          var leader = cluster.awaitLeader();
+          var follower = cluster.others(leader).get(0);
+          cluster.disk(follower).nearlyFill(Duration.ofMinutes(1));
+          story.write(1);
+          cluster.runFor(Duration.ofSeconds(10));
+          assertThat(story.replica(leader).writeRefusal().orElseThrow())
+              .contains("The disk of " + follower, "min-free-space");
+
+          cluster.crash(follower);
+          cluster.await("writes are allowed", () -> story.replica(leader).writeRefusal().isEmpty());
+
+          cluster.disk(leader).nearlyFill(Duration.ofSeconds(1));
+          assertThat(story.replica(leader).writeRefusal()).isPresent();
+        });
+  }
+
+  @Test
+  @DisplayName("a replica whose store is behind its checkpoint gets a copy")
+  void lostStores() {
+    StoreStories.lostStores(1);
+  }
+
+  @Test
+  @DisplayName("a batch can hold a value of max-command-size")
+  void largeValue() {
+    StoreStories.run(
+        1,
+        "",
+        (cluster, story) ->
+            assertThat(story.commit(story.batch(0, 1, 128 * 1024)).lastBatch()).isOne());
+  }
+}

@@ -1,0 +1,214 @@
+package io.pekkoraft.internal.eventstore.replica;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.pekkoraft.Command;
+import io.pekkoraft.PeerId;
+import io.pekkoraft.internal.eventstore.replica.ReplicaCommand.Batch;
+import io.pekkoraft.internal.eventstore.replica.ReplicaCommand.Claim;
+import io.pekkoraft.testkit.Chaos;
+import io.pekkoraft.testkit.Cluster;
+import io.pekkoraft.testkit.PeerProcess;
+import io.pekkoraft.testkit.Request;
+import io.pekkoraft.testkit.Simulation;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.SplittableRandom;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BiConsumer;
+
+/** Simulated groups on the event store. Every view of every replica must match a model. */
+public final class StoreStories {
+  static final String SHORT_LOG = "snapshots { min-entries = 5, max-entries = 20, keep-size = 0 }";
+
+  private final Cluster cluster;
+  private final SplittableRandom random;
+  private final Map<PeerId, PeerProcess> processes = new TreeMap<>();
+  private final List<Seen> views = new ArrayList<>();
+
+  private record Seen(long lastBatch, Map<Byte, Long> content) {}
+
+  /** The epoch, and the content after each accepted batch. */
+  private static final class Model {
+    final List<Map<Byte, Long>> contents = new ArrayList<>(List.of(Map.of()));
+    long epoch;
+    int commands;
+
+    void catchUp(List<Command<?>> applied) {
+      for (; commands < applied.size(); commands++) {
+        if (!(applied.get(commands) instanceof Batch batch)) {
+          epoch++;
+        } else if (batch.epoch() == epoch && batch.number() == contents.size()) {
+          var content = new TreeMap<>(contents.get(contents.size() - 1));
+          batch
+              .mutations()
+              .forEach(
+                  (key, value) -> content.put(key[0], ByteBuffer.wrap(value).getLong()),
+                  key -> content.remove(key[0]));
+          contents.add(content);
+        }
+      }
+    }
+  }
+
+  private final Model model = new Model();
+
+  private StoreStories(Cluster cluster) {
+    this.cluster = cluster;
+    this.random = cluster.random();
+    cluster.runInEachProcess(process -> processes.put(process.peer(), process));
+  }
+
+  static void run(long seed, String settings, BiConsumer<Cluster, StoreStories> story) {
+    run(simulation(seed, settings), story);
+  }
+
+  private static Simulation simulation(long seed, String settings) {
+    return Simulation.of(ReplicaStateMachine::new).seed(seed).settings(settings);
+  }
+
+  private static void run(Simulation simulation, BiConsumer<Cluster, StoreStories> story) {
+    simulation.run(
+        cluster -> {
+          var stories = new StoreStories(cluster);
+          story.accept(cluster, stories);
+          stories.check();
+        });
+  }
+
+  /** Random faults, with writers that are often outdated. */
+  public static void chaos(long seed) {
+    run(
+        seed,
+        Chaos.settings(seed),
+        (cluster, story) -> Chaos.run(cluster, Duration.ofSeconds(20), story::randomCommand));
+  }
+
+  /** Outdated writers without faults. */
+  public static void outdatedWriters(long seed) {
+    run(
+        seed,
+        "",
+        (cluster, story) -> {
+          for (var i = 0; i < 100; i++) {
+            story.commit(story.randomCommand(i));
+          }
+        });
+  }
+
+  /** A single peer crashes again and again, so that no other peer can repair a loss. */
+  public static void crashesAfterCheckpoints(long seed) {
+    run(
+        simulation(seed, SHORT_LOG).peers(1),
+        (cluster, story) -> {
+          for (var i = 0; i < 10; i++) {
+            story.write(30);
+            cluster.peers().forEach(cluster::crash);
+            cluster.peers().forEach(cluster::start);
+          }
+        });
+  }
+
+  /** Each node in turn loses its event store, but keeps its journal and its checkpoint. */
+  public static void lostStores(long seed) {
+    run(
+        seed,
+        SHORT_LOG,
+        (cluster, story) -> {
+          for (var peer : cluster.peers()) {
+            story.write(30);
+            cluster.crash(peer);
+            cluster.disk(peer).loseEventStore();
+            cluster.start(peer);
+            story.check();
+          }
+        });
+  }
+
+  private Command<?> randomCommand(int number) {
+    cluster.running().forEach(this::observe);
+    updateModel();
+    var next = model.contents.size();
+    if (number % 20 == 10) {
+      cluster.lastLeader().ifPresent(leader -> cluster.propose(leader, new Claim()));
+    }
+    return switch (random.nextInt(8)) {
+      case 0 -> batch(model.epoch - 1, next, 8);
+      case 1 -> batch(model.epoch, next + random.nextInt(-1, 3), 8);
+      default -> batch(model.epoch, next, 8 + random.nextInt(500));
+    };
+  }
+
+  Batch batch(long epoch, long number, int bytes) {
+    var value = ByteBuffer.allocate(bytes).putLong(random.nextLong()).array();
+    return new Batch(epoch, number, Mutations.builder().delete(key()).put(key(), value).build());
+  }
+
+  private byte[] key() {
+    return new byte[] {(byte) random.nextInt(100)};
+  }
+
+  <R> R commit(Command<R> command) {
+    var request = cluster.propose(cluster.awaitLeader(), command);
+    cluster.await("the result of " + command, () -> request.outcome() != Request.Outcome.PENDING);
+    return request.result();
+  }
+
+  void write(int batches) {
+    var fence = commit(new Claim());
+    for (var i = 0; i < batches; i++) {
+      fence = commit(batch(fence.epoch(), fence.lastBatch() + 1, 100));
+    }
+  }
+
+  ReplicaStore replica(PeerId peer) {
+    var process = processes.get(peer);
+    return NodeStore.get(process.system()).replica(process.group(), peer);
+  }
+
+  private CompletableFuture<Long> observe(PeerId peer) {
+    return replica(peer)
+        .read(
+            0,
+            view -> {
+              var content = new TreeMap<Byte, Long>();
+              view.scan(
+                  new byte[0],
+                  new byte[] {-1},
+                  (key, value) -> content.put(key[0], ByteBuffer.wrap(value).getLong()) == null);
+              views.add(new Seen(view.lastBatch(), content));
+              return view.lastBatch();
+            })
+        .toCompletableFuture();
+  }
+
+  private void updateModel() {
+    processes.keySet().forEach(peer -> model.catchUp(cluster.applied(peer)));
+  }
+
+  private void check() {
+    if (cluster.hasLostQuorumPermanently()) {
+      return;
+    }
+    cluster.recover();
+    cluster.awaitAgreement();
+    cluster.runFor(Duration.ofSeconds(2));
+    updateModel();
+    for (var peer : cluster.runningMembers()) {
+      var lastBatch = observe(peer);
+      cluster.await("a read on " + peer, lastBatch::isDone);
+      assertThat(lastBatch)
+          .as("the last batch of " + peer)
+          .isCompletedWithValue(model.contents.size() - 1L);
+    }
+    for (var view : views) {
+      assertThat(view.content())
+          .as("after batch " + view.lastBatch())
+          .isEqualTo(model.contents.get((int) view.lastBatch()));
+    }
+  }
+}

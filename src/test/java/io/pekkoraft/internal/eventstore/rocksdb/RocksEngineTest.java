@@ -1,0 +1,160 @@
+package io.pekkoraft.internal.eventstore.rocksdb;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.SplittableRandom;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class RocksEngineTest extends StorageEngineContract {
+  private static final int MIB = 1 << 20;
+
+  @TempDir Path directory;
+  @TempDir Path other;
+
+  @Override
+  StorageEngine open() {
+    return RocksEngine.open(directory, 16 * MIB);
+  }
+
+  @Override
+  StorageEngine crashAndOpen() throws IOException {
+    for (var file : files(directory, "")) {
+      Files.copy(file, other.resolve(file.getFileName()));
+    }
+    store.close();
+    return RocksEngine.open(other, 16 * MIB);
+  }
+
+  private static List<Path> files(Path parent, String part) throws IOException {
+    try (var files = Files.list(parent)) {
+      return files.filter(file -> file.getFileName().toString().contains(part)).toList();
+    }
+  }
+
+  private long bytesOnDisk() throws IOException {
+    return files(directory, ".sst").stream().mapToLong(file -> file.toFile().length()).sum();
+  }
+
+  private void putOneMib(int range) {
+    var random = new SplittableRandom(range);
+    store.write(
+        changes -> {
+          for (var i = 0; i < 256; i++) {
+            var value = new byte[4096];
+            random.nextBytes(value);
+            changes.put(range, new byte[] {(byte) i}, value);
+          }
+        });
+    store.flush();
+  }
+
+  @Test
+  @DisplayName("a compaction frees the disk space of deleted keys and of a dropped range")
+  void freesSpace() throws IOException {
+    putOneMib(2);
+    putOneMib(3);
+    assertThat(bytesOnDisk()).isGreaterThan(2 * MIB);
+
+    store.write(
+        changes -> IntStream.range(1, 256).forEach(i -> changes.delete(2, new byte[] {(byte) i})));
+    store.drop(3);
+    store.compact(2);
+    store.compact(3);
+
+    store.close(); // Waits until obsolete files are deleted.
+    assertThat(bytesOnDisk()).isLessThan(MIB / 50);
+  }
+
+  @Test
+  @DisplayName(
+      "a damaged file fails a scan and the verification, and does not look like the end of the"
+          + " data")
+  void damage() throws IOException {
+    putOneMib(2);
+    store.close();
+    var file = files(directory, ".sst").get(0);
+    var bytes = Files.readAllBytes(file);
+    bytes[MIB / 2] ^= 1;
+    Files.write(file, bytes);
+
+    try (var readOnly = RocksEngine.openReadOnly(directory)) {
+      assertThatThrownBy(readOnly::verify).hasMessageContaining("is damaged");
+    }
+    store = open();
+    assertThatThrownBy(() -> keys(2)).hasMessageContainingAll("is damaged", "gets copies");
+  }
+
+  @Test
+  @DisplayName("a store that has lost its list of files is refused, and keeps its tables")
+  void lostCurrent() throws IOException {
+    putOneMib(2);
+    store.close();
+    Files.delete(directory.resolve("CURRENT"));
+
+    assertThatThrownBy(this::open).hasMessageContaining("is damaged");
+    assertThat(bytesOnDisk()).isGreaterThan(MIB);
+  }
+
+  @Test
+  @DisplayName("a directory that is in use is refused")
+  void locked() {
+    assertThatThrownBy(this::open).hasMessageContaining("in use by another actor system");
+  }
+
+  @Test
+  @DisplayName("a store in memory can load a range")
+  void inMemory() {
+    store.close();
+    store = RocksEngine.inMemory(16 * MIB);
+    try (var loader = store.load(3)) {
+      loader.put(hex("03"), hex(""));
+      loader.finish();
+    }
+    assertThat(keys(3)).containsExactly("03");
+  }
+
+  @Test
+  @DisplayName(
+      "a killed process keeps its flushed writes, and leaves no copy of the native library")
+  void killed() throws Exception {
+    store.close();
+    var java = Path.of(System.getProperty("java.home"), "bin", "java").toString();
+    var process =
+        new ProcessBuilder(
+                java,
+                "-Djava.io.tmpdir=" + other,
+                "-cp",
+                System.getProperty("java.class.path"),
+                Victim.class.getName(),
+                directory.toString())
+            .start();
+    try {
+      assertThat(process.inputReader().readLine()).isEqualTo("flushed");
+    } finally {
+      process.destroyForcibly().waitFor();
+    }
+
+    assertThat(files(other, "")).isEmpty();
+    assertThat(files(directory, "rocksdbjni")).isEmpty();
+    store = open();
+    assertThat(keys(2)).containsExactly("01");
+  }
+
+  static final class Victim {
+    public static void main(String[] arguments) throws IOException {
+      var store = RocksEngine.open(Path.of(arguments[0]), 16 * MIB);
+      store.write(changes -> changes.put(2, hex("01"), hex("")));
+      store.flush();
+      System.out.println("flushed");
+      System.in.read();
+    }
+  }
+}

@@ -1,0 +1,155 @@
+package io.pekkoraft.internal.eventstore.rocksdb;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Optional;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Test;
+
+/** What the event store relies on. RocksDB and the simulated store must both keep it. */
+abstract class StorageEngineContract {
+  StorageEngine store;
+
+  abstract StorageEngine open();
+
+  /** Opens what a kill of the process would leave now. */
+  abstract StorageEngine crashAndOpen() throws IOException;
+
+  @BeforeEach
+  void openStore() {
+    store = open();
+  }
+
+  @AfterEach
+  void closeStore() {
+    store.close();
+  }
+
+  static byte[] hex(String text) {
+    return HexFormat.of().parseHex(text);
+  }
+
+  void put(int range, String... keys) {
+    store.write(changes -> List.of(keys).forEach(key -> changes.put(range, hex(key), hex(key))));
+  }
+
+  List<String> keys(int range) {
+    try (var view = store.view()) {
+      return keys(view, range);
+    }
+  }
+
+  private static List<String> keys(StorageEngine.View view, int range) {
+    var keys = new ArrayList<String>();
+    view.scan(
+        range, hex(""), Optional.empty(), (key, value) -> keys.add(HexFormat.of().formatHex(key)));
+    return keys;
+  }
+
+  @Test
+  @DisplayName("keys are sorted as unsigned bytes, and a scan stays within its range")
+  void order() {
+    put(255, "ff", "80", "", "7f00", "7f", "ffff");
+    put(254, "ff");
+    put(256, "");
+
+    assertThat(keys(255)).containsExactly("", "7f", "7f00", "80", "ff", "ffff");
+    assertThat(store.ranges()).containsExactly(254, 255, 256);
+  }
+
+  @Test
+  @DisplayName("a scan includes its start, excludes its end, and stops when the visitor says so")
+  void bounds() {
+    put(2, "01", "02", "03", "04");
+    var seen = new ArrayList<Integer>();
+    try (var view = store.view()) {
+      view.scan(
+          2,
+          hex("02"),
+          Optional.of(hex("04")),
+          (key, value) -> seen.add((int) view.get(2, key).orElseThrow()[0]));
+      view.scan(2, hex("04"), Optional.of(hex("02")), (key, value) -> seen.add(-1));
+      view.scan(2, hex(""), Optional.empty(), (key, value) -> !seen.add((int) value[0]));
+    }
+    assertThat(seen).containsExactly(2, 3, 1);
+  }
+
+  @Test
+  @DisplayName("the last change of a key in a write wins, and an empty value is a value")
+  void lastChangeWins() {
+    store.write(
+        changes -> {
+          changes.put(2, hex("01"), hex("01"));
+          changes.delete(2, hex("01"));
+          changes.delete(2, hex("02"));
+          changes.put(2, hex("02"), hex(""));
+        });
+    try (var view = store.view()) {
+      assertThat(view.get(2, hex("01"))).isEmpty();
+      assertThat(view.get(2, hex("02")).orElseThrow()).isEmpty();
+    }
+  }
+
+  @Test
+  @DisplayName("a view does not change, even if its range is dropped and compacted")
+  void views() {
+    put(2, "01");
+    put(3, "");
+    try (var view = store.view()) {
+      put(2, "02");
+      store.drop(2);
+      store.compact(2);
+
+      assertThat(keys(view, 2)).containsExactly("01");
+    }
+    assertThat(store.ranges()).containsExactly(3);
+  }
+
+  @Test
+  @DisplayName(
+      "a crash keeps flushed and loaded keys, and may lose other writes, even earlier ones")
+  void crash() throws IOException {
+    put(2, "01");
+    store.flush();
+    put(2, "02");
+    try (var loader = store.load(3)) {
+      loader.put(hex("03"), hex(""));
+      loader.finish();
+    }
+
+    store = crashAndOpen();
+
+    assertThat(keys(2)).containsExactly("01");
+    assertThat(keys(3)).containsExactly("03");
+  }
+
+  @Test
+  @DisplayName("a load may be empty")
+  void emptyLoad() {
+    try (var loader = store.load(3)) {
+      loader.finish();
+    }
+    assertThat(store.ranges()).isEmpty();
+  }
+
+  @Test
+  @DisplayName("after the store is closed, its views and loaders fail instead of crashing the JVM")
+  void closed() {
+    try (var view = store.view();
+        var loader = store.load(3)) {
+      loader.put(hex("01"), hex(""));
+      store.close();
+
+      assertThatThrownBy(() -> keys(view, 2)).isInstanceOf(StorageEngine.Failure.class);
+      assertThatThrownBy(() -> loader.put(hex("02"), hex(""))).hasMessageContaining("closed");
+      assertThatThrownBy(() -> put(2, "01")).hasMessageContaining("closed");
+    }
+  }
+}

@@ -1,0 +1,165 @@
+package io.pekkoraft.internal.eventstore.schema;
+
+import static io.pekkoraft.internal.eventstore.TestEvents.append;
+import static io.pekkoraft.internal.eventstore.TestEvents.keyKinds;
+import static io.pekkoraft.internal.eventstore.TestEvents.snapshot;
+import static io.pekkoraft.internal.eventstore.TestEvents.state;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.pekkoraft.internal.common.util.Slices;
+import io.pekkoraft.internal.eventstore.EventRequest;
+import io.pekkoraft.internal.eventstore.EventRequest.DeleteEntity;
+import io.pekkoraft.internal.eventstore.EventRequest.DeleteEvents;
+import io.pekkoraft.internal.eventstore.EventRequest.Describe;
+import io.pekkoraft.internal.eventstore.EventRequest.Fetch;
+import io.pekkoraft.internal.eventstore.EventRequest.Load;
+import io.pekkoraft.internal.eventstore.EventRequest.LoadState;
+import io.pekkoraft.internal.eventstore.EventRequest.Purge;
+import io.pekkoraft.internal.eventstore.EventRequest.SaveSnapshot;
+import io.pekkoraft.internal.eventstore.EventRequest.SaveState;
+import io.pekkoraft.internal.eventstore.Feed;
+import io.pekkoraft.internal.eventstore.Feed.Kind;
+import io.pekkoraft.internal.eventstore.FeedPosition;
+import io.pekkoraft.internal.eventstore.SequenceConflict;
+import io.pekkoraft.internal.eventstore.replica.Mutations;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class RegroupingTest {
+  private static final int LARGE = 70 << 10;
+  private static final List<String> IDS =
+      IntStream.range(0, 40).mapToObj(number -> "A|" + number * 7919).toList();
+  private static final List<Feed> FEEDS =
+      List.of(
+          new Feed(Kind.EVENTS_BY_TYPE, "A"),
+          new Feed(Kind.EVENTS_BY_TAG, "b"),
+          new Feed(Kind.STATES_BY_TYPE, "A"),
+          new Feed(Kind.STATES_BY_TAG, "t"),
+          new Feed(Kind.IDS, ""));
+
+  private record Groups(List<InMemoryEventGroup> all) {
+    Groups(int count) {
+      this(Stream.generate(() -> new InMemoryEventGroup(1 << 20, () -> 1)).limit(count).toList());
+    }
+
+    <R> R execute(EventRequest<R> request) {
+      return all.get(Slices.groupOfSlice(request.slice(), all.size())).execute(request);
+    }
+
+    Groups regrouped(int count) {
+      var target = new Groups(count);
+      var regrouping =
+          new Regrouping(count, (group, changes) -> target.all.get(group).write(changes));
+      for (var group : all) {
+        group.scan(
+            new byte[0],
+            new byte[] {-1},
+            (key, value) -> {
+              regrouping.add(Mutations.builder().put(key, value).build());
+              return true;
+            });
+        regrouping.endOldGroup();
+      }
+      regrouping.finish(99);
+      return target;
+    }
+
+    /** The numbers that a feed has of each id, in the order of delivery. */
+    Map<String, List<Long>> read(Feed feed) {
+      var numbers = new TreeMap<String, List<Long>>();
+      for (var group : all) {
+        var first = new Fetch(0, feed, FeedPosition.START, 1, Long.MAX_VALUE, false);
+        Stream.iterate(
+                group.execute(first),
+                Objects::nonNull,
+                page -> page.isAtEnd() ? null : group.execute(first.after(page)))
+            .flatMap(page -> page.entries().stream())
+            .forEach(
+                entry ->
+                    numbers
+                        .computeIfAbsent(entry.persistenceId(), id -> new ArrayList<>())
+                        .add(entry.number()));
+      }
+      return numbers;
+    }
+
+    void writeRound(int round) {
+      for (var id : IDS) {
+        var last = execute(new Describe(id));
+        execute(append(id, last.highestSequenceNr() + 1, last.highestSequenceNr() + 3));
+        var size = id.hashCode() % 2 == 0 ? LARGE + round : 10;
+        execute(new SaveSnapshot(id, snapshot(last.highestSequenceNr() + 2, size)));
+        execute(new SaveState(id, state(last.revision() + 1, round, size)));
+      }
+      execute(new DeleteEvents(IDS.get(round), 2));
+      var deleted = IDS.get(10 + round);
+      execute(new DeleteEntity(deleted, execute(new Describe(deleted)).highestSequenceNr()));
+    }
+  }
+
+  private static void assertSameContent(Groups actual, Groups expected) {
+    for (var id : IDS) {
+      assertThat(actual.execute(new Load(id))).isEqualTo(expected.execute(new Load(id)));
+      assertThat(actual.execute(new LoadState(id))).isEqualTo(expected.execute(new LoadState(id)));
+    }
+    FEEDS.forEach(
+        feed -> assertThat(actual.read(feed)).isNotEmpty().isEqualTo(expected.read(feed)));
+  }
+
+  @ParameterizedTest(name = "from {0} to {1} groups")
+  @CsvSource({"1, 4", "4, 1", "3, 5", "16, 1024"})
+  @DisplayName(
+      "the new groups answer like the old ones, also after more writes, and can delete all keys")
+  void sameAnswers(int from, int to) {
+    var old = new Groups(from);
+    old.writeRound(1);
+    old.writeRound(2);
+
+    var regrouped = old.regrouped(to);
+    assertSameContent(regrouped, old);
+
+    old.writeRound(3);
+    regrouped.writeRound(3);
+    assertSameContent(regrouped, old);
+
+    IDS.forEach(id -> regrouped.execute(new Purge(id)));
+    assertThat(regrouped.all()).allSatisfy(group -> assertThat(keyKinds(group)).isEqualTo("ln"));
+  }
+
+  @Test
+  @DisplayName("the pieces of an unfinished blob are left out")
+  void unfinishedBlob() {
+    var old = new Groups(1);
+    var store = old.all().get(0);
+    var change = new MutationBuilder(0, 1, 1 << 20);
+    RequestRules.decide(new SaveSnapshot("A|1", snapshot(1, LARGE)), store)
+        .decision()
+        .applyTo(change);
+    change.finish().stream().limit(3).forEach(store::write);
+    assertThat(keyKinds(store)).isEqualTo("ppu");
+
+    assertThat(old.regrouped(2).all())
+        .allSatisfy(group -> assertThat(keyKinds(group)).isEqualTo("ln"));
+  }
+
+  @Test
+  @DisplayName("a position of the old groups is refused")
+  void oldPosition() {
+    var old = new Groups(1);
+    old.writeRound(1);
+    var first = new Fetch(0, FEEDS.get(0), FeedPosition.START, 1, 5, false);
+    var next = first.after(old.execute(first));
+
+    assertThatThrownBy(() -> old.regrouped(2).execute(next)).isInstanceOf(SequenceConflict.class);
+  }
+}

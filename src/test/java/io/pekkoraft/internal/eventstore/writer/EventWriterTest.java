@@ -1,0 +1,293 @@
+package io.pekkoraft.internal.eventstore.writer;
+
+import static io.pekkoraft.internal.eventstore.TestEvents.append;
+import static io.pekkoraft.internal.eventstore.TestEvents.event;
+import static io.pekkoraft.internal.eventstore.TestEvents.failureOf;
+import static io.pekkoraft.internal.eventstore.TestEvents.keyKinds;
+import static io.pekkoraft.internal.eventstore.TestEvents.snapshot;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.pekkoraft.RaftException.CommandRefused;
+import io.pekkoraft.RaftException.NotLeader;
+import io.pekkoraft.RaftException.OutcomeUnknown;
+import io.pekkoraft.RaftException.Overloaded;
+import io.pekkoraft.internal.eventstore.EventRequest.Append;
+import io.pekkoraft.internal.eventstore.EventRequest.Confirm;
+import io.pekkoraft.internal.eventstore.EventRequest.DeleteEntity;
+import io.pekkoraft.internal.eventstore.EventRequest.Describe;
+import io.pekkoraft.internal.eventstore.EventRequest.Load;
+import io.pekkoraft.internal.eventstore.EventRequest.Replay;
+import io.pekkoraft.internal.eventstore.EventRequest.SaveSnapshot;
+import io.pekkoraft.internal.eventstore.SequenceConflict;
+import io.pekkoraft.internal.eventstore.TestEvents;
+import java.time.Duration;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Optional;
+import java.util.Random;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
+import org.apache.pekko.Done;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Test;
+
+class EventWriterTest {
+  /** Two events of this size need two batches, so that several batches are in flight. */
+  private static final int HALF_A_BATCH = TestEvents.MAX_BATCH_BYTES / 2;
+
+  private final ScriptedGroup group = new ScriptedGroup();
+  private final ScriptedGroup.Node one = group.new Node();
+  private final ScriptedGroup.Node two = group.new Node();
+
+  @BeforeEach
+  void electOne() {
+    group.elect(one, 0);
+    group.settle();
+  }
+
+  private CompletableFuture<Done> propose(String id) {
+    var result = one.submit(append(id, 1, 1));
+    group.decide();
+    return result;
+  }
+
+  @Test
+  @DisplayName("writes of many ids share a batch, and their reads share a confirmation")
+  void batching() {
+    var writes =
+        IntStream.range(0, 30).mapToObj(id -> one.submit(append("A|" + id, 1, 1))).toList();
+    group.decide();
+    assertThat(group.uncommitted).hasSize(1);
+    assertThat(writes).noneMatch(CompletableFuture::isDone);
+    group.settle();
+
+    var reads =
+        IntStream.range(0, 30).mapToObj(id -> one.submit(new Confirm("A|" + id, 1))).toList();
+    group.settle();
+
+    assertThat(reads).allSatisfy(read -> assertThat(read).isCompletedWithValue(Done.done()));
+    assertThat(group.fenceReads).isEqualTo(1);
+  }
+
+  @Test
+  @DisplayName("a few writes leave at once, and further ones gather in the next batch")
+  void gathering() {
+    var writes = IntStream.range(0, 10).mapToObj(id -> propose("A|" + id)).toList();
+    assertThat(group.uncommitted).hasSize(BatchPipeline.BUSY_WRITES);
+
+    for (var batch = 0; batch <= BatchPipeline.BUSY_WRITES; batch++) {
+      group.commitOne();
+      group.decide();
+    }
+
+    assertThat(writes).allSatisfy(write -> assertThat(write).isCompletedWithValue(Done.done()));
+  }
+
+  @Test
+  @DisplayName("the requests of an id run in order, and a conflict fails no other request")
+  void order() {
+    one.submit(append("A|1", 1, 1));
+    var second = one.submit(append("A|1", 1, 1));
+    one.submit(append("A|1", 2, 2));
+
+    assertThat(one.run(new Describe("A|1")).join().highestSequenceNr()).isEqualTo(2);
+    assertThat(failureOf(second)).isInstanceOf(SequenceConflict.class);
+  }
+
+  @Test
+  @DisplayName("the batches in flight and the waiting bytes are bounded")
+  void bounds() {
+    var large = snapshot(0, JobQueue.MAX_BYTES / 2);
+    one.submit(new SaveSnapshot("A|1", large));
+    one.submit(new SaveSnapshot("A|2", large));
+
+    assertThat(failureOf(propose("A|3"))).isInstanceOf(Overloaded.class);
+    assertThat(group.uncommitted).hasSize(BatchPipeline.MAX_IN_FLIGHT);
+    group.settle();
+    assertThat(one.run(new Load("A|2")).join().snapshot()).contains(large);
+  }
+
+  @Test
+  @DisplayName(
+      "a paused writer reports when its batches have ended, and proposes none until resumed")
+  void pause() {
+    var inFlight = propose("A|1");
+    var drained = new CompletableFuture<Done>();
+    var resume = one.writer.pause(Duration.ofSeconds(1), () -> drained.complete(Done.done()));
+    var held = propose("A|2");
+    assertThat(drained).isNotDone();
+
+    group.settle();
+    assertThat(inFlight).isDone();
+    assertThat(drained).isDone();
+    assertThat(one.run(new Describe("A|1"))).isCompleted();
+    assertThat(held).isNotDone();
+
+    resume.run();
+    group.settle();
+    assertThat(held).isCompletedWithValue(Done.done());
+  }
+
+  @Test
+  @DisplayName("a pause that is never ended lasts only for its limit")
+  void pauseLimit() {
+    one.writer.pause(Duration.ofSeconds(1), () -> {});
+    var held = propose("A|1");
+    group.settle();
+    assertThat(held).isNotDone();
+
+    group.host.pass(Duration.ofSeconds(1));
+    group.settle();
+    assertThat(held).isCompletedWithValue(Done.done());
+  }
+
+  @Test
+  @DisplayName("a deposed writer learns which of its batches were committed")
+  void resolves() {
+    var kept = propose("A|1");
+    var lost = propose("A|2");
+
+    group.elect(two, 1);
+    two.submit(append("A|3", 1, 1));
+    group.settleWithTimers();
+
+    assertThat(kept).isCompletedWithValue(Done.done());
+    assertThat(failureOf(lost)).isInstanceOf(NotLeader.class);
+  }
+
+  @Test
+  @DisplayName("a writer that is cut off reports an unknown outcome")
+  void unknown() {
+    var write = propose("A|1");
+    one.isCutOff = true;
+    group.elect(two, 1);
+    group.settleWithTimers();
+
+    assertThat(failureOf(write)).isInstanceOf(OutcomeUnknown.class);
+  }
+
+  @Test
+  @DisplayName("a deposed writer confirms neither a read nor a conflict")
+  void staleReads() {
+    one.run(append("A|1", 1, 1));
+    one.run(append("A|2", 1, 1));
+    group.elect(two, 0);
+    two.run(append("A|1", 2, 2));
+    two.run(append("A|2", 2, 2));
+
+    var read = one.submit(new Confirm("A|1", 1));
+    assertThat(failureOf(one.run(append("A|2", 3, 3)))).isInstanceOf(NotLeader.class);
+    assertThat(failureOf(read)).isInstanceOf(NotLeader.class);
+  }
+
+  @Test
+  @DisplayName("a batch that the leader refuses once is written in the next epoch")
+  void refusedBatch() {
+    group.proposalsToRefuse = 1;
+
+    assertThat(one.run(append("A|1", 1, 1))).isCompletedWithValue(Done.done());
+  }
+
+  @Test
+  @DisplayName("the next writer removes the pieces of an unfinished snapshot")
+  void unfinishedSnapshot() {
+    one.submit(new SaveSnapshot("A|1", snapshot(0, 500_000)));
+    group.decide();
+    group.elect(two, 3);
+    assertThat(keyKinds(group.data)).isEqualTo("lpppu");
+
+    group.settleWithTimers();
+
+    assertThat(keyKinds(group.data)).isEqualTo("l");
+  }
+
+  @Test
+  @DisplayName(
+      "a large deletion is atomic, and the next writer finishes it without harming new events")
+  void unfinishedDeletion() {
+    for (var from = 1; from < 3000; from += 100) {
+      one.run(append("A|1", from, from + 99));
+    }
+    one.run(new SaveSnapshot("A|1", snapshot(3000, 1)));
+    one.submit(new DeleteEntity("A|1", 3000));
+    group.decide();
+    group.elect(two, 1);
+    assertThat(keyKinds(group.data)).contains("e", "g", "s");
+
+    two.submit(append("A|1", 3002, 3002));
+    var loaded = two.run(new Load("A|1")).join();
+
+    assertThat(loaded.snapshot()).isEmpty();
+    assertThat(loaded.page().events()).hasSize(1);
+    assertThat(keyKinds(group.data)).isEqualTo("EITTehlln");
+  }
+
+  @Test
+  @DisplayName("a nearly full disk refuses writes, while reads and deletions go on")
+  void diskFull() {
+    one.run(append("A|1", 1, 1));
+    group.writeRefusal = Optional.of("The disk is nearly full.");
+
+    assertThat(failureOf(one.run(append("A|1", 2, 2))))
+        .isInstanceOf(CommandRefused.class)
+        .hasMessageContaining("nearly full");
+    assertThat(one.run(new Load("A|1")).join().page().events()).hasSize(1);
+    assertThat(one.run(new DeleteEntity("A|1", 1))).isCompletedWithValue(2L);
+  }
+
+  @Test
+  @DisplayName(
+      "under random elections and refusals, each write is answered, and its answer is true")
+  void random() {
+    var random = new Random(1);
+    var writes = new LinkedHashMap<Append, CompletableFuture<Done>>();
+    for (var step = 0; step < 40_000; step++) {
+      var node = random.nextBoolean() ? one : two;
+      var choice = random.nextInt(100);
+      if (choice < 15) {
+        var id = "A|" + random.nextInt(8);
+        var highest = group.data.execute(new Describe(id)).highestSequenceNr();
+        var size = random.nextBoolean() ? 1 : HALF_A_BATCH;
+        var write = new Append(id, highest, List.of(event(highest + 1, "w" + step, size)));
+        writes.put(write, node.submit(write));
+      } else if (choice < 16) {
+        group.elect(node, random.nextInt(3));
+      } else if (choice < 17) {
+        group.proposalsToRefuse = 1;
+        node.isCutOff = random.nextInt(4) == 0;
+      } else if (choice < 40 && !group.uncommitted.isEmpty()) {
+        group.commitOne();
+      } else if (choice < 70 && !group.reads.isEmpty()) {
+        group.reads.remove(random.nextInt(group.reads.size())).run();
+      } else {
+        group.host.pass(Duration.ofMillis(random.nextInt(100)));
+      }
+    }
+    group.settleWithTimers();
+
+    var storedCount = 0;
+    for (var entry : writes.entrySet()) {
+      var write = entry.getKey();
+      var number = write.expectedSequenceNr() + 1;
+      var isStored =
+          group
+              .data
+              .execute(new Replay(write.persistenceId(), number, number, 1))
+              .events()
+              .equals(write.events());
+      var answer = entry.getValue();
+      assertThat(answer).isDone();
+      if (!answer.isCompletedExceptionally() || !(failureOf(answer) instanceof OutcomeUnknown)) {
+        assertThat(isStored)
+            .as("%s: %s", write, answer)
+            .isEqualTo(!answer.isCompletedExceptionally());
+      }
+      storedCount += isStored ? 1 : 0;
+    }
+    assertThat(storedCount).isGreaterThan(1000);
+    assertThat(keyKinds(group.data).chars().filter(kind -> kind == 'E'))
+        .as("distinct offsets")
+        .hasSize(storedCount);
+  }
+}

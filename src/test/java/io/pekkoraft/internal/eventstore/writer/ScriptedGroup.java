@@ -1,0 +1,147 @@
+package io.pekkoraft.internal.eventstore.writer;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.pekkoraft.Command;
+import io.pekkoraft.RaftException.NotLeader;
+import io.pekkoraft.RaftException.OutcomeUnknown;
+import io.pekkoraft.RaftException.Overloaded;
+import io.pekkoraft.internal.eventstore.EventRequest;
+import io.pekkoraft.internal.eventstore.ManualHost;
+import io.pekkoraft.internal.eventstore.TestEvents;
+import io.pekkoraft.internal.eventstore.replica.Fence;
+import io.pekkoraft.internal.eventstore.replica.ReplicaCommand;
+import io.pekkoraft.internal.eventstore.replica.StoreView;
+import io.pekkoraft.internal.eventstore.schema.InMemoryEventGroup;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BiConsumer;
+import java.util.function.Function;
+import java.util.stream.Stream;
+
+/** A group with a fence, whose commits and replies the test controls. */
+final class ScriptedGroup {
+  static final Duration DOUBT_TIMEOUT = Duration.ofSeconds(5);
+
+  final ManualHost host = new ManualHost();
+  final InMemoryEventGroup data = new InMemoryEventGroup(TestEvents.MAX_BATCH_BYTES, () -> 1);
+  final Deque<Proposal> uncommitted = new ArrayDeque<>();
+  final List<Runnable> reads = new ArrayList<>();
+  Fence fence = Fence.INITIAL;
+  Optional<String> writeRefusal = Optional.empty();
+  int fenceReads;
+  int proposalsToRefuse;
+  Node leader;
+
+  record Proposal(Command<Fence> command, BiConsumer<Fence, Throwable> callback) {}
+
+  final class Node implements LocalReplica {
+    final EventWriter writer = new EventWriter(host, TestEvents.MAX_BATCH_BYTES, DOUBT_TIMEOUT);
+    boolean isCutOff;
+    boolean isStopped;
+
+    @Override
+    public boolean isRunning() {
+      return !isStopped;
+    }
+
+    <R> CompletableFuture<R> submit(EventRequest<R> request) {
+      return TestEvents.submit(writer, request);
+    }
+
+    <R> CompletableFuture<R> run(EventRequest<R> request) {
+      var result = submit(request);
+      settle();
+      assertThat(result).isDone();
+      return result;
+    }
+
+    @Override
+    public void propose(Command<Fence> command, BiConsumer<Fence, Throwable> callback) {
+      if (leader != this) {
+        callback.accept(null, new NotLeader(Optional.empty()));
+      } else if (proposalsToRefuse > 0) {
+        proposalsToRefuse--;
+        callback.accept(null, new Overloaded("busy"));
+      } else {
+        uncommitted.add(new Proposal(command, callback));
+      }
+    }
+
+    @Override
+    public void readFence(BiConsumer<Fence, Throwable> callback) {
+      fenceReads++;
+      reads.add(
+          () ->
+              callback.accept(
+                  isCutOff ? null : fence, isCutOff ? new NotLeader(Optional.empty()) : null));
+    }
+
+    @Override
+    public <T> void read(
+        long minBatch, Function<StoreView, T> reader, BiConsumer<T, Throwable> callback) {
+      var result = reader.apply(data);
+      reads.add(() -> callback.accept(result, null));
+    }
+
+    @Override
+    public Optional<String> writeRefusal() {
+      return writeRefusal;
+    }
+  }
+
+  /** Elects a node. Of the uncommitted proposals, the first survive; no proposer learns which. */
+  void elect(Node node, int surviving) {
+    for (var i = 0; !uncommitted.isEmpty(); i++) {
+      var proposal = uncommitted.remove();
+      if (i < surviving) {
+        apply(proposal.command());
+      }
+      proposal.callback().accept(null, new OutcomeUnknown("deposed"));
+    }
+    leader = node;
+    node.writer.leadershipGained(node);
+  }
+
+  void commitOne() {
+    var proposal = uncommitted.remove();
+    apply(proposal.command());
+    proposal.callback().accept(fence, null);
+  }
+
+  /** Runs everything but commits. */
+  void decide() {
+    for (host.runTasks(); !reads.isEmpty(); host.runTasks()) {
+      reads.remove(0).run();
+    }
+  }
+
+  void settle() {
+    for (decide(); !uncommitted.isEmpty(); decide()) {
+      commitOne();
+    }
+  }
+
+  void settleWithTimers() {
+    for (settle(); host.hasTimers(); settle()) {
+      host.pass(Duration.ofMillis(100));
+    }
+  }
+
+  private void apply(Command<Fence> command) {
+    if (!(command instanceof ReplicaCommand.Batch batch)) {
+      var ended =
+          Stream.concat(Stream.of(fence.lastBatch()), fence.ended().stream()).limit(8).toList();
+      fence = new Fence(fence.epoch() + 1, fence.lastBatch(), 0, ended);
+    } else if (batch.epoch() == fence.epoch() && batch.number() == fence.lastBatch() + 1) {
+      assertThat(batch.mutations().size()).isLessThanOrEqualTo(TestEvents.MAX_BATCH_BYTES);
+      data.write(batch.mutations());
+      fence = new Fence(fence.epoch(), batch.number(), 0, fence.ended());
+    }
+  }
+}

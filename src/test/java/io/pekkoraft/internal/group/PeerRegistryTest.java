@@ -1,0 +1,45 @@
+package io.pekkoraft.internal.group;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.typesafe.config.ConfigFactory;
+import io.pekkoraft.GroupId;
+import io.pekkoraft.PeerId;
+import io.pekkoraft.RaftMessage;
+import io.pekkoraft.internal.raft.protocol.PeerNetwork;
+import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Test;
+
+class PeerRegistryTest {
+  private static final GroupId ID = GroupId.of(7);
+
+  private final ActorTestKit kit = ActorTestKit.create(ConfigFactory.load("in-memory.conf"));
+  private final PeerRegistry registry = PeerRegistry.get(kit.system());
+
+  @AfterEach
+  void shutdown() {
+    kit.shutdownTestKit();
+  }
+
+  private PeerNetwork startPeer(String id) {
+    var network = registry.networkOf("kv", PeerId.of(id));
+    network.register(kit.createTestProbe(RaftMessage.class).getRef());
+    network.setGroupId(ID);
+    return network;
+  }
+
+  @Test
+  @DisplayName("the id of a group is known until its last local peer has stopped")
+  void knowsGroupIdWhilePeerRuns() {
+    var first = startPeer("p1");
+    var second = startPeer("p2");
+
+    first.unregister();
+    assertThat(registry.groupIdOf("kv")).isEqualTo(ID);
+
+    second.unregister();
+    assertThat(registry.groupIdOf("kv")).isEqualTo(GroupId.NONE);
+  }
+}

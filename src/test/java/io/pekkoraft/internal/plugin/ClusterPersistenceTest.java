@@ -1,0 +1,164 @@
+package io.pekkoraft.internal.plugin;
+
+import static io.pekkoraft.Futures.await;
+import static io.pekkoraft.Futures.awaitUntil;
+import static io.pekkoraft.Futures.awaitValue;
+import static io.pekkoraft.internal.plugin.Notebook.write;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.pekkoraft.FourEventLoops;
+import io.pekkoraft.internal.eventstore.EventRequest.LoadSnapshot;
+import io.pekkoraft.internal.eventstore.EventRequest.SaveSnapshot;
+import io.pekkoraft.internal.eventstore.SequenceConflict;
+import io.pekkoraft.internal.eventstore.SnapshotCriteria;
+import io.pekkoraft.internal.eventstore.TestEvents;
+import io.pekkoraft.internal.eventstore.schema.MutationBuilder;
+import io.pekkoraft.internal.transport.node.RaftNode;
+import io.pekkoraft.persistence.javadsl.RaftReadJournal;
+import io.pekkoraft.sharding.PlacementStatus;
+import io.pekkoraft.sharding.javadsl.RaftSharding;
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicLongArray;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.apache.pekko.Done;
+import org.apache.pekko.actor.CoordinatedShutdown;
+import org.apache.pekko.actor.typed.ActorRef;
+import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.persistence.query.Offset;
+import org.apache.pekko.persistence.query.PersistenceQuery;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The plugins on three nodes with replicas and one without. */
+@FourEventLoops
+class ClusterPersistenceTest {
+  private static final int ENTITIES = 12;
+
+  private final AtomicLongArray acknowledged = new AtomicLongArray(ENTITIES);
+  private volatile boolean isWriting = true;
+  private final Map<String, Long> delivered = new ConcurrentHashMap<>();
+  private CompletableFuture<Done> query;
+
+  private static String id(int entity) {
+    return "Note|" + UUID.nameUUIDFromBytes(new byte[] {(byte) entity});
+  }
+
+  private CompletionStage<String> keepWriting(
+      ActorSystem<?> system, ActorRef<Notebook.Write> notebook, int entity) {
+    return write(system, notebook, "x")
+        .thenCompose(
+            text -> {
+              acknowledged.incrementAndGet(entity);
+              return isWriting
+                  ? keepWriting(system, notebook, entity)
+                  : CompletableFuture.completedStage(text);
+            });
+  }
+
+  /** Starts a live query, which fails at a gap or a repetition. */
+  private void followEvents(ActorSystem<?> node) {
+    query =
+        PersistenceQuery.get(node)
+            .getReadJournalFor(RaftReadJournal.class, RaftReadJournal.Identifier())
+            .eventsByTag("notes", Offset.noOffset())
+            .runForeach(
+                event ->
+                    assertThat(event.sequenceNr())
+                        .isEqualTo(delivered.merge(event.persistenceId(), 1L, Long::sum)),
+                node)
+            .toCompletableFuture();
+  }
+
+  private void awaitProgress() throws Exception {
+    for (var entity : IntStream.range(0, ENTITIES).toArray()) {
+      var before = acknowledged.get(entity);
+      awaitValue(() -> acknowledged.get(entity), count -> count > before + 1);
+      awaitUntil(() -> query.isDone() || delivered.getOrDefault(id(entity), 0L) > before + 1);
+      assertThat(query).isNotDone();
+    }
+  }
+
+  @Test
+  @DisplayName(
+      "moving replicas, a leaving node and a killed node stop no entity and no query, and each"
+          + " event is stored once")
+  void survives(@TempDir Path directory) throws Exception {
+    try (var systems = new PersistenceSystems(directory)) {
+      var stores =
+          Stream.of("n1", "n2", "n3").map(name -> systems.startNode(name, "store", "")).toList();
+      var app = systems.startNode("app", "app", "");
+      followEvents(app);
+      var writers =
+          IntStream.range(0, ENTITIES)
+              .mapToObj(entity -> keepWriting(app, Notebook.spawn(app, id(entity)), entity))
+              .toList();
+      awaitProgress();
+
+      var added = systems.startNode("n4", "store", "");
+      var placement = RaftSharding.get(stores.get(0)).placement();
+      await(placement.drain("n3"));
+      awaitValue(
+          () -> await(placement.status()).dataDirs(),
+          all -> all.stream().anyMatch(store -> store.state() == PlacementStatus.State.DRAINED));
+
+      // Shard regions and singletons stop up to this phase, and their actors may still persist.
+      var leaving = stores.get(2);
+      var peersStillServe = new CompletableFuture<Boolean>();
+      var lastWrite = new CompletableFuture<String>();
+      CoordinatedShutdown.get(leaving)
+          .addTask(
+              CoordinatedShutdown.PhaseClusterExiting(),
+              "persist",
+              () ->
+                  write(leaving, "Last|1", "bye")
+                      .thenApply(lastWrite::complete)
+                      .thenApply(
+                          written ->
+                              peersStillServe.complete(
+                                  RaftNode.get(app)
+                                      .uidOf(RaftNode.get(leaving).address())
+                                      .isPresent()))
+                      .thenApply(written -> Done.done()));
+      await(CoordinatedShutdown.get(leaving).runAll(CoordinatedShutdown.unknownReason()));
+      await(leaving.getWhenTerminated());
+      assertThat(lastWrite).isCompletedWithValue("bye");
+      assertThat(peersStillServe).isCompletedWithValue(true);
+      awaitProgress();
+
+      PersistenceSystems.stop(stores.get(1));
+      awaitProgress();
+
+      isWriting = false;
+      for (var entity = 0; entity < ENTITIES; entity++) {
+        var text = await(writers.get(entity));
+        assertThat(await(write(added, id(entity)))).isEqualTo(text);
+      }
+      assertAdministrationThrough(app);
+    }
+  }
+
+  private static void assertAdministrationThrough(ActorSystem<?> node) throws Exception {
+    var store = PluginStore.get(node);
+    var snapshot = TestEvents.snapshot(1, MutationBuilder.MAX_BLOB_BYTES);
+    await(store.ask(new SaveSnapshot(id(0), snapshot)));
+    assertThat(await(store.ask(new LoadSnapshot(id(0), SnapshotCriteria.ALL)))).contains(snapshot);
+    assertThatThrownBy(() -> await(store.ask(TestEvents.append(id(0), 1, 1))))
+        .hasCauseInstanceOf(SequenceConflict.class);
+
+    var notes = RaftSharding.get(node).storedEntities("Note");
+    var ids = await(notes.ids(Optional.empty(), 100));
+    assertThat(ids).hasSize(ENTITIES);
+    assertThat(await(notes.events(ids.get(0), 1, 2))).hasSize(2);
+    assertThat(await(notes.delete(ids.get(0)))).isTrue();
+    assertThat(await(notes.removeAll())).isEqualTo(ENTITIES - 1);
+  }
+}

@@ -1,0 +1,199 @@
+package io.pekkoraft.internal.plugin;
+
+import static io.pekkoraft.Futures.await;
+import static io.pekkoraft.Futures.awaitUntil;
+import static io.pekkoraft.internal.plugin.Notebook.write;
+import static org.apache.pekko.persistence.query.Offset.noOffset;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.pekkoraft.RaftStatus;
+import io.pekkoraft.internal.common.util.Slices;
+import io.pekkoraft.internal.eventstore.EventRequest.DeleteEvents;
+import io.pekkoraft.internal.eventstore.Feed;
+import io.pekkoraft.internal.eventstore.FeedPosition;
+import io.pekkoraft.internal.eventstore.TestEvents;
+import io.pekkoraft.persistence.javadsl.RaftReadJournal;
+import io.pekkoraft.sharding.javadsl.RaftSharding;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.NoSuchElementException;
+import java.util.Optional;
+import org.apache.pekko.NotUsed;
+import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.persistence.Persistence;
+import org.apache.pekko.persistence.query.DeletedDurableState;
+import org.apache.pekko.persistence.query.EventEnvelope;
+import org.apache.pekko.persistence.query.PersistenceQuery;
+import org.apache.pekko.persistence.query.UpdatedDurableState;
+import org.apache.pekko.persistence.state.DurableStateStoreRegistry;
+import org.apache.pekko.serialization.SerializationExtension;
+import org.apache.pekko.stream.javadsl.Sink;
+import org.apache.pekko.stream.javadsl.SinkQueueWithCancel;
+import org.apache.pekko.stream.javadsl.Source;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import scala.jdk.javaapi.FutureConverters;
+
+/** Pekko's query interfaces, on the plugins in one JVM. */
+class ReadJournalTest {
+  private static PersistenceSystems systems;
+  private static ActorSystem<Void> system;
+  private static RaftReadJournal journal;
+
+  @BeforeAll
+  static void start(@TempDir Path directory) {
+    systems = new PersistenceSystems(directory);
+    system = systems.start("node", "pekko-raft.quiescence.after = 3s");
+    journal =
+        PersistenceQuery.get(system)
+            .getReadJournalFor(RaftReadJournal.class, RaftReadJournal.Identifier());
+  }
+
+  @AfterAll
+  static void stop() {
+    systems.close();
+  }
+
+  private static <T> List<T> all(Source<T, NotUsed> source) throws Exception {
+    return await(source.runWith(Sink.seq(), system));
+  }
+
+  private static <T> T next(SinkQueueWithCancel<T> queue) throws Exception {
+    return await(queue.pull()).orElseThrow();
+  }
+
+  @Test
+  @DisplayName("live queries let the groups sleep, and follow a leader that is replaced or stops")
+  void live() throws Exception {
+
+    var id = "Live|1";
+    var ids = journal.persistenceIds().filter(id::equals).runWith(Sink.head(), system);
+    var byId =
+        journal
+            .eventsByPersistenceId(id, 2, 3)
+            .map(EventEnvelope::event)
+            .runWith(Sink.seq(), system);
+    var bySlices =
+        journal
+            .<String>eventsBySlices("Live", 0, 1023, noOffset())
+            .map(envelope -> envelope.event())
+            .runWith(Sink.queue(), system);
+    var group = RaftSharding.get(system).groups().get(Slices.groupOf(id, 3)).admin();
+
+    await(write(system, id, "a"));
+    assertThat(next(bySlices)).as("typed adapters are not applied").isEqualTo("A");
+    awaitUntil(() -> await(group.leader()).filter(RaftStatus::quiescent).isPresent());
+    var leader = await(group.transferLeadership());
+    await(write(system, id, "b"));
+    assertThat(next(bySlices)).isEqualTo("B");
+    await(group.stopPeer(leader));
+    await(write(system, id, "c"));
+    assertThat(next(bySlices)).isEqualTo("C");
+
+    assertThat(await(ids)).isEqualTo(id);
+    assertThat(await(byId)).containsExactly("B", "C");
+    bySlices.cancel();
+    await(group.startPeer(leader));
+  }
+
+  @Test
+  @DisplayName("the Scala interfaces find events, their times and their slices")
+  void scala() throws Exception {
+
+    io.pekkoraft.persistence.scaladsl.RaftReadJournal scala =
+        PersistenceQuery.get(system)
+            .readJournalFor(io.pekkoraft.persistence.scaladsl.RaftReadJournal.Identifier());
+    var id = "Scala|1";
+    await(write(system, id, "a", "b"));
+    var slice = scala.sliceForPersistenceId(id);
+
+    var second = await(FutureConverters.asJava(scala.<String>loadEnvelope(id, 2)));
+    assertThat(List.of(second.event(), second.entityType(), second.slice()))
+        .isEqualTo(List.of("B", "Scala", Persistence.get(system).sliceForPersistenceId(id)));
+    assertThat(await(FutureConverters.asJava(scala.timestampOf(id, 2))).get().toEpochMilli())
+        .isEqualTo(second.timestamp())
+        .isPositive();
+    assertThat(
+            await(FutureConverters.asJava(scala.currentLastSequenceNumberByPersistenceId(id)))
+                .get())
+        .isEqualTo(2L);
+    assertThat(all(scala.currentEventsBySlices("Scala", slice, slice, noOffset()).asJava()))
+        .hasSize(2);
+    assertThat(all(scala.eventsByTag("notes", noOffset()).asJava().take(2))).hasSize(2);
+    assertThat(await(journal.timestampOf(id, 3))).isEmpty();
+    assertThat(await(journal.currentLastSequenceNumberByPersistenceId("none"))).isEmpty();
+    assertThatThrownBy(() -> await(journal.loadEnvelope(id, 3)))
+        .hasCauseInstanceOf(NoSuchElementException.class);
+  }
+
+  @Test
+  @DisplayName("the pages of ids hold each id once, also one whose events are all deleted")
+  void ids() throws Exception {
+
+    for (var id = 0; id < 7; id++) {
+      await(write(system, "Id|" + id * 7919, "a"));
+    }
+    await(PluginStore.get(system).ask(new DeleteEvents("Id|0", 1)));
+
+    var paged = new ArrayList<String>();
+    for (var page = all(journal.currentPersistenceIds(Optional.empty(), 3)); !page.isEmpty(); ) {
+      assertThat(page).hasSizeLessThanOrEqualTo(3);
+      paged.addAll(page);
+      page = all(journal.currentPersistenceIds(Optional.of(page.get(page.size() - 1)), 3));
+    }
+
+    assertThat(paged)
+        .contains("Id|0")
+        .containsExactlyInAnyOrderElementsOf(all(journal.currentPersistenceIds()));
+  }
+
+  @Test
+  @DisplayName("the readers of durable states get the last change of each, also a deletion")
+  void states() throws Exception {
+
+    ScalaDurableStateStore scala =
+        DurableStateStoreRegistry.get(system).durableStateStoreFor("pekko-raft.persistence.state");
+    var store = scala.store();
+    await(store.upsertObject("State|1", 1, "a", "tag"));
+    await(store.upsertObject("State|1", 2, "b", "tag"));
+    var live = scala.changes("tag", noOffset()).asJava().runWith(Sink.queue(), system);
+
+    var update = (UpdatedDurableState<Object>) next(live);
+    assertThat(update.value()).isEqualTo("b");
+    assertThat(all(store.currentChanges("tag", update.offset()))).isEmpty();
+    await(store.deleteObject("State|1", 3));
+    assertThat(((DeletedDurableState<Object>) next(live)).revision()).isEqualTo(3);
+    assertThat(all(scala.currentChangesBySlices("State", 0, 1023, noOffset()).asJava())).hasSize(1);
+    assertThat(all(store.currentPersistenceIds(Optional.empty(), Long.MAX_VALUE)))
+        .containsExactly("State|1");
+    live.cancel();
+  }
+
+  @Test
+  @DisplayName("an event that can't be read fails the query, which names it")
+  void unreadable() throws Exception {
+
+    await(PluginStore.get(system).ask(TestEvents.append("Broken|1", 1, 1)));
+
+    assertThatThrownBy(() -> all(journal.currentEventsByTag("a", noOffset())))
+        .hasMessageContaining("1 of Broken|1 can't be deserialized");
+  }
+
+  @Test
+  @DisplayName(
+      "the first offset of a query over 17 groups can't be saved, and the error has the remedy")
+  void tooManyGroups() {
+
+    var offset =
+        new OffsetCursor(new Feed(Feed.Kind.EVENTS_BY_TAG, "a"), 17, noOffset())
+            .advance(0, new OffsetCursor.Progress(new FeedPosition(1, 0), 0));
+
+    assertThatThrownBy(() -> SerializationExtension.get(system).serialize(offset).get())
+        .hasMessageContainingAll("at most 16 groups", "max-offset-length = 264");
+  }
+}

@@ -1,0 +1,382 @@
+package io.pekkoraft.internal.plugin;
+
+import static io.pekkoraft.Futures.await;
+import static io.pekkoraft.internal.plugin.Notebook.TIMEOUT;
+import static io.pekkoraft.internal.plugin.Notebook.write;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.pekkoraft.Effect;
+import io.pekkoraft.RaftException.CommandRefused;
+import io.pekkoraft.internal.eventstore.EventRequest.DeleteEvents;
+import io.pekkoraft.internal.eventstore.EventRequest.Describe;
+import io.pekkoraft.internal.eventstore.EventRequest.SaveState;
+import io.pekkoraft.internal.eventstore.TestEvents;
+import io.pekkoraft.sharding.Entity;
+import io.pekkoraft.sharding.EntityTypeKey;
+import io.pekkoraft.sharding.RaftEntity;
+import io.pekkoraft.sharding.StoredEvent;
+import io.pekkoraft.sharding.javadsl.RaftSharding;
+import io.pekkoraft.sharding.javadsl.StoredEntities;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ExecutionException;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.stream.IntStream;
+import org.apache.pekko.actor.ExtendedActorSystem;
+import org.apache.pekko.actor.testkit.typed.javadsl.TestProbe;
+import org.apache.pekko.actor.typed.ActorRef;
+import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.actor.typed.Props;
+import org.apache.pekko.actor.typed.javadsl.Adapter;
+import org.apache.pekko.persistence.AbstractPersistentActor;
+import org.apache.pekko.persistence.Persistence;
+import org.apache.pekko.persistence.Recovery;
+import org.apache.pekko.persistence.state.DurableStateStoreRegistry;
+import org.apache.pekko.persistence.state.exception.DeleteRevisionException;
+import org.apache.pekko.persistence.typed.EventAdapter;
+import org.apache.pekko.persistence.typed.PersistenceId;
+import org.apache.pekko.persistence.typed.javadsl.CommandHandler;
+import org.apache.pekko.persistence.typed.javadsl.EventHandler;
+import org.apache.pekko.persistence.typed.state.javadsl.DurableStateBehavior;
+import org.apache.pekko.persistence.typed.state.javadsl.EffectBuilder;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The plugins in one JVM, on disk. Pekko's TCK runs in the build {@code tck}. */
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+class ReplicatedPersistenceTest {
+  private PersistenceSystems systems;
+  private ActorSystem<Void> system;
+
+  @BeforeAll
+  void start(@TempDir Path directory) {
+    systems = new PersistenceSystems(directory);
+    system = systems.start("data", "");
+  }
+
+  @AfterAll
+  void stop() {
+    systems.close();
+  }
+
+  private StoredEntities stored(String type) {
+    return RaftSharding.get(system).storedEntities(type);
+  }
+
+  private void assertStopsAtWrite(ActorRef<Notebook.Write> notebook) {
+    var probe = TestProbe.<String>create(system);
+    notebook.tell(new Notebook.Write(List.of("stale"), probe.ref()));
+    probe.expectTerminated(notebook, TIMEOUT);
+  }
+
+  @Test
+  @DisplayName("after a restart, many entities recover at once, while the replicas recover too")
+  void coldStart() throws Exception {
+    var ids =
+        IntStream.range(0, Integer.getInteger("persistence.entities", 300))
+            .mapToObj(i -> "Cold|" + i)
+            .toList();
+    for (var written : ids.stream().map(id -> write(system, id, "a", "b")).toList()) {
+      await(written);
+    }
+
+    PersistenceSystems.stop(system);
+    system = systems.start("data", "");
+
+    for (var read : ids.stream().map(id -> write(system, id)).toList()) {
+      assertThat(await(read)).isEqualTo("ab");
+    }
+  }
+
+  @Test
+  @DisplayName("a second writer of an id stops, and the first goes on")
+  void secondWriter() throws Exception {
+    var first = Notebook.spawn(system, "Twice|1");
+    var second = Notebook.spawn(system, "Twice|1");
+    await(write(system, second));
+    await(write(system, first, "a"));
+
+    assertStopsAtWrite(second);
+
+    await(write(system, first, "b"));
+    assertThat(await(write(system, "Twice|1"))).isEqualTo("ab");
+  }
+
+  @Test
+  @DisplayName("an actor whose entity was deleted can't write, and recovers empty")
+  void deleted() throws Exception {
+    var notebook = Notebook.spawn(system, "Deleted|1");
+    await(write(system, notebook, "a", "."));
+
+    assertThat(await(stored("Deleted").delete("1"))).isTrue();
+
+    assertStopsAtWrite(notebook);
+    assertThat(await(write(system, "Deleted|1", "b"))).isEqualTo("b");
+  }
+
+  /** Persists each element of a list as an atomic write, all in one call of the journal. */
+  private static final class ClassicWriter extends AbstractPersistentActor {
+    private final ActorRef<String> outcomes;
+
+    ClassicWriter(ActorRef<String> outcomes) {
+      this.outcomes = outcomes;
+    }
+
+    @Override
+    public String persistenceId() {
+      return "Classic|1";
+    }
+
+    @Override
+    public Receive createReceiveRecover() {
+      return receiveBuilder().build();
+    }
+
+    @Override
+    public Receive createReceive() {
+      return receiveBuilder()
+          .matchAny(
+              writes ->
+                  ((List<?>) writes)
+                      .forEach(
+                          events -> persistAll((List<?>) events, event -> outcomes.tell("stored"))))
+          .build();
+    }
+
+    @Override
+    public void onPersistRejected(Throwable cause, Object event, long sequenceNr) {
+      outcomes.tell(((CommandRefused) cause).reason().name());
+    }
+  }
+
+  @Test
+  @DisplayName(
+      "an atomic write with a bad event is rejected as a whole, and its neighbors are stored")
+  void rejections() throws Exception {
+    var probe = TestProbe.<String>create(system);
+    var actor =
+        ((ExtendedActorSystem) system.classicSystem())
+            .systemActorOf(
+                org.apache.pekko.actor.Props.create(
+                    ClassicWriter.class, () -> new ClassicWriter(probe.ref())),
+                "classic");
+    var large = "x".repeat(120_000);
+
+    Adapter.toTyped(actor)
+        .tell(
+            List.of(
+                List.of(large),
+                List.of("a", large + large),
+                List.of("b", new Object()),
+                List.of(large)));
+
+    assertThat(probe.receiveSeveralMessages(6, TIMEOUT))
+        .containsExactly(
+            "stored", "TOO_LARGE", "TOO_LARGE", "NOT_SERIALIZABLE", "NOT_SERIALIZABLE", "stored");
+    assertThat(await(write(system, "Classic|1")).length()).isEqualTo(2 * large.length());
+  }
+
+  /** Like {@link Notebook}. The text "delete" deletes the state. */
+  private static final class StateNotebook extends DurableStateBehavior<Notebook.Write, String> {
+    StateNotebook() {
+      super(PersistenceId.of("State", "1"));
+    }
+
+    /** Pekko 1.7 has this effect only in its Scala API. */
+    @SuppressWarnings("unchecked")
+    private static EffectBuilder<String> delete() {
+      return (EffectBuilder<String>)
+          org.apache.pekko.persistence.typed.state.scaladsl.Effect$.MODULE$.<String>delete();
+    }
+
+    @Override
+    public String emptyState() {
+      return "";
+    }
+
+    @Override
+    public org.apache.pekko.persistence.typed.state.javadsl.CommandHandler<Notebook.Write, String>
+        commandHandler() {
+      return (state, write) ->
+          (write.texts().contains("delete")
+                  ? delete()
+                  : Effect().persist(state + String.join("", write.texts())))
+              .thenReply(write.replyTo(), text -> text);
+    }
+  }
+
+  private ActorRef<Notebook.Write> spawnStateNotebook() {
+    return system.systemActorOf(new StateNotebook(), UUID.randomUUID().toString(), Props.empty());
+  }
+
+  @Test
+  @DisplayName("a durable state counts on after a deletion, and refuses a second writer")
+  void durableState() throws Exception {
+    var first = spawnStateNotebook();
+    write(system, first, "a");
+    write(system, first, "delete");
+    await(write(system, first, "b"));
+
+    var second = spawnStateNotebook();
+    assertThat(await(write(system, second, "c"))).isEqualTo("bc");
+    assertStopsAtWrite(first);
+    await(write(system, second, "delete"));
+    assertThat(await(write(system, spawnStateNotebook(), "d"))).isEqualTo("d");
+
+    var store =
+        DurableStateStoreRegistry.get(system)
+            .getDurableStateStoreFor(
+                ReplicatedDurableStateStore.class, "pekko-raft.persistence.state");
+    assertThatThrownBy(() -> await(store.deleteObject("State|1", 3)))
+        .hasCauseInstanceOf(DeleteRevisionException.class);
+    assertThat(await(store.getObject("State|1")).value()).contains("d");
+  }
+
+  @Test
+  @DisplayName("a durable state that can't be deserialized fails the read")
+  void unreadableState() throws Exception {
+    var store = PluginStore.get(system);
+    await(store.ask(new SaveState("State|bad", TestEvents.state(1, 1, 5))));
+
+    assertThatThrownBy(
+            () ->
+                await(
+                    new ReplicatedDurableStateStore(store, Persistence.get(system))
+                        .getObject("State|bad")))
+        .isInstanceOf(ExecutionException.class);
+  }
+
+  /** {@link Notebook} with another superclass. */
+  private static final class RaftNotebook extends RaftEntity<Notebook.Write, String, String> {
+    @Override
+    public String emptyState() {
+      return "";
+    }
+
+    @Override
+    public CommandHandler<Notebook.Write, String, String> commandHandler() {
+      return (state, write) ->
+          Effect().persist(write.texts()).thenReply(write.replyTo(), text -> text);
+    }
+
+    @Override
+    public EventHandler<String, String> eventHandler() {
+      return String::concat;
+    }
+
+    @Override
+    public EventAdapter<String, ?> eventAdapter() {
+      return Notebook.ADAPTER;
+    }
+
+    @Override
+    public Set<String> tagsFor(String event) {
+      return Set.of("notes");
+    }
+
+    @Override
+    public boolean shouldSnapshot(String state, String event, long sequenceNr) {
+      return event.equals(".");
+    }
+  }
+
+  @Test
+  @DisplayName(
+      "a type goes from EventSourcedBehavior to RaftEntity and back, with events and snapshots")
+  void bothApis() throws Exception {
+    var key = EntityTypeKey.create(Notebook.Write.class, "Both");
+    await(RaftSharding.get(system).init(Entity.of(key, context -> new RaftNotebook())));
+    var entity = RaftSharding.get(system).entityRefFor(key, "1");
+    Function<String, CompletionStage<String>> writeToEntity =
+        text -> entity.ask(replyTo -> new Notebook.Write(List.of(text), replyTo), TIMEOUT);
+    var store = PluginStore.get(system);
+
+    await(write(system, "Both|1", "a", "."));
+    await(write(system, "Both|1", "b"));
+    await(store.ask(new DeleteEvents("Both|1", 2))); // Only the snapshot has them now.
+    assertThat(await(writeToEntity.apply("."))).isEqualTo("a.b.");
+    await(writeToEntity.apply("c"));
+    await(store.ask(new DeleteEvents("Both|1", 4)));
+    assertThat(await(write(system, "Both|1", "d"))).isEqualTo("a.b.cd");
+    assertThat(await(writeToEntity.apply("e"))).isEqualTo("a.b.cde");
+
+    var events = await(stored("Both").events("1", 1, 10));
+    assertThat(events).extracting(stored("Both")::deserialize).containsExactly("C", "D", "E");
+    assertThat(events).extracting(StoredEvent::tags).containsOnly(Set.of("notes"));
+    assertThat(events).allMatch(event -> event.timestamp().toEpochMilli() >= system.startTime());
+  }
+
+  @Test
+  @DisplayName(
+      "a type is listed page by page without its deleted entities, and removed without others")
+  void listsAndRemoves() throws Exception {
+    var store = PluginStore.get(system);
+    var ids = IntStream.range(0, 4000).mapToObj(Integer::toString).toList();
+    for (var written :
+        ids.stream().map(id -> store.ask(TestEvents.append("Old|" + id, 1, 1))).toList()) {
+      await(written);
+    }
+    await(write(system, "Older|1", "a"));
+    var old = stored("Old");
+    await(old.delete("0"));
+
+    var listed = new ArrayList<>(await(old.ids(Optional.empty(), 2500)));
+    listed.addAll(await(old.ids(Optional.of(listed.get(2499)), 2500)));
+    listed.sort(Comparator.comparing(Integer::valueOf));
+    assertThat(listed).isEqualTo(ids.subList(1, 4000));
+
+    assertThat(await(old.removeAll())).isEqualTo(3999);
+    assertThat(await(old.ids(Optional.empty(), 1))).isEmpty();
+    assertThat(await(store.ask(new Describe("Old|0"))).highestSequenceNr()).isZero();
+    assertThat(await(stored("Older").ids(Optional.empty(), 9))).containsExactly("1");
+  }
+
+  @Test
+  @DisplayName("the replicated journal is refused as the journal of the peers")
+  void notForPeers() {
+    assertThatThrownBy(
+            () ->
+                systems.start(
+                    "circular",
+                    "pekko-raft.wal.journal-plugin-id = pekko-raft.persistence.journal"))
+        .hasStackTraceContaining("names the replicated journal");
+  }
+
+  private List<String> recoverAnd(String id, Consumer<ScriptedActor> step) throws Exception {
+    var report = new CompletableFuture<List<String>>();
+    ((ExtendedActorSystem) system.classicSystem())
+        .systemActorOf(
+            org.apache.pekko.actor.Props.create(
+                ScriptedActor.class, () -> new ScriptedActor(id, Recovery.create(), step, report)),
+            UUID.randomUUID().toString());
+    return await(report);
+  }
+
+  @Test
+  @DisplayName("a snapshot that can't be saved leaves the stored one with the same sequence number")
+  void failedSnapshot() throws Exception {
+    var id = "Failed|1";
+    await(write(system, id, "a"));
+    recoverAnd(id, actor -> actor.saveSnapshot("state"));
+    recoverAnd(id, actor -> actor.deleteMessages(1));
+
+    assertThat(recoverAnd(id, actor -> actor.saveSnapshot(new Object())))
+        .contains("1:SaveSnapshotFailure");
+
+    assertThat(recoverAnd(id, actor -> actor.deleteSnapshot(1))).contains("1:state");
+    assertThat(recoverAnd(id, ScriptedActor::finish)).doesNotContain("1:state");
+  }
+}

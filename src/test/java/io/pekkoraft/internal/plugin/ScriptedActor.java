@@ -1,0 +1,120 @@
+package io.pekkoraft.internal.plugin;
+
+import static io.pekkoraft.Futures.await;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+import org.apache.pekko.Done;
+import org.apache.pekko.actor.ExtendedActorSystem;
+import org.apache.pekko.actor.Props;
+import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.actor.typed.javadsl.Receive;
+import org.apache.pekko.persistence.AbstractPersistentActor;
+import org.apache.pekko.persistence.Recovery;
+import org.apache.pekko.persistence.RecoveryCompleted;
+import org.apache.pekko.persistence.SnapshotOffer;
+import org.apache.pekko.persistence.journal.EventSeq;
+import org.apache.pekko.persistence.journal.ReadEventAdapter;
+import org.apache.pekko.persistence.journal.Tagged;
+
+/**
+ * A classic persistent actor that recovers, takes one step, reports all that it has seen, and
+ * stops.
+ */
+final class ScriptedActor extends AbstractPersistentActor {
+  /** Reads an event as its words: none, one or several. */
+  public static final class Words implements ReadEventAdapter {
+    @Override
+    public EventSeq fromJournal(Object event, String manifest) {
+      return EventSeq.create(
+          Stream.of(((String) event).split(" ")).filter(word -> !word.isEmpty()).toArray());
+    }
+  }
+
+  private final String id;
+  private final Recovery recovery;
+  private final Consumer<ScriptedActor> step;
+  private final CompletableFuture<List<String>> report;
+  private final List<String> seen = new ArrayList<>();
+
+  ScriptedActor(
+      String id,
+      Recovery recovery,
+      Consumer<ScriptedActor> step,
+      CompletableFuture<List<String>> report) {
+    this.id = id;
+    this.recovery = recovery;
+    this.step = step;
+    this.report = report;
+  }
+
+  /** Runs an actor, and returns its report. */
+  static List<String> run(
+      ActorSystem<?> system, String id, Recovery recovery, Consumer<ScriptedActor> step)
+      throws Exception {
+    var report = new CompletableFuture<List<String>>();
+    ((ExtendedActorSystem) system.classicSystem())
+        .systemActorOf(
+            Props.create(ScriptedActor.class, () -> new ScriptedActor(id, recovery, step, report)),
+            UUID.randomUUID().toString());
+    return await(report);
+  }
+
+  @Override
+  public String persistenceId() {
+    return id;
+  }
+
+  @Override
+  public Recovery recovery() {
+    return recovery;
+  }
+
+  @Override
+  public Receive createReceiveRecover() {
+    return receiveBuilder()
+        .match(SnapshotOffer.class, offer -> see(offer.snapshot()))
+        .match(
+            RecoveryCompleted.class,
+            completed -> {
+              see("recovered");
+              step.accept(this);
+            })
+        .matchAny(this::see)
+        .build();
+  }
+
+  @Override
+  public Receive createReceive() {
+    return receiveBuilder()
+        .matchAny(
+            result -> {
+              see(result.getClass().getSimpleName());
+              getContext().stop(getSelf());
+            })
+        .build();
+  }
+
+  @Override
+  public void postStop() throws Exception {
+    super.postStop();
+    report.complete(seen);
+  }
+
+  void write(List<Tagged> events) {
+    persistAll(events, event -> see(event.payload()));
+    finish();
+  }
+
+  void finish() {
+    getSelf().tell(Done.done(), getSelf());
+  }
+
+  private void see(Object value) {
+    seen.add(lastSequenceNr() + ":" + value);
+  }
+}

@@ -1,0 +1,287 @@
+package io.pekkoraft.internal.raft.rules.diagnosis;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.typesafe.config.ConfigFactory;
+import io.pekkoraft.Configuration;
+import io.pekkoraft.Diagnostic;
+import io.pekkoraft.Explanation;
+import io.pekkoraft.LogIndex;
+import io.pekkoraft.LogPosition;
+import io.pekkoraft.PeerId;
+import io.pekkoraft.RaftSettings;
+import io.pekkoraft.RaftStatus;
+import io.pekkoraft.RaftStatus.FollowerStatus;
+import io.pekkoraft.RaftStatus.FollowerStatus.State;
+import io.pekkoraft.RaftStatus.Role;
+import io.pekkoraft.Term;
+import io.pekkoraft.VersionedConfiguration;
+import io.pekkoraft.internal.raft.rules.apply.StateDigestComparison.Difference;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Test;
+
+class DiagnosisTest {
+  private static final PeerId P1 = PeerId.of("p1");
+  private static final PeerId P2 = PeerId.of("p2");
+  private static final PeerId P3 = PeerId.of("p3");
+
+  /** Longer than the election timeout and the disk timeout. */
+  private static final Duration ABOVE_TIMEOUT = Duration.ofMillis(2100);
+
+  private static final Duration BELOW_TIMEOUT = Duration.ofMillis(40);
+  private static final long FIRST_INDEX_OF_TERM = 90;
+  private static final RaftSettings SETTINGS =
+      RaftSettings.create(
+          ConfigFactory.parseString("monitoring.lag-threshold = 10, proposals.max-pending = 5")
+              .withFallback(ConfigFactory.load("in-memory.conf").getConfig("pekko-raft")));
+
+  private Configuration configuration = Configuration.of(PeerId.setOf("p1", "p2", "p3"));
+  private long lastIndex = 100;
+  private long commitIndex = 100;
+  private long lastApplied = 100;
+  private FollowerStatus p2Status = follower(100, State.REPLICATE);
+  private Optional<Duration> leaderlessFor = Optional.empty();
+  private Duration diskWaitingFor = Duration.ZERO;
+  private PeerFacts.Memory memory = new PeerFacts.Memory(1, 2);
+  private boolean preparingToStop;
+  private boolean incarnationMismatch;
+  private Optional<SortedSet<PeerId>> votes = Optional.empty();
+  private Optional<LogPosition> incomingSnapshot = Optional.empty();
+  private Duration p2SilentFor = BELOW_TIMEOUT;
+  private Duration p3SilentFor = BELOW_TIMEOUT;
+  private int pendingCommands;
+  private Optional<PeerId> successor = Optional.empty();
+  private List<Difference> stateDifferences = List.of();
+
+  private static FollowerStatus follower(long match, State state) {
+    return new FollowerStatus(LogIndex.of(match), LogIndex.of(match + 1), state);
+  }
+
+  private Explanation explainLeader() {
+    var silent = new TreeMap<>(Map.of(P2, p2SilentFor, P3, p3SilentFor));
+    return explain(
+        Role.LEADER,
+        Optional.of(
+            new PeerFacts.LeaderFacts(
+                silent,
+                LogIndex.of(FIRST_INDEX_OF_TERM),
+                pendingCommands,
+                successor,
+                stateDifferences)));
+  }
+
+  private Explanation explainAs(Role role) {
+    return explain(role, Optional.empty());
+  }
+
+  private Explanation explain(Role role, Optional<PeerFacts.LeaderFacts> leaderFacts) {
+    var followers = new TreeMap<PeerId, FollowerStatus>();
+    leaderFacts.ifPresent(
+        present -> {
+          followers.put(P2, p2Status);
+          followers.put(P3, follower(100, State.REPLICATE));
+        });
+    var status =
+        RaftStatus.recovering(P1, "group")
+            .withRole(role)
+            .withTerm(Term.of(3))
+            .withCommitIndex(LogIndex.of(commitIndex))
+            .withLastApplied(LogIndex.of(lastApplied))
+            .withLastIndex(LogIndex.of(lastIndex))
+            .withFollowers(followers)
+            .withConfiguration(new VersionedConfiguration(LogIndex.ZERO, configuration))
+            .withIncarnationMismatch(incarnationMismatch);
+    return Diagnosis.about(
+        new PeerFacts(
+            status,
+            leaderlessFor,
+            diskWaitingFor,
+            memory,
+            preparingToStop,
+            votes,
+            incomingSnapshot,
+            leaderFacts,
+            List.of(),
+            new TreeMap<>()),
+        SETTINGS);
+  }
+
+  private static void assertBlocked(Explanation explanation, Diagnostic... diagnostics) {
+    assertThat(explanation.diagnostics()).containsExactly(diagnostics);
+    assertThat(explanation.isProgressing()).isFalse();
+  }
+
+  private static void assertProgressing(Explanation explanation, Diagnostic... diagnostics) {
+    assertThat(explanation.diagnostics()).containsExactly(diagnostics);
+    assertThat(explanation.isProgressing()).isTrue();
+  }
+
+  @Test
+  @DisplayName("a healthy peer has no diagnostics")
+  void healthy() {
+    assertProgressing(explainLeader());
+    assertProgressing(explainAs(Role.FOLLOWER));
+    assertThat(explainLeader().description()).isEqualTo("p1 (LEADER): no problems found");
+  }
+
+  @Test
+  @DisplayName(
+      "a silent follower is reported; too many silent followers are reported as a lost quorum")
+  void silence() {
+    p3SilentFor = ABOVE_TIMEOUT;
+    assertProgressing(explainLeader(), new Diagnostic.FollowerSilent(P3, ABOVE_TIMEOUT));
+
+    p2SilentFor = ABOVE_TIMEOUT;
+    assertBlocked(
+        explainLeader(),
+        new Diagnostic.NoQuorum(new TreeMap<>(Map.of(P2, ABOVE_TIMEOUT, P3, ABOVE_TIMEOUT))));
+    assertThat(explainLeader().description())
+        .isEqualTo(
+            "p1 (LEADER) has no quorum: there has been no reply from p2 for 2100 ms, p3 for 2100"
+                + " ms");
+  }
+
+  @Test
+  @DisplayName(
+      "in a joint configuration each set of voters needs a majority; learners do not count")
+  void joint() {
+    configuration =
+        Configuration.of(PeerId.setOf("p1", "p2"))
+            .withOutgoing(PeerId.setOf("p1"))
+            .withLearners(PeerId.setOf("p3"));
+    p2SilentFor = ABOVE_TIMEOUT;
+    p3SilentFor = ABOVE_TIMEOUT;
+
+    assertBlocked(
+        explainLeader(),
+        new Diagnostic.NoQuorum(new TreeMap<>(Map.of(P2, ABOVE_TIMEOUT))),
+        new Diagnostic.ChangingMembership(PeerId.setOf("p1"), PeerId.setOf("p1", "p2")));
+  }
+
+  @Test
+  @DisplayName("a follower is reported as lagging if it is more than lag-threshold entries behind")
+  void lag() {
+    p2Status = follower(lastIndex - 11, State.REPLICATE);
+    assertProgressing(explainLeader(), new Diagnostic.FollowerLagging(P2, 11, State.REPLICATE));
+
+    p2Status = follower(lastIndex - 10, State.REPLICATE);
+    assertProgressing(explainLeader());
+  }
+
+  @Test
+  @DisplayName("a leader reports that it is sending a snapshot to a follower")
+  void sendingSnapshot() {
+    p2Status = follower(0, State.SNAPSHOT);
+    assertProgressing(explainLeader(), new Diagnostic.SendingSnapshot(P2, 100));
+  }
+
+  @Test
+  @DisplayName("a leader is blocked when its pending commands reach max-pending")
+  void tooManyPending() {
+    pendingCommands = 5;
+    assertBlocked(explainLeader(), new Diagnostic.TooManyPending(5));
+
+    pendingCommands = 4;
+    assertProgressing(explainLeader());
+  }
+
+  @Test
+  @DisplayName("a leader is blocked while it transfers leadership")
+  void transfer() {
+    successor = Optional.of(P2);
+    assertBlocked(explainLeader(), new Diagnostic.TransferringLeadership(P2));
+  }
+
+  @Test
+  @DisplayName("a leader is blocked until it has committed an entry of its term")
+  void nothingCommitted() {
+    commitIndex = FIRST_INDEX_OF_TERM - 1;
+    lastApplied = commitIndex;
+    assertBlocked(explainLeader(), new Diagnostic.NothingCommitted());
+  }
+
+  @Test
+  @DisplayName(
+      "a peer reports how long it has had no leader, and a candidate also reports missing votes")
+  void noLeader() {
+    leaderlessFor = Optional.of(ABOVE_TIMEOUT);
+    assertBlocked(explainAs(Role.FOLLOWER), new Diagnostic.NoLeader(ABOVE_TIMEOUT));
+
+    votes = Optional.of(PeerId.setOf("p1"));
+    assertBlocked(
+        explainAs(Role.CANDIDATE),
+        new Diagnostic.NoLeader(ABOVE_TIMEOUT),
+        new Diagnostic.ElectionUndecided(PeerId.setOf("p2", "p3")));
+  }
+
+  @Test
+  @DisplayName("a peer is blocked when a write has been waiting for the disk for disk-timeout")
+  void stalledDisk() {
+    diskWaitingFor = SETTINGS.leadership().diskTimeout();
+    assertBlocked(explainAs(Role.FOLLOWER), new Diagnostic.DiskStalled(diskWaitingFor));
+
+    diskWaitingFor = BELOW_TIMEOUT;
+    assertProgressing(explainAs(Role.FOLLOWER));
+  }
+
+  @Test
+  @DisplayName("a peer is blocked when the memory budget is used up")
+  void memoryFull() {
+    memory = new PeerFacts.Memory(2, 2);
+    assertBlocked(explainAs(Role.FOLLOWER), new Diagnostic.MemoryFull(2, 2));
+  }
+
+  @Test
+  @DisplayName("a peer is blocked while it receives a snapshot")
+  void receivingSnapshot() {
+    incomingSnapshot = Optional.of(new LogPosition(Term.of(2), LogIndex.of(50)));
+    assertBlocked(
+        explainAs(Role.FOLLOWER),
+        new Diagnostic.ReceivingSnapshot(new LogPosition(Term.of(2), LogIndex.of(50))));
+  }
+
+  @Test
+  @DisplayName(
+      "a planned stop and a backlog of unapplied entries are reported, but are not obstacles")
+  void noObstacles() {
+    lastApplied = 50;
+    preparingToStop = true;
+    assertProgressing(
+        explainAs(Role.FOLLOWER),
+        new Diagnostic.PreparingToStop(),
+        new Diagnostic.ApplyingBacklog(50));
+  }
+
+  @Test
+  @DisplayName("state divergence is reported as an obstacle, although the group still commits")
+  void statesDiffer() {
+    stateDifferences = List.of(new Difference(P2, LogIndex.of(5), LogIndex.of(9)));
+    assertBlocked(
+        explainLeader(), new Diagnostic.StateDiverged(P2, LogIndex.of(5), LogIndex.of(9)));
+  }
+
+  @Test
+  @DisplayName("a peer that has lost its journal reports an incarnation mismatch")
+  void lostJournal() {
+    incarnationMismatch = true;
+    assertBlocked(explainAs(Role.FOLLOWER), new Diagnostic.IncarnationMismatch());
+  }
+
+  @Test
+  @DisplayName(
+      "a peer that is not a member reports that instead of problems with its journal, leader or"
+          + " disk")
+  void notAMember() {
+    configuration = Configuration.of(PeerId.setOf("p2", "p3"));
+    incarnationMismatch = true;
+    leaderlessFor = Optional.of(ABOVE_TIMEOUT);
+    diskWaitingFor = ABOVE_TIMEOUT;
+    assertBlocked(explainAs(Role.FOLLOWER), new Diagnostic.NotAMember());
+  }
+}

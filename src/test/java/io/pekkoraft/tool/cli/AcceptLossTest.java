@@ -1,0 +1,115 @@
+package io.pekkoraft.tool.cli;
+
+import static io.pekkoraft.Futures.await;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.typesafe.config.ConfigFactory;
+import io.pekkoraft.CutJournal;
+import io.pekkoraft.FullTier;
+import io.pekkoraft.PeerId;
+import io.pekkoraft.RaftEvent;
+import io.pekkoraft.internal.raft.persistence.PeerPersistence;
+import io.pekkoraft.javadsl.Raft;
+import io.pekkoraft.javadsl.RaftGroup;
+import io.pekkoraft.tool.demo.IdempotentKeyValue;
+import io.pekkoraft.tool.demo.KeyValue.Put;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
+import org.apache.pekko.actor.typed.javadsl.Adapter;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+@FullTier
+class AcceptLossTest {
+  private static final Duration TIMEOUT = Duration.ofSeconds(30);
+
+  @TempDir Path data;
+
+  private ActorTestKit startNode() {
+    return ActorTestKit.create(
+        ConfigFactory.parseMap(Map.of("pekko-raft.data-dir", data.toString()))
+            .withFallback(ConfigFactory.load("long-timeouts.conf")));
+  }
+
+  private static RaftGroup spawn(ActorTestKit kit) {
+    return RaftGroup.spawn(kit.system(), "kv", PeerId.setOf("p1"), IdempotentKeyValue::new);
+  }
+
+  private void startAndPut(String key) throws Exception {
+    var kit = startNode();
+    try {
+      await(spawn(kit).propose(new Put(key, new byte[1], List.of())));
+    } finally {
+      kit.shutdownTestKit();
+    }
+  }
+
+  private void startAndAwaitReport() {
+    var kit = startNode();
+    try {
+      var events = kit.<RaftEvent.DataLost>createTestProbe();
+      kit.system()
+          .classicSystem()
+          .eventStream()
+          .subscribe(Adapter.toClassic(events.getRef()), RaftEvent.DataLost.class);
+      spawn(kit);
+      assertThat(events.receiveMessage(TIMEOUT).description()).contains("accept-loss");
+    } finally {
+      kit.shutdownTestKit();
+    }
+  }
+
+  private Shell.Outcome journal(String command, String... options) {
+    return Shell.run(new String[] {"journal", command, data.toString()}, options);
+  }
+
+  @Test
+  @DisplayName(
+      "a sole voter that has lost writes stays incomplete until an operator accepts the loss")
+  void soleVoter() throws Exception {
+    startAndPut("lost-key");
+    journal("accept-loss", "--yes").exits(ExitCode.FAILED);
+    CutJournal.at("lost-key", data);
+    assertThat(journal("verify").exits(ExitCode.DAMAGED).out()).doesNotContain("intact");
+    journal("accept-loss", "--yes").exits(ExitCode.DAMAGED);
+    startAndAwaitReport();
+
+    assertThat(journal("accept-loss").exits(ExitCode.OK).out()).contains("kv/p1 is incomplete");
+    journal("accept-loss", "--group", "other", "--yes").exits(ExitCode.FAILED);
+    var eventStore = Files.createDirectory(data.resolve("state"));
+    journal("accept-loss", "--yes").exits(ExitCode.FAILED);
+    Files.delete(eventStore);
+    journal("accept-loss", "--actors", "--yes").exits(ExitCode.OK);
+    assertThat(journal("verify").exits(ExitCode.DAMAGED).out()).contains("INCOMPLETE: kv/p1");
+
+    journal("accept-loss", "--yes").exits(ExitCode.OK);
+    startAndPut("later-key");
+    journal("verify").exits(ExitCode.OK);
+  }
+
+  @Test
+  @DisplayName("a group that may have lost all its events is not founded again without an operator")
+  void allEventsLost() throws Exception {
+    startAndPut("lost-key");
+    CutJournal.at(PeerPersistence.persistenceId("kv", PeerId.of("p1")), data);
+    var kit = startNode();
+    try {
+      assertThatThrownBy(() -> spawn(kit)).hasMessageContaining("accept-loss --actors");
+      var peer =
+          kit.spawn(
+              Raft.create("kv", PeerId.of("p1"), PeerId.setOf("p1"), IdempotentKeyValue::new));
+      kit.createTestProbe().expectTerminated(peer, TIMEOUT);
+    } finally {
+      kit.shutdownTestKit();
+    }
+
+    journal("accept-loss", "--actors", "--yes").exits(ExitCode.OK);
+    startAndPut("later-key");
+  }
+}

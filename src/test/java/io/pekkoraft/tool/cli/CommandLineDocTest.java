@@ -1,0 +1,140 @@
+package io.pekkoraft.tool.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
+
+import com.typesafe.config.ConfigFactory;
+import io.pekkoraft.PeerId;
+import io.pekkoraft.internal.admin.http.RaftHttp;
+import io.pekkoraft.internal.admin.http.RaftRoutes;
+import io.pekkoraft.javadsl.RaftGroup;
+import io.pekkoraft.tool.demo.IdempotentKeyValue;
+import io.pekkoraft.tool.demo.KeyValueRoute;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.regex.Pattern;
+import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
+import org.apache.pekko.http.javadsl.server.Directives;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Runs the examples of docs/operations/command-line.md, and parses every pekko-raft command in
+ * docs/.
+ */
+class CommandLineDocTest {
+  private static final String PROMPT = "$ pekko-raft ";
+  private static final String CODE_FENCE = "```";
+  private static final Pattern COMMAND =
+      Pattern.compile(
+          "(?m)(?:^ *|`)(?:pekko-raft|java -jar target/pekko-raft\\.jar) ([a-z][^`\n#>]*)");
+
+  @TempDir private Path data;
+
+  /** A command with its whole output. */
+  private record Example(String command, List<String> output) {
+    List<String> arguments(String directory) {
+      return List.of(command.replace("DIR", directory).split(" "));
+    }
+  }
+
+  private static List<Example> examples(String subcommand) throws IOException {
+    var examples = new ArrayList<Example>();
+    var lines = Files.readAllLines(Path.of("docs", "operations", "command-line.md"));
+    for (var i = 0; i < lines.size(); i++) {
+      if (lines.get(i).startsWith(PROMPT + subcommand)) {
+        var output =
+            lines.stream()
+                .skip(i + 1)
+                .takeWhile(line -> !line.startsWith(PROMPT) && !line.equals(CODE_FENCE))
+                .toList();
+        examples.add(new Example(lines.get(i).substring(PROMPT.length()), output));
+      }
+    }
+    assertThat(examples).hasSizeGreaterThan(2);
+    return examples;
+  }
+
+  /**
+   * Replaces the parts of a line that vary between runs: numbers, peer ids, empty cells and roles.
+   */
+  private static String withPlaceholders(String line) {
+    return line.replaceAll("p?[0-9]+|(?<= )-(?= |$)", "VALUE")
+        .replaceAll("\\b(leader|follower|LEADER|FOLLOWER)\\b", "ROLE")
+        .replaceAll(" +", " ");
+  }
+
+  private void assertOutput(Example example, String... arguments) {
+    var outcome = Shell.run(arguments).exits(ExitCode.OK);
+    assertThat(
+            outcome
+                .out()
+                .replace(data.toString(), "DIR")
+                .lines()
+                .map(CommandLineDocTest::withPlaceholders))
+        .describedAs("%s%n%s", example.command(), outcome.out())
+        .isEqualTo(example.output().stream().map(CommandLineDocTest::withPlaceholders).toList());
+  }
+
+  @Test
+  @DisplayName("the examples of ctl and journal have the documented output")
+  void examplesPrintDocumentedOutput() throws IOException {
+    var config =
+        ConfigFactory.parseMap(Map.of("pekko-raft.data-dir", data.toString()))
+            .withFallback(ConfigFactory.parseResources("long-timeouts.conf"))
+            .withFallback(ConfigFactory.load());
+    var kit = ActorTestKit.create("command-line", config);
+    try {
+      var endpoint = serve(kit);
+      for (var example : examples("ctl")) {
+        var arguments = new ArrayList<>(example.arguments(""));
+        arguments.addAll(List.of("-e", endpoint, "--timeout", "60"));
+        assertOutput(example, arguments.toArray(String[]::new));
+      }
+    } finally {
+      kit.shutdownTestKit();
+    }
+    // The journal examples read the data that the group has written, so the group must have
+    // stopped.
+    for (var example : examples("journal")) {
+      assertOutput(example, example.arguments(data.toString()).toArray(String[]::new));
+    }
+  }
+
+  @Test
+  @DisplayName("every pekko-raft command in docs/ is parsed without an error")
+  void documentedCommandsAreValid() throws IOException {
+    var commands = new ArrayList<String>();
+    try (var files = Files.walk(Path.of("docs"))) {
+      for (var file : files.filter(path -> path.toString().endsWith(".md")).toList()) {
+        var text = Files.readString(file).replaceAll("\\\\\n *", "");
+        COMMAND.matcher(text).results().map(found -> found.group(1).strip()).forEach(commands::add);
+      }
+    }
+    assertThat(commands)
+        .hasSizeGreaterThan(20)
+        .allSatisfy(
+            command ->
+                assertThatCode(() -> Main.commandLine().parseArgs(command.split(" +")))
+                    .doesNotThrowAnyException());
+  }
+
+  /** Starts a key-value store of three peers with an HTTP server, and returns its endpoint. */
+  private static String serve(ActorTestKit kit) {
+    RaftGroup group =
+        RaftGroup.spawn(
+            kit.system(), "kv", PeerId.setOf("p1", "p2", "p3"), IdempotentKeyValue::new);
+    var route =
+        Directives.concat(KeyValueRoute.of(group), RaftRoutes.of(group, group.admin()::spawnPeer));
+    var binding =
+        RaftHttp.bind(kit.system(), "127.0.0.1", 0, route, KeyValueRoute.MAX_VALUE_BYTES)
+            .toCompletableFuture()
+            .join();
+    return "http://127.0.0.1:" + binding.localAddress().getPort();
+  }
+}

@@ -1,0 +1,200 @@
+package io.pekkoraft.tool.cli;
+
+import static io.pekkoraft.Futures.await;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.typesafe.config.ConfigFactory;
+import io.pekkoraft.internal.entity.region.EntityGroups;
+import io.pekkoraft.internal.eventstore.TestEvents;
+import io.pekkoraft.management.RaftManagement;
+import io.pekkoraft.sharding.Entity;
+import io.pekkoraft.sharding.javadsl.RaftSharding;
+import io.pekkoraft.tool.cli.Shell.Outcome;
+import io.pekkoraft.tool.demo.TicketOffice;
+import io.pekkoraft.tool.demo.TicketOffice.Buy;
+import io.pekkoraft.tool.demo.TicketOffice.Reply;
+import java.io.ByteArrayOutputStream;
+import java.time.Duration;
+import java.util.stream.IntStream;
+import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+class EntityCommandsTest {
+  private final ActorTestKit kit =
+      ActorTestKit.create(
+          ConfigFactory.parseString("pekko-raft.event-store.groups = 2")
+              .withFallback(ConfigFactory.load("in-memory.conf")));
+  private String endpoint;
+
+  @BeforeAll
+  void serve() throws Exception {
+    var system = kit.system();
+    var sharding = RaftSharding.get(system);
+    await(sharding.init(Entity.of(TicketOffice.KEY, context -> new TicketOffice())));
+    var binding = await(RaftManagement.bind(system, "127.0.0.1", 0));
+    endpoint = "http://127.0.0.1:" + binding.localAddress().getPort();
+  }
+
+  @AfterAll
+  void shutdown() {
+    kit.shutdownTestKit();
+  }
+
+  /** Writes once to a new entity. */
+  private void createEntity(String entityId) throws Exception {
+    await(
+        RaftSharding.get(kit.system())
+            .entityRefFor(TicketOffice.KEY, entityId)
+            .<Reply>ask(replyTo -> new Buy("A1", "ann", replyTo), Duration.ofSeconds(20)));
+  }
+
+  private Outcome ctl(String... arguments) {
+    return Shell.run(new String[] {"ctl", "-e", endpoint}, arguments);
+  }
+
+  @Test
+  @DisplayName("--group selects one group")
+  void selectsGroup() {
+    ctl("members", "--group", "entities-1").exits(ExitCode.OK); // Waits for the group's leader.
+
+    var selected = ctl("status", "--group", "entities-1", "--json").exits(ExitCode.OK).json();
+
+    assertThat(selected.findValuesAsText("group")).hasSize(4).containsOnly("entities-1");
+  }
+
+  @Test
+  @DisplayName("without --group, status, groups, explain and snapshot cover all groups")
+  void coversAllGroups() throws Exception {
+    createEntity("othello");
+    kit.createTestProbe()
+        .awaitAssert(
+            Duration.ofSeconds(20),
+            () ->
+                assertThat(ctl("status").exits(ExitCode.OK).out())
+                    .startsWith("All groups are available")
+                    .containsPattern("local +up +- +9 +3")
+                    .containsPattern("Show +[0-9.]+"));
+
+    assertThat(ctl("groups", "--json").exits(ExitCode.OK).out().lines()).hasSize(3);
+    assertThat(ctl("explain").exits(ExitCode.OK).out()).contains("All 3 groups make progress.");
+    assertThat(ctl("snapshot", "--json").exits(ExitCode.OK).json().fieldNames())
+        .toIterable()
+        .containsExactly("entities-0", "entities-1", "raft-placement");
+  }
+
+  @Test
+  @DisplayName("events --follow prints each event once, also those written after its start")
+  void followsEvents() throws Exception {
+    createEntity("lear");
+    var out = new ByteArrayOutputStream();
+    var follower =
+        new Thread(
+            () -> Shell.run(out, "ctl", "-e", endpoint, "events", "Show", "lear", "-f", "--json"));
+    follower.start();
+    try {
+      var probe = kit.createTestProbe();
+      probe.awaitAssert(Duration.ofSeconds(20), () -> assertThat(out.toString()).contains("A1"));
+      await(
+          RaftSharding.get(kit.system())
+              .entityRefFor(TicketOffice.KEY, "lear")
+              .<Reply>ask(replyTo -> new Buy("B2", "bob", replyTo), Duration.ofSeconds(20)));
+
+      probe.awaitAssert(
+          Duration.ofSeconds(20),
+          () -> assertThat(out.toString()).contains("\"seat\":\"B2\"").hasLineCount(2));
+    } finally {
+      while (follower.isAlive()) {
+        follower.interrupt();
+        follower.join(100);
+      }
+    }
+  }
+
+  @Test
+  @DisplayName("a change affects the selected group")
+  void changesSelectedGroup() throws Exception {
+    var admin = RaftSharding.get(kit.system()).groups().get(1).admin();
+    await(admin.members());
+    var before = await(admin.leader()).orElseThrow();
+
+    ctl("transfer", "--group", "entities-1").exits(ExitCode.OK);
+
+    assertThat(await(admin.status(before.id())).orElseThrow().term()).isGreaterThan(before.term());
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "status",
+        "watch -n 1",
+        "explain",
+        "members",
+        "add r4",
+        "remove r1",
+        "promote r1",
+        "transfer",
+        "snapshot"
+      })
+  @DisplayName("a command for an unknown group fails and names the groups of the node")
+  void refusesUnknownGroup(String command) {
+    var outcome = ctl((command + " --group entities-2").split(" ")).exits(ExitCode.FAILED);
+
+    assertThat(outcome.out() + outcome.err())
+        .contains("This endpoint serves 3 groups, which `ctl groups` lists, not entities-2.");
+  }
+
+  @Test
+  @DisplayName(
+      "an entity is listed and its events are shown, until it is deleted with its type and --yes")
+  void deletesEntity() throws Exception {
+    createEntity("tempest");
+    ctl("delete-entity", "Other", "tempest", "--yes").exits(ExitCode.FAILED);
+    assertThat(ctl("delete-entity", "Show", "tempest").exits(ExitCode.FAILED).err())
+        .contains("entity tempest of type Show");
+    assertThat(ctl("entities", "Show").exits(ExitCode.OK).out()).contains("tempest");
+    assertThat(ctl("events", "Show", "tempest").exits(ExitCode.OK).out())
+        .startsWith("1 ")
+        .contains("A1", "ann");
+
+    ctl("delete-entity", "Show", "tempest", "--yes").exits(ExitCode.OK);
+
+    assertThat(ctl("entities", "Show").exits(ExitCode.OK).out()).doesNotContain("tempest");
+    assertThat(ctl("events", "Show", "tempest").exits(ExitCode.OK).out()).isEmpty();
+  }
+
+  @Test
+  @DisplayName(
+      "a retired type is shown without its classes and removed with --yes; a running type is not")
+  void removesType() throws Exception {
+    var client = EntityGroups.get(kit.system()).client();
+    for (var written :
+        IntStream.range(0, 1200)
+            .mapToObj(
+                id -> client.ask(TestEvents.append("Old|" + id, 1, 2), Duration.ofSeconds(60)))
+            .toList()) {
+      await(written);
+    }
+    assertThat(
+            ctl("events", "Old", "7", "--from", "2", "--json")
+                .exits(ExitCode.OK)
+                .json()
+                .has("unreadable"))
+        .isTrue();
+    assertThat(ctl("types", "--count").exits(ExitCode.OK).out()).containsPattern("Old +1200");
+    assertThat(ctl("remove-type", "Old").exits(ExitCode.FAILED).err()).contains("now 1200");
+
+    assertThat(ctl("remove-type", "Old", "--yes").exits(ExitCode.OK).out()).contains("1200");
+
+    assertThat(ctl("entities", "Old").exits(ExitCode.OK).out()).isEmpty();
+    assertThat(ctl("types").exits(ExitCode.OK).out()).doesNotContain("Old");
+    assertThat(ctl("remove-type", "Show", "--yes").exits(ExitCode.FAILED).err())
+        .contains("this node runs");
+  }
+}

@@ -1,0 +1,81 @@
+package io.pekkoraft.tool.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Test;
+
+class PlacementCommandsTest {
+  @Test
+  @DisplayName("if the progress of a drain can't be read, the outcome is unknown")
+  void unknownProgress() throws IOException {
+    // The server accepts the drain request, and then refuses the request for the progress.
+    var statuses = List.of(200, 503).iterator();
+    var content =
+        """
+        {"status": STATUS, "detail": "status STATUS",
+         "data directories": [{"node": "n1", "state": "draining", "replicas": 1}]}
+        """;
+    try (var server = StubServer.start(statuses::next, content)) {
+      var drain = Shell.run("ctl", "-e", server.endpoint(), "drain", "n1");
+      assertThat(drain.exits(ExitCode.UNKNOWN).err()).contains("progress is unknown", "status 503");
+    }
+  }
+
+  @Test
+  @DisplayName("recover prints its plan, and carries it out only with consent")
+  void recoverAsks() throws IOException {
+    var requests = new AtomicInteger();
+    var plan =
+        """
+        {"plan": "1", "groups": [{"group": "entities-0", "node": "n1", "lastIndex": 7, "lastTerm": 2},
+                                 {"group": "entities-1", "node": "n1"}]}
+        """;
+    try (var server =
+        StubServer.start(
+            () -> {
+              requests.incrementAndGet();
+              return 200;
+            },
+            plan)) {
+      var recover = new String[] {"ctl", "-e", server.endpoint(), "recover", "n2", "n3"};
+
+      assertThat(Shell.run(recover).exits(ExitCode.FAILED).out())
+          .contains("writes after index 7, term 2", "EVERYTHING");
+      assertThat(requests).hasValue(1);
+      Shell.run(recover, "--yes").exits(ExitCode.OK);
+      assertThat(requests).hasValue(3);
+
+      Shell.typing("y", recover).exits(ExitCode.FAILED);
+      assertThat(requests).hasValue(4);
+      Shell.typing("yes", recover).exits(ExitCode.OK);
+      assertThat(requests).hasValue(6);
+    }
+  }
+
+  @Test
+  @DisplayName("declare-lost prints the placement, or names recover if the placement has no quorum")
+  void declareLost() throws IOException {
+    assertThat(declareLostWithout("entities-0", 200, 200).exits(ExitCode.OK).out())
+        .containsPattern("n1 +lost");
+    declareLostWithout("entities-0", 200, 400).exits(ExitCode.FAILED);
+    assertThat(declareLostWithout("raft-placement", 200).exits(ExitCode.FAILED).err())
+        .contains("ctl recover");
+  }
+
+  private static Shell.Outcome declareLostWithout(String group, Integer... statuses)
+      throws IOException {
+    var content =
+        """
+        {"status": STATUS, "detail": "status STATUS", "withoutQuorum": ["%s"],
+         "data directories": [{"node": "n1", "state": "lost"}]}
+        """;
+    try (var server =
+        StubServer.start(List.of(statuses).iterator()::next, content.formatted(group))) {
+      return Shell.run("ctl", "-e", server.endpoint(), "declare-lost", "n1");
+    }
+  }
+}

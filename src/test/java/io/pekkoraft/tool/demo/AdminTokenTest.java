@@ -1,0 +1,107 @@
+package io.pekkoraft.tool.demo;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.typesafe.config.ConfigFactory;
+import io.pekkoraft.PeerId;
+import io.pekkoraft.internal.admin.http.RaftRoutes;
+import io.pekkoraft.internal.group.FaultInjection;
+import io.pekkoraft.javadsl.RaftGroup;
+import io.pekkoraft.management.RaftManagement;
+import io.pekkoraft.sharding.javadsl.RaftSharding;
+import java.net.http.HttpRequest.BodyPublishers;
+import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
+import org.apache.pekko.http.javadsl.server.Directives;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+class AdminTokenTest {
+  private static final String TOKEN = "0123456789abcdef0123";
+
+  private final ActorTestKit kit =
+      ActorTestKit.create(
+          "admin-token",
+          ConfigFactory.parseString(
+                  "pekko-raft.event-store.groups = 1, pekko-raft.http.admin-token = " + TOKEN)
+              .withFallback(ConfigFactory.load("in-memory-long-timeouts.conf")));
+  private HttpTestClient http;
+
+  @BeforeAll
+  void serve() {
+    RaftGroup group = RaftGroup.spawn(kit.system(), "kv", PeerId.setOf("p1"), KeyValue::new);
+    RaftSharding.get(kit.system()).groups();
+    var routes =
+        Directives.concat(
+            KeyValueRoute.of(group),
+            RaftRoutes.of(group, group.admin()::spawnPeer),
+            RaftManagement.route(kit.system()),
+            // The token check precedes any use of the null arguments.
+            new NodesRoute(null, null).route(),
+            new PeersRoute(group.admin(), "kv", FaultInjection.get(kit.system())).route());
+    http = HttpTestClient.serve(kit.system(), Directives.pathPrefix("orders", () -> routes));
+  }
+
+  @AfterAll
+  void shutdown() {
+    kit.shutdownTestKit();
+  }
+
+  @ParameterizedTest
+  @DisplayName("an admin request needs the token, even if the routes have a path prefix")
+  @ValueSource(
+      strings = {
+        "/raft/transfer",
+        "/%72aft/transfer",
+        "/raft/snapshot",
+        "/raft/skip-entry",
+        "/raft/members",
+        "/raft/placement/drain",
+        "/raft/placement/undrain",
+        "/raft/placement/pause",
+        "/raft/placement/resume",
+        "/raft/entities/list",
+        "/raft/entities/events",
+        "/raft/entities/delete",
+        "/raft/entities/remove-type",
+        "/demo/peers/p1/stop",
+        "/demo/peers/p1/start",
+        "/demo/peers/p1/restart",
+        "/demo/peers/p1/isolate",
+        "/demo/peers/p1/heal",
+        "/demo/nodes",
+        "/demo/nodes/n1/kill",
+        "/demo/nodes/n1/start",
+        "/demo/nodes/n1/remove"
+      })
+  void needsToken(String path) {
+    http.send("POST", "/orders" + path, BodyPublishers.ofString("{}")).isProblem(401);
+  }
+
+  @Test
+  @DisplayName("status and key-value requests need no token")
+  void otherRequestsNeedNoToken() {
+    http.putWithRetries("/orders/kv/x", "1");
+    assertThat(http.get("/orders/kv/x").is(200).text()).isEqualTo("1");
+    http.get("/orders/raft/status").is(200);
+  }
+
+  @Test
+  @DisplayName("an admin request with the token is accepted")
+  void acceptsToken() {
+    http.putWithRetries("/orders/kv/in-the-snapshot", "1");
+
+    http.send(
+            "POST",
+            "/orders/raft/snapshot",
+            BodyPublishers.noBody(),
+            "Authorization",
+            "Bearer " + TOKEN)
+        .is(200);
+  }
+}

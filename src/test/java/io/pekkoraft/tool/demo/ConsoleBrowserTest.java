@@ -1,0 +1,231 @@
+package io.pekkoraft.tool.demo;
+
+import static io.pekkoraft.Futures.await;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.typesafe.config.ConfigFactory;
+import io.pekkoraft.FreePorts;
+import io.pekkoraft.FullTier;
+import io.pekkoraft.sharding.javadsl.RaftSharding;
+import io.pekkoraft.tool.cli.Shell;
+import io.pekkoraft.tool.demo.TicketOffice.Buy;
+import io.pekkoraft.tool.demo.TicketOffice.Reply;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.CompletionStage;
+import java.util.stream.Stream;
+import org.apache.pekko.Done;
+import org.apache.pekko.actor.Address;
+import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.actor.typed.javadsl.Behaviors;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.MethodOrderer.OrderAnnotation;
+import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.TestMethodOrder;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * The console of a cluster of three nodes in a real browser, with an admin token and behind a proxy
+ * with a path prefix. The last tests kill nodes. {@code -Dscreenshots=DIR} saves pictures.
+ */
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@TestMethodOrder(OrderAnnotation.class)
+@Timeout(240)
+@FullTier
+class ConsoleBrowserTest {
+  private static final String TOKEN = "0123456789abcdef0123";
+  private static final String HEALTHY = "All data is available and fully replicated";
+
+  /** On a busy machine, a pause must not look like a failed leader. */
+  private static final String BUSY_MACHINE =
+      "pekko-raft.election-timeout { min = 800ms, max = 1600ms }";
+
+  private Browser browser;
+  private final Map<String, ActorSystem<?>> nodes = new TreeMap<>();
+  private PrefixProxy proxy;
+
+  @BeforeAll
+  void serve(@TempDir Path data) throws Exception {
+    browser = Browser.open();
+    var seeds =
+        Stream.generate(() -> new Address("pekko", "shop", "127.0.0.1", FreePorts.next()))
+            .limit(3)
+            .toList();
+    var ready = new ArrayList<CompletionStage<Done>>();
+    for (var seed : seeds) {
+      var name = "n" + (nodes.size() + 1);
+      var httpPort = FreePorts.next();
+      var config =
+          ConfigFactory.parseMap(
+                  Map.of(
+                      "pekko.remote.artery.canonical.hostname",
+                      "127.0.0.1",
+                      "pekko.remote.artery.canonical.port",
+                      seed.getPort().orElseThrow(),
+                      "pekko-raft.data-dir",
+                      data.resolve(name).toString(),
+                      "pekko-raft.http.port",
+                      httpPort,
+                      "pekko-raft.http.admin-token",
+                      TOKEN))
+              .withFallback(TicketOfficeConfig.cluster(seeds, name))
+              .withFallback(ConfigFactory.parseString(BUSY_MACHINE))
+              .withFallback(ConfigFactory.parseResources("ticket-office-demo.conf"))
+              .withFallback(ConfigFactory.defaultReferenceUnresolved())
+              .resolve();
+      nodes.put(name, ActorSystem.create(Behaviors.empty(), "shop", config));
+      ready.add(RaftSharding.get(nodes.get(name)).init(TicketOffice.entity()));
+      if (proxy == null) {
+        proxy = new PrefixProxy("http://127.0.0.1:" + httpPort);
+      }
+    }
+    for (var node : ready) {
+      await(node);
+    }
+  }
+
+  @AfterAll
+  void shutdown() {
+    if (browser != null) {
+      browser.close();
+    }
+    if (proxy != null) {
+      proxy.close();
+    }
+    nodes.values().forEach(ActorSystem::terminate);
+    nodes.keySet().forEach(this::kill);
+  }
+
+  @BeforeEach
+  void visit() {
+    browser.resize(1280, 900);
+    browser.visit(proxy.url() + "/");
+  }
+
+  @AfterEach
+  void noUnexpectedErrors() {
+    // The browser logs the 401 that makes the page ask for the token, and the 504 or 503 of a
+    // listing without a quorum.
+    assertThat(browser.drainErrors())
+        .filteredOn(line -> !line.matches("(?s).*raft/entities/.* (401|503|504) .*"))
+        .isEmpty();
+  }
+
+  private void awaitText(String css, String expected) {
+    browser.await(css + " has " + expected, () -> browser.text(css).contains(expected));
+  }
+
+  private void sell(String seat) throws Exception {
+    await(
+        RaftSharding.get(nodes.get("n2"))
+            .entityRefFor(TicketOffice.KEY, "hamlet")
+            .<Reply>ask(replyTo -> new Buy(seat, "ann", replyTo), Duration.ofSeconds(30)));
+  }
+
+  private void kill(String node) {
+    nodes.get(node).terminate();
+    nodes.get(node).getWhenTerminated().toCompletableFuture().join();
+  }
+
+  /** Checks the page in light and dark colors, on a desktop and on a phone. */
+  private void assertSaysFirst(String name, String headline) {
+    for (var scheme : List.of("light", "dark")) {
+      for (var width : List.of(1280, 390)) {
+        browser.preferColors(scheme);
+        browser.resize(width, 900);
+        browser.await(
+            "the page is " + scheme,
+            () -> scheme.equals(browser.run("return document.documentElement.dataset.theme")));
+        browser.await(
+            "the page begins with " + headline,
+            () -> browser.text("main").replaceFirst("^\\W+", "").startsWith(headline + "\n"));
+        assertThat(browser.find("h1").getRect().getY()).isLessThan(150);
+        assertThat(browser.run("return document.documentElement.scrollWidth"))
+            .isEqualTo(browser.run("return document.documentElement.clientWidth"));
+        browser.saveScreenshot(name + "-" + scheme + "-" + width);
+      }
+    }
+  }
+
+  @Test
+  @Order(1)
+  @DisplayName("the page shows nodes, disks and traffic, and an entity's events after the token")
+  void healthy() throws Exception {
+    awaitText("h1", HEALTHY);
+    awaitText("#subline", "survives the failure of any one node");
+    awaitText("[data-node=n3]", "free of");
+    sell("C4");
+    sell("C5");
+    browser.await(
+        "n1 shows the latency of the commands of n2",
+        () -> browser.text("[data-type=Show]").endsWith("s"));
+
+    browser.click("#type option[value=Show]");
+
+    browser.click("#lookup button");
+    browser.await("the page asks for the token", () -> browser.find("#token").isDisplayed());
+    assertThat(browser.count("#ids li")).isZero();
+    browser.find("#token").sendKeys(TOKEN + "\n");
+    awaitText("#ids", "hamlet");
+    browser.find("#entity").sendKeys("hamlet\n");
+
+    awaitText("#stored", "\"seat\": \"C5\"");
+    assertSaysFirst("healthy", HEALTHY);
+  }
+
+  @Test
+  @Order(2)
+  @DisplayName("a group's page names the nodes, and offers no membership change for entity groups")
+  void group() {
+    browser.click("[data-group=entities-3]");
+
+    awaitText("#group-name", "entities-3");
+    browser.await("a node leads", () -> browser.text("h1").matches("s\\d on n\\d leads"));
+    assertThat(browser.find("#add-form").isDisplayed()).isFalse();
+    browser.saveScreenshot("group");
+    browser.click("#to-cluster");
+    awaitText("h1", HEALTHY);
+  }
+
+  @Test
+  @Order(3)
+  @DisplayName("with one node of three dead, the page says so first, and so does ctl")
+  void oneNodeDead() {
+    awaitText("h1", HEALTHY);
+
+    kill("n3");
+
+    awaitText("#subline", "17 of 17 groups are under-replicated. Reads and writes continue.");
+    assertSaysFirst("degraded", "1 of 3 nodes is down: n3");
+    assertThat(browser.count("#groups .healthy")).isZero();
+    assertThat(Shell.run("ctl", "-e", proxy.url(), "status").exits(0).out())
+        .startsWith("1 of 3 nodes is down: n3.")
+        .containsPattern("entities-15 +under-replicated +2 of 3 .* n3 does not answer");
+    assertThat(Shell.run("ctl", "-e", proxy.url(), "explain").exits(0).out())
+        .contains("other groups: on n3,", "All 17 groups make progress.");
+  }
+
+  @Test
+  @Order(4)
+  @DisplayName("the last node of three reports all groups as unavailable")
+  void twoNodesDead() {
+    kill("n3");
+    kill("n2");
+
+    awaitText("#subline", "17 of 17 groups are unavailable.");
+    assertSaysFirst("unavailable", "2 of 3 nodes are down: n2, n3");
+    assertThat(Shell.run("ctl", "-e", proxy.url(), "explain").exits(1).out())
+        .contains("No progress in entities-0 and 16 other groups.", "`ctl recover`");
+  }
+}

@@ -1,0 +1,97 @@
+package io.pekkoraft.tool.demo;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.pekkoraft.FullTier;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import java.util.regex.Pattern;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+@FullTier
+class DemoProcessTest {
+  private static final int EXIT_CODE_AFTER_SIGTERM = 143;
+  private static final String UNEXPECTED_OUTPUT =
+      "^(SLF4J.*|\\s+at .*|.*(Exception|Error|WARN|ERROR).*)$";
+
+  @TempDir private Path data;
+
+  @Test
+  @DisplayName(
+      "SIGTERM during writes stops the demo without an error, and no acknowledged write or"
+          + " idempotency key is lost")
+  void stopsGracefully() throws InterruptedException {
+    String freeEtag;
+    String takenEtag;
+    var acknowledged = new ConcurrentHashMap<String, String>(); // The ETag of each path.
+    try (var demo = DemoProcess.start(data, 0, DemoProcess.LONG_TIMEOUTS)) {
+      var http = demo.http();
+      demo.awaitLine(Pattern.compile(" p[123] leads, term \\d+$"));
+      freeEtag =
+          http.putWithRetries("/kv/seat-12A", "free", "Idempotency-Key", "free-12A").is(201).etag();
+      takenEtag = http.put("/kv/seat-12A", "taken", "If-Match", freeEtag).is(204).etag();
+      http.put("/kv/seat-12A", "taken twice", "If-Match", freeEtag).isProblem(412);
+      http.putWithRetries("/kv/gone", "x");
+      http.delete("/kv/gone").is(204);
+      assertThat(http.get("/raft/status").is(200).json().get("group").textValue()).isEqualTo("kv");
+
+      var fiftyWrites = new CountDownLatch(50);
+      var writers =
+          Writers.start(
+              http,
+              4,
+              "/kv/",
+              (path, etag) -> {
+                acknowledged.put(path, etag);
+                fiftyWrites.countDown();
+              });
+      assertThat(fiftyWrites.await(60, TimeUnit.SECONDS)).as("50 writes within 60 s").isTrue();
+      var startNanos = System.nanoTime();
+      demo.terminate();
+      assertThat(demo.awaitExit()).isEqualTo(EXIT_CODE_AFTER_SIGTERM);
+      assertThat(Duration.ofNanos(System.nanoTime() - startNanos))
+          .isLessThan(Duration.ofSeconds(20));
+      writers.awaitEnd();
+      assertThat(demo.lines()).noneMatch(line -> line.matches(UNEXPECTED_OUTPUT));
+    }
+    try (var restarted = DemoServer.start(data)) {
+      var http = restarted.http();
+      acknowledged.forEach(
+          (path, etag) -> {
+            var stored = http.get(path).is(200);
+            assertThat(stored.text()).isEqualTo(path);
+            assertThat(stored.etag()).isEqualTo(etag);
+          });
+      var found = http.get("/kv/seat-12A").is(200);
+      assertThat(found.text()).isEqualTo("taken");
+      assertThat(found.etag()).isEqualTo(takenEtag);
+      http.get("/kv/gone").isProblem(404);
+      var repeated = http.put("/kv/seat-12A", "free", "Idempotency-Key", "free-12A").is(201);
+      assertThat(repeated.etag()).isEqualTo(freeEtag);
+      http.put("/kv/seat-12A", "free", "If-Match", takenEtag).is(204);
+    }
+  }
+
+  @Test
+  @DisplayName("a port in use is reported in one line that says what to do")
+  void portInUse() throws IOException {
+    try (var taken = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
+        var demo = DemoProcess.start(data, taken.getLocalPort())) {
+      assertThat(demo.awaitExit()).isEqualTo(1);
+      assertThat(demo.lines())
+          .hasSize(2)
+          .last()
+          .asString()
+          .startsWith("The demo can't start: it can't listen on 127.0.0.1:" + taken.getLocalPort())
+          .contains("already in use", "--port ", "PEKKO_RAFT_PORT");
+    }
+  }
+}
