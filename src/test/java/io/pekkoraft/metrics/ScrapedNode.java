@@ -78,7 +78,7 @@ public final class ScrapedNode implements AutoCloseable {
    */
   public ScrapedNode runWorkload() throws Exception {
     for (var i = 0; i < REQUESTS; i++) {
-      await(group.propose(new Put("key" + i, new byte[VALUE_BYTES], List.of())));
+      await(group.propose(new Put("key" + i, "x".repeat(VALUE_BYTES))));
       await(group.read(new Get("key" + i)));
     }
     EntityTraffic.get(kit.system()).of("Cart").completed(System.nanoTime(), false);

@@ -5,6 +5,7 @@ import io.pekkoraft.internal.common.util.PrintableText;
 import io.pekkoraft.tls.TlsFiles;
 import java.io.PrintWriter;
 import java.net.URI;
+import java.net.URLEncoder;
 import java.net.http.HttpClient;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -55,10 +56,7 @@ import picocli.CommandLine.Spec;
       EntityCommands.Entities.class,
       EntityCommands.Events.class,
       EntityCommands.Delete.class,
-      EntityCommands.RemoveType.class,
-      KeyValueCommands.Get.class,
-      KeyValueCommands.Put.class,
-      KeyValueCommands.Delete.class
+      EntityCommands.RemoveType.class
     })
 final class CtlCommand implements Runnable {
   static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(10);
@@ -95,7 +93,7 @@ final class CtlCommand implements Runnable {
       defaultValue = "${env:PEKKO_RAFT_ADMIN_TOKEN}",
       showDefaultValue = Visibility.NEVER,
       description =
-          "Admin token, for entities, events and all changes except put and delete. Prefer the"
+          "Admin token, for entities, events and all changes. Prefer the"
               + " variable PEKKO_RAFT_ADMIN_TOKEN, because other users can see the command line.")
   private String token;
 
@@ -152,8 +150,12 @@ final class CtlCommand implements Runnable {
     }
   }
 
+  static String urlEncoded(String text) {
+    return URLEncoder.encode(text, StandardCharsets.UTF_8).replace("+", "%20");
+  }
+
   static String inGroup(String path, String group) {
-    return path + "?group=" + KeyValueCommands.urlEncoded(group);
+    return path + "?group=" + urlEncoded(group);
   }
 
   @Override
@@ -168,15 +170,6 @@ final class CtlCommand implements Runnable {
   /** Prints a line with its control characters escaped, because the text may come from a server. */
   void println(String line) {
     out().println(PrintableText.line(line));
-  }
-
-  /** Prints bytes unchanged. On a terminal, prints them as text with control characters escaped. */
-  void printBytes(byte[] content) {
-    if (StandardOutput.isTerminal()) {
-      out().println(PrintableText.lines(new String(content, StandardCharsets.UTF_8)));
-    } else {
-      ((StandardOutput) out()).write(content);
-    }
   }
 
   /** Prints a message on standard error. */

@@ -26,15 +26,13 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.function.Predicate;
 import javax.net.ssl.SSLHandshakeException;
 
 /**
- * Sends requests to the nodes of a group, trying the nodes in order until one serves the request.
- * If a node may have executed a request, the request is sent to the next node only if it is
- * idempotent.
+ * Sends requests to the nodes of a group, trying the nodes in order until one serves the request. A
+ * change that a node may have executed is not sent to the next node.
  */
 final class Endpoints {
   /** Keeps all digits of the numbers in events. */
@@ -88,10 +86,6 @@ final class Endpoints {
       return http.body();
     }
 
-    Optional<String> header(String name) {
-      return http.headers().firstValue(name);
-    }
-
     /** The content as JSON; a missing node when it is not JSON. */
     JsonNode json() {
       try {
@@ -106,7 +100,7 @@ final class Endpoints {
    * @param isFromNode tests whether a successful response comes from a Pekko Raft node
    */
   Response get(String path, Predicate<Response> isFromNode) {
-    return ask(new EndpointRequest(Method.GET, path, new byte[0], Map.of(), isFromNode));
+    return ask(new EndpointRequest(Method.GET, path, new byte[0], isFromNode));
   }
 
   /**
@@ -114,32 +108,20 @@ final class Endpoints {
    */
   Response post(String path, JsonNode body, Predicate<Response> isFromNode) {
     var bytes = body.toString().getBytes(StandardCharsets.UTF_8);
-    return ask(new EndpointRequest(Method.POST, path, bytes, Map.of(), isFromNode));
+    return ask(new EndpointRequest(Method.POST, path, bytes, isFromNode));
   }
 
   enum Method {
     GET,
-    PUT,
-    DELETE,
-    POST;
-
-    /** Whether a request may be sent again after an unknown outcome (RFC 9110 §9.2.2). */
-    private boolean isIdempotent() {
-      return this != POST;
-    }
+    POST
   }
 
   /**
-   * @param headers the values of the HTTP headers, by name
    * @param isFromNode tests whether a successful response comes from a Pekko Raft node, and not
    *     from another server or a proxy
    */
-  record EndpointRequest(
-      Method method,
-      String path,
-      byte[] body,
-      Map<String, String> headers,
-      Predicate<Response> isFromNode) {
+  record EndpointRequest(Method method, String path, byte[] body, Predicate<Response> isFromNode) {
+
     boolean isAnsweredBy(Response response) {
       return response.isOk() ? isFromNode.test(response) : response.isProblem();
     }
@@ -179,7 +161,7 @@ final class Endpoints {
       } catch (NoResponseException e) {
         failures.add(e.getMessage());
         mayHaveTakenEffect |= e.mayHaveTakenEffect;
-        if (mayHaveTakenEffect && !endpointRequest.method().isIdempotent()) {
+        if (mayHaveTakenEffect) {
           break;
         }
       }
@@ -216,7 +198,7 @@ final class Endpoints {
    * @throws CommandException when no node responds, or a node refuses the request
    */
   InputStream download(String path, String mediaType) {
-    var request = new EndpointRequest(Method.POST, path, new byte[0], Map.of(), any -> false);
+    var request = new EndpointRequest(Method.POST, path, new byte[0], any -> false);
     var failures = new ArrayList<String>();
     for (var endpoint : endpoints) {
       var download = new Download(timeout);
@@ -258,7 +240,6 @@ final class Endpoints {
                 endpointRequest.method().name(),
                 BodyPublishers.ofByteArray(endpointRequest.body()));
     token.ifPresent(secret -> request.header("Authorization", "Bearer " + secret));
-    endpointRequest.headers().forEach(request::header);
     return request.build();
   }
 

@@ -203,8 +203,7 @@ public final class Main implements Runnable {
       }
       throw new CommandException(
           ExitCode.USAGE,
-          "An argument has characters that can't be read in this locale. Set LC_ALL=C.UTF-8. For a"
-              + " value that is not UTF-8, use ctl put KEY --file FILE.");
+          "An argument has characters that can't be read in this locale. Set LC_ALL=C.UTF-8.");
     }
 
     private static List<byte[]> read(Path commandLine) {

@@ -12,16 +12,14 @@ import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
 
 /**
- * The standard output of a command. It writes text as UTF-8 in any locale, and bytes unchanged.
- * When a write fails, for example on a full disk, it throws a {@link CommandException}; a {@link
- * PrintWriter} alone would ignore the error.
+ * The standard output of a command. It writes text as UTF-8 in any locale. When a write fails, for
+ * example on a full disk, it throws a {@link CommandException}; a {@link PrintWriter} alone would
+ * ignore the error.
  */
 final class StandardOutput extends PrintWriter {
-  private final OutputStream bytes;
 
   private StandardOutput(OutputStream bytes) {
     super(new BufferedWriter(new OutputStreamWriter(bytes, StandardCharsets.UTF_8)));
-    this.bytes = bytes;
   }
 
   static StandardOutput to(OutputStream out) {
@@ -31,15 +29,6 @@ final class StandardOutput extends PrintWriter {
   /** The standard output of the process. It bypasses {@code System.out}, which hides errors. */
   static StandardOutput ofProcess() {
     return to(new FileOutputStream(FileDescriptor.out));
-  }
-
-  void write(byte[] content) {
-    flush();
-    try {
-      bytes.write(content);
-    } catch (IOException e) {
-      throw new IllegalStateException("ThrowingStream throws only CommandException.", e);
-    }
   }
 
   /**

@@ -70,9 +70,9 @@ final class StatusCommands {
       var peerResponse =
           endpoints.get(
               "/raft/status?group="
-                  + KeyValueCommands.urlEncoded(leaderStatus.path("group").asText())
+                  + CtlCommand.urlEncoded(leaderStatus.path("group").asText())
                   + "&peer="
-                  + KeyValueCommands.urlEncoded(id),
+                  + CtlCommand.urlEncoded(id),
               response -> response.has("configuration"));
       var peerStatus =
           peerResponse.isOk() ? peerResponse.json() : JsonNodeFactory.instance.nullNode();

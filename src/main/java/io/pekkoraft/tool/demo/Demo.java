@@ -75,8 +75,7 @@ public final class Demo {
 
   private RaftGroup spawn() throws StartupException {
     try {
-      return RaftGroup.spawn(
-          system, GROUP, PeerId.setOf("p1", "p2", "p3"), IdempotentKeyValue::new);
+      return RaftGroup.spawn(system, GROUP, PeerId.setOf("p1", "p2", "p3"), KeyValue::new);
     } catch (JournalException.NotOpened | JournalException.Damaged e) {
       throw new StartupException(e.getMessage() + ".", e);
     }
@@ -127,7 +126,7 @@ public final class Demo {
           Their journals are in %2$s; Ctrl-C stops the demo and keeps the journals.
 
             %1$s/                    the dashboard, in a browser
-            %1$s/kv/{key}            PUT, GET, DELETE; with If-Match, If-None-Match, Idempotency-Key
+            %1$s/kv/{key}            GET and PUT; with ?expected=VALUE, PUT is a compare-and-set
             %1$s/raft/status         the leader's status; with ?peer=p2, the status of p2
             %1$s/raft/explain        why a peer makes no progress
             %1$s/raft/members        the members of the group; POST changes them
@@ -161,7 +160,7 @@ public final class Demo {
       return Directives.concat(
           KeyValueRoute.of(group),
           RaftRoutes.of(group, group.admin()::spawnPeer),
-          Dashboard.of(system, name, group, features, KeyValueLabels::of),
+          Dashboard.of(system, name, group, features, KeyValue::label),
           new PeersRoute(group.admin(), name, FaultInjection.get(system)).route(),
           RaftManagement.route(system));
     }

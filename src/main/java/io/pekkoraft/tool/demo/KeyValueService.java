@@ -18,9 +18,9 @@ final class KeyValueService implements DemoService {
   private static final String GROUP = "kv";
   private static final String USAGE =
       """
-        %1$s/kv/{key}      PUT, GET, DELETE, on any node
+        %1$s/kv/{key}      GET and PUT, on any node
         %1$s/console       the nodes and the group, in a browser
-      %1$s/raft/status   the leader's status; see also /raft/members, /raft/explain, /raft/transfer
+        %1$s/raft/status   the leader's status; see also /raft/members, /raft/explain, /raft/transfer
       """;
 
   @Override
@@ -30,7 +30,7 @@ final class KeyValueService implements DemoService {
     var route =
         Directives.concat(
             KeyValueRoute.of(group),
-            Dashboard.of(system, GROUP, group, features, KeyValueLabels::of),
+            Dashboard.of(system, GROUP, group, features, KeyValue::label),
             RaftManagement.route(system));
     return new Running(route, KeyValueRoute.MAX_VALUE_BYTES, USAGE, group::stop);
   }
@@ -45,7 +45,7 @@ final class KeyValueService implements DemoService {
     var settings = RaftSettings.create(system);
     var self = arguments.id();
     return arguments.joins()
-        ? RaftGroup.join(system, GROUP, self, nodes, IdempotentKeyValue::new, settings)
-        : RaftGroup.spawn(system, GROUP, self, nodes, IdempotentKeyValue::new, settings);
+        ? RaftGroup.join(system, GROUP, self, nodes, KeyValue::new, settings)
+        : RaftGroup.spawn(system, GROUP, self, nodes, KeyValue::new, settings);
   }
 }

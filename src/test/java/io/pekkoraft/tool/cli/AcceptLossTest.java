@@ -12,12 +12,11 @@ import io.pekkoraft.RaftEvent;
 import io.pekkoraft.internal.raft.persistence.PeerPersistence;
 import io.pekkoraft.javadsl.Raft;
 import io.pekkoraft.javadsl.RaftGroup;
-import io.pekkoraft.tool.demo.IdempotentKeyValue;
+import io.pekkoraft.tool.demo.KeyValue;
 import io.pekkoraft.tool.demo.KeyValue.Put;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.List;
 import java.util.Map;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.actor.typed.javadsl.Adapter;
@@ -38,13 +37,13 @@ class AcceptLossTest {
   }
 
   private static RaftGroup spawn(ActorTestKit kit) {
-    return RaftGroup.spawn(kit.system(), "kv", PeerId.setOf("p1"), IdempotentKeyValue::new);
+    return RaftGroup.spawn(kit.system(), "kv", PeerId.setOf("p1"), KeyValue::new);
   }
 
   private void startAndPut(String key) throws Exception {
     var kit = startNode();
     try {
-      await(spawn(kit).propose(new Put(key, new byte[1], List.of())));
+      await(spawn(kit).propose(new Put(key, "x")));
     } finally {
       kit.shutdownTestKit();
     }
@@ -101,9 +100,7 @@ class AcceptLossTest {
     var kit = startNode();
     try {
       assertThatThrownBy(() -> spawn(kit)).hasMessageContaining("accept-loss --actors");
-      var peer =
-          kit.spawn(
-              Raft.create("kv", PeerId.of("p1"), PeerId.setOf("p1"), IdempotentKeyValue::new));
+      var peer = kit.spawn(Raft.create("kv", PeerId.of("p1"), PeerId.setOf("p1"), KeyValue::new));
       kit.createTestProbe().expectTerminated(peer, TIMEOUT);
     } finally {
       kit.shutdownTestKit();

@@ -8,7 +8,7 @@ import io.pekkoraft.PeerId;
 import io.pekkoraft.internal.admin.http.RaftHttp;
 import io.pekkoraft.internal.admin.http.RaftRoutes;
 import io.pekkoraft.javadsl.RaftGroup;
-import io.pekkoraft.tool.demo.IdempotentKeyValue;
+import io.pekkoraft.tool.demo.KeyValue;
 import io.pekkoraft.tool.demo.KeyValueRoute;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -90,11 +90,18 @@ class CommandLineDocTest {
             .withFallback(ConfigFactory.load());
     var kit = ActorTestKit.create("command-line", config);
     try {
-      var endpoint = serve(kit);
+      var group =
+          RaftGroup.spawn(kit.system(), "kv", PeerId.setOf("p1", "p2", "p3"), KeyValue::new);
+      var endpoint = serve(kit, group);
+      group.propose(new KeyValue.Put("greeting", "hello")).toCompletableFuture().join();
       for (var example : examples("ctl")) {
         var arguments = new ArrayList<>(example.arguments(""));
         arguments.addAll(List.of("-e", endpoint, "--timeout", "60"));
         assertOutput(example, arguments.toArray(String[]::new));
+        if (example.command().equals("ctl snapshot")) {
+          // The journal examples show this entry.
+          group.propose(new KeyValue.Put("greeting", "goodbye")).toCompletableFuture().join();
+        }
       }
     } finally {
       kit.shutdownTestKit();
@@ -124,11 +131,8 @@ class CommandLineDocTest {
                     .doesNotThrowAnyException());
   }
 
-  /** Starts a key-value store of three peers with an HTTP server, and returns its endpoint. */
-  private static String serve(ActorTestKit kit) {
-    RaftGroup group =
-        RaftGroup.spawn(
-            kit.system(), "kv", PeerId.setOf("p1", "p2", "p3"), IdempotentKeyValue::new);
+  /** Starts an HTTP server for the group, and returns its endpoint. */
+  private static String serve(ActorTestKit kit, RaftGroup group) {
     var route =
         Directives.concat(KeyValueRoute.of(group), RaftRoutes.of(group, group.admin()::spawnPeer));
     var binding =

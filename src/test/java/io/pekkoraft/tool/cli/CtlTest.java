@@ -9,23 +9,19 @@ import io.pekkoraft.internal.admin.http.RaftHttp;
 import io.pekkoraft.internal.admin.http.RaftRoutes;
 import io.pekkoraft.javadsl.RaftGroup;
 import io.pekkoraft.tool.cli.Shell.Outcome;
-import io.pekkoraft.tool.demo.IdempotentKeyValue;
+import io.pekkoraft.tool.demo.KeyValue;
 import io.pekkoraft.tool.demo.KeyValueRoute;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.net.InetAddress;
 import java.net.ServerSocket;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.List;
-import java.util.SplittableRandom;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.http.javadsl.server.Directives;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -38,9 +34,7 @@ class CtlTest {
   @BeforeEach
   void serve() {
     kit = ActorTestKit.create("ctl", ConfigFactory.load("in-memory-long-timeouts.conf"));
-    group =
-        RaftGroup.spawn(
-            kit.system(), "kv", PeerId.setOf("p1", "p2", "p3"), IdempotentKeyValue::new);
+    group = RaftGroup.spawn(kit.system(), "kv", PeerId.setOf("p1", "p2", "p3"), KeyValue::new);
     var node =
         Directives.concat(KeyValueRoute.of(group), RaftRoutes.of(group, group.admin()::spawnPeer));
     var route = Directives.concat(node, Directives.pathPrefix("raft-a", () -> node));
@@ -60,56 +54,12 @@ class CtlTest {
     return Shell.run(new String[] {"ctl", "--endpoint", endpoint, "--timeout", "60"}, arguments);
   }
 
+  private KeyValue.Value write() {
+    return group.propose(new KeyValue.Put("x", "y")).toCompletableFuture().join();
+  }
+
   private static String unusedEndpoint() {
     return "http://127.0.0.1:" + FreePorts.next();
-  }
-
-  @Test
-  @DisplayName("a value is written, read, replaced under a condition, and removed")
-  void writesReadsAndRemovesKey() {
-    var first = ctl("put", "seat 12A/ü", "free", "--json").exits(ExitCode.OK).json();
-    assertThat(ctl("get", "seat 12A/ü").exits(ExitCode.OK).out().strip()).isEqualTo("free");
-
-    var version = first.get("version").asText();
-    ctl("put", "seat 12A/ü", "taken", "--if-version", version).exits(ExitCode.OK);
-    assertThat(
-            ctl("put", "seat 12A/ü", "again", "--if-version", version).exits(ExitCode.FAILED).err())
-        .isNotBlank();
-    ctl("put", "seat 12A/ü", "again", "--if-absent").exits(ExitCode.FAILED);
-    var found = ctl("get", "seat 12A/ü", "--json", "--read", "follower").exits(ExitCode.OK).json();
-    assertThat(found.get("value").asText()).isEqualTo("taken");
-
-    ctl("delete", "seat 12A/ü").exits(ExitCode.OK);
-    ctl("get", "seat 12A/ü").exits(ExitCode.FAILED);
-    ctl("delete", "seat 12A/ü").exits(ExitCode.FAILED);
-  }
-
-  @Test
-  @DisplayName("a value from a file is returned unchanged")
-  void preservesValueFromFile(@TempDir Path directory) throws IOException {
-    var binary = new byte[4096];
-    new SplittableRandom(29).nextBytes(binary);
-    var file = Files.write(directory.resolve("value"), binary);
-    ctl("put", "binary", "--file", file.toString()).exits(ExitCode.OK);
-    assertThat(ctl("get", "binary").exits(ExitCode.OK).outBytes()).isEqualTo(binary);
-    var json = ctl("get", "binary", "--json").exits(ExitCode.OK).json();
-    assertThat(json.get("base64").binaryValue()).isEqualTo(binary);
-  }
-
-  @Test
-  @DisplayName(
-      "a value from an argument is returned unchanged; after -- it may look like an option")
-  void preservesValueFromArgument(@TempDir Path directory) throws IOException {
-    var atFile = "@" + Files.writeString(directory.resolve("file"), "content");
-    for (var value :
-        List.of(atFile, "@@x", "-5", "", " ", "'quoted'", "${env:HOME}", "caf\u00e9")) {
-      ctl("put", "text", value).exits(ExitCode.OK);
-      assertThat(ctl("get", "text").exits(ExitCode.OK).out()).isEqualTo(value);
-    }
-    for (var value : List.of("--json", "-e", "--", atFile)) {
-      ctl("put", "text", "--", value).exits(ExitCode.OK);
-      assertThat(ctl("get", "text").exits(ExitCode.OK).out()).isEqualTo(value);
-    }
   }
 
   @Test
@@ -123,7 +73,7 @@ class CtlTest {
   @DisplayName("a node behind a proxy is reached under the path prefix of its endpoint")
   void usesPathPrefixOfEndpoint() {
     for (var prefix : List.of("/raft-a", "/raft-a/")) {
-      Shell.run("ctl", "-e", endpoint + prefix, "put", "x", "y").exits(ExitCode.OK);
+      Shell.run("ctl", "-e", endpoint + prefix, "members").exits(ExitCode.OK);
       Shell.run("ctl", "-e", endpoint + prefix, "status").exits(ExitCode.OK);
     }
   }
@@ -137,29 +87,16 @@ class CtlTest {
     var page = status == 204 ? "" : "<html>Sign in, please</html>";
     try (var server = StubServer.start(() -> status, page)) {
       var otherEndpoint = server.endpoint();
-      for (var read : List.of("status", "members", "explain", "placement", "get a")) {
+      for (var read : List.of("status", "members", "explain", "placement")) {
         var outcome = Shell.run(new String[] {"ctl", "-e", otherEndpoint}, read.split(" "));
         assertThat(outcome.exits(ExitCode.NOT_REACHABLE).err())
             .contains("does not come from a Pekko Raft");
       }
       Shell.run("ctl", "-e", otherEndpoint + "," + endpoint, "status").exits(ExitCode.OK);
-      for (var change : List.of("put a b", "transfer", "snapshot -g kv")) {
+      for (var change : List.of("transfer", "snapshot -g kv")) {
         Shell.run(new String[] {"ctl", "-e", otherEndpoint}, change.split(" "))
             .exits(ExitCode.UNKNOWN);
       }
-    }
-  }
-
-  @Test
-  @DisplayName("after a timeout the outcome of a write is unknown, even if later attempts fail")
-  void unknownOutcomeStaysUnknown() throws IOException {
-    // The first attempt times out (504), and the three retries find no leader (503).
-    var statuses = List.of(504, 503, 503, 503).iterator();
-    var content = "{\"status\": STATUS, \"detail\": \"status STATUS\"}";
-    try (var server = StubServer.start(statuses::next, content)) {
-      var put = Shell.run("ctl", "-e", server.endpoint(), "put", "a", "b");
-      assertThat(put.exits(ExitCode.UNKNOWN).err()).contains("status 504");
-      assertThat(statuses).isExhausted();
     }
   }
 
@@ -186,7 +123,7 @@ class CtlTest {
   @Test
   @DisplayName("the status has a line for each peer and names the leader")
   void printsStatusOfEachPeer() {
-    ctl("put", "x", "y").exits(ExitCode.OK);
+    write();
     var table = ctl("status").exits(ExitCode.OK);
     assertThat(table.out().lines().toList())
         .as("a summary, the headings and three peers")
@@ -202,7 +139,7 @@ class CtlTest {
   @Test
   @DisplayName("without a terminal, the status has no ANSI escape codes")
   void printsNoColorsWithoutTerminal() {
-    ctl("put", "x", "y").exits(ExitCode.OK);
+    write();
     assertThat(ctl("status").exits(ExitCode.OK).out()).doesNotContain("\u001B");
   }
 
@@ -216,7 +153,7 @@ class CtlTest {
   @Test
   @DisplayName("members are added as learners, promoted, and removed")
   void changesMembers() {
-    ctl("put", "x", "y").exits(ExitCode.OK);
+    write();
     assertThat(ctl("add", "p4", "--learner").exits(ExitCode.OK).out())
         .containsPattern("p4 +learner");
     assertThat(ctl("promote", "p4").exits(ExitCode.OK).out()).containsPattern("p4 +voter");
@@ -229,32 +166,32 @@ class CtlTest {
   @Test
   @DisplayName("the removal of a peer that is not a member fails, and the error names the peer")
   void refusesToRemoveUnknownPeer() {
-    ctl("put", "x", "y").exits(ExitCode.OK);
+    write();
     assertThat(ctl("remove", "p9").exits(ExitCode.FAILED).err()).contains("p9");
   }
 
   @Test
   @DisplayName("leadership transfers to the named peer")
   void transfersLeadership() {
-    ctl("put", "x", "y").exits(ExitCode.OK);
+    write();
     var leader = ctl("status", "--json").json().get("leader").asText();
     var next = leader.equals("p2") ? "p3" : "p2";
     assertThat(ctl("transfer", next).exits(ExitCode.OK).out()).contains(next);
-    ctl("get", "x").exits(ExitCode.OK); // Waits until the new leader is elected.
+    write(); // Waits until the new leader is elected.
     assertThat(ctl("status", "--json").json().get("leader").asText()).isEqualTo(next);
   }
 
   @Test
   @DisplayName("a snapshot is taken of each peer, and its position is printed")
   void takesSnapshots() {
-    ctl("put", "x", "y").exits(ExitCode.OK);
+    write();
     assertThat(ctl("snapshot").exits(ExitCode.OK).out()).contains("INDEX", "p1", "p2", "p3");
   }
 
   @Test
   @DisplayName("explain names the leader of a group that makes progress")
   void explainNamesLeader() {
-    ctl("put", "x", "y").exits(ExitCode.OK);
+    write();
     assertThat(ctl("explain").exits(ExitCode.OK).out()).contains(" (LEADER)");
     assertThat(ctl("explain", "--json").exits(ExitCode.OK).json().get("progressing").asBoolean())
         .isTrue();
@@ -263,20 +200,20 @@ class CtlTest {
   @Test
   @DisplayName("an entry is skipped only with --yes, in the named group, if no peer has applied it")
   void refusesSkipUnlessConfirmedAndSafe() {
-    ctl("put", "x", "y").exits(ExitCode.OK);
+    write();
     assertThat(ctl("skip-entry", "kv", "2").exits(ExitCode.FAILED).err()).contains("--yes");
     assertThat(ctl("skip-entry", "other", "2", "--yes").exits(ExitCode.FAILED).err())
         .contains("kv");
     assertThat(ctl("skip-entry", "kv", "2", "--yes").exits(ExitCode.FAILED).err())
         .contains("has applied the entry at index 2");
-    assertThat(ctl("get", "x").exits(ExitCode.OK).out()).isEqualTo("y");
+    assertThat(write().text()).contains("y");
   }
 
   @Test
   @DisplayName("if an endpoint is unreachable, the next one is tried")
   void triesNextEndpoint() {
     var unreachable = unusedEndpoint();
-    Shell.run("ctl", "-e", unreachable + "," + endpoint, "put", "x", "y").exits(ExitCode.OK);
+    Shell.run("ctl", "-e", unreachable + "," + endpoint, "members").exits(ExitCode.OK);
     Shell.run("ctl", "-e", unreachable, "-e", endpoint, "members").exits(ExitCode.OK);
   }
 
@@ -288,16 +225,6 @@ class CtlTest {
     assertThat(refused.err()).contains(unreachable, "connection refused", "--endpoint");
     var unresolved = Shell.run("ctl", "-e", "http://nowhere.invalid:1", "status");
     assertThat(unresolved.exits(ExitCode.NOT_REACHABLE).err()).contains("unknown host");
-  }
-
-  @Test
-  @DisplayName("a group without a leader is distinguished from a missing key")
-  void distinguishesNoLeaderFromMissingKey() {
-    ctl("get", "none").exits(ExitCode.FAILED);
-    for (var peer : List.of("p1", "p2")) {
-      group.admin().stopPeer(PeerId.of(peer)).toCompletableFuture().join();
-    }
-    assertThat(ctl("get", "none").exits(ExitCode.NOT_REACHABLE).err()).contains("No leader");
   }
 
   @Test
@@ -322,31 +249,7 @@ class CtlTest {
     Shell.run("ctl", "--cert", "x.pem", "status").exits(ExitCode.USAGE);
     Shell.run("ctl", "watch", "--interval", "0").exits(ExitCode.USAGE);
     Shell.run("ctl", "watch", "--count", "-1").exits(ExitCode.USAGE);
-    Shell.run("ctl", "put", "x", "y", "--if-version", "\"5\"").exits(ExitCode.USAGE);
-    Shell.run("ctl", "put", "x", "y", "--if-absent", "--if-version", "1").exits(ExitCode.USAGE);
-    Shell.run("ctl", "put", "x", "y", "--file", "value").exits(ExitCode.USAGE);
     Shell.run("ctl", "-e", "http://me:secret@127.0.0.1:8080", "status").exits(ExitCode.USAGE);
     Shell.run("ctl").exits(ExitCode.USAGE);
-  }
-
-  @Test
-  @DisplayName("if the value of put looks like an option, the error says to put it after --")
-  void explainsValueThatLooksLikeOption() {
-    for (var value : List.of("--json", "-e", "--")) {
-      assertThat(ctl("put", "x", value).exits(ExitCode.USAGE).err()).contains(" -- ");
-    }
-  }
-
-  @Test
-  @DisplayName("a key with a special meaning in URLs is rejected")
-  void rejectsKeyWithSpecialMeaningInUrls() {
-    assertThat(ctl("put", "..", "x").exits(ExitCode.FAILED).err()).contains("URL");
-  }
-
-  @Test
-  @DisplayName("if the file with the value is missing, the error names the file")
-  void reportsMissingValueFile(@TempDir Path directory) {
-    var missing = directory.resolve("none").toString();
-    assertThat(ctl("put", "x", "--file", missing).exits(ExitCode.FAILED).err()).contains(missing);
   }
 }

@@ -10,7 +10,7 @@ import io.pekkoraft.javadsl.RaftGroup;
 import io.pekkoraft.tls.Certificates;
 import io.pekkoraft.tls.TlsFiles;
 import io.pekkoraft.tool.cli.Shell.Outcome;
-import io.pekkoraft.tool.demo.IdempotentKeyValue;
+import io.pekkoraft.tool.demo.KeyValue;
 import io.pekkoraft.tool.demo.KeyValueRoute;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -49,8 +49,7 @@ class CtlTlsTest {
                     certificates.settings("n1") + ", pekko-raft.http.admin-token = " + TOKEN)
                 .withFallback(ConfigFactory.load("in-memory-long-timeouts.conf")));
     RaftGroup group =
-        RaftGroup.spawn(
-            kit.system(), "kv", PeerId.setOf("p1", "p2", "p3"), IdempotentKeyValue::new);
+        RaftGroup.spawn(kit.system(), "kv", PeerId.setOf("p1", "p2", "p3"), KeyValue::new);
     var route =
         Directives.concat(KeyValueRoute.of(group), RaftRoutes.of(group, group.admin()::spawnPeer));
     var binding =
@@ -70,10 +69,9 @@ class CtlTlsTest {
   }
 
   @Test
-  @DisplayName("a client with a certificate reads and writes keys without the admin token")
+  @DisplayName("a client with a certificate lists the members without the admin token")
   void withCertificate() {
-    asAlice("put", "x", "y").exits(ExitCode.OK);
-    assertThat(asAlice("get", "x").exits(ExitCode.OK).out().strip()).isEqualTo("y");
+    assertThat(asAlice("members").exits(ExitCode.OK).out()).contains("p1");
   }
 
   @Test

@@ -12,7 +12,6 @@ import java.net.http.HttpClient;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.DisplayName;
@@ -52,9 +51,7 @@ class EndpointsTest {
             List.of(endpoints),
             Duration.ofSeconds(30),
             Optional.empty())
-        .ask(
-            new EndpointRequest(
-                method, "/", new byte[0], Map.of(), response -> response.has("done")));
+        .ask(new EndpointRequest(method, "/", new byte[0], response -> response.has("done")));
   }
 
   private static int exitCodeOf(Method method, URI... endpoints) {
@@ -63,14 +60,14 @@ class EndpointsTest {
 
   @Test
   @DisplayName(
-      "after an unknown outcome, a PUT request is sent to the next endpoint, but a POST request is"
+      "after an unknown outcome, a GET request is sent to the next endpoint, but a POST request is"
           + " not")
   void unknownOutcome() throws IOException {
     var proxy = serve(200, PROXY_PAGE);
     var node = serve(201, "{\"done\": true}");
     assertThat(exitCodeOf(Method.POST, proxy, node)).isEqualTo(ExitCode.UNKNOWN);
     assertThat(sentStatuses).containsExactly(200);
-    assertThat(send(Method.PUT, proxy, node).status()).isEqualTo(201);
+    assertThat(send(Method.GET, proxy, node).status()).isEqualTo(201);
   }
 
   @Test
@@ -93,10 +90,7 @@ class EndpointsTest {
   void refusedAndUnknown() throws IOException {
     var follower = serve(503, NO_LEADER);
     var proxy = serve(200, PROXY_PAGE);
-    for (var method : List.of(Method.POST, Method.PUT)) {
-      assertThat(exitCodeOf(method, follower, proxy)).isEqualTo(ExitCode.UNKNOWN);
-    }
-    assertThat(exitCodeOf(Method.PUT, proxy, follower)).isEqualTo(ExitCode.UNKNOWN);
+    assertThat(exitCodeOf(Method.POST, follower, proxy)).isEqualTo(ExitCode.UNKNOWN);
   }
 
   @Test

@@ -8,7 +8,7 @@ import io.pekkoraft.PeerId;
 import io.pekkoraft.internal.common.files.ChecksummedFile;
 import io.pekkoraft.javadsl.RaftGroup;
 import io.pekkoraft.tool.cli.Shell.Outcome;
-import io.pekkoraft.tool.demo.IdempotentKeyValue;
+import io.pekkoraft.tool.demo.KeyValue;
 import io.pekkoraft.tool.demo.KeyValue.Put;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -55,8 +55,7 @@ class JournalTest {
     var kit = ActorTestKit.create("journal-cli", config);
     try {
       RaftGroup group =
-          RaftGroup.spawn(
-              kit.system(), "kv", PeerId.setOf("p1", "p2", "p3"), IdempotentKeyValue::new);
+          RaftGroup.spawn(kit.system(), "kv", PeerId.setOf("p1", "p2", "p3"), KeyValue::new);
       for (var i = 0; i < WRITES; i++) {
         put(group, i);
         if (i + 1 == WRITES_BEFORE_SNAPSHOT) {
@@ -72,7 +71,7 @@ class JournalTest {
 
   private static void put(RaftGroup group, int i) throws Exception {
     group
-        .propose(new Put("key-" + i, "x".repeat(1000).getBytes("UTF-8"), List.of()))
+        .propose(new Put("key-" + i, "x".repeat(1000)))
         .toCompletableFuture()
         .get(20, TimeUnit.SECONDS);
   }
@@ -231,8 +230,7 @@ class JournalTest {
             .withFallback(ConfigFactory.load());
     var kit = ActorTestKit.create("survivor", config);
     try {
-      RaftGroup group =
-          RaftGroup.spawn(kit.system(), "kv", PeerId.setOf("n1"), IdempotentKeyValue::new);
+      RaftGroup group = RaftGroup.spawn(kit.system(), "kv", PeerId.setOf("n1"), KeyValue::new);
       put(group, 1);
       return group.admin().leader().toCompletableFuture().join().orElseThrow().groupId();
     } finally {

@@ -8,25 +8,21 @@ import io.pekkoraft.internal.admin.http.RaftRoutes;
 import io.pekkoraft.javadsl.RaftGroup;
 import io.pekkoraft.tool.demo.HttpTestClient.Response;
 import java.net.http.HttpRequest.BodyPublishers;
-import java.util.List;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.http.javadsl.server.Directives;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.MethodOrderer;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.api.TestMethodOrder;
 
-/**
- * The key-value demo's HTTP interface for administration ({@code /raft}) and for choosing a read
- * consistency.
- */
+/** The key-value demo's HTTP interface for administration ({@code /raft}). */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class AdminHttpTest {
-  /** How often a read is repeated, so that different peers may answer it. */
-  private static final int READ_REPETITIONS = 6;
 
   private final ActorTestKit kit =
       ActorTestKit.create("kv-admin", ConfigFactory.load("in-memory-long-timeouts.conf"));
@@ -50,35 +46,6 @@ class AdminHttpTest {
 
   private Response post(String path, String body) {
     return http.send("POST", path, BodyPublishers.ofString(body));
-  }
-
-  @ParameterizedTest
-  @DisplayName("a linearizable, lease or follower read sees the preceding write")
-  @ValueSource(strings = {"", "?read=linearizable", "?read=lease", "?read=follower"})
-  void freshReads(String parameters) {
-    http.putWithRetries("/kv/fresh", parameters);
-    for (var i = 0; i < READ_REPETITIONS; i++) {
-      assertThat(http.get("/kv/fresh" + parameters).is(200).text()).isEqualTo(parameters);
-    }
-  }
-
-  @Test
-  @DisplayName("a stale read is at most as old as requested")
-  void staleReads() {
-    http.putWithRetries("/kv/stale", "x");
-    // The reads with max-age=0ms bring the peers up to date for the reads without max-age.
-    for (var parameters : List.of("?read=stale&max-age=0ms", "?read=stale")) {
-      for (var i = 0; i < READ_REPETITIONS; i++) {
-        assertThat(http.get("/kv/stale" + parameters).is(200).text()).isEqualTo("x");
-      }
-    }
-  }
-
-  @Test
-  @DisplayName("a read with an invalid consistency or max-age is rejected with 400")
-  void rejectsInvalidReadParameters() {
-    http.get("/kv/stale?read=eventual").isProblem(400);
-    http.get("/kv/stale?read=stale&max-age=soon").isProblem(400);
   }
 
   @Test
@@ -197,5 +164,48 @@ class AdminHttpTest {
     post("/raft/transfer", " ".repeat(100_000)).isProblem(413);
     assertThat(http.get("/raft/transfer").isProblem(405).header("Allow")).isEqualTo("POST");
     assertThat(http.get("/raft/status").json().get("term")).isEqualTo(termBefore);
+  }
+
+  @Test
+  @Order(1) // The leader still tracks a peer that another test has just removed.
+  @DisplayName(
+      "/raft/status returns the leader's status, or the status of the peer that the request names")
+  void status() {
+    http.putWithRetries("/kv/status", "x");
+    var leader = http.get("/raft/status").is(200).json();
+    assertThat(leader.fieldNames())
+        .toIterable()
+        .containsExactlyInAnyOrder(
+            "id",
+            "group",
+            "groupId",
+            "role",
+            "term",
+            "leader",
+            "votedFor",
+            "commitIndex",
+            "lastApplied",
+            "firstIndex",
+            "lastIndex",
+            "configuration",
+            "quiescent",
+            "incarnationMismatch",
+            "peers");
+    var id = leader.get("id").textValue();
+    assertThat(leader.get("group").textValue()).isEqualTo("kv");
+    assertThat(leader.get("role").textValue()).isEqualTo("LEADER");
+    assertThat(leader.get("leader").textValue()).isEqualTo(id);
+    assertThat(leader.get("peers")).hasSize(2);
+    var followerId = leader.get("peers").fieldNames().next();
+    assertThat(leader.get("peers").get(followerId).fieldNames())
+        .toIterable()
+        .containsExactlyInAnyOrder("matchIndex", "nextIndex", "state");
+
+    var follower = http.get("/raft/status?peer=" + followerId).is(200).json();
+    assertThat(follower.get("id").textValue()).isEqualTo(followerId);
+    assertThat(follower.get("role").textValue()).isEqualTo("FOLLOWER");
+    assertThat(follower.has("peers")).isFalse();
+    http.get("/raft/status?peer=p9").isProblem(404);
+    http.get("/raft/status?peer=").isProblem(404);
   }
 }

@@ -169,8 +169,7 @@ class DashboardBrowserTest {
   void putAppears() {
     put("seat-12A", "taken");
     browser.await(
-        "the entry is among the latest",
-        () -> browser.text("#latest").contains("put seat-12A (5 B)"));
+        "the entry is among the latest", () -> browser.text("#latest").contains("put seat-12A"));
     var index =
         browser.run(
             "return [...document.querySelectorAll('#latest li')]"

@@ -49,7 +49,7 @@ class DashboardHttpTest {
   void serve() {
     RaftGroup group =
         RaftGroup.spawn(kit.system(), "kv", PeerId.setOf("p1", "p2", "p3"), KeyValue::new);
-    var dashboard = SmallDashboard.of(kit.system(), "kv", group, KeyValueLabels::of);
+    var dashboard = SmallDashboard.of(kit.system(), "kv", group, KeyValue::label);
     http =
         HttpTestClient.serve(
             kit.system(), dashboard.orElse(DemoRoutes.of(kit.system(), "kv", group)));
@@ -173,18 +173,6 @@ class DashboardHttpTest {
   }
 
   @Test
-  @DisplayName("the page is not sent again to a client that has its current ETag")
-  void unchangedPageIsNotSentAgain() {
-    var page = http.get("/").is(200);
-    assertThat(page.header("Cache-Control")).isEqualTo("no-cache");
-    var again = http.get("/", "If-None-Match", "\"other\", " + page.etag()).is(304);
-    assertThat(again.text()).isEmpty();
-    http.get("/", "If-None-Match", "\"other\"").is(200);
-    http.get("/", "If-None-Match", "nonsense").is(200);
-    assertThat(http.get("/dashboard").is(200).etag()).isEqualTo(page.etag());
-  }
-
-  @Test
   @DisplayName("every file that the page or its main script refers to is available")
   void servesReferencedFiles() {
     var text = http.get("/").text();
@@ -232,8 +220,7 @@ class DashboardHttpTest {
       http.putWithRetries("/kv/seen", "value");
       var frame =
           page.await(
-              "frame",
-              data -> data.get("entries").findValuesAsText("label").contains("put seen (5 B)"));
+              "frame", data -> data.get("entries").findValuesAsText("label").contains("put seen"));
       assertThat(frame.data().get("peers")).hasSize(3);
       assertThat(frame.data().get("leader").isTextual()).isTrue();
       var messageSamples = page.await("samples", data -> !data.get("samples").isEmpty());

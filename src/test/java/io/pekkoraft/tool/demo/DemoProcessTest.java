@@ -26,21 +26,15 @@ class DemoProcessTest {
 
   @Test
   @DisplayName(
-      "SIGTERM during writes stops the demo without an error, and no acknowledged write or"
-          + " idempotency key is lost")
+      "SIGTERM during writes stops the demo without an error, and no acknowledged write is lost")
   void stopsGracefully() throws InterruptedException {
-    String freeEtag;
-    String takenEtag;
-    var acknowledged = new ConcurrentHashMap<String, String>(); // The ETag of each path.
+    var acknowledged = ConcurrentHashMap.<String>newKeySet();
     try (var demo = DemoProcess.start(data, 0, DemoProcess.LONG_TIMEOUTS)) {
       var http = demo.http();
       demo.awaitLine(Pattern.compile(" p[123] leads, term \\d+$"));
-      freeEtag =
-          http.putWithRetries("/kv/seat-12A", "free", "Idempotency-Key", "free-12A").is(201).etag();
-      takenEtag = http.put("/kv/seat-12A", "taken", "If-Match", freeEtag).is(204).etag();
-      http.put("/kv/seat-12A", "taken twice", "If-Match", freeEtag).isProblem(412);
-      http.putWithRetries("/kv/gone", "x");
-      http.delete("/kv/gone").is(204);
+      http.putWithRetries("/kv/seat-12A", "free");
+      http.postAsync("/raft/snapshot").join().is(200);
+      http.put("/kv/seat-12A?expected=free", "taken").is(204);
       assertThat(http.get("/raft/status").is(200).json().get("group").textValue()).isEqualTo("kv");
 
       var fiftyWrites = new CountDownLatch(50);
@@ -49,8 +43,8 @@ class DemoProcessTest {
               http,
               4,
               "/kv/",
-              (path, etag) -> {
-                acknowledged.put(path, etag);
+              path -> {
+                acknowledged.add(path);
                 fiftyWrites.countDown();
               });
       assertThat(fiftyWrites.await(60, TimeUnit.SECONDS)).as("50 writes within 60 s").isTrue();
@@ -64,19 +58,8 @@ class DemoProcessTest {
     }
     try (var restarted = DemoServer.start(data)) {
       var http = restarted.http();
-      acknowledged.forEach(
-          (path, etag) -> {
-            var stored = http.get(path).is(200);
-            assertThat(stored.text()).isEqualTo(path);
-            assertThat(stored.etag()).isEqualTo(etag);
-          });
-      var found = http.get("/kv/seat-12A").is(200);
-      assertThat(found.text()).isEqualTo("taken");
-      assertThat(found.etag()).isEqualTo(takenEtag);
-      http.get("/kv/gone").isProblem(404);
-      var repeated = http.put("/kv/seat-12A", "free", "Idempotency-Key", "free-12A").is(201);
-      assertThat(repeated.etag()).isEqualTo(freeEtag);
-      http.put("/kv/seat-12A", "free", "If-Match", takenEtag).is(204);
+      acknowledged.forEach(path -> assertThat(http.get(path).is(200).text()).isEqualTo(path));
+      assertThat(http.get("/kv/seat-12A").is(200).text()).isEqualTo("taken");
     }
   }
 

@@ -21,8 +21,7 @@ record DemoServer(ActorTestKit kit, HttpTestClient http) implements AutoCloseabl
     var kit = ActorTestKit.create("demo", config);
     try {
       RaftGroup group =
-          RaftGroup.spawn(
-              kit.system(), "kv", PeerId.setOf("p1", "p2", "p3"), IdempotentKeyValue::new);
+          RaftGroup.spawn(kit.system(), "kv", PeerId.setOf("p1", "p2", "p3"), KeyValue::new);
       var route = DemoRoutes.of(kit.system(), "kv", group);
       return new DemoServer(kit, HttpTestClient.serve(kit.system(), route));
     } catch (RuntimeException e) {

@@ -120,11 +120,6 @@ final class HttpTestClient {
       return response.headers().firstValue(name).orElse(null);
     }
 
-    /** The {@code ETag}, in quotes. */
-    String etag() {
-      return header("ETag");
-    }
-
     String text() {
       return new String(response.body(), StandardCharsets.UTF_8);
     }

@@ -7,26 +7,20 @@ import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
 import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.PeerId;
-import io.pekkoraft.RaftException.ChangeRefused;
 import io.pekkoraft.RaftException.CommandFailed;
 import io.pekkoraft.RaftException.CommandRefused;
 import io.pekkoraft.RaftException.CommandRefused.Reason;
-import io.pekkoraft.RaftException.NotLeader;
 import io.pekkoraft.RaftException.OutcomeUnknown;
-import io.pekkoraft.RaftException.Overloaded;
 import io.pekkoraft.RaftSettings;
 import io.pekkoraft.internal.admin.http.RaftRoutes;
 import io.pekkoraft.javadsl.RaftGroup;
 import io.pekkoraft.tool.demo.HttpTestClient.Response;
-import io.pekkoraft.tool.demo.KeyValue.Missing;
-import io.pekkoraft.tool.demo.KeyValue.Removed;
-import io.pekkoraft.tool.demo.KeyValue.Result;
 import java.time.Duration;
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
+import org.apache.pekko.http.javadsl.model.HttpResponse;
 import org.apache.pekko.http.javadsl.server.Directives;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -42,15 +36,14 @@ import org.slf4j.LoggerFactory;
 class UnavailableGroupHttpTest {
   private final ActorTestKit kit =
       ActorTestKit.create("kv-unavailable", ConfigFactory.load("in-memory.conf"));
-  private volatile CompletionStage<Result> outcome;
+  private volatile CompletionStage<HttpResponse> outcome;
   private HttpTestClient http;
 
   @BeforeAll
   void serve() {
     http =
         HttpTestClient.serve(
-            kit.system(),
-            new KeyValueRoute(command -> outcome, (query, consistency) -> outcome).route());
+            kit.system(), Directives.put(() -> Directives.completeWithFuture(outcome)));
   }
 
   @AfterAll
@@ -64,37 +57,10 @@ class UnavailableGroupHttpTest {
   }
 
   @Test
-  @DisplayName(
-      "a request that had no effect and can be repeated is answered with 503 and Retry-After")
-  void noEffect() {
-    var noLeader = putFailingWith(new NotLeader(Optional.empty())).isProblem(503);
-    assertThat(noLeader.header("Retry-After")).isEqualTo("1");
-    var overloaded = putFailingWith(new Overloaded("full")).isProblem(503);
-    assertThat(overloaded.header("Retry-After")).isEqualTo("1");
-  }
-
-  @Test
   @DisplayName("a request whose outcome is unknown is answered with 504 and no Retry-After")
   void outcomeUnknown() {
     var unknown = putFailingWith(new OutcomeUnknown("late")).isProblem(504);
     assertThat(unknown.header("Retry-After")).isNull();
-  }
-
-  @Test
-  @DisplayName("a command that is too large when serialized is answered with 413")
-  void commandTooLarge() {
-    putFailingWith(new CommandRefused(Reason.TOO_LARGE, "The command has 2 bytes too many."))
-        .isProblem(413);
-  }
-
-  @Test
-  @DisplayName(
-      "a refused membership change is answered with 409 if another is in progress, 422 for an"
-          + " unknown peer, and 503 after a timeout")
-  void changeRefused() {
-    putFailingWith(new ChangeRefused(ChangeRefused.Reason.IN_PROGRESS, "refused")).isProblem(409);
-    putFailingWith(new ChangeRefused(ChangeRefused.Reason.NO_SUCH_PEER, "refused")).isProblem(422);
-    putFailingWith(new ChangeRefused(ChangeRefused.Reason.TIMED_OUT, "refused")).isProblem(503);
   }
 
   @Test
@@ -117,17 +83,11 @@ class UnavailableGroupHttpTest {
       for (var failure : failures) {
         assertThat(putFailingWith(failure).isProblem(500).text()).doesNotContain("secret");
       }
-      // A missing key is not an internal error, and is not logged.
-      outcome = CompletableFuture.completedStage(new Missing());
-      http.get("/kv/k").isProblem(404);
-      // Only a write can return Removed, so this result of a read is the fourth internal error.
-      outcome = CompletableFuture.completedStage(new Removed());
-      http.get("/kv/k").isProblem(500);
     } finally {
       logger.detachAppender(log);
       logger.setAdditive(true);
     }
-    assertThat(log.list).hasSize(4).allMatch(event -> event.getThrowableProxy() != null);
+    assertThat(log.list).hasSize(3).allMatch(event -> event.getThrowableProxy() != null);
   }
 
   @Test
@@ -139,7 +99,7 @@ class UnavailableGroupHttpTest {
         ConfigFactory.parseString(
                 """
                 election-timeout { min = 1h, max = 2h }
-                client { timeout = 2s, start-timeout = 1ms }
+                client { timeout = 1s, start-timeout = 1ms }
                 """)
             .withFallback(kit.system().settings().config().getConfig("pekko-raft"));
     var group =
@@ -158,8 +118,7 @@ class UnavailableGroupHttpTest {
                 assertThat(group.admin().status(PeerId.of("p1")).toCompletableFuture().join())
                     .isPresent());
     var startNanos = System.nanoTime();
-    for (var response :
-        new Response[] {client.put("/kv/k", "x"), client.get("/kv/k"), client.delete("/kv/k")}) {
+    for (var response : new Response[] {client.put("/kv/k", "x"), client.get("/kv/k")}) {
       assertThat(response.isProblem(503).header("Retry-After")).isEqualTo("1");
     }
     assertThat(Duration.ofNanos(System.nanoTime() - startNanos)).isLessThan(Duration.ofSeconds(15));

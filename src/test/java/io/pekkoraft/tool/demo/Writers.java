@@ -3,7 +3,7 @@ package io.pekkoraft.tool.demo;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 import java.util.stream.IntStream;
 
 /**
@@ -14,11 +14,10 @@ final class Writers {
   private static final int TIMEOUT_SECONDS = 60;
 
   private final HttpTestClient http;
-  private final BiConsumer<String, String> onAcknowledged;
+  private final Consumer<String> onAcknowledged;
   private final List<CompletableFuture<Void>> writers;
 
-  private Writers(
-      HttpTestClient http, int count, String prefix, BiConsumer<String, String> onAcknowledged) {
+  private Writers(HttpTestClient http, int count, String prefix, Consumer<String> onAcknowledged) {
     this.http = http;
     this.onAcknowledged = onAcknowledged;
     this.writers =
@@ -29,10 +28,10 @@ final class Writers {
 
   /**
    * @param prefix the prefix of the keys' URL paths; the value of each key is its path
-   * @param onAcknowledged receives the path and the ETag of each acknowledged write
+   * @param onAcknowledged receives the path of each acknowledged write
    */
   static Writers start(
-      HttpTestClient http, int count, String prefix, BiConsumer<String, String> onAcknowledged) {
+      HttpTestClient http, int count, String prefix, Consumer<String> onAcknowledged) {
     return new Writers(http, count, prefix, onAcknowledged);
   }
 
@@ -46,7 +45,8 @@ final class Writers {
                 return CompletableFuture.<Void>completedFuture(null);
               }
               if (response.status() < 503) {
-                onAcknowledged.accept(path, response.is(201).etag());
+                response.is(201);
+                onAcknowledged.accept(path);
               }
               return writeFrom(prefix, number + 1);
             })

@@ -38,8 +38,6 @@ public final class RaftHttp {
    * <ul>
    *   <li>The send buffer is small. Linux would otherwise buffer megabytes for a client that has
    *       stopped reading, and {@link ServerSentEvents} would not notice that for minutes.
-   *   <li>The URI limit is raised, because a URI may contain a key of the key-value store. The 1024
-   *       bytes of a key become up to 3072 characters when they are percent-encoded.
    *   <li>A chunk may be as large as a whole body; {@link RequestBodyLimit} limits the body.
    *   <li>Headers are not parsed, because Pekko HTTP would return a parsed header in another form
    *       than the client sent.
@@ -55,7 +53,6 @@ public final class RaftHttp {
               parsing {
                 error-handler = "%s"
                 error-logging-verbosity = off
-                max-uri-length = 8k
                 max-chunk-size = 8m
                 modeled-header-parsing = off
               }

@@ -1,17 +1,12 @@
 package io.pekkoraft.internal.admin.http;
 
-import io.pekkoraft.internal.admin.http.EntityTags.EntityTag;
-import io.pekkoraft.internal.common.util.Sha256;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.util.Base64;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import org.apache.pekko.http.javadsl.model.ContentType;
 import org.apache.pekko.http.javadsl.model.HttpCharsets;
-import org.apache.pekko.http.javadsl.model.HttpEntities;
 import org.apache.pekko.http.javadsl.model.HttpHeader;
 import org.apache.pekko.http.javadsl.model.HttpResponse;
 import org.apache.pekko.http.javadsl.model.MediaTypes;
@@ -21,8 +16,8 @@ import org.apache.pekko.http.javadsl.server.AllDirectives;
 import org.apache.pekko.http.javadsl.server.Route;
 
 /**
- * Serves the files of a web page. The responses tell browsers to revalidate a cached file before
- * each use, so that the scripts always match the version of the server.
+ * Serves the files of a web page. Browsers load them anew with each page, so that the scripts
+ * always match the version of the server.
  */
 public final class StaticFiles extends AllDirectives {
   /**
@@ -40,12 +35,9 @@ public final class StaticFiles extends AllDirectives {
           RawHeader.create("Referrer-Policy", "no-referrer"),
           RawHeader.create("Cache-Control", "no-cache"));
 
-  /** The length of an entity tag; 22 base64 characters hold 132 bits of the file's SHA-256 hash. */
-  private static final int TAG_CHARACTERS = 22;
-
   private final Map<String, StaticFile> files = new LinkedHashMap<>();
 
-  private record StaticFile(byte[] content, ContentType type, EntityTag tag) {}
+  private record StaticFile(byte[] content, ContentType type) {}
 
   /**
    * Loads the files into memory.
@@ -63,29 +55,8 @@ public final class StaticFiles extends AllDirectives {
     var file = files.get(name);
     return file == null
         ? complete(Problem.of(StatusCodes.NOT_FOUND, "There is no such file.").response())
-        : optionalHeaderValueByName("If-None-Match", ifNoneMatch -> answer(file, ifNoneMatch));
-  }
-
-  private Route answer(StaticFile file, Optional<String> ifNoneMatch) {
-    var response =
-        HttpResponse.create()
-            .addHeaders(HEADERS)
-            .addHeader(RawHeader.create("ETag", file.tag().toString()));
-    return complete(
-        ifNoneMatch.filter(value -> matches(file, value)).isPresent()
-            ? response.withStatus(StatusCodes.NOT_MODIFIED)
-            : response.withEntity(HttpEntities.create(file.type(), file.content())));
-  }
-
-  /** Whether the browser has this version of the file. A malformed header matches nothing. */
-  private static boolean matches(StaticFile file, String ifNoneMatch) {
-    try {
-      var tags = EntityTags.parse(ifNoneMatch);
-      return tags.any()
-          || tags.tags().stream().anyMatch(tag -> tag.opaque().equals(file.tag().opaque()));
-    } catch (IllegalArgumentException e) {
-      return false;
-    }
+        : complete(
+            HttpResponse.create().addHeaders(HEADERS).withEntity(file.type(), file.content()));
   }
 
   private static StaticFile read(Class<?> owner, String name) {
@@ -95,7 +66,7 @@ public final class StaticFiles extends AllDirectives {
             "The resource " + name + " is not in the package of " + owner.getName() + ".");
       }
       var content = in.readAllBytes();
-      return new StaticFile(content, typeOf(name), EntityTag.strong(digest(content)));
+      return new StaticFile(content, typeOf(name));
     } catch (IOException e) {
       throw new UncheckedIOException(
           "The resource " + name + " in the package of " + owner.getName() + " can't be read: " + e,
@@ -114,13 +85,5 @@ public final class StaticFiles extends AllDirectives {
           throw new IllegalStateException(
               "The content type of " + name + " is unknown. Use html, css, js, txt or svg.");
     };
-  }
-
-  private static String digest(byte[] content) {
-    var digest = Sha256.newDigest().digest(content);
-    return Base64.getUrlEncoder()
-        .withoutPadding()
-        .encodeToString(digest)
-        .substring(0, TAG_CHARACTERS);
   }
 }

@@ -1,7 +1,6 @@
 /**
  * HTTP routes for the status and the administration of a group, and directives for the routes of an
- * application. Errors are problem documents (RFC 9457). Conditional requests use entity tags (RFC
- * 9110 §13).
+ * application. Errors are problem documents (RFC 9457).
  *
  * <p>Pekko HTTP is an optional dependency.
  *

@@ -51,9 +51,8 @@ export function initForms() {
     event.preventDefault();
     const key = $('put-key').value;
     busy(event.target.querySelector('button'), async () => {
-      const response = await request('PUT', 'kv/' + encodeURIComponent(key), $('put-value').value, 'application/octet-stream');
-      const version = response.headers.get('ETag')?.replaceAll('"', '');
-      toast(`${key} is ${response.status === 201 ? 'new' : 'replaced'}${version ? `, written by entry ${version}` : ''}.`);
+      const response = await request('PUT', 'kv/' + encodeURIComponent(key), $('put-value').value, 'text/plain');
+      toast(`${key} is ${response.status === 201 ? 'new' : 'replaced'}.`);
     });
   });
   $('add-form').addEventListener('submit', (event) => {
