@@ -49,6 +49,6 @@ public final class RaftManagement {
   }
 
   static Route route(ActorSystem<?> system, boolean readOnly) {
-    return NodeRoutes.of(system, Console.of(system), readOnly);
+    return NodeRoutes.of(system, Console.route(), readOnly);
   }
 }

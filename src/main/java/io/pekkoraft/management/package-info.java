@@ -3,7 +3,7 @@
  * by one call, or through Pekko Management.
  *
  * <p>Pekko HTTP and Pekko Management are optional dependencies. May depend on {@code http} and
- * {@code dashboard}.
+ * {@code console}.
  */
 @NullMarked
 package io.pekkoraft.management;

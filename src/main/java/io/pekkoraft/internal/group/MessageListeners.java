@@ -7,6 +7,7 @@ import io.pekkoraft.ReadConsistency;
 import io.pekkoraft.internal.common.util.ExtensionKey;
 import io.pekkoraft.internal.raft.protocol.PeerMessage;
 import io.pekkoraft.internal.raft.protocol.PeerNetwork;
+import io.pekkoraft.internal.transport.PeerKey;
 import java.util.ArrayList;
 import java.util.List;
 import org.apache.pekko.actor.typed.ActorSystem;
@@ -25,13 +26,18 @@ public final class MessageListeners implements Extension {
 
   public interface Listener {
     /** A peer of this actor system has sent a message, which may still be lost. */
-    void sent(String group, PeerId from, PeerId to, PeerMessage message);
+    default void sent(String group, PeerId from, PeerId to, PeerMessage message) {}
 
     /**
      * A leader has applied a batch of entries, {@code nanos} nanoseconds after it began to
      * replicate the batch.
      */
-    void applied(String group, PeerId leader, int entries, long nanos);
+    default void applied(String group, PeerId leader, int entries, long nanos) {}
+
+    /** Whether the messages to and from a peer are dropped, as in a network partition. */
+    default boolean isolates(PeerKey peer) {
+      return false;
+    }
   }
 
   private MessageListeners() {}
@@ -54,6 +60,10 @@ public final class MessageListeners implements Extension {
     listeners = listeners.stream().filter(other -> !other.equals(listener)).toList();
   }
 
+  boolean isIsolated(PeerKey peer) {
+    return listeners.stream().anyMatch(listener -> listener.isolates(peer));
+  }
+
   /** Wraps the network of {@code self}, so that the listeners see each message that it sends. */
   PeerNetwork observeNetwork(String group, PeerId self, PeerNetwork network) {
     return network.filtered(
@@ -61,7 +71,8 @@ public final class MessageListeners implements Extension {
           for (var listener : listeners) {
             listener.sent(group, self, to, message);
           }
-          return true;
+          return listeners.isEmpty()
+              || !(isIsolated(new PeerKey(group, self)) || isIsolated(new PeerKey(group, to)));
         });
   }
 

@@ -98,8 +98,7 @@ public final class PeerFactory {
     if (founders.peers().size() == 1) {
       PeerStorage.requireNoLostGroup(system, group, founders.peers(), settings);
     }
-    var network =
-        FaultInjection.get(system).around(group, id, PeerRegistry.get(system).networkOf(group, id));
+    var network = PeerRegistry.get(system).networkOf(group, id);
     SnapshotExports.get(system).register(group, id, settings);
     var simulated = SimulatedRuntime.of(system);
     var environment =

@@ -404,13 +404,13 @@ public final class PeerRegistry implements Extension, LocalPeers {
       return Optional.of(
           new PeerDown(peerKey.peer(), uid, watch.isLocal() || hasNodeEnded(peerKey, uid)));
     }
-    return watch.isLocal() && FaultInjection.get(system).isIsolated(peerKey)
+    return watch.isLocal() && MessageListeners.get(system).isIsolated(peerKey)
         ? Optional.of(new PeerDown(peerKey.peer(), uid, false))
         : Optional.empty();
   }
 
   /** Notifies the watchers of a peer if it is down or isolated. */
-  void checkWatchesOf(PeerKey peerKey) {
+  public void checkWatchesOf(PeerKey peerKey) {
     peerDeathWatch.checkWatchesOf(peerKey);
   }
 

@@ -2,20 +2,19 @@ package io.pekkoraft.tool.demo;
 
 import com.typesafe.config.Config;
 import io.pekkoraft.PeerId;
-import io.pekkoraft.internal.admin.console.Dashboard;
 import io.pekkoraft.internal.admin.http.RaftHttp;
 import io.pekkoraft.internal.admin.http.RaftRoutes;
-import io.pekkoraft.internal.group.FaultInjection;
 import io.pekkoraft.javadsl.RaftGroup;
 import io.pekkoraft.journal.JournalException;
 import io.pekkoraft.management.RaftManagement;
+import io.pekkoraft.tool.dashboard.Dashboard;
+import io.pekkoraft.tool.dashboard.FaultInjection;
 import java.net.Inet6Address;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Locale;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.CompletionException;
 import org.apache.pekko.actor.CoordinatedShutdown;
 import org.apache.pekko.actor.typed.ActorSystem;
@@ -156,11 +155,10 @@ public final class Demo {
      * @param name the name of {@code group}, whose peers all run in {@code system}
      */
     static Route of(ActorSystem<?> system, String name, RaftGroup group) {
-      var features = Set.of(Dashboard.Feature.KEY_VALUE, Dashboard.Feature.PEER_CONTROLS);
       return Directives.concat(
           KeyValueRoute.of(group),
           RaftRoutes.of(group, group.admin()::spawnPeer),
-          Dashboard.of(system, name, group, features, KeyValue::label),
+          Dashboard.of(system, group, /* peerControls= */ true, KeyValue::label),
           new PeersRoute(group.admin(), name, FaultInjection.get(system)).route(),
           RaftManagement.route(system));
     }

@@ -3,12 +3,11 @@ package io.pekkoraft.tool.demo;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.RaftEvent;
 import io.pekkoraft.RaftSettings;
-import io.pekkoraft.internal.admin.console.Dashboard;
 import io.pekkoraft.javadsl.RaftGroup;
 import io.pekkoraft.management.RaftManagement;
+import io.pekkoraft.tool.dashboard.Dashboard;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.http.javadsl.server.Directives;
@@ -26,11 +25,10 @@ final class KeyValueService implements DemoService {
   @Override
   public Running start(ActorSystem<?> system, NodeArguments arguments, Map<PeerId, Address> nodes) {
     var group = spawn(system, arguments, nodes);
-    var features = Set.of(Dashboard.Feature.KEY_VALUE);
     var route =
         Directives.concat(
             KeyValueRoute.of(group),
-            Dashboard.of(system, GROUP, group, features, KeyValue::label),
+            Dashboard.of(system, group, /* peerControls= */ false, KeyValue::label),
             RaftManagement.route(system));
     return new Running(route, KeyValueRoute.MAX_VALUE_BYTES, USAGE, group::stop);
   }

@@ -4,7 +4,6 @@ import com.typesafe.config.Config;
 import io.pekkoraft.RaftException.OutcomeUnknown;
 import io.pekkoraft.RaftStatus;
 import io.pekkoraft.internal.admin.http.RaftHttp;
-import io.pekkoraft.internal.common.pekko.NetworkPartition;
 import io.pekkoraft.internal.group.LocalPeerStatus;
 import io.pekkoraft.internal.transport.node.RaftNode;
 import io.pekkoraft.management.RaftManagement;

@@ -186,16 +186,15 @@ class ConsoleBrowserTest {
 
   @Test
   @Order(2)
-  @DisplayName("a group's page names the nodes, and offers no membership change for entity groups")
+  @DisplayName("a selected group lists its peers with their nodes and roles")
   void group() {
     browser.click("[data-group=entities-3]");
 
-    awaitText("#group-name", "entities-3");
-    browser.await("a node leads", () -> browser.text("h1").matches("s\\d on n\\d leads"));
-    assertThat(browser.find("#add-form").isDisplayed()).isFalse();
-    browser.saveScreenshot("group");
-    browser.click("#to-cluster");
-    awaitText("h1", HEALTHY);
+    awaitText("#h-peers", "Peers of entities-3");
+    awaitText("#peers", "leader");
+    assertThat(browser.text("#peers")).contains("n1", "n2", "n3", "follower");
+    browser.click("[data-group=entities-4]");
+    awaitText("#h-peers", "Peers of entities-4");
   }
 
   @Test
@@ -207,6 +206,9 @@ class ConsoleBrowserTest {
     kill("n3");
 
     awaitText("#subline", "17 of 17 groups are under-replicated. Reads and writes continue.");
+    browser.click("[data-group=entities-3]");
+    awaitText("#peers", "leader");
+    awaitText("#peers .unavailable", "does not answer");
     assertSaysFirst("degraded", "1 of 3 nodes is down: n3");
     assertThat(browser.count("#groups .healthy")).isZero();
     assertThat(Shell.run("ctl", "-e", proxy.url(), "status").exits(0).out())

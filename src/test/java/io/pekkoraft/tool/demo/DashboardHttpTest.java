@@ -5,9 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.typesafe.config.ConfigFactory;
+import io.pekkoraft.FullTier;
 import io.pekkoraft.PeerId;
-import io.pekkoraft.internal.admin.console.SmallDashboard;
 import io.pekkoraft.javadsl.RaftGroup;
+import io.pekkoraft.tool.dashboard.SmallDashboard;
 import io.pekkoraft.tool.demo.Demo.DemoRoutes;
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -49,7 +50,7 @@ class DashboardHttpTest {
   void serve() {
     RaftGroup group =
         RaftGroup.spawn(kit.system(), "kv", PeerId.setOf("p1", "p2", "p3"), KeyValue::new);
-    var dashboard = SmallDashboard.of(kit.system(), "kv", group, KeyValue::label);
+    var dashboard = SmallDashboard.of(kit.system(), group, KeyValue::label);
     http =
         HttpTestClient.serve(
             kit.system(), dashboard.orElse(DemoRoutes.of(kit.system(), "kv", group)));
@@ -176,7 +177,7 @@ class DashboardHttpTest {
   @DisplayName("every file that the page or its main script refers to is available")
   void servesReferencedFiles() {
     var text = http.get("/").text();
-    var files = Pattern.compile("dashboard/([a-z-]+\\.[a-z]+)").matcher(text);
+    var files = Pattern.compile("(dashboard|console)/([a-z-]+\\.[a-z]+)").matcher(text);
     var count = 0;
     while (files.find()) {
       http.get("/" + files.group()).is(200);
@@ -259,6 +260,7 @@ class DashboardHttpTest {
   }
 
   @Test
+  @FullTier
   @DisplayName("a page that has stopped reading is disconnected, and another one can be opened")
   void disconnectsStalledPage() throws Exception {
     var stalled = new ArrayList<Socket>();

@@ -122,7 +122,7 @@ class DashboardRenderingTest {
   private static String helloAndFrame(String leader, List<String> voters, String... peers) {
     return """
     event:hello
-    data:{"group":"orders","keyValue":false,"peerControls":false,"logEntries":40}
+    data:{"group":"orders","peerControls":false,"logEntries":40}
 
     event:frame
     data:{"group":"orders","at":1700000000000,"leader":"%s","peers":[%s],\
@@ -165,7 +165,6 @@ class DashboardRenderingTest {
     assertThat(browser.text("#log tr[data-peer=n3]")).contains("No reply");
     assertThat(browser.text(row("n3"))).contains("no reply");
     assertThat(browser.find("#latency-note").isDisplayed()).isTrue();
-    assertThat(browser.find("#put-form").isDisplayed()).isFalse();
     assertThat(browser.find(row("n1") + " [data-action=power]").isDisplayed()).isFalse();
   }
 

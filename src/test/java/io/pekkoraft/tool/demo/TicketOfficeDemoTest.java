@@ -257,7 +257,7 @@ class TicketOfficeDemoTest {
   }
 
   @Test
-  @DisplayName("a node serves the dashboard and the placement on its admin port")
+  @DisplayName("a node serves the console and the placement on its admin port")
   void adminRoutes() throws Exception {
     var http = new HttpTestClient(start().port());
     // A sale succeeds only after the groups have been placed.
@@ -266,7 +266,7 @@ class TicketOfficeDemoTest {
     var adminUrl = URI.create(node(http, "n1").get("console").textValue());
     var admin = new HttpTestClient(adminUrl.getPort());
 
-    assertThat(admin.get("/dashboard").is(200).text()).contains("<html");
+    assertThat(admin.get("/console").is(200).text()).contains("<html");
     assertThat(admin.get("/raft/placement").is(200).json().get("dataDirs")).hasSize(3);
   }
 

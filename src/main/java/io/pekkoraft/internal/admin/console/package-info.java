@@ -1,9 +1,7 @@
 /**
- * The web pages of a node: the console shows the cluster, and the dashboard shows the peers of one
- * group, their logs and the messages between them.
+ * The web page of a node, which shows the nodes, groups and entities of the whole cluster.
  *
- * <p>May depend on {@code http}, {@code javadsl}, {@code status}, {@code internal.raft.protocol},
- * {@code internal.group}, {@code internal.raft.serialization} and {@code internal.common.util}.
+ * <p>May depend on {@code internal.admin.http}, whose routes supply the page's data.
  */
 @NullMarked
 package io.pekkoraft.internal.admin.console;

@@ -24,8 +24,7 @@ public final class NodeRoutes extends AllDirectives {
   public static final long MAX_BODY_BYTES = JsonBody.MAX_BYTES;
 
   /** The first segments of the paths that belong to these routes. */
-  private static final Set<String> ROOTS =
-      Set.of("raft", "console", "dashboard", "health", "metrics");
+  private static final Set<String> ROOTS = Set.of("raft", "console", "health", "metrics");
 
   private final ActorSystem<?> system;
   private final ClusterMonitor monitor;

@@ -37,7 +37,7 @@ public final class RaftHttp {
    *
    * <ul>
    *   <li>The send buffer is small. Linux would otherwise buffer megabytes for a client that has
-   *       stopped reading, and {@link ServerSentEvents} would not notice that for minutes.
+   *       stopped reading, and a stream of events would not notice that for minutes.
    *   <li>A chunk may be as large as a whole body; {@link RequestBodyLimit} limits the body.
    *   <li>Headers are not parsed, because Pekko HTTP would return a parsed header in another form
    *       than the client sent.

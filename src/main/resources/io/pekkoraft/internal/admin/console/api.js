@@ -100,9 +100,6 @@ export async function pollCluster(onStatus, onFailure) {
   if (!document.hidden) {
     try {
       const response = await fetch('raft/cluster', { signal: AbortSignal.timeout(STATUS_TIMEOUT_MILLIS) });
-      if (response.status === 404) {
-        return; // The server has only the page of one group.
-      }
       status = response.ok ? await response.json() : null;
     } catch {
       status = null;

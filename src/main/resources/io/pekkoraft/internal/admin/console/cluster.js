@@ -1,8 +1,7 @@
 // The verdict, the nodes, the groups and the moves of the front page.
 
 import { $, attribute, el, number, redraw, text } from './dom.js';
-import { plural } from './names.js';
-import { UNKNOWN, age, bytes } from './units.js';
+import { UNKNOWN, age, bytes, plural } from './units.js';
 
 const MAX_LABELED_GROUPS = 72;
 const MAX_RISKS = 6;
@@ -98,7 +97,7 @@ function tile(group) {
   const words = `${group.name}: ${group.state}, ${group.healthyReplicas} of ${plural(group.wantedReplicas, 'replica')}${leader ? `, led by ${leader.node}` : ''}`;
   return el('a', {
     class: `${group.state}${numbered ? '' : ' named'}`,
-    href: `dashboard?group=${encodeURIComponent(group.name)}`,
+    href: `#group=${encodeURIComponent(group.name)}`,
     title: words,
     'aria-label': words,
     'data-group': group.name,

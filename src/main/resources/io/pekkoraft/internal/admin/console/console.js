@@ -4,6 +4,7 @@ import { $, text } from './dom.js';
 import { pollCluster } from './api.js';
 import { drawCluster } from './cluster.js';
 import { offerEntities } from './entities.js';
+import { drawGroup } from './group.js';
 import { initTheme } from './theme.js';
 import { drawTraffic } from './traffic.js';
 
@@ -14,6 +15,7 @@ function onStatus(status) {
   connection('live', 'Live');
   text($('self'), status.self);
   drawCluster(status);
+  drawGroup(status);
   drawTraffic(status);
   offerEntities(status);
 }

@@ -42,39 +42,7 @@ export function attribute(element, name, value) {
   }
 }
 
-/** A color of the theme. */
-export const color = (name) => getComputedStyle(document.documentElement).getPropertyValue('--' + name).trim();
-
-/** A canvas in the resolution of the screen; coordinates are in CSS pixels. */
-export function sharp(canvas, width, height) {
-  const ratio = window.devicePixelRatio || 1;
-  if (canvas.width !== Math.round(width * ratio) || canvas.height !== Math.round(height * ratio)) {
-    canvas.width = Math.round(width * ratio);
-    canvas.height = Math.round(height * ratio);
-  }
-  const context = canvas.getContext('2d');
-  context.setTransform(ratio, 0, 0, ratio, 0, 0);
-  context.clearRect(0, 0, width, height);
-  return context;
-}
-
-export const calm = window.matchMedia('(prefers-reduced-motion: reduce)');
-
-const FONT = 'system-ui, -apple-system, "Segoe UI", Roboto, Arial, sans-serif';
-export const font = (size, weight = 400) => `${weight} ${size}px ${FONT}`;
-
 export const number = (value) => new Intl.NumberFormat('en').format(value);
-
-/** Shows the result of an action for some seconds. */
-export function toast(message, bad = false) {
-  const place = $('toasts');
-  while (place.children.length > 2) {
-    place.firstChild.remove();
-  }
-  const note = el('div', { class: bad ? 'toast bad' : 'toast' }, message);
-  place.append(note);
-  setTimeout(() => note.remove(), bad ? 9000 : 4000);
-}
 
 const drawn = new WeakMap();
 

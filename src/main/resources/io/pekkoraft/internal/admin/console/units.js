@@ -24,3 +24,6 @@ export function age(time, now) {
   const hours = Math.floor(minutes / 60);
   return hours < 1 ? `${minutes} min ago` : hours < 48 ? `${hours} h ago` : `${Math.floor(hours / 24)} days ago`;
 }
+
+/** A number with its noun. */
+export const plural = (count, noun) => `${count} ${noun}${count === 1 ? '' : 's'}`;

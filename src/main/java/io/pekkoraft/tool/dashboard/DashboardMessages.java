@@ -1,0 +1,90 @@
+package io.pekkoraft.tool.dashboard;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.pekkoraft.PeerId;
+import io.pekkoraft.RaftEvent;
+import io.pekkoraft.RaftEvent.ConfigurationChanged;
+import io.pekkoraft.RaftEvent.RoleChanged;
+import io.pekkoraft.RaftSettings;
+import io.pekkoraft.internal.admin.http.RaftJson;
+import java.util.SortedSet;
+import org.apache.pekko.http.javadsl.model.sse.ServerSentEvent;
+
+/** Creates the server-sent events that the dashboard sends to a browser page. */
+final class DashboardMessages {
+  private static final JsonNodeFactory JSON = JsonNodeFactory.instance;
+
+  private DashboardMessages() {}
+
+  /**
+   * The first message to a page: the group name, the features and the settings that the page needs.
+   */
+  static ServerSentEvent hello(
+      String group, boolean peerControls, RaftSettings raft, DashboardSettings settings) {
+    var json =
+        JSON.objectNode()
+            .put("group", group)
+            .put("peerControls", peerControls)
+            .put("heartbeatMillis", raft.heartbeatInterval().toMillis())
+            .put("logEntries", settings.logEntries())
+            .put("samplesMillis", settings.messagesInterval().toMillis());
+    json.putObject("electionTimeout")
+        .put("minMillis", raft.electionTimeout().min().toMillis())
+        .put("maxMillis", raft.electionTimeout().max().toMillis());
+    return message("hello", json);
+  }
+
+  /**
+   * Tells the page how many updates it has missed, because its buffer was full or because the
+   * {@link EventHistory} no longer had the events when the page reconnected.
+   */
+  static ServerSentEvent lost(long count) {
+    return message("lost", JSON.objectNode().put("count", count));
+  }
+
+  /** Tells the page that too many pages are open. */
+  static ServerSentEvent tooManyPages() {
+    return message("full", JSON.objectNode());
+  }
+
+  static ServerSentEvent messageSamples(
+      MessageSampler.Samples samples, SortedSet<PeerId> isolated) {
+    var json = JSON.objectNode().put("total", samples.total());
+    var list = json.putArray("samples");
+    for (var messageSample : samples.messageSamples()) {
+      list.add(
+          messageSample.json(
+              isolated.contains(messageSample.from()) || isolated.contains(messageSample.to())));
+    }
+    return message("samples", json);
+  }
+
+  /**
+   * @param epochMillis the time of the event, in milliseconds since 1970
+   */
+  static ObjectNode event(RaftEvent event, long epochMillis) {
+    var json =
+        JSON.objectNode()
+            .put("at", epochMillis)
+            .put("peer", event.peer().value())
+            .put("kind", event.getClass().getSimpleName())
+            .put("description", event.description())
+            .put("warning", event.isWarning());
+    if (event instanceof RoleChanged changed) {
+      json.put("role", changed.role().name())
+          .put("term", changed.term().value())
+          .put("leader", changed.leader().map(PeerId::value).orElse(null));
+    }
+    if (event instanceof ConfigurationChanged changed) {
+      json.put("committed", changed.committed())
+          .set("members", RaftJson.of(changed.configuration()));
+    }
+    return json;
+  }
+
+  static ServerSentEvent message(String type, JsonNode json) {
+    return ServerSentEvent.create(json.toString(), type);
+  }
+}

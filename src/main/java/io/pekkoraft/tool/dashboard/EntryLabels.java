@@ -1,0 +1,66 @@
+package io.pekkoraft.tool.dashboard;
+
+import io.pekkoraft.LogEntry;
+import io.pekkoraft.LogIndex;
+import io.pekkoraft.LogPosition;
+import io.pekkoraft.internal.common.util.PrintableText;
+import io.pekkoraft.internal.raft.serialization.PekkoCommandCodec;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Function;
+import org.apache.pekko.serialization.Serialization;
+
+/** Creates the short labels of log entries on the dashboard. Not thread-safe. */
+final class EntryLabels {
+  static final int MAX_CHARACTERS = 48;
+
+  /** Commands with more bytes than this are not deserialized and have no label. */
+  private static final int MAX_COMMAND_BYTES = 4096;
+
+  private static final int MAX_CACHED_LABELS = 1024;
+
+  private final PekkoCommandCodec codec;
+  private final Function<Object, Optional<String>> labelOf;
+
+  private final Map<LogPosition, Optional<String>> cache =
+      new LinkedHashMap<>() {
+        private static final long serialVersionUID = 1L;
+
+        @Override
+        protected boolean removeEldestEntry(Map.Entry<LogPosition, Optional<String>> eldest) {
+          return size() > MAX_CACHED_LABELS;
+        }
+      };
+
+  /**
+   * @param labelOf returns the label of a command; empty if it has none
+   */
+  EntryLabels(Serialization serialization, Function<Object, Optional<String>> labelOf) {
+    this.codec = new PekkoCommandCodec(serialization);
+    this.labelOf = labelOf;
+  }
+
+  Optional<String> of(LogIndex index, LogEntry entry) {
+    return cache.computeIfAbsent(new LogPosition(entry.term(), index), position -> of(entry));
+  }
+
+  private Optional<String> of(LogEntry entry) {
+    if (entry.kind() != LogEntry.Kind.COMMAND || entry.payload().size() > MAX_COMMAND_BYTES) {
+      return Optional.empty();
+    }
+    try {
+      return labelOf.apply(codec.decode(entry.payload())).map(EntryLabels::printable);
+    } catch (RuntimeException e) {
+      return Optional.empty(); // Another version of the application may have written the command.
+    }
+  }
+
+  /** Escapes invisible characters, and cuts the text after {@link #MAX_CHARACTERS} characters. */
+  static String printable(String text) {
+    var line = PrintableText.line(text);
+    return line.codePointCount(0, line.length()) > MAX_CHARACTERS
+        ? line.substring(0, line.offsetByCodePoints(0, MAX_CHARACTERS)) + "\u2026"
+        : line;
+  }
+}

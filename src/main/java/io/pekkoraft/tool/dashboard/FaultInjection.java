@@ -1,0 +1,61 @@
+package io.pekkoraft.tool.dashboard;
+
+import io.pekkoraft.PeerId;
+import io.pekkoraft.internal.common.util.ExtensionKey;
+import io.pekkoraft.internal.group.MessageListeners;
+import io.pekkoraft.internal.group.PeerRegistry;
+import io.pekkoraft.internal.transport.PeerKey;
+import java.util.HashSet;
+import java.util.Set;
+import java.util.SortedSet;
+import java.util.TreeSet;
+import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.actor.typed.Extension;
+
+/**
+ * Isolates peers from the rest of their group: messages to and from an isolated peer are dropped.
+ * All peers of the group must run in this actor system. Clients can still reach an isolated peer.
+ * Intended for demos and tests. Thread-safe.
+ */
+public final class FaultInjection implements Extension, MessageListeners.Listener {
+  private static final ExtensionKey<FaultInjection> ID = new ExtensionKey<>(FaultInjection::new);
+
+  private final ActorSystem<?> system;
+  private volatile Set<PeerKey> isolated = Set.of();
+
+  private FaultInjection(ActorSystem<?> system) {
+    this.system = system;
+  }
+
+  public static FaultInjection get(ActorSystem<?> system) {
+    return ID.apply(system);
+  }
+
+  public synchronized void isolate(String group, PeerId peer) {
+    var updated = new HashSet<>(isolated);
+    updated.add(new PeerKey(group, peer));
+    isolated = Set.copyOf(updated);
+    MessageListeners.get(system).add(this);
+    // Quiescent peers miss no heartbeat; they rely on the failure detector.
+    PeerRegistry.get(system).checkWatchesOf(new PeerKey(group, peer));
+  }
+
+  public synchronized void heal(String group, PeerId peer) {
+    var updated = new HashSet<>(isolated);
+    updated.remove(new PeerKey(group, peer));
+    isolated = Set.copyOf(updated);
+  }
+
+  @Override
+  public boolean isolates(PeerKey peer) {
+    return isolated.contains(peer);
+  }
+
+  public SortedSet<PeerId> isolated(String group) {
+    var peers = new TreeSet<PeerId>();
+    isolated.stream()
+        .filter(peerKey -> peerKey.group().equals(group))
+        .forEach(peerKey -> peers.add(peerKey.peer()));
+    return peers;
+  }
+}

@@ -1,0 +1,167 @@
+package io.pekkoraft.tool.dashboard;
+
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.pekkoraft.LogEntry;
+import io.pekkoraft.LogIndex;
+import io.pekkoraft.LogPosition;
+import io.pekkoraft.PeerDetails;
+import io.pekkoraft.PeerId;
+import io.pekkoraft.RaftStatus;
+import io.pekkoraft.VersionedConfiguration;
+import io.pekkoraft.internal.admin.http.RaftJson;
+import io.pekkoraft.internal.group.GroupPeers;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedSet;
+
+/**
+ * One frame of the dashboard: the states of the peers of a group, as JSON. Times are in
+ * milliseconds, except for the latencies of batches, which are in microseconds.
+ *
+ * @param timestampMillis the time of this frame, in milliseconds since 1970
+ * @param isolated the peers that fault injection has disconnected from the others
+ * @param batchLatencies the latencies of the batches of entries that were applied since the
+ *     previous frame
+ */
+record GroupStateJson(
+    String group,
+    long timestampMillis,
+    Collection<PeerView> peerViews,
+    SortedSet<PeerId> isolated,
+    MessageSampler.BatchLatencies batchLatencies) {
+  private static final JsonNodeFactory JSON = JsonNodeFactory.instance;
+
+  private Optional<RaftStatus> leader() {
+    return GroupPeers.leaderAmong(
+        peerViews.stream().flatMap(peerView -> peerView.status().stream()).toList());
+  }
+
+  ObjectNode json(EntryLabels labels) {
+    var json = JSON.objectNode().put("group", group).put("at", timestampMillis);
+    var leader = leader();
+    json.put("leader", leader.map(status -> status.id().value()).orElse(null));
+    var addedPositions = new HashSet<LogPosition>();
+    var peers = json.putArray("peers");
+    var entries = JSON.arrayNode();
+    for (var peerView : peerViews) {
+      var peer = peers.addObject().put("id", peerView.peer().value());
+      peer.put("isolated", isolated.contains(peerView.peer()));
+      peerView.status().ifPresent(status -> putStatus(peer, status));
+      peerView
+          .details()
+          .ifPresent(
+              details -> {
+                putDetails(peer, details);
+                addEntries(entries, details, labels, addedPositions);
+              });
+    }
+    json.set("entries", entries);
+    leader.ifPresent(status -> putFollowers(json, status));
+    configuration().ifPresent(configuration -> json.set("members", RaftJson.of(configuration)));
+    json.putObject("batches")
+        .put("count", batchLatencies.batches())
+        .put("median", batchLatencies.medianMicros())
+        .put("p99", batchLatencies.p99Micros());
+    return json;
+  }
+
+  private Optional<VersionedConfiguration> configuration() {
+    return leader()
+        .map(RaftStatus::configuration)
+        .or(
+            () ->
+                peerViews.stream()
+                    .flatMap(peerView -> peerView.status().stream())
+                    .map(RaftStatus::configuration)
+                    .max(Comparator.comparing(VersionedConfiguration::version)));
+  }
+
+  private static void putStatus(ObjectNode peer, RaftStatus status) {
+    peer.put("role", status.role().name())
+        .put("term", status.term().value())
+        .put("leader", status.leader().map(PeerId::value).orElse(null))
+        .put("votedFor", status.votedFor().map(PeerId::value).orElse(null))
+        .put("commit", status.commitIndex().value())
+        .put("applied", status.lastApplied().value())
+        .put("first", status.firstIndex().value())
+        .put("last", status.lastIndex().value())
+        .put("incarnationMismatch", status.incarnationMismatch())
+        .put("quiescent", status.quiescent())
+        .put("learner", status.isLearner())
+        .put("member", status.isMember());
+  }
+
+  private static void putDetails(ObjectNode peer, PeerDetails details) {
+    details
+        .electionTimeout()
+        .ifPresent(
+            countdown ->
+                peer.putObject("electionTimer")
+                    .put("remainingMillis", countdown.remaining().toMillis())
+                    .put("totalMillis", countdown.total().toMillis()));
+    details.snapshot().ifPresent(position -> peer.put("snapshot", position.index().value()));
+    peer.put("tailFirst", details.first().value());
+    var terms = peer.putArray("tail");
+    details.tail().forEach(entry -> terms.add(entry.term().value()));
+  }
+
+  /**
+   * Adds the log tail of a peer to {@code entries}. An entry that several peers have is added only
+   * once.
+   */
+  private static void addEntries(
+      ArrayNode entries, PeerDetails details, EntryLabels labels, Set<LogPosition> addedPositions) {
+    var index = details.first();
+    for (var entry : details.tail()) {
+      if (addedPositions.add(new LogPosition(entry.term(), index))) {
+        entries.add(json(index, entry, labels));
+      }
+      index = index.next();
+    }
+  }
+
+  private static ObjectNode json(LogIndex index, LogEntry entry, EntryLabels labels) {
+    var json =
+        JSON.objectNode()
+            .put("index", index.value())
+            .put("term", entry.term().value())
+            .put("kind", entry.kind().name())
+            .put("size", entry.payload().size());
+    labels.of(index, entry).ifPresent(label -> json.put("label", label));
+    return json;
+  }
+
+  private static void putFollowers(ObjectNode json, RaftStatus leader) {
+    var followers = json.putObject("followers");
+    leader
+        .followers()
+        .forEach(
+            (id, follower) ->
+                followers
+                    .putObject(id.value())
+                    .put("match", follower.matchIndex().value())
+                    .put("next", follower.nextIndex().value())
+                    .put("state", follower.state().name()));
+  }
+
+  /**
+   * The result of polling one peer.
+   *
+   * @param status empty when the peer does not answer
+   * @param details the peer's status and log tail; present only for a peer in this actor system
+   */
+  record PeerView(PeerId peer, Optional<RaftStatus> status, Optional<PeerDetails> details) {
+    static PeerView of(PeerId peer, PeerDetails details) {
+      return new PeerView(peer, Optional.of(details.status()), Optional.of(details));
+    }
+
+    static PeerView of(PeerId peer, Optional<RaftStatus> status) {
+      return new PeerView(peer, status, Optional.empty());
+    }
+  }
+}

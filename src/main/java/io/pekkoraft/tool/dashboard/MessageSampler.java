@@ -1,0 +1,175 @@
+package io.pekkoraft.tool.dashboard;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.pekkoraft.PeerId;
+import io.pekkoraft.internal.admin.http.RaftJson;
+import io.pekkoraft.internal.group.MessageListeners;
+import io.pekkoraft.internal.raft.protocol.PeerMessage;
+import io.pekkoraft.internal.raft.protocol.PeerMessage.AppendAccepted;
+import io.pekkoraft.internal.raft.protocol.PeerMessage.AppendEntries;
+import io.pekkoraft.internal.raft.protocol.PeerMessage.AppendRejected;
+import io.pekkoraft.internal.raft.protocol.PeerMessage.InstallSnapshot;
+import io.pekkoraft.internal.raft.protocol.PeerMessage.InstallSnapshotReply;
+import io.pekkoraft.internal.raft.protocol.PeerMessage.PreVote;
+import io.pekkoraft.internal.raft.protocol.PeerMessage.PreVoteReply;
+import io.pekkoraft.internal.raft.protocol.PeerMessage.RequestVote;
+import io.pekkoraft.internal.raft.protocol.PeerMessage.TimeoutNow;
+import io.pekkoraft.internal.raft.protocol.PeerMessage.VoteReply;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicIntegerArray;
+
+/**
+ * Samples the messages that the peers of a group send, and counts all of them. Between two calls of
+ * {@link #takeSamples}, it keeps a limited number of messages of each kind. The sampler also
+ * records the latency of each batch of entries, from the start of its replication until the leader
+ * has applied it. Thread-safe; its memory usage is bounded.
+ */
+final class MessageSampler implements MessageListeners.Listener {
+  private static final int MAX_LATENCIES = 1024;
+
+  private final String group;
+  private final int maxSamplesPerKind;
+  private final AtomicIntegerArray counts =
+      new AtomicIntegerArray(MessageSample.Kind.values().length);
+  private final Queue<MessageSample> samples = new ConcurrentLinkedQueue<>();
+  private final AtomicInteger batches = new AtomicInteger();
+  private final AtomicIntegerArray latencyMicros = new AtomicIntegerArray(MAX_LATENCIES);
+
+  /**
+   * @param maxSamplesPerKind the maximum number of messages of each kind that are sampled between
+   *     two calls of {@link #takeSamples}
+   */
+  MessageSampler(String group, int maxSamplesPerKind) {
+    this.group = group;
+    this.maxSamplesPerKind = maxSamplesPerKind;
+  }
+
+  @Override
+  public void sent(String group, PeerId from, PeerId to, PeerMessage message) {
+    if (this.group.equals(group)
+        && counts.incrementAndGet(MessageSample.Kind.of(message).ordinal()) <= maxSamplesPerKind) {
+      samples.add(new MessageSample(from, to, message));
+    }
+  }
+
+  @Override
+  public void applied(String group, PeerId leader, int entries, long nanos) {
+    if (this.group.equals(group)) {
+      var next = batches.getAndIncrement();
+      if (next < MAX_LATENCIES) {
+        latencyMicros.set(next, (int) Math.min(Integer.MAX_VALUE, nanos / 1000));
+      }
+    }
+  }
+
+  /**
+   * @param total the number of messages of all kinds, sampled or not
+   */
+  record Samples(List<MessageSample> messageSamples, int total) {}
+
+  /** Returns and removes the samples since the last call. */
+  Samples takeSamples() {
+    var messageSamples = new ArrayList<MessageSample>();
+    for (var messageSample = samples.poll();
+        messageSample != null;
+        messageSample = samples.poll()) {
+      messageSamples.add(messageSample);
+    }
+    var total = 0;
+    for (var kind = 0; kind < counts.length(); kind++) {
+      total += counts.getAndSet(kind, 0);
+    }
+    return new Samples(messageSamples, total);
+  }
+
+  /**
+   * The latencies of batches of entries, from the start of replication until they were applied.
+   *
+   * @param batches the number of batches; only the first 1024 count towards {@code medianMicros}
+   *     and {@code p99Micros}
+   */
+  record BatchLatencies(int batches, int medianMicros, int p99Micros) {}
+
+  /** Returns and removes the latencies since the last call. */
+  BatchLatencies takeLatencies() {
+    var count = batches.getAndSet(0);
+    var latencies = new int[Math.min(count, MAX_LATENCIES)];
+    for (var i = 0; i < latencies.length; i++) {
+      latencies[i] = latencyMicros.get(i);
+    }
+    Arrays.sort(latencies);
+    return latencies.length == 0
+        ? new BatchLatencies(0, 0, 0)
+        : new BatchLatencies(
+            count, latencies[latencies.length / 2], latencies[latencies.length * 99 / 100]);
+  }
+
+  /** A message that one peer has sent to another. */
+  record MessageSample(PeerId from, PeerId to, PeerMessage message) {
+
+    enum Kind {
+      HEARTBEAT,
+      APPEND,
+      ACCEPT,
+      REJECT,
+      PRE_VOTE,
+      VOTE,
+      GRANT,
+      REFUSE,
+      SNAPSHOT,
+      TRANSFER,
+      OTHER;
+
+      static Kind of(PeerMessage message) {
+        if (message instanceof AppendEntries append) {
+          return append.entries().isEmpty() ? HEARTBEAT : APPEND;
+        }
+        if (message instanceof AppendAccepted) {
+          return ACCEPT;
+        }
+        if (message instanceof AppendRejected) {
+          return REJECT;
+        }
+        if (message instanceof PreVote) {
+          return PRE_VOTE;
+        }
+        if (message instanceof RequestVote) {
+          return VOTE;
+        }
+        if (message instanceof PreVoteReply reply) {
+          return reply.granted() ? GRANT : REFUSE;
+        }
+        if (message instanceof VoteReply reply) {
+          return reply.granted() ? GRANT : REFUSE;
+        }
+        if (message instanceof InstallSnapshot || message instanceof InstallSnapshotReply) {
+          return SNAPSHOT;
+        }
+        return message instanceof TimeoutNow ? TRANSFER : OTHER;
+      }
+    }
+
+    /**
+     * @param lost whether fault injection drops the message, because its sender or receiver is
+     *     isolated
+     */
+    ObjectNode json(boolean lost) {
+      var json =
+          RaftJson.object()
+              .put("kind", Kind.of(message).name())
+              .put("from", from.value())
+              .put("to", to.value())
+              .put("term", message.term().value())
+              .put("lost", lost);
+      if (message instanceof AppendEntries append) {
+        json.put("entries", append.entries().size());
+      }
+      return json;
+    }
+  }
+}

@@ -1,0 +1,56 @@
+// The peers of the group that the URL's fragment selects, with the diagnosis of `ctl explain`.
+
+import { $, attribute, el, number, redraw, text } from './dom.js';
+import { getJson } from './api.js';
+import { UNKNOWN } from './units.js';
+
+let groups = [];
+let explained = null;
+let asking = false;
+
+const selected = () => groups.find(({ name }) => location.hash === `#group=${encodeURIComponent(name)}`);
+
+export function drawGroup(status) {
+  groups = status.groups;
+  refresh();
+}
+
+/** Has at most one request in flight, because a peer that is down delays the answer. */
+async function refresh() {
+  draw();
+  const group = selected();
+  if (group && !asking) {
+    asking = true;
+    explained = await getJson(`raft/explain?group=${encodeURIComponent(group.name)}`).catch(() => null);
+    asking = false;
+    draw();
+  }
+}
+
+function draw() {
+  const group = selected();
+  $('peers-card').hidden = !group;
+  for (const tile of $('groups').children) {
+    attribute(tile, 'aria-current', tile.dataset.group === group?.name);
+  }
+  if (group) {
+    const peers = explained?.group === group.name ? explained.peers : {};
+    text($('h-peers'), `Peers of ${group.name}`);
+    redraw($('peers').tBodies[0], group.replicas.map((replica) => ({ ...peers[replica.peer], ...replica })), (rows) => rows.map(row));
+  }
+}
+
+function row({ peer, node, problem, role, term, diagnostics }) {
+  const diagnosis = diagnostics?.map(({ description }) => description).join('; ');
+  return el('tr', { 'data-peer': peer },
+    el('th', { scope: 'row' }, peer),
+    el('td', {}, node),
+    el('td', {}, role ? el('span', { class: role === 'LEADER' ? 'state healthy' : 'state' }, role.toLowerCase().replace('_', '-')) : UNKNOWN),
+    el('td', { class: 'n' }, role ? number(term) : UNKNOWN),
+    el('td', { class: problem ? 'unavailable' : 'muted' }, diagnosis || problem || (role ? 'no problems found' : UNKNOWN)));
+}
+
+window.addEventListener('hashchange', () => {
+  refresh();
+  $('peers-card').scrollIntoView({ block: 'nearest' });
+});

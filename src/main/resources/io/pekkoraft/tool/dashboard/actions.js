@@ -1,0 +1,79 @@
+// Sends the user's actions to the node, and shows their results.
+
+import { $, el } from '../console/dom.js';
+import { post, request } from '../console/api.js';
+import { state } from './state.js';
+
+const CONFIRM_MILLIS = 4000;
+
+/** Disables the button during the request, and shows the result. */
+export async function act(button, path, json, done) {
+  await busy(button, async () => {
+    const response = await post(path, json);
+    toast(typeof done === 'function' ? done(await response.json()) : done);
+  });
+}
+
+/** Shows the result of an action for some seconds. */
+function toast(message, bad = false) {
+  const place = $('toasts');
+  while (place.children.length > 2) {
+    place.firstChild.remove();
+  }
+  const note = el('div', { class: bad ? 'toast bad' : 'toast' }, message);
+  place.append(note);
+  setTimeout(() => note.remove(), bad ? 9000 : 4000);
+}
+
+async function busy(button, work) {
+  button.disabled = true;
+  button.setAttribute('aria-busy', 'true');
+  try {
+    await work();
+  } catch (failure) {
+    toast(failure.message, true);
+  } finally {
+    button.disabled = false;
+    button.removeAttribute('aria-busy');
+  }
+}
+
+/** Runs an action that is hard to undo, after a second press of the button within four seconds. */
+export function confirmed(button, question, action) {
+  if (button.classList.contains('sure')) {
+    button.classList.remove('sure');
+    button.textContent = button.dataset.label;
+    action(button);
+    return;
+  }
+  button.dataset.label = button.textContent;
+  button.textContent = question;
+  button.classList.add('sure');
+  setTimeout(() => {
+    if (button.classList.contains('sure')) {
+      button.classList.remove('sure');
+      button.textContent = button.dataset.label;
+    }
+  }, CONFIRM_MILLIS);
+}
+
+export function initForms() {
+  $('put-form').addEventListener('submit', (event) => {
+    event.preventDefault();
+    const key = $('put-key').value;
+    busy(event.target.querySelector('button'), async () => {
+      const response = await request('PUT', 'kv/' + encodeURIComponent(key), $('put-value').value, 'text/plain');
+      toast(`${key} is ${response.status === 201 ? 'new' : 'replaced'}.`);
+    });
+  });
+  $('add-form').addEventListener('submit', (event) => {
+    event.preventDefault();
+    const id = $('add-id').value.trim();
+    const version = state.frame?.members?.version;
+    busy(event.target.querySelector('button'), async () => {
+      await post('raft/members', { [$('add-as').value]: [id], from: version });
+      toast(`${id} is now a member of the group.`);
+      event.target.reset();
+    });
+  });
+}
