@@ -1,9 +1,12 @@
 package io.pekkoraft.mutants;
 
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.function.UnaryOperator;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -21,6 +24,8 @@ import java.util.stream.Collectors;
  * @param edits the changes that make the mistake
  */
 record Mutant(String name, String brokenRule, Story story, long firstSeed, List<Edit> edits) {
+  private static final Path SOURCES = Path.of("src/main/java/io/pekkoraft");
+
   /**
    * Replaces code in one file.
    *
@@ -54,24 +59,31 @@ record Mutant(String name, String brokenRule, Story story, long firstSeed, List<
     return new Edit(file, text, replacement);
   }
 
-  /**
-   * Applies the edits, and returns the text of each changed file by its path.
-   *
-   * @param source returns the original text of a file
-   */
-  Map<String, String> patched(UnaryOperator<String> source) {
+  /** Applies the edits, and returns the text of each changed file by its path. */
+  Map<String, String> patched() {
     var patched = new LinkedHashMap<String, String>();
     for (var edit : edits) {
       try {
         patched.compute(
-            edit.file(),
-            (file, before) -> edit.applyTo(before == null ? source.apply(file) : before));
+            edit.file(), (file, before) -> edit.applyTo(before == null ? source(file) : before));
       } catch (IllegalStateException e) {
         throw new IllegalStateException(
-            "The mutant \"" + name + "\" no longer matches the source. Update its edits.", e);
+            "The mutant \""
+                + name
+                + "\" no longer matches the source. Update its edits. "
+                + e.getMessage(),
+            e);
       }
     }
     return patched;
+  }
+
+  private static String source(String file) {
+    try {
+      return Files.readString(SOURCES.resolve(file));
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
   }
 
   @Override

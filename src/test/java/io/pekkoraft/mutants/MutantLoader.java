@@ -5,9 +5,7 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.StringWriter;
-import java.io.UncheckedIOException;
 import java.net.URI;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
@@ -42,24 +40,14 @@ final class MutantLoader extends ClassLoader {
   private static final StandardJavaFileManager FILE_MANAGER =
       COMPILER.getStandardFileManager(null, null, null);
 
-  private static final Path SOURCES = Path.of("src/main/java/io/pekkoraft");
-
   private final Map<String, byte[]> mutatedClasses;
   private final Set<String> redefinedPackages;
 
   MutantLoader(Mutant mutant) {
     super(MutantLoader.class.getClassLoader());
-    var patched = mutant.patched(MutantLoader::source);
+    var patched = mutant.patched();
     mutatedClasses = patched.isEmpty() ? Map.of() : compile(mutant.name(), patched);
     redefinedPackages = PACKAGES.dependentsOf(mutatedClasses.keySet());
-  }
-
-  private static String source(String file) {
-    try {
-      return Files.readString(SOURCES.resolve(file));
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
   }
 
   @Override

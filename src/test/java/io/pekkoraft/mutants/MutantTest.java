@@ -1,9 +1,7 @@
 package io.pekkoraft.mutants;
 
-import static io.pekkoraft.mutants.Mutant.edit;
 import static io.pekkoraft.mutants.Mutant.mutant;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
@@ -107,20 +105,6 @@ class MutantTest {
     for (var seed = first; seed < first + 5; seed++) {
       assertThat(runner.run(Mutants.SLOWER_LEADER.story(), seed)).as("seed %s", seed).isNull();
     }
-  }
-
-  @Test
-  @DisplayName("a mutant whose edits no longer match the source is reported")
-  void reportsOutdatedMutant() {
-    var outdated =
-        mutant(
-            "outdated",
-            "",
-            Story.CHAOS,
-            edit("internal/raft/role/Follower.java", "no such code", ""));
-    assertThatThrownBy(() -> new StoryRunner(outdated))
-        .hasMessageContaining("\"outdated\" no longer matches")
-        .hasStackTraceContaining("role/Follower.java has this code 0 times");
   }
 
   private static String row(Mutant mutant, String summary, long seed, double seconds) {

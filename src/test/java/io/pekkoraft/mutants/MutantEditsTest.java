@@ -1,0 +1,32 @@
+package io.pekkoraft.mutants;
+
+import static io.pekkoraft.mutants.Mutant.edit;
+import static io.pekkoraft.mutants.Mutant.mutant;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.junit.jupiter.api.Assertions.assertAll;
+
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Test;
+
+/** Finds outdated mutants without compiling or running them, which {@link MutantTest} does. */
+class MutantEditsTest {
+  @Test
+  @DisplayName("the edits of each mutant match the source")
+  void editsMatch() {
+    assertAll(Mutants.all().map(mutant -> mutant::patched));
+  }
+
+  @Test
+  @DisplayName("a mutant whose edits no longer match the source is reported")
+  void reportsOutdatedMutant() {
+    var outdated =
+        mutant(
+            "outdated",
+            "",
+            Story.CHAOS,
+            edit("internal/raft/role/Follower.java", "no such code", ""));
+    assertThatThrownBy(outdated::patched)
+        .hasMessageContaining("\"outdated\" no longer matches")
+        .hasStackTraceContaining("role/Follower.java has this code 0 times");
+  }
+}
