@@ -225,10 +225,10 @@ class GuideTest {
   }
 
   @Test
-  @DisplayName("the settings of a node in entities.md are those that the sample runs with")
+  @DisplayName("the settings of a node in persistence.md are those that the sample runs with")
   void nodeSettings() throws IOException {
     var node = ConfigFactory.parseMap(Map.of("NODE", 1));
-    var documented = codeBlocks(Path.of("docs", "guide", "entities.md"), "hocon").get(0);
+    var documented = codeBlocks(Path.of("docs", "guide", "persistence.md"), "hocon").get(1);
     var sample = Path.of("samples", "src", "main", "resources", "application.conf");
     assertThat(
             ConfigFactory.parseString(Files.readString(sample))
