@@ -19,8 +19,7 @@ data:
         private-key = "/secrets/tls/"${POD_NAME}".key"
         authority = "/secrets/tls/ca.crt"
       }
-      monitoring.metrics = "io.pekkoraft.metrics.MicrometerRaftMetrics"
-      wal.metrics = "io.pekkoraft.metrics.MicrometerJournalMetrics"
+      monitoring.metrics = micrometer
     }
 ---
 # Nodes find each other by this Service. It includes pods that are not ready, because none is ready alone.

@@ -108,7 +108,7 @@ class ArchitectureTest {
     "io.pekkoraft.javadsl",
     "io.pekkoraft.journal",
     "io.pekkoraft.management",
-    "io.pekkoraft.metrics",
+    "io.pekkoraft.internal.admin.metrics",
     "io.pekkoraft.persistence..",
     "io.pekkoraft.internal.admin.status",
     "io.pekkoraft.sharding..",
@@ -341,7 +341,7 @@ class ArchitectureTest {
   static final ArchRule ONLY_METRICS_USE_MICROMETER =
       noClasses()
           .that()
-          .resideOutsideOfPackage("io.pekkoraft.metrics")
+          .resideOutsideOfPackage("io.pekkoraft.internal.admin.metrics")
           .should()
           .dependOnClassesThat()
           .resideInAPackage("io.micrometer..")

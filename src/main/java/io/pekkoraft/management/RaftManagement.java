@@ -3,6 +3,8 @@ package io.pekkoraft.management;
 import io.pekkoraft.internal.admin.console.Console;
 import io.pekkoraft.internal.admin.http.NodeRoutes;
 import io.pekkoraft.internal.admin.http.RaftHttp;
+import io.pekkoraft.internal.admin.status.ClusterMonitor;
+import io.pekkoraft.status.ClusterStatus;
 import java.time.Duration;
 import java.util.concurrent.CompletionStage;
 import org.apache.pekko.actor.typed.ActorSystem;
@@ -32,20 +34,39 @@ public final class RaftManagement {
    *     host} and {@code pekko-raft.http} has no admin token
    */
   public static CompletionStage<ServerBinding> bind(ActorSystem<?> system, String host, int port) {
-    var route = Directives.concat(Console.redirectFromRoot(), route(system));
-    return RaftHttp.bind(system, host, port, route, NodeRoutes.MAX_BODY_BYTES)
+    return bind(system, host, port, Console.redirectFromRoot(), NodeRoutes.MAX_BODY_BYTES);
+  }
+
+  /**
+   * Like {@link #bind(ActorSystem, String, int)}, but the server also has routes of the
+   * application. They are tried first, and the admin token does not protect them. The server reads
+   * each request body into memory, and sends errors as problem documents (RFC 9457).
+   *
+   * @param maxBodyBytes the maximum size of a request body; a larger body gets status 413
+   */
+  public static CompletionStage<ServerBinding> bind(
+      ActorSystem<?> system, String host, int port, Route application, long maxBodyBytes) {
+    return RaftHttp.bind(
+            system, host, port, Directives.concat(application, route(system)), maxBodyBytes)
         .thenApply(binding -> binding.addToCoordinatedShutdown(HARD_TERMINATION_DEADLINE, system));
   }
 
   /**
-   * The routes, for a server of the application, under any path prefix. Unless {@link RaftHttp}
-   * binds that server, its address is unknown to the routes. They then serve changes, payloads and
-   * backups only if there is an admin token.
+   * The routes, for a server of the application, under any path prefix. They do not know who can
+   * reach that server, so they serve changes, payloads and backups only if there is an admin token.
    *
    * @throws IllegalArgumentException if a setting is invalid
    */
   public static Route route(ActorSystem<?> system) {
     return route(system, false);
+  }
+
+  /**
+   * The status that the console shows. It needs no quorum: a peer or node that does not answer
+   * within 2 s counts as down. Calls within one second share their result.
+   */
+  public static CompletionStage<ClusterStatus> status(ActorSystem<?> system) {
+    return ClusterMonitor.get(system).status();
   }
 
   static Route route(ActorSystem<?> system, boolean readOnly) {

@@ -12,8 +12,8 @@ import io.pekkoraft.CborSerializable;
 import io.pekkoraft.FourEventLoops;
 import io.pekkoraft.FreePorts;
 import io.pekkoraft.FullTier;
+import io.pekkoraft.internal.admin.metrics.PrometheusExposition;
 import io.pekkoraft.internal.group.EntityTraffic;
-import io.pekkoraft.metrics.PrometheusExposition;
 import io.pekkoraft.sharding.javadsl.RaftSharding;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -128,7 +128,7 @@ class ObservedClusterTest {
           pekko-raft.leadership.disk-timeout = 1 minute
           pekko-raft {
             data-dir = "%s"
-            monitoring.metrics = "io.pekkoraft.metrics.MicrometerRaftMetrics"
+            monitoring.metrics = micrometer
             metrics { max-groups = 2, interval = 500ms }
           }
           """

@@ -141,7 +141,7 @@ public final class SnapshotExports implements Extension {
   private static SnapshotId newestFrom(LogPosition position, Path directory) {
     try {
       return SnapshotDirectory.list(directory).stream()
-          .filter(item -> item.kind() == SnapshotDirectory.Kind.COMMITTED)
+          .filter(item -> item.isCommitted())
           .flatMap(item -> item.id().stream())
           .filter(id -> id.position().index().isAtLeast(position.index()))
           .max(Comparator.naturalOrder())

@@ -3,7 +3,9 @@ package io.pekkoraft.tool.cli;
 import io.pekkoraft.Term;
 import io.pekkoraft.internal.eventstore.rocksdb.StorageEngine;
 import io.pekkoraft.internal.group.JournalEditor;
+import io.pekkoraft.internal.group.OfflineNode;
 import io.pekkoraft.internal.raft.persistence.PeerEvent;
+import io.pekkoraft.internal.raft.wal.WalExtension;
 import io.pekkoraft.tool.cli.DataVerifier.Peer;
 import java.nio.file.Files;
 import java.util.ArrayList;
@@ -44,38 +46,34 @@ final class AcceptLossCommand extends JournalCommand.DirectoryCommand {
       return exitCode;
     }
     if (!yes) {
-      journal
-          .out()
-          .println("Nothing was changed. Copy this directory, then repeat the command with --yes.");
+      journal.println(
+          "Nothing was changed. Copy this directory, then repeat the command with --yes.");
       return ExitCode.OK;
     }
-    try (var offline = new OfflineJournal(directory)) {
+    try (var offline = new OfflineNode(directory)) {
       if (actors) {
-        offline.acceptLossOfActors();
+        WalExtension.acceptLoss(offline.system());
       }
       for (var peer : peers) {
         var term =
             Term.of(peer.recovered().orElseThrow().term().value() + JournalEditor.SKIPPED_TERMS);
-        offline.appendAsComplete(peer.name(), List.of(new PeerEvent.TermStarted(term)));
+        offline.append(
+            peer.name().group(), peer.name().id(), List.of(new PeerEvent.TermStarted(term)));
       }
     }
-    journal.out().println("The loss is accepted. Start the node.");
+    journal.println("The loss is accepted. Start the node.");
     return ExitCode.OK;
   }
 
   private int selectPeers(DataVerifier.Report report, List<Peer> peers) {
     if (!report.damages().isEmpty()) {
       VerifyCommand.print(journal.out(), directory, report);
-      journal
-          .out()
-          .println(
-              "Nothing was changed. A loss can be accepted after the node has started with it.");
+      journal.println(
+          "Nothing was changed. A loss can be accepted after the node has started with it.");
       return ExitCode.DAMAGED;
     }
     if (actors) {
-      journal
-          .out()
-          .println("Persistent actors that may have lost events: " + report.otherActors() + ".");
+      journal.println("Persistent actors that may have lost events: " + report.otherActors() + ".");
       return ExitCode.OK;
     }
     refuseEventStore();
@@ -93,15 +91,9 @@ final class AcceptLossCommand extends JournalCommand.DirectoryCommand {
     }
     for (var peer : peers) {
       var last = peer.recovered().orElseThrow().last();
-      journal
-          .out()
-          .println(
-              peer.name()
-                  + " is incomplete. Its log ends at index "
-                  + last.index()
-                  + ", term "
-                  + last.term()
-                  + ".");
+      journal.println(
+          "%s is incomplete. Its log ends at index %s, term %s."
+              .formatted(peer.name(), last.index(), last.term()));
     }
     return ExitCode.OK;
   }

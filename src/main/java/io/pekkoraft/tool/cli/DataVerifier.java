@@ -1,10 +1,9 @@
 package io.pekkoraft.tool.cli;
 
+import io.pekkoraft.PeerId;
 import io.pekkoraft.internal.common.files.ChecksummedFile;
-import io.pekkoraft.internal.raft.persistence.JournalVerifier;
 import io.pekkoraft.internal.raft.rules.snapshot.SnapshotException;
 import io.pekkoraft.internal.raft.rules.snapshot.SnapshotId;
-import io.pekkoraft.internal.raft.serialization.PeerEventReader;
 import io.pekkoraft.internal.raft.snapshotfile.SnapshotDirectory;
 import io.pekkoraft.internal.raft.snapshotfile.SnapshotDirectory.Item;
 import io.pekkoraft.internal.raft.wal.ReadOnlyWal;
@@ -24,7 +23,6 @@ final class DataVerifier {
   private final ProgressBar progress;
   private final List<String> damages = new ArrayList<>();
   private final List<Peer> peers = new ArrayList<>();
-  private final List<Path> unusedFiles = new ArrayList<>();
   private final EventStoreVerifier eventStore = new EventStoreVerifier();
   private int otherActorCount;
 
@@ -54,9 +52,8 @@ final class DataVerifier {
    *
    * @param damages descriptions of damage that belongs to no peer
    * @param otherActors the number of persistence ids that belong to no peer
-   * @param unusedFiles incomplete or superseded snapshots
    */
-  record Report(List<Peer> peers, List<String> damages, int otherActors, List<Path> unusedFiles) {
+  record Report(List<Peer> peers, List<String> damages, int otherActors) {
     boolean isIntact() {
       return isReadable() && peers.stream().noneMatch(Peer::isIncomplete);
     }
@@ -101,7 +98,7 @@ final class DataVerifier {
   }
 
   private Report report() {
-    return new Report(peers, damages, otherActorCount, unusedFiles);
+    return new Report(peers, damages, otherActorCount);
   }
 
   private void read(ReadOnlyWal journal) throws IOException {
@@ -137,11 +134,7 @@ final class DataVerifier {
     var files = SnapshotDirectory.list(directoryOf(name));
     var currentSnapshot = recovered.flatMap(JournalVerifier.Summary::snapshot);
     currentSnapshot.ifPresent(meta -> verifySnapshot(name, meta.id(), meta.length(), collector));
-    // Only an intact journal shows which snapshot files are unused.
     if (collector.damages.isEmpty() && recovered.isPresent()) {
-      files.stream()
-          .filter(item -> isUnused(item, currentSnapshot.map(meta -> meta.id())))
-          .forEach(item -> unusedFiles.add(item.file()));
       eventStore
           .compare(name.toString(), recovered.get(), directoryOf(name))
           .ifPresent(collector::damage);
@@ -163,26 +156,6 @@ final class DataVerifier {
       collector.damage(e.getMessage());
     }
     progress.addToCompleted(length, "snapshot of " + name);
-  }
-
-  /**
-   * Whether a snapshot file was left unfinished, or is superseded by the current snapshot. A partly
-   * received snapshot that is newer than the current one does not count as unused.
-   */
-  private static boolean isUnused(Item item, Optional<SnapshotId> currentSnapshot) {
-    return switch (item.kind()) {
-      case WRITING -> true;
-      case COMMITTED -> currentSnapshot.isPresent() && !item.id().equals(currentSnapshot);
-      case RECEIVING ->
-          currentSnapshot.isPresent()
-              && item.id().isPresent()
-              && !item.id()
-                  .get()
-                  .position()
-                  .index()
-                  .isAfter(currentSnapshot.get().position().index());
-      case LOCK, OTHER -> false;
-    };
   }
 
   /** The value of {@code --snapshots}, or the default directory if that value is null. */
@@ -240,6 +213,10 @@ final class DataVerifier {
                   persistenceId.substring(PREFIX.length(), slash),
                   persistenceId.substring(slash + 1)))
           : Optional.empty();
+    }
+
+    PeerId id() {
+      return PeerId.of(peer);
     }
 
     @Override

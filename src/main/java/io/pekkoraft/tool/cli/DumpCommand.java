@@ -13,7 +13,6 @@ import io.pekkoraft.internal.eventstore.replica.ReplicaSerializer;
 import io.pekkoraft.internal.raft.persistence.PeerEvent;
 import io.pekkoraft.internal.raft.rules.membership.ConfigurationFormat;
 import io.pekkoraft.internal.raft.rules.session.SessionEntry;
-import io.pekkoraft.internal.raft.serialization.PeerEventReader;
 import io.pekkoraft.internal.raft.wal.ReadOnlyWal;
 import io.pekkoraft.journal.JournalException;
 import io.pekkoraft.tool.cli.DataVerifier.PeerName;

@@ -1,18 +1,18 @@
 package io.pekkoraft.tool.cli;
 
 import io.pekkoraft.Configuration;
-import io.pekkoraft.GroupId;
 import io.pekkoraft.Incarnation;
-import io.pekkoraft.PeerId;
-import io.pekkoraft.internal.common.util.PrintableText;
-import io.pekkoraft.internal.raft.persistence.PeerEvent;
+import io.pekkoraft.internal.common.files.DataDirectory;
+import io.pekkoraft.internal.group.NewGroup;
+import io.pekkoraft.internal.group.OfflineNode;
 import io.pekkoraft.internal.raft.rules.membership.PeerIdentity;
 import io.pekkoraft.tool.cli.DataVerifier.Peer;
 import io.pekkoraft.tool.cli.DataVerifier.PeerName;
 import java.io.IOException;
+import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.security.SecureRandom;
+import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -91,12 +91,10 @@ final class ForceNewGroupCommand extends JournalCommand.DirectoryCommand {
     requireOnePeerPerGroup(peers.stream().map(Peer::name).toList());
     peers.forEach(this::printPlan);
     if (!yes) {
-      journal
-          .out()
-          .println(
-              "Nothing was changed. First make sure that so many disks are permanently lost that"
-                  + " no quorum is left, and that no other node of the group is running. Copy this"
-                  + " directory. Then repeat the command with --yes.");
+      journal.println(
+          "Nothing was changed. First make sure that so many disks are permanently lost that"
+              + " no quorum is left, and that no other node of the group is running. Copy this"
+              + " directory. Then repeat the command with --yes.");
     }
     return ExitCode.OK;
   }
@@ -125,36 +123,32 @@ final class ForceNewGroupCommand extends JournalCommand.DirectoryCommand {
 
   private void printPlan(Peer peer) {
     var state = peer.recovered().orElseThrow();
-    journal
-        .out()
-        .println(
-            peer.name()
-                + " belongs to group "
-                + state.identity().orElseThrow().group()
-                + ". Its log ends at index "
-                + state.last().index()
-                + ", term "
-                + state.last().term()
-                + ". A new group would start with this data and with "
-                + peer.name().peer()
-                + " as its only peer. Later entries of the other peers would be lost, including"
-                + " acknowledged ones.");
+    journal.println(
+        peer.name()
+            + " belongs to group "
+            + state.identity().orElseThrow().group()
+            + ". Its log ends at index "
+            + state.last().index()
+            + ", term "
+            + state.last().term()
+            + ". A new group would start with this data and with "
+            + peer.name().peer()
+            + " as its only peer. Later entries of the other peers would be lost, including"
+            + " acknowledged ones.");
   }
 
   private void forceNewGroups(List<Peer> peers) {
-    try (var offline = new OfflineJournal(directory)) {
+    try (var offline = new OfflineNode(directory)) {
       for (var peer : peers) {
-        var group = GroupId.of(randomId());
-        var former = peer.recovered().orElseThrow().identity().orElseThrow();
-        var identity = PeerIdentity.forced(PeerId.of(peer.name().peer()), former, group);
-        offline.appendAsComplete(peer.name(), List.of(new PeerEvent.GroupForced(identity)));
-        journal.out().println(peer.name() + " is the only peer of the new group " + group + ".");
+        var name = peer.name();
+        var before = peer.recovered().orElseThrow().identity().orElseThrow();
+        var group = NewGroup.ofSurvivor(name.group(), NewGroup.randomId(), name.id(), before);
+        offline.append(name.group(), name.id(), List.of(group.fromLog(name.id())));
+        journal.println(name + " is the only peer of the new group " + group.id() + ".");
       }
     }
-    journal
-        .out()
-        .println(
-            "Start the node, and then add the other nodes, each with an empty data directory.");
+    journal.println(
+        "Start the node, and then add the other nodes, each with an empty data directory.");
   }
 
   private int salvage() {
@@ -167,14 +161,12 @@ final class ForceNewGroupCommand extends JournalCommand.DirectoryCommand {
     var source = DataVerifier.snapshotsDirectory(directory, snapshots);
     try {
       var found = SalvagedPeer.readAll(directory, source);
-      found.forEach(peer -> journal.out().println(PrintableText.line(peer.describe())));
-      journal
-          .out()
-          .println(
-              "Peers that are not listed are lost. Other persistent actors are not salvaged; their"
-                  + " number is "
-                  + otherActors
-                  + ".");
+      found.forEach(peer -> journal.println(peer.describe()));
+      journal.println(
+          "Peers that are not listed are lost. Other persistent actors are not salvaged; their"
+              + " number is "
+              + otherActors
+              + ".");
       var peers = found.stream().filter(SalvagedPeer::hasData).toList();
       if (peers.isEmpty()) {
         throw new CommandException(
@@ -184,10 +176,8 @@ final class ForceNewGroupCommand extends JournalCommand.DirectoryCommand {
       if (yes) {
         writeSalvaged(peers, source);
       } else {
-        journal
-            .out()
-            .println(
-                "Nothing was changed. If no better copy exists, repeat the command with --yes.");
+        journal.println(
+            "Nothing was changed. If no better copy exists, repeat the command with --yes.");
       }
       return ExitCode.OK;
     } catch (IOException e) {
@@ -204,28 +194,31 @@ final class ForceNewGroupCommand extends JournalCommand.DirectoryCommand {
   private void writeSalvaged(List<SalvagedPeer> peers, Path sourceSnapshots) throws IOException {
     var targetSnapshots = DataVerifier.snapshotsDirectory(salvageTo, null);
     for (var file : peers.stream().flatMap(peer -> peer.snapshotFile().stream()).toList()) {
-      RepairCommand.copyAndSync(file, targetSnapshots.resolve(sourceSnapshots.relativize(file)));
+      copyAndSync(file, targetSnapshots.resolve(sourceSnapshots.relativize(file)));
     }
-    try (var offline = new OfflineJournal(salvageTo)) {
+    try (var offline = new OfflineNode(salvageTo)) {
       for (var peer : peers) {
         // The event with the former group's id may be lost, so the new id takes its place.
-        var group = GroupId.of(randomId());
-        var former = new PeerIdentity(Incarnation.of(randomId()), group, Configuration.NONE);
-        var identity = PeerIdentity.forced(PeerId.of(peer.name().peer()), former, group);
-        offline.appendAsComplete(peer.name(), peer.log().toEvents(identity));
+        var id = NewGroup.randomId();
+        var before = new PeerIdentity(Incarnation.of(id.value()), id, Configuration.NONE);
+        var name = peer.name();
+        var group = NewGroup.ofSurvivor(name.group(), id, name.id(), before);
+        offline.append(name.group(), name.id(), peer.log().toEvents(group.identityOf(name.id())));
       }
     }
-    journal
-        .out()
-        .println(
-            "Start the node with the data directory ["
-                + salvageTo
-                + "], which also has the snapshots. Then add the other nodes, each with an empty"
-                + " data directory.");
+    journal.println(
+        "Start the node with the data directory ["
+            + salvageTo
+            + "], which also has the snapshots. Then add the other nodes, each with an empty"
+            + " data directory.");
   }
 
-  /** Never 0, which is {@link GroupId#NONE}. */
-  private static long randomId() {
-    return new SecureRandom().nextLong() | 1;
+  private static void copyAndSync(Path from, Path to) throws IOException {
+    DataDirectory.create(to.getParent());
+    Files.copy(from, to);
+    try (var channel = FileChannel.open(to, StandardOpenOption.WRITE)) {
+      channel.force(true);
+    }
+    DataDirectory.sync(to.getParent());
   }
 }

@@ -1,5 +1,6 @@
 package io.pekkoraft.tool.cli;
 
+import io.pekkoraft.internal.common.util.PrintableText;
 import io.pekkoraft.internal.raft.wal.ReadOnlyWal;
 import io.pekkoraft.journal.JournalException;
 import java.io.PrintWriter;
@@ -21,7 +22,6 @@ import picocli.CommandLine.Spec;
     subcommands = {
       VerifyCommand.class,
       DumpCommand.class,
-      RepairCommand.class,
       AcceptLossCommand.class,
       ForceNewGroupCommand.class
     })
@@ -35,6 +35,14 @@ final class JournalCommand implements Runnable {
 
   PrintWriter out() {
     return spec.commandLine().getOut();
+  }
+
+  /**
+   * Prints a line with its control characters escaped, because the text may come from a damaged
+   * file.
+   */
+  void println(String line) {
+    out().println(PrintableText.line(line));
   }
 
   PrintWriter err() {

@@ -3,10 +3,8 @@ package io.pekkoraft.tool.cli;
 import io.pekkoraft.LogPosition;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.internal.raft.persistence.PeerPersistence;
-import io.pekkoraft.internal.raft.persistence.SalvagedLog;
 import io.pekkoraft.internal.raft.rules.snapshot.SnapshotException;
 import io.pekkoraft.internal.raft.rules.snapshot.SnapshotMeta;
-import io.pekkoraft.internal.raft.serialization.PeerEventReader;
 import io.pekkoraft.internal.raft.snapshotfile.SnapshotDirectory;
 import io.pekkoraft.internal.raft.wal.ReadOnlyWal;
 import io.pekkoraft.tool.cli.DataVerifier.PeerName;
@@ -59,7 +57,7 @@ record SalvagedPeer(PeerName name, Optional<Path> snapshotFile, SalvagedLog log)
   private static Optional<Snapshot> newestIntact(Path directory) throws IOException {
     var intact = new ArrayList<Snapshot>();
     for (var item : SnapshotDirectory.list(directory)) {
-      if (item.kind() == SnapshotDirectory.Kind.COMMITTED && item.id().isPresent()) {
+      if (item.isCommitted() && item.id().isPresent()) {
         try {
           intact.add(
               new Snapshot(item.file(), SnapshotDirectory.check(directory, item.id().get())));

@@ -4,9 +4,9 @@ import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.internal.common.util.PrintableText;
-import io.pekkoraft.internal.raft.persistence.JournalVerifier.Summary;
 import io.pekkoraft.tool.cli.DataVerifier.Peer;
 import io.pekkoraft.tool.cli.DataVerifier.Report;
+import io.pekkoraft.tool.cli.JournalVerifier.Summary;
 import java.io.PrintWriter;
 import java.nio.file.Path;
 import picocli.CommandLine.Command;
@@ -21,6 +21,22 @@ import picocli.CommandLine.Option;
           + " exist. After a crash, a loss of the writes of the last 0.2 s can't be detected."
     })
 final class VerifyCommand extends JournalCommand.DirectoryCommand {
+  private static final String DAMAGE_ADVICE =
+      """
+      If a line above mentions a version, a newer release may have written the data: verify it with that release first.
+      Damaged data may have been acknowledged, so it can't be removed safely.
+      If only the end of the journal or a snapshot is lost, start the node: peers on other nodes repair it.
+      If only the event store is damaged, first move the subdirectory `state` away.
+      Otherwise, if the other peers of the group are healthy, replace this peer:
+        1. Move this directory away, or copy it.
+        2. pekko-raft ctl remove PEER      on a running node
+        3. Start this node with an empty directory.
+        4. pekko-raft ctl add PEER         the leader sends it all data
+      A node with entities on a Pekko Cluster needs only steps 1 and 3.
+      If the other peers are not healthy, or are in this directory too, restore the whole directory from a backup.
+      If this is the last copy, `pekko-raft journal force-new-group --salvage-to` keeps its usable part, except entities.\
+      """;
+
   @Option(names = "--json", description = "Prints JSON.")
   private boolean json;
 
@@ -66,8 +82,8 @@ final class VerifyCommand extends JournalCommand.DirectoryCommand {
                 "INCOMPLETE: " + peer.name() + " has lost data and waits for its repair."));
       }
     }
-    report.unusedFiles().forEach(file -> out.println(PrintableText.line("Unused: " + file)));
-    var verdict = report.isIntact() ? "intact." : "damaged.\n" + RepairCommand.DAMAGE_ADVICE;
+
+    var verdict = report.isIntact() ? "intact." : "damaged.\n" + DAMAGE_ADVICE;
     out.println("The data directory [" + directory + "] is " + verdict);
   }
 
@@ -116,9 +132,7 @@ final class VerifyCommand extends JournalCommand.DirectoryCommand {
     }
     var damages = json.putArray("damages");
     report.damages().forEach(damages::add);
-    var unusedFiles = json.put("otherActors", report.otherActors()).putArray("unusedFiles");
-    report.unusedFiles().forEach(file -> unusedFiles.add(file.toString()));
-    return json;
+    return json.put("otherActors", report.otherActors());
   }
 
   private static void putRecoveredState(ObjectNode json, Summary summary) {

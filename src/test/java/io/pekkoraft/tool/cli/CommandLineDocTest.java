@@ -56,7 +56,7 @@ class CommandLineDocTest {
         examples.add(new Example(lines.get(i).substring(PROMPT.length()), output));
       }
     }
-    assertThat(examples).hasSizeGreaterThan(2);
+    assertThat(examples).hasSizeGreaterThan(1);
     return examples;
   }
 

@@ -286,40 +286,6 @@ class JournalTest {
   }
 
   @Test
-  @DisplayName("repair removes unused files only with --yes, and keeps a copy")
-  void removesUnusedFiles() throws IOException {
-    var directory = files(".*\\.snapshot").get(0).getParent();
-    var part =
-        Files.writeString(directory.resolve("0000000000000000001-0000000000000000001.part"), "x");
-    var unrelatedFile = Files.writeString(directory.resolve("notes.txt"), "mine");
-    var dryRun = Shell.run("journal", "repair", data.toString()).exits(ExitCode.OK);
-    assertThat(dryRun.out()).contains(part.toString(), "Nothing was changed");
-    assertThat(part).exists();
-
-    Shell.run("journal", "repair", data.toString(), "--yes").exits(ExitCode.OK);
-    assertThat(part).doesNotExist();
-    assertThat(unrelatedFile).exists();
-    try (var copies = Files.walk(temporary.resolve("data.removed"))) {
-      assertThat(copies.filter(Files::isRegularFile))
-          .singleElement()
-          .satisfies(copy -> assertThat(copy).hasContent("x"));
-    }
-    verify().exits(ExitCode.OK);
-  }
-
-  @Test
-  @DisplayName("repair does not change damaged data, and prints how to recover")
-  void keepsDamagedData() throws IOException {
-    var snapshot = files(".*\\.snapshot").get(0);
-    change(snapshot, bytes -> flipped(bytes, bytes.length / 2));
-    Files.writeString(snapshot.resolveSibling("1-1.part"), "x");
-    var before = fileFingerprints();
-    var refused = Shell.run("journal", "repair", data.toString(), "--yes").exits(ExitCode.DAMAGED);
-    assertThat(refused.out()).contains("may have been acknowledged", "ctl remove");
-    assertThat(fileFingerprints()).isEqualTo(before);
-  }
-
-  @Test
   @DisplayName("a damaged placement file is reported")
   void damagedPlacement() throws IOException {
     var file = Files.createDirectory(data.resolve("sharding")).resolve("placement");

@@ -7,7 +7,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.guide.Counter;
-import io.pekkoraft.metrics.MicrometerRaftMetrics;
 import io.pekkoraft.sharding.javadsl.RaftSharding;
 import io.pekkoraft.testkit.Chaos;
 import io.pekkoraft.testkit.Evolution;
@@ -224,7 +223,7 @@ class PackagedTest {
     try (var entities = startApplication(EntityApplication.class)) {
       entities.awaitLine(Pattern.compile("Entities need .*:pekko-cluster-typed_2.13"));
     }
-    var metrics = "-Dpekko-raft.monitoring.metrics=" + MicrometerRaftMetrics.class.getName();
+    var metrics = "-Dpekko-raft.monitoring.metrics=micrometer";
     try (var withMetrics = startApplication(Counter.class, metrics)) {
       withMetrics.awaitLine(Pattern.compile("Metrics need io.micrometer:micrometer-core"));
     }

@@ -6,6 +6,8 @@ import io.pekkoraft.backup.RestoreResult;
 import io.pekkoraft.backup.RestoreTarget;
 import io.pekkoraft.internal.common.files.DataDirectory;
 import io.pekkoraft.internal.common.util.Causes;
+import io.pekkoraft.internal.group.NewGroup;
+import io.pekkoraft.internal.group.OfflineNode;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -98,14 +100,12 @@ public final class Restore {
             ? Optional.<RestoredEntities>empty()
             : Optional.of(new RestoredEntities(plan, directories));
     entities.ifPresent(present -> present.fillStores(backup, progress));
-    var plainGroups = new LinkedHashMap<String, NewNode.Group>();
+    var plainGroups = new LinkedHashMap<BackupManifest.PlainGroup, NewGroup>();
     for (var group : backup.manifest().plainGroups()) {
-      plainGroups.put(
-          group.file(),
-          NewNode.Group.of(group.name(), plan.peers().get(group.name()), group.position()));
+      plainGroups.put(group, NewGroup.of(group.name(), plan.peers().get(group.name())));
     }
     for (var index = 0; index < directories.size(); index++) {
-      try (var node = new NewNode(directories.get(index))) {
+      try (var node = new OfflineNode(directories.get(index))) {
         if (entities.isPresent()) {
           entities.get().addPeers(index, node);
         }
@@ -117,15 +117,23 @@ public final class Restore {
   }
 
   private void addPlainPeers(
-      int index, NewNode node, NewNode.Group group, String file, LongConsumer progress) {
+      int index,
+      OfflineNode node,
+      NewGroup group,
+      BackupManifest.PlainGroup saved,
+      LongConsumer progress)
+      throws IOException {
     var all = plan.peers().get(group.name());
+    NewGroup.Content content =
+        out ->
+            backup.readChunks(
+                saved.file(),
+                chunk -> {
+                  out.write(chunk, 0, chunk.length);
+                  progress.accept(chunk.length / all.size());
+                });
     for (var peer : targets.size() == 1 ? all : List.of(all.get(index))) {
-      node.addPeer(
-          group,
-          peer,
-          snapshot ->
-              backup.readChunks(
-                  file, snapshot.andThen(chunk -> progress.accept(chunk.length / all.size()))));
+      node.addFounder(group, peer, saved.position(), content);
     }
   }
 

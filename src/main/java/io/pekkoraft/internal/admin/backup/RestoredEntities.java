@@ -10,6 +10,8 @@ import io.pekkoraft.internal.eventstore.replica.Mutations;
 import io.pekkoraft.internal.eventstore.replica.NewStore;
 import io.pekkoraft.internal.eventstore.replica.ReplicaStateMachine;
 import io.pekkoraft.internal.eventstore.schema.Regrouping;
+import io.pekkoraft.internal.group.NewGroup;
+import io.pekkoraft.internal.group.OfflineNode;
 import io.pekkoraft.internal.placement.LocalPlacement;
 import io.pekkoraft.internal.placement.Placement;
 import io.pekkoraft.internal.placement.driver.PlacementStateMachine;
@@ -43,14 +45,14 @@ final class RestoredEntities {
   /** The peers that each directory has of the groups that are placed there. */
   private final List<List<PeerId>> peersOfNode = new ArrayList<>();
 
-  private final List<NewNode.Group> groups = new ArrayList<>();
+  private final List<NewGroup> groups = new ArrayList<>();
 
   /** Without a cluster there is one directory, which has all peers. */
   RestoredEntities(RestoreResult plan, List<Path> directories) {
     this.plan = plan;
     this.directories = directories;
     if (plan.cluster()) {
-      this.table = placeOnStores();
+      this.table = placeOnDataDirs();
     } else {
       this.table = LocalPlacement.firstTable(plan.groups());
       peersOfNode.add(LocalPlacement.peersOfEachGroup(plan.replicas()));
@@ -60,16 +62,15 @@ final class RestoredEntities {
         .forEach(
             (name, dataDirs) ->
                 groups.add(
-                    NewNode.Group.of(
+                    NewGroup.of(
                         name,
                         plan.cluster()
                             ? dataDirs.stream().map(PlacementTable::peerOn).toList()
-                            : peersOfNode.get(0),
-                        FIRST_ENTRY)));
+                            : peersOfNode.get(0))));
   }
 
-  /** A store gets its name, zone, capacity and address when its node starts. */
-  private PlacementTable placeOnStores() {
+  /** A data directory gets its name, zone, capacity and address when its node starts. */
+  private PlacementTable placeOnDataDirs() {
     var files =
         directories.stream()
             .map(path -> PlacementFiles.in(PlacementSettings.directoryIn(path.toString())))
@@ -92,23 +93,26 @@ final class RestoredEntities {
     return placed;
   }
 
-  private List<PeerId> peersOn(int node, NewNode.Group group) {
+  private List<PeerId> peersOn(int node, NewGroup group) {
     return peersOfNode.get(node).stream().filter(group.founders()::contains).toList();
   }
 
-  private static boolean isPlacementGroup(NewNode.Group group) {
+  private static boolean isPlacementGroup(NewGroup group) {
     return group.name().equals(PlacementTable.GROUP);
   }
 
-  void addPeers(int node, NewNode target) throws IOException {
+  void addPeers(int node, OfflineNode target) throws IOException {
     for (var group : groups) {
       for (var peer : peersOn(node, group)) {
-        if (isPlacementGroup(group)) {
-          var state = new PlacementStateMachine.State(Optional.of(table));
-          target.addPeer(group, peer, new PlacementStateMachine(), state);
-        } else {
-          target.addPeer(group, peer, new ReplicaStateMachine(), NewStore.fenceOf(group.id()));
-        }
+        var content =
+            isPlacementGroup(group)
+                ? NewGroup.contentOf(
+                    target.system(),
+                    new PlacementStateMachine(),
+                    new PlacementStateMachine.State(Optional.of(table)))
+                : NewGroup.contentOf(
+                    target.system(), new ReplicaStateMachine(), NewStore.fenceOf(group.id()));
+        target.addFounder(group, peer, FIRST_ENTRY, content);
       }
     }
   }
@@ -120,11 +124,11 @@ final class RestoredEntities {
    */
   void fillStores(BackupDirectory backup, LongConsumer progress) {
     OptionalDependency.ROCKSDB.requireFor("Entities");
-    var dataDirs = new ArrayList<NewStore>();
+    var stores = new ArrayList<NewStore>();
     try {
       for (var node = 0; node < directories.size(); node++) {
         var store = new NewStore(directories.get(node));
-        dataDirs.add(store);
+        stores.add(store);
         for (var group : groups) {
           if (!isPlacementGroup(group)) {
             peersOn(node, group).forEach(peer -> store.addReplica(group.name(), peer, group.id()));
@@ -134,11 +138,11 @@ final class RestoredEntities {
       copy(
           backup,
           (group, changes) ->
-              dataDirs.forEach(store -> store.write(Placement.groupName(group), changes)),
+              stores.forEach(store -> store.write(Placement.groupName(group), changes)),
           progress);
-      dataDirs.forEach(NewStore::flush);
+      stores.forEach(NewStore::flush);
     } finally {
-      dataDirs.forEach(NewStore::close);
+      stores.forEach(NewStore::close);
     }
   }
 

@@ -2,8 +2,8 @@ package io.pekkoraft.internal.admin.http;
 
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.pekkoraft.internal.admin.status.ClusterStatus;
 import io.pekkoraft.sharding.PlacementStatus;
+import io.pekkoraft.status.ClusterStatus;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;

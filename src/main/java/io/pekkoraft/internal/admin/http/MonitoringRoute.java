@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.pekkoraft.health.Health;
 import io.pekkoraft.health.HealthReport;
-import io.pekkoraft.metrics.PrometheusExposition;
+import io.pekkoraft.internal.admin.metrics.PrometheusExposition;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 import org.apache.pekko.actor.typed.ActorSystem;
@@ -74,7 +74,7 @@ final class MonitoringRoute extends AllDirectives {
                         "Metrics for Prometheus are disabled. Add"
                             + " io.micrometer:micrometer-registry-prometheus, and set"
                             + " pekko-raft.monitoring.metrics ="
-                            + " io.pekkoraft.metrics.MicrometerRaftMetrics and"
+                            + " micrometer and"
                             + " pekko-raft.metrics.registry = prometheus.")
                     .response());
   }

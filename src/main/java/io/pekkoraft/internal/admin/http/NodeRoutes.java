@@ -1,8 +1,8 @@
 package io.pekkoraft.internal.admin.http;
 
 import io.pekkoraft.internal.admin.status.ClusterMonitor;
-import io.pekkoraft.internal.admin.status.ClusterStatus;
 import io.pekkoraft.sharding.javadsl.RaftSharding;
+import io.pekkoraft.status.ClusterStatus;
 import java.util.Set;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.annotation.InternalApi;

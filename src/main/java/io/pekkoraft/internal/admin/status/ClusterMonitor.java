@@ -1,12 +1,13 @@
 package io.pekkoraft.internal.admin.status;
 
-import io.pekkoraft.internal.admin.status.ClusterStatus.Disk;
 import io.pekkoraft.internal.common.util.ExtensionKey;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
 import io.pekkoraft.internal.group.EntityTraffic;
 import io.pekkoraft.internal.group.LocalPeerStatus;
 import io.pekkoraft.internal.transport.node.RaftNode;
 import io.pekkoraft.sharding.PlacementStatus;
+import io.pekkoraft.status.ClusterStatus;
+import io.pekkoraft.status.ClusterStatus.Disk;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

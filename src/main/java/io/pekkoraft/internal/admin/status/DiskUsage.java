@@ -1,7 +1,7 @@
 package io.pekkoraft.internal.admin.status;
 
-import io.pekkoraft.internal.admin.status.ClusterStatus.Disk;
 import io.pekkoraft.internal.eventstore.replica.NodeStore;
+import io.pekkoraft.status.ClusterStatus.Disk;
 import java.io.File;
 import java.util.Arrays;
 import java.util.Optional;

@@ -4,7 +4,7 @@ import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.json.JsonMapper;
 import com.fasterxml.jackson.datatype.jdk8.Jdk8Module;
-import io.pekkoraft.internal.admin.status.ClusterStatus.Disk;
+import io.pekkoraft.status.ClusterStatus.Disk;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.Optional;

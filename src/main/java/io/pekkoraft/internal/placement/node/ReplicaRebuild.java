@@ -8,9 +8,9 @@ import io.pekkoraft.RaftSettings;
 import io.pekkoraft.SnapshotFormat;
 import io.pekkoraft.StateMachine;
 import io.pekkoraft.Term;
-import io.pekkoraft.VersionedConfiguration;
 import io.pekkoraft.internal.eventstore.replica.ReplicaStateMachine;
 import io.pekkoraft.internal.group.JournalEditor;
+import io.pekkoraft.internal.group.NewGroup;
 import io.pekkoraft.internal.group.PeerStorage;
 import io.pekkoraft.internal.placement.driver.PlacementStateMachine;
 import io.pekkoraft.internal.placement.plan.PlacementTable;
@@ -20,14 +20,11 @@ import io.pekkoraft.internal.raft.protocol.SelfMessage.Recovered;
 import io.pekkoraft.internal.raft.rules.apply.Applier;
 import io.pekkoraft.internal.raft.rules.apply.Applier.CapturedState;
 import io.pekkoraft.internal.raft.rules.log.RaftLog;
-import io.pekkoraft.internal.raft.rules.membership.ConfigurationFormat;
 import io.pekkoraft.internal.raft.rules.membership.PeerIdentity;
-import io.pekkoraft.internal.raft.rules.session.SessionTable;
 import io.pekkoraft.internal.raft.rules.snapshot.SnapshotException;
 import io.pekkoraft.internal.raft.rules.snapshot.SnapshotStorage;
 import io.pekkoraft.internal.raft.serialization.PekkoCommandCodec;
 import io.pekkoraft.internal.raft.snapshotfile.SnapshotInputStream;
-import io.pekkoraft.internal.raft.snapshotfile.SnapshotOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.Optional;
@@ -104,20 +101,12 @@ record ReplicaRebuild(
       throws IOException {
     var former =
         journal.identity().orElseGet(() -> PeerIdentity.of(Incarnation.of(newGroup.value())));
-    var identity = PeerIdentity.forced(peer, former, newGroup);
+
     var term = Term.of(journal.term().value() + JournalEditor.SKIPPED_TERMS);
     var position =
         new LogPosition(term, journal.base().index().plus(journal.entries().size() + 1L));
-    var configuration =
-        new VersionedConfiguration(position.index(), identity.initialConfiguration());
-    try (var file =
-        snapshots.write(position, ConfigurationFormat.encode(newGroup, configuration))) {
-      SnapshotContent.write(
-          new CapturedState(position, state, new SessionTable().encode()),
-          formatOf(machine),
-          new SnapshotOutputStream(file));
-      return new Compacted(identity, term, Optional.empty(), 0, file.commit(), position);
-    }
+    return NewGroup.ofSurvivor(group, newGroup, peer, former)
+        .fromSnapshot(peer, snapshots, position, NewGroup.contentOf(system, machine, state));
   }
 
   @SuppressWarnings("unchecked") // The format only gets states of its own state machine.

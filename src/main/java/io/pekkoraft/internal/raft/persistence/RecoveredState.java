@@ -32,7 +32,7 @@ import java.util.Optional;
  * <p>The oldest events may have been deleted, as {@link EventRetention} allows. The first replayed
  * entry may then have any index. A later {@link Compacted} event tells where the log begins.
  */
-final class RecoveredState {
+public final class RecoveredState {
   private Optional<PeerIdentity> identity = Optional.empty();
   private final EventRetention retention = new EventRetention();
   private Term term = Term.ZERO;
@@ -57,7 +57,7 @@ final class RecoveredState {
    *
    * @throws IllegalStateException if the event contradicts the current state
    */
-  void apply(PeerEvent event) {
+  public void apply(PeerEvent event) {
     retention.countEvent();
     if (event instanceof PeerCreated created) {
       check(identity.isEmpty(), event);
@@ -204,7 +204,7 @@ final class RecoveredState {
    *
    * @param journalLoss identifies the last loss of writes that the journal has detected; 0 if none
    */
-  Recovered toRecovered(long journalLoss) {
+  public Recovered toRecovered(long journalLoss) {
     if (replayedEntries == null) {
       throw new IllegalStateException(
           "The recovered entries can be taken only once, but toRecovered was called again.");

@@ -80,7 +80,7 @@ public final class RaftSerializer extends ManifestSerializer {
   }
 
   /** The class for a manifest; null if it is unknown. */
-  static Class<?> typeOf(String manifest) {
+  public static Class<?> typeOf(String manifest) {
     return TYPES.get(manifest);
   }
 
@@ -123,7 +123,7 @@ public final class RaftSerializer extends ManifestSerializer {
    * @throws IOException if the bytes are malformed; some malformed input causes a {@link
    *     RuntimeException} instead
    */
-  static Object read(byte[] bytes, Class<?> type) throws IOException {
+  public static Object read(byte[] bytes, Class<?> type) throws IOException {
     return type == EntriesAppended.class ? readEntries(bytes) : CBOR.readValue(bytes, type);
   }
 

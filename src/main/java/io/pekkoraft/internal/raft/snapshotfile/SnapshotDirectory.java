@@ -1,6 +1,5 @@
 package io.pekkoraft.internal.raft.snapshotfile;
 
-import io.pekkoraft.internal.common.files.DirectoryLock;
 import io.pekkoraft.internal.raft.rules.snapshot.SnapshotId;
 import io.pekkoraft.internal.raft.rules.snapshot.SnapshotMeta;
 import io.pekkoraft.internal.raft.rules.snapshot.SnapshotStorage;
@@ -16,25 +15,13 @@ import java.util.Optional;
 public final class SnapshotDirectory {
   private SnapshotDirectory() {}
 
-  /** The kind of a file, by its name. */
-  public enum Kind {
-    /** A committed snapshot, possibly damaged. */
-    COMMITTED,
-    /** An incomplete snapshot from a leader. */
-    RECEIVING,
-    /** An incomplete snapshot of the peer's own state. */
-    WRITING,
-    LOCK,
-    OTHER
-  }
-
   /**
    * A file in the directory.
    *
    * @param id the id of the snapshot, if the file name contains it
    * @param bytes the size of the file
    */
-  public record Item(Path file, Kind kind, Optional<SnapshotId> id, long bytes) {}
+  public record Item(Path file, boolean isCommitted, Optional<SnapshotId> id, long bytes) {}
 
   /** The files in the directory, sorted by name; empty if the directory does not exist. */
   public static List<Item> list(Path directory) throws IOException {
@@ -42,24 +29,16 @@ public final class SnapshotDirectory {
     if (Files.isDirectory(directory)) {
       try (var files = Files.list(directory)) {
         for (var file : files.sorted().toList()) {
-          items.add(new Item(file, kind(file), SnapshotFileNames.id(file), Files.size(file)));
+          items.add(
+              new Item(
+                  file,
+                  SnapshotFileNames.isCommitted(file),
+                  SnapshotFileNames.id(file),
+                  Files.size(file)));
         }
       }
     }
     return items;
-  }
-
-  private static Kind kind(Path file) {
-    if (SnapshotFileNames.isCommitted(file)) {
-      return Kind.COMMITTED;
-    }
-    if (SnapshotFileNames.isReceiving(file)) {
-      return Kind.RECEIVING;
-    }
-    if (SnapshotFileNames.isWriting(file)) {
-      return Kind.WRITING;
-    }
-    return file.getFileName().toString().equals(DirectoryLock.FILE) ? Kind.LOCK : Kind.OTHER;
   }
 
   /** Opens a committed snapshot. */

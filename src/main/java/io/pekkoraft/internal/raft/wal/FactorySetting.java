@@ -7,12 +7,14 @@ import org.apache.pekko.actor.ExtendedActorSystem;
 
 /** Instantiates a metrics factory, whose class name is the value of a setting. */
 public final class FactorySetting {
+  private static final String MICROMETER = "micrometer";
   private static final String PROMETHEUS_REGISTRY =
       "io.micrometer.prometheusmetrics.PrometheusMeterRegistry";
   private static final Map<String, String> MICROMETER_FACTORIES =
       Map.of(
-          "pekko-raft.monitoring.metrics", "io.pekkoraft.metrics.MicrometerRaftMetrics",
-          "pekko-raft.wal.metrics", "io.pekkoraft.metrics.MicrometerJournalMetrics");
+          "pekko-raft.monitoring.metrics",
+              "io.pekkoraft.internal.admin.metrics.MicrometerRaftMetrics",
+          "pekko-raft.wal.metrics", "io.pekkoraft.internal.admin.metrics.MicrometerJournalMetrics");
 
   private FactorySetting() {}
 
@@ -25,14 +27,15 @@ public final class FactorySetting {
   private static String className(ClassicActorSystemProvider system, String key) {
     var classic = (ExtendedActorSystem) system.classicSystem();
     var config = classic.settings().config();
-    var configured = config.getString(key);
-    if (!configured.equals("auto")) {
-      return configured;
-    }
-    var isServed = !config.getString("pekko-raft.http.port").equals("off");
-    return isServed && classic.dynamicAccess().classIsOnClasspath(PROMETHEUS_REGISTRY)
-        ? MICROMETER_FACTORIES.get(key)
-        : "";
+    var isWanted =
+        config.getString("pekko-raft.monitoring.metrics").equals(MICROMETER)
+            || !config.getString("pekko-raft.http.port").equals("off")
+                && classic.dynamicAccess().classIsOnClasspath(PROMETHEUS_REGISTRY);
+    return switch (config.getString(key)) {
+      case MICROMETER -> MICROMETER_FACTORIES.get(key);
+      case "auto" -> isWanted ? MICROMETER_FACTORIES.get(key) : "";
+      default -> config.getString(key);
+    };
   }
 
   /**
@@ -57,12 +60,13 @@ public final class FactorySetting {
       throw new IllegalArgumentException(
           key
               + " = "
-              + className
+              + system.classicSystem().settings().config().getString(key)
               + ": the class cannot be instantiated: "
               + (e.getCause() == null ? e : e.getCause())
               + ". The class must be public, implement "
               + type.getName().replace('$', '.')
-              + ", and have a public constructor without parameters.",
+              + ", and have a public constructor without parameters. For the built-in metrics, the"
+              + " value is micrometer.",
           e);
     }
   }

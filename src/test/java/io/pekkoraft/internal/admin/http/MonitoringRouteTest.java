@@ -51,7 +51,7 @@ class MonitoringRouteTest {
                         + ", pekko-raft.http.probes-port = "
                         + probesPort
                         + ", pekko-raft.monitoring.metrics ="
-                        + " io.pekkoraft.metrics.MicrometerRaftMetrics")
+                        + " micrometer")
                 .withFallback(ConfigFactory.load("in-memory-long-timeouts.conf")));
     RaftHttp.bind(kit.system(), "127.0.0.1", 0, Directives.complete("secret"), MAX_BODY_BYTES)
         .toCompletableFuture()

@@ -11,11 +11,11 @@ import io.pekkoraft.FullTier;
 import io.pekkoraft.backup.BackupException;
 import io.pekkoraft.backup.RestoreTarget;
 import io.pekkoraft.backup.javadsl.Backups;
-import io.pekkoraft.internal.admin.status.ClusterMonitor;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
 import io.pekkoraft.internal.common.util.Slices;
 import io.pekkoraft.internal.entity.region.Account.Balance;
 import io.pekkoraft.internal.transport.node.RaftNode;
+import io.pekkoraft.management.RaftManagement;
 import io.pekkoraft.sharding.PlacementStatus;
 import io.pekkoraft.sharding.javadsl.RaftSharding;
 import java.nio.file.Path;
@@ -211,7 +211,7 @@ class BackupOverNodesTest {
     var last = Backups.verify(backup(BACKUPS - 1));
     for (var node : NODES) {
       awaitValue(
-          () -> await(ClusterMonitor.get(nodes.system(node)).status()).lastBackup(),
+          () -> await(RaftManagement.status(nodes.system(node))).lastBackup(),
           Optional.of(last)::equals);
     }
   }

@@ -7,6 +7,7 @@ import io.pekkoraft.LogIndex;
 import io.pekkoraft.LogPosition;
 import io.pekkoraft.SnapshotFormat;
 import io.pekkoraft.Term;
+import io.pekkoraft.internal.common.files.DirectoryLock;
 import io.pekkoraft.internal.raft.protocol.SelfMessage;
 import io.pekkoraft.internal.raft.protocol.SnapshotProgress.Appended;
 import io.pekkoraft.internal.raft.protocol.SnapshotProgress.Loaded;
@@ -133,7 +134,7 @@ class SnapshotWriterTest {
 
   private List<Long> committedIndexes() throws IOException {
     return SnapshotDirectory.list(directory).stream()
-        .filter(item -> item.kind() == SnapshotDirectory.Kind.COMMITTED)
+        .filter(item -> item.isCommitted())
         .flatMap(item -> item.id().stream())
         .sorted(Comparator.reverseOrder())
         .map(id -> id.position().index().value())
@@ -142,7 +143,7 @@ class SnapshotWriterTest {
 
   private void assertNoSnapshotFile() throws IOException {
     assertThat(SnapshotDirectory.list(directory))
-        .allMatch(item -> item.kind() == SnapshotDirectory.Kind.LOCK);
+        .allMatch(item -> item.file().endsWith(DirectoryLock.FILE));
   }
 
   @Test

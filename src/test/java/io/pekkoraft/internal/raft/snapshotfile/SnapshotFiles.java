@@ -60,7 +60,7 @@ final class SnapshotFiles {
   /** The committed snapshots, newest first. Fails if one is damaged. */
   static List<SnapshotMeta> committed(Path directory) throws IOException {
     return SnapshotDirectory.list(directory).stream()
-        .filter(item -> item.kind() == SnapshotDirectory.Kind.COMMITTED)
+        .filter(item -> item.isCommitted())
         .map(item -> SnapshotDirectory.check(directory, item.id().orElseThrow()))
         .sorted(Comparator.comparing(SnapshotMeta::id).reversed())
         .toList();

@@ -1,4 +1,4 @@
-package io.pekkoraft.metrics;
+package io.pekkoraft.internal.admin.metrics;
 
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
@@ -16,10 +16,7 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.apache.pekko.actor.typed.ActorSystem;
 
-/**
- * Records Raft metrics with Micrometer. To use it, set {@code pekko-raft.monitoring.metrics} to the
- * name of this class.
- */
+/** Records Raft metrics with Micrometer, if the settings select {@code micrometer}. */
 public final class MicrometerRaftMetrics implements RaftMetrics.Factory {
   /**
    * @throws IllegalStateException if Micrometer is not on the class path

@@ -1,4 +1,4 @@
-package io.pekkoraft.metrics;
+package io.pekkoraft.internal.admin.metrics;
 
 import io.pekkoraft.internal.raft.wal.FactorySetting;
 import java.util.Optional;

@@ -1,4 +1,4 @@
-package io.pekkoraft.internal.admin.status;
+package io.pekkoraft.status;
 
 import io.pekkoraft.backup.BackupInfo;
 import io.pekkoraft.sharding.PlacementStatus;

@@ -1,8 +1,8 @@
-package io.pekkoraft.metrics;
+package io.pekkoraft.internal.admin.metrics;
 
 import static io.pekkoraft.Futures.await;
-import static io.pekkoraft.metrics.ScrapedNode.REQUESTS;
-import static io.pekkoraft.metrics.ScrapedNode.VALUE_BYTES;
+import static io.pekkoraft.internal.admin.metrics.ScrapedNode.REQUESTS;
+import static io.pekkoraft.internal.admin.metrics.ScrapedNode.VALUE_BYTES;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 

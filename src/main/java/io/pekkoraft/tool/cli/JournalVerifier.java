@@ -1,11 +1,14 @@
-package io.pekkoraft.internal.raft.persistence;
+package io.pekkoraft.tool.cli;
 
 import io.pekkoraft.Bytes;
 import io.pekkoraft.LogEntry;
 import io.pekkoraft.LogPosition;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.Term;
+import io.pekkoraft.internal.raft.persistence.PeerEvent;
 import io.pekkoraft.internal.raft.persistence.PeerEvent.EntriesAppended;
+import io.pekkoraft.internal.raft.persistence.PeerPersistence;
+import io.pekkoraft.internal.raft.persistence.RecoveredState;
 import io.pekkoraft.internal.raft.rules.log.EntryBatch;
 import io.pekkoraft.internal.raft.rules.membership.PeerIdentity;
 import io.pekkoraft.internal.raft.rules.snapshot.SnapshotMeta;
@@ -15,7 +18,7 @@ import java.util.Optional;
  * Checks the events of a journal with the same rules as a peer's recovery. The payloads of the
  * entries are neither checked nor kept in memory.
  */
-public final class JournalVerifier {
+final class JournalVerifier {
   private final RecoveredState state = new RecoveredState();
 
   /**
@@ -26,7 +29,7 @@ public final class JournalVerifier {
    * @param last the last position in the log
    * @param isComplete false if the peer has lost writes and is not repaired yet
    */
-  public record Summary(
+  record Summary(
       Optional<PeerIdentity> identity,
       Term term,
       Optional<PeerId> votedFor,
@@ -41,7 +44,7 @@ public final class JournalVerifier {
    * @throws IllegalStateException if the event contradicts the previous ones. This object must not
    *     be used after that
    */
-  public void apply(PeerEvent event) {
+  void apply(PeerEvent event) {
     state.apply(event instanceof EntriesAppended appended ? withoutPayloads(appended) : event);
   }
 
@@ -61,7 +64,7 @@ public final class JournalVerifier {
    * @throws IllegalStateException if the beginning of the log is missing, the terms of its entries
    *     decrease (§5.3), or an entry has a later term than the peer
    */
-  public Summary summary(long journalLoss) {
+  Summary summary(long journalLoss) {
     var recovered = state.toRecovered(journalLoss);
     var term = recovered.base().term();
     var index = recovered.base().index();

@@ -1,4 +1,4 @@
-package io.pekkoraft.internal.raft.persistence;
+package io.pekkoraft.tool.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -7,6 +7,7 @@ import io.pekkoraft.LogEntry;
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.LogPosition;
 import io.pekkoraft.Term;
+import io.pekkoraft.internal.raft.persistence.PeerEvent;
 import io.pekkoraft.internal.raft.rules.log.EntryBatch;
 import io.pekkoraft.internal.raft.rules.snapshot.SnapshotMeta;
 import java.util.Optional;

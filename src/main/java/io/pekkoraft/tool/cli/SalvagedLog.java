@@ -1,9 +1,10 @@
-package io.pekkoraft.internal.raft.persistence;
+package io.pekkoraft.tool.cli;
 
 import io.pekkoraft.LogEntry;
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.LogPosition;
 import io.pekkoraft.Term;
+import io.pekkoraft.internal.raft.persistence.PeerEvent;
 import io.pekkoraft.internal.raft.rules.log.EntryBatch;
 import io.pekkoraft.internal.raft.rules.membership.PeerIdentity;
 import io.pekkoraft.internal.raft.rules.snapshot.SnapshotMeta;
@@ -16,7 +17,7 @@ import java.util.Optional;
  * the beginning of the log, up to the first lost event. A lost event may have replaced entries
  * (§5.3), so the entries after it are not used even if their indexes fit.
  */
-public final class SalvagedLog {
+final class SalvagedLog {
   private static final int ENTRIES_PER_EVENT = 64;
 
   private final Optional<SnapshotMeta> snapshot;
@@ -28,13 +29,13 @@ public final class SalvagedLog {
   /** Whether the journal's log has another entry at the snapshot's index than the snapshot (§7). */
   private boolean contradictsSnapshot;
 
-  public SalvagedLog(Optional<SnapshotMeta> snapshot) {
+  SalvagedLog(Optional<SnapshotMeta> snapshot) {
     this.snapshot = snapshot;
     this.base = snapshot.map(SnapshotMeta::position).orElse(LogPosition.ORIGIN);
   }
 
   /** Applies the next readable event. */
-  public void apply(PeerEvent event) {
+  void apply(PeerEvent event) {
     if (event instanceof PeerEvent.EntriesAppended appended) {
       truncateFrom(appended.first());
       appended.entries().forEach(this::append);
@@ -47,7 +48,7 @@ public final class SalvagedLog {
   }
 
   /** Notes that the next events of the journal are lost. */
-  public void skipLostEvents() {
+  void skipLostEvents() {
     isAfterGap = !entries.isEmpty();
   }
 
@@ -71,7 +72,7 @@ public final class SalvagedLog {
   }
 
   /** The position of the last usable entry; {@link LogPosition#ORIGIN} if nothing is usable. */
-  public LogPosition last() {
+  LogPosition last() {
     return entries.isEmpty()
         ? base
         : new LogPosition(
@@ -79,12 +80,12 @@ public final class SalvagedLog {
   }
 
   /** The last index of the damaged log, as far as its readable events show. */
-  public LogIndex lastSeen() {
+  LogIndex lastSeen() {
     return lastSeen;
   }
 
   /** The events of a new journal with the usable data, for the only peer of a forced group. */
-  public List<PeerEvent> toEvents(PeerIdentity forced) {
+  List<PeerEvent> toEvents(PeerIdentity forced) {
     Term term = last().term();
     var events = new ArrayList<PeerEvent>();
     events.add(

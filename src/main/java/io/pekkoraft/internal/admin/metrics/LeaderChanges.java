@@ -1,4 +1,4 @@
-package io.pekkoraft.metrics;
+package io.pekkoraft.internal.admin.metrics;
 
 import io.pekkoraft.RaftEvent.RoleChanged;
 import io.pekkoraft.RaftStatus.Role;

@@ -1,11 +1,12 @@
-package io.pekkoraft.internal.raft.serialization;
+package io.pekkoraft.tool.cli;
 
 import io.pekkoraft.internal.common.util.PrintableText;
 import io.pekkoraft.internal.raft.persistence.PeerEvent;
+import io.pekkoraft.internal.raft.serialization.RaftSerializer;
 import java.io.IOException;
 
 /** Reads the events of a peer's journal without an actor system. */
-public final class PeerEventReader {
+final class PeerEventReader {
   private PeerEventReader() {}
 
   /**
@@ -13,7 +14,7 @@ public final class PeerEventReader {
    *
    * @throws IllegalArgumentException if the manifest is unknown or the bytes are malformed
    */
-  public static PeerEvent read(String manifest, byte[] bytes) {
+  static PeerEvent read(String manifest, byte[] bytes) {
     var type = RaftSerializer.typeOf(manifest);
     if (type == null || !PeerEvent.class.isAssignableFrom(type)) {
       throw new IllegalArgumentException(

@@ -1,4 +1,4 @@
-package io.pekkoraft.metrics;
+package io.pekkoraft.internal.admin.metrics;
 
 import com.typesafe.config.Config;
 import io.pekkoraft.internal.common.util.OptionalDependency;

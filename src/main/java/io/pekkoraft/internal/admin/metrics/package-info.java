@@ -9,6 +9,6 @@
  * internal.raft.persistence}, {@code internal.transport} and {@code internal.common.util}.
  */
 @NullMarked
-package io.pekkoraft.metrics;
+package io.pekkoraft.internal.admin.metrics;
 
 import org.jspecify.annotations.NullMarked;

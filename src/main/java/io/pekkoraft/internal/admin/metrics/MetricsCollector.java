@@ -1,4 +1,4 @@
-package io.pekkoraft.metrics;
+package io.pekkoraft.internal.admin.metrics;
 
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.MultiGauge;
@@ -11,9 +11,9 @@ import io.pekkoraft.RaftEvent.SnapshotTaken;
 import io.pekkoraft.RaftStatus;
 import io.pekkoraft.RaftStatus.Role;
 import io.pekkoraft.internal.admin.status.ClusterMonitor;
-import io.pekkoraft.internal.admin.status.ClusterStatus;
 import io.pekkoraft.internal.group.LocalPeerStatus;
 import io.pekkoraft.internal.group.PeerRegistry;
+import io.pekkoraft.status.ClusterStatus;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.EnumMap;

@@ -1,11 +1,11 @@
-package io.pekkoraft.metrics;
+package io.pekkoraft.internal.admin.metrics;
 
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.MultiGauge;
 import io.micrometer.core.instrument.MultiGauge.Row;
 import io.micrometer.core.instrument.Tags;
-import io.pekkoraft.internal.admin.status.ClusterStatus;
-import io.pekkoraft.internal.admin.status.ClusterStatus.GroupState;
+import io.pekkoraft.status.ClusterStatus;
+import io.pekkoraft.status.ClusterStatus.GroupState;
 import java.util.Arrays;
 import java.util.EnumMap;
 import java.util.List;

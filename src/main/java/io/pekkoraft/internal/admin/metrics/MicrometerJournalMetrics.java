@@ -1,4 +1,4 @@
-package io.pekkoraft.metrics;
+package io.pekkoraft.internal.admin.metrics;
 
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
@@ -10,10 +10,7 @@ import java.util.function.LongSupplier;
 import org.apache.pekko.actor.ClassicActorSystemProvider;
 import org.apache.pekko.actor.typed.javadsl.Adapter;
 
-/**
- * Records journal metrics with Micrometer. To use it, set {@code pekko-raft.wal.metrics} to the
- * name of this class.
- */
+/** Records journal metrics with Micrometer, if the settings select {@code micrometer}. */
 public final class MicrometerJournalMetrics implements JournalMetrics.Factory {
   /**
    * @throws IllegalStateException if Micrometer is not on the class path

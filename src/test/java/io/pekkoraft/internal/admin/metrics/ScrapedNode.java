@@ -1,4 +1,4 @@
-package io.pekkoraft.metrics;
+package io.pekkoraft.internal.admin.metrics;
 
 import static io.pekkoraft.Futures.await;
 
@@ -54,8 +54,7 @@ public final class ScrapedNode implements AutoCloseable {
     return ConfigFactory.parseString(
             """
             pekko-raft.data-dir = "%s"
-            pekko-raft.wal.metrics = "io.pekkoraft.metrics.MicrometerJournalMetrics"
-            pekko-raft.monitoring.metrics = "io.pekkoraft.metrics.MicrometerRaftMetrics"
+            pekko-raft.monitoring.metrics = micrometer
             pekko-raft.metrics.interval = 100ms
             # Long timeouts make elections rare on a busy machine.
             pekko-raft.election-timeout { min = 1s, max = 2s }

@@ -1,0 +1,97 @@
+package io.pekkoraft.internal.group;
+
+import io.pekkoraft.Configuration;
+import io.pekkoraft.GroupId;
+import io.pekkoraft.Incarnation;
+import io.pekkoraft.LogPosition;
+import io.pekkoraft.PeerId;
+import io.pekkoraft.SnapshotFormat;
+import io.pekkoraft.StateMachine;
+import io.pekkoraft.VersionedConfiguration;
+import io.pekkoraft.internal.raft.persistence.PeerEvent;
+import io.pekkoraft.internal.raft.persistence.SnapshotContent;
+import io.pekkoraft.internal.raft.rules.apply.Applier.CapturedState;
+import io.pekkoraft.internal.raft.rules.membership.ConfigurationFormat;
+import io.pekkoraft.internal.raft.rules.membership.PeerIdentity;
+import io.pekkoraft.internal.raft.rules.session.SessionTable;
+import io.pekkoraft.internal.raft.rules.snapshot.SnapshotStorage;
+import io.pekkoraft.internal.raft.snapshotfile.SnapshotOutputStream;
+import java.io.IOException;
+import java.security.SecureRandom;
+import java.util.Collection;
+import java.util.Optional;
+import java.util.TreeMap;
+import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.serialization.SerializationExtension;
+
+/**
+ * A group that is founded from existing data: by a restore, or after a quorum is lost permanently.
+ * It has a new id, so no peer of the former group takes part in it. A founder belongs to it as soon
+ * as its journal has the event of {@link #fromSnapshot} or {@link #fromLog}.
+ *
+ * @param former see {@link PeerIdentity#formerGroup}
+ */
+public record NewGroup(String name, GroupId id, Configuration founders, GroupId former) {
+  private static final SecureRandom RANDOM = new SecureRandom();
+
+  /** The content of a snapshot. */
+  public interface Content {
+    void writeTo(SnapshotOutputStream out) throws IOException;
+  }
+
+  /** A group whose founders have new data directories. */
+  public static NewGroup of(String name, Collection<PeerId> peers) {
+    var incarnations = new TreeMap<PeerId, Incarnation>();
+    peers.forEach(peer -> incarnations.put(peer, Incarnation.of(RANDOM.nextLong())));
+    return new NewGroup(
+        name, randomId(), Configuration.of(peers).withIncarnations(incarnations), GroupId.NONE);
+  }
+
+  /** A group whose only founder has survived the former group, and keeps its incarnation. */
+  public static NewGroup ofSurvivor(String name, GroupId id, PeerId peer, PeerIdentity before) {
+    return new NewGroup(
+        name, id, PeerIdentity.forced(peer, before, id).initialConfiguration(), before.group());
+  }
+
+  /** Never {@link GroupId#NONE}. */
+  public static GroupId randomId() {
+    return GroupId.of(RANDOM.nextLong() | 1);
+  }
+
+  /** The content of a snapshot with this state, and without sessions. */
+  @SuppressWarnings("unchecked") // The format gets only a state of its own machine.
+  public static <S> Content contentOf(ActorSystem<?> system, StateMachine<S> machine, S state) {
+    var format =
+        (SnapshotFormat<Object>) machine.snapshotFormat(SerializationExtension.get(system));
+    var captured = new CapturedState(LogPosition.ORIGIN, state, new SessionTable().encode());
+    return out -> SnapshotContent.write(captured, format, out);
+  }
+
+  public PeerIdentity identityOf(PeerId founder) {
+    return new PeerIdentity(founders.incarnationOf(founder).orElseThrow(), id, founders, former);
+  }
+
+  /**
+   * Writes a snapshot that replaces the founder's log, so that peers which are added later get this
+   * snapshot. Blocks.
+   */
+  public PeerEvent.Compacted fromSnapshot(
+      PeerId founder, SnapshotStorage snapshots, LogPosition position, Content content)
+      throws IOException {
+    var configuration = new VersionedConfiguration(position.index(), founders);
+    try (var file = snapshots.write(position, ConfigurationFormat.encode(id, configuration))) {
+      try (var out = new SnapshotOutputStream(file)) {
+        content.writeTo(out);
+      }
+      return new PeerEvent.Compacted(
+          identityOf(founder), position.term(), Optional.empty(), 0, file.commit(), position);
+    }
+  }
+
+  /**
+   * Keeps the survivor's snapshot and log, for a caller that lacks the state machine to apply them.
+   */
+  public PeerEvent fromLog(PeerId survivor) {
+    return new PeerEvent.GroupForced(identityOf(survivor));
+  }
+}
