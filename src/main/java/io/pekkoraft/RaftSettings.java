@@ -6,6 +6,7 @@ import static io.pekkoraft.internal.common.util.SettingsReader.read;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigException;
 import com.typesafe.config.ConfigUtil;
+import io.pekkoraft.internal.common.util.FormerSettings;
 import io.pekkoraft.internal.common.util.InternalLimits;
 import io.pekkoraft.internal.common.util.SettingsReader;
 import io.pekkoraft.javadsl.RaftClient;
@@ -94,6 +95,7 @@ public record RaftSettings(
    * @throws ConfigException if a value has the wrong type
    */
   public static RaftSettings create(ActorSystem<?> system, Config overrides) {
+    FormerSettings.refuseInSection(overrides);
     var defaults = system.settings().config().getConfig("pekko-raft");
     for (var entry : overrides.withoutPath("leadership.priorities").entrySet()) {
       if (!defaults.hasPath(entry.getKey())) {
@@ -119,6 +121,7 @@ public record RaftSettings(
 
   @InternalApi
   public static RaftSettings create(Config config, InternalLimits limits) {
+    FormerSettings.refuseInSection(config);
     var maxCommandBytes = SettingsReader.intBytes(config, "proposals.max-command-size");
     var maxEntries = config.getLong("snapshots.max-entries");
     return new RaftSettings(

@@ -7,6 +7,7 @@ import static com.tngtech.archunit.core.domain.JavaClass.Predicates.type;
 import static com.tngtech.archunit.core.domain.properties.CanBeAnnotated.Predicates.annotatedWith;
 import static com.tngtech.archunit.core.domain.properties.HasName.Predicates.nameMatching;
 import static com.tngtech.archunit.lang.conditions.ArchConditions.dependOnClassesThat;
+import static com.tngtech.archunit.lang.conditions.ArchConditions.onlyHaveDependenciesWhere;
 import static com.tngtech.archunit.lang.conditions.ArchPredicates.are;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.methods;
@@ -28,6 +29,7 @@ import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption.DoNotIncludeTests;
 import com.tngtech.archunit.lang.ArchCondition;
 import com.tngtech.archunit.lang.ArchRule;
+import com.tngtech.archunit.lang.CompositeArchRule;
 import com.tngtech.archunit.lang.ConditionEvents;
 import com.tngtech.archunit.lang.SimpleConditionEvent;
 import com.tngtech.archunit.library.dependencies.SliceAssignment;
@@ -42,6 +44,8 @@ import java.time.format.DateTimeFormatter;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
 import java.util.Random;
 import java.util.Set;
 import java.util.SplittableRandom;
@@ -54,6 +58,8 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import picocli.CommandLine.IVersionProvider;
 
 /**
@@ -68,55 +74,58 @@ class ArchitectureTest {
           .importPackages("io.pekkoraft");
 
   /** Packages with Raft's rules: functions and value classes without actors, I/O and threads. */
-  private static final String[] PURE_PACKAGES = {
-    "io.pekkoraft.internal.raft.rules.apply",
-    "io.pekkoraft.internal.raft.rules.diagnosis",
-    "io.pekkoraft.internal.raft.rules.election",
-    "io.pekkoraft.internal.raft.rules.log",
-    "io.pekkoraft.internal.raft.rules.membership",
-    "io.pekkoraft.internal.raft.rules.read",
-    "io.pekkoraft.internal.raft.rules.replication",
-    "io.pekkoraft.internal.raft.rules.session",
-    "io.pekkoraft.internal.raft.rules.snapshot"
-  };
+  private static final String PURE_PACKAGES = "io.pekkoraft.internal.raft.rules..";
 
-  /**
-   * Packages that are not part of the deterministic code of a peer. They may use threads, clocks
-   * and unordered collections.
-   */
-  private static final String[] NONDETERMINISTIC_PACKAGES = {
-    "io.pekkoraft",
-    "io.pekkoraft.backup..",
-    "io.pekkoraft.tool.cli",
-    "io.pekkoraft.internal.admin.console",
-    "io.pekkoraft.tool.demo",
-    "io.pekkoraft.health",
-    "io.pekkoraft.internal.admin.http",
-    "io.pekkoraft.internal.admin.backup",
-    "io.pekkoraft.internal.entity",
-    "io.pekkoraft.internal.eventstore.client",
-    "io.pekkoraft.internal.common.files",
-    "io.pekkoraft.internal.raft.wal",
-    "io.pekkoraft.tool.migration",
-    "io.pekkoraft.internal.plugin",
-    "io.pekkoraft.internal.group",
-    "io.pekkoraft.internal.placement..",
-    "io.pekkoraft.internal.entity.region..",
-    "io.pekkoraft.internal.eventstore.replica..",
-    "io.pekkoraft.internal.transport..",
-    "io.pekkoraft.internal.common.util",
-    "io.pekkoraft.javadsl",
-    "io.pekkoraft.journal",
-    "io.pekkoraft.management",
-    "io.pekkoraft.internal.admin.metrics",
-    "io.pekkoraft.persistence..",
-    "io.pekkoraft.internal.admin.status",
-    "io.pekkoraft.sharding..",
-    "io.pekkoraft.tls"
-  };
+  /** The code that the simulator replays: without threads, clocks and unordered collections. */
+  private static final DescribedPredicate<JavaClass> DETERMINISTIC =
+      resideInAnyPackage(
+              "..internal.common.digest",
+              "..internal.common.pekko",
+              "..internal.raft..",
+              "..internal.group.client",
+              "..internal.eventstore",
+              "..internal.eventstore.schema",
+              "..internal.eventstore.writer")
+          .and(not(resideInAPackage("..internal.raft.wal")));
+
+  /** The optional dependencies, and the only packages of the library that may use each. */
+  private static final Map<String, List<String>> OPTIONAL_DEPENDENCIES =
+      Map.of(
+          "org.rocksdb..", List.of("..eventstore.rocksdb"),
+          "io.micrometer..", List.of("..metrics"),
+          "org.apache.pekko.cluster..", List.of("..placement.cluster"),
+          "org.apache.pekko.http..", List.of("..admin.http", "..admin.console", "..management"),
+          "org.pcollections..", List.of(),
+          "java.sql..", List.of());
 
   private static final DescribedPredicate<JavaClass> INTERNAL =
       resideInAPackage("io.pekkoraft.internal..").as("internal types");
+
+  static final ArchRule A_LAYER_USES_ONLY_LOWER_LAYERS =
+      classes()
+          .should(
+              onlyHaveDependenciesWhere(
+                  DescribedPredicate.describe(
+                      "a layer uses itself or a lower one",
+                      use ->
+                          Layer.allows(
+                              use.getOriginClass().getName(),
+                              use.getTargetClass().getBaseComponentType().getName()))));
+
+  static final ArchRule OPTIONAL_DEPENDENCIES_STAY_IN_THEIR_PACKAGES =
+      CompositeArchRule.of(
+          OPTIONAL_DEPENDENCIES.entrySet().stream()
+              .map(
+                  users ->
+                      noClasses()
+                          .that()
+                          .resideOutsideOfPackage("io.pekkoraft.tool..")
+                          .and()
+                          .resideOutsideOfPackages(users.getValue().toArray(String[]::new))
+                          .should()
+                          .dependOnClassesThat()
+                          .resideInAPackage(users.getKey()))
+              .toList());
 
   static final ArchRule PACKAGES_FORM_NO_CYCLE =
       slices()
@@ -138,8 +147,7 @@ class ArchitectureTest {
   static final ArchRule PUBLIC_SIGNATURES_NAME_NO_INTERNAL_TYPE =
       classes()
           .that()
-          .resideOutsideOfPackages(
-              "io.pekkoraft.internal..", "io.pekkoraft.tool.cli", "io.pekkoraft.tool.demo")
+          .resideOutsideOfPackages("io.pekkoraft.internal..", "io.pekkoraft.tool..")
           .and()
           .arePublic()
           .should(
@@ -172,8 +180,7 @@ class ArchitectureTest {
   static final ArchRule PUBLIC_PACKAGES_DECLARE_NULLNESS =
       classes()
           .that()
-          .resideOutsideOfPackages(
-              "io.pekkoraft.internal..", "io.pekkoraft.tool.cli", "io.pekkoraft.tool.demo")
+          .resideOutsideOfPackages("io.pekkoraft.internal..", "io.pekkoraft.tool..")
           .should(
               ArchCondition.from(
                   DescribedPredicate.describe(
@@ -196,22 +203,6 @@ class ArchitectureTest {
             Stream.of(((JavaCodeUnit) member).getReturnType()),
             ((JavaCodeUnit) member).getParameterTypes().stream());
   }
-
-  static final ArchRule VALUE_TYPES_DEPEND_ON_NO_IMPLEMENTATION =
-      classes()
-          .that()
-          .resideInAPackage("io.pekkoraft")
-          .should()
-          .onlyDependOnClassesThat()
-          .resideInAnyPackage(
-              "java..",
-              "scala.util..",
-              "com.typesafe.config..",
-              "org.apache.pekko..",
-              "org.jspecify..",
-              "io.pekkoraft",
-              "io.pekkoraft.internal.common.digest",
-              "io.pekkoraft.internal.common.util");
 
   static final ArchRule PURE_PACKAGES_USE_NO_ACTORS_IO_OR_THREADS =
       noClasses()
@@ -241,7 +232,7 @@ class ArchitectureTest {
                       "io.pekkoraft.internal.common.util")
                   .or(resideInAnyPackage(PURE_PACKAGES)));
 
-  static final ArchRule ONLY_THE_RUNTIME_USES_THE_PARTS_OF_A_PEER =
+  static final ArchRule ONLY_THE_GROUP_LAYER_USES_THE_PARTS_OF_A_PEER =
       classes()
           .that()
           .resideInAnyPackage(
@@ -297,13 +288,13 @@ class ArchitectureTest {
           .and(not(nameMatching(".*Behavior.*")))
           .or(nameMatching(".*\\.(Recovery|SnapshotSelectionCriteria)"));
 
-  static final ArchRule ONLY_STORAGE_AND_JOURNAL_USE_PERSISTENCE =
+  static final ArchRule ONLY_PEERS_AND_PLUGINS_USE_PERSISTENCE =
       noClasses()
           .that()
           .resideOutsideOfPackages(
               "io.pekkoraft.internal.raft.wal",
               "io.pekkoraft.internal.common.pekko",
-              "io.pekkoraft.internal.plugin",
+              "io.pekkoraft.internal.plugin..",
               "io.pekkoraft.internal.raft.persistence",
               "io.pekkoraft.persistence..")
           .and()
@@ -315,7 +306,7 @@ class ArchitectureTest {
               "only PeerPersistence and the journal plugin persist; the demo is an application of"
                   + " the plugins");
 
-  static final ArchRule THE_JOURNAL_DOES_NOT_DEPEND_ON_RAFT =
+  static final ArchRule THE_WAL_DOES_NOT_DEPEND_ON_RAFT =
       noClasses()
           .that()
           .resideInAnyPackage("io.pekkoraft.journal", "io.pekkoraft.internal.raft.wal")
@@ -329,49 +320,21 @@ class ArchitectureTest {
                               "io.pekkoraft.internal.raft.wal",
                               "io.pekkoraft.internal.common.files"))));
 
-  static final ArchRule ONLY_THE_KEY_VALUE_STORE_USES_ROCKSDB =
-      noClasses()
-          .that()
-          .resideOutsideOfPackage("io.pekkoraft.internal.eventstore.rocksdb")
-          .should()
-          .dependOnClassesThat()
-          .resideInAPackage("org.rocksdb..")
-          .because("RocksDB is an optional dependency");
-
-  static final ArchRule ONLY_METRICS_USE_MICROMETER =
-      noClasses()
-          .that()
-          .resideOutsideOfPackage("io.pekkoraft.internal.admin.metrics")
-          .should()
-          .dependOnClassesThat()
-          .resideInAPackage("io.micrometer..")
-          .because("Micrometer is an optional dependency");
-
-  static final ArchRule ONLY_THE_MIGRATION_USES_SQL =
-      noClasses()
-          .that()
-          .resideOutsideOfPackage("io.pekkoraft.tool.migration")
-          .should()
-          .dependOnClassesThat()
-          .resideInAPackage("java.sql..")
-          .because("the library needs no database");
-
-  static final ArchRule ONLY_THE_RUNTIME_OPENS_SNAPSHOT_STORES =
+  static final ArchRule ONLY_THE_GROUP_LAYER_OPENS_SNAPSHOT_FILES =
       classes()
           .that()
           .haveFullyQualifiedName("io.pekkoraft.internal.raft.snapshotfile.FileSnapshotStorage")
           .should()
           .onlyBeAccessed()
           .byAnyPackage("io.pekkoraft.internal.group", "io.pekkoraft.internal.raft.snapshotfile")
-          .because("peers use the interface SnapshotStore, which the simulator implements");
+          .because("peers use the interface SnapshotStorage, which the simulator implements");
 
   static final ArchRule ONLY_IO_PACKAGES_USE_FILES =
       noClasses()
           .that()
           .resideOutsideOfPackages(
               "io.pekkoraft.backup..",
-              "io.pekkoraft.tool.cli",
-              "io.pekkoraft.tool.demo",
+              "io.pekkoraft.tool..",
               "io.pekkoraft.internal.admin.http",
               "io.pekkoraft.internal.admin.backup",
               "io.pekkoraft.internal.common.files",
@@ -379,7 +342,8 @@ class ArchitectureTest {
               "io.pekkoraft.internal.group",
               "io.pekkoraft.internal.placement.node",
               "io.pekkoraft.internal.raft.snapshotfile",
-              "io.pekkoraft.internal.eventstore.replica..",
+              "io.pekkoraft.internal.eventstore.replica",
+              "io.pekkoraft.internal.eventstore.rocksdb",
               "io.pekkoraft.tls")
           .should()
           .dependOnClassesThat()
@@ -400,21 +364,11 @@ class ArchitectureTest {
                           || call.getTarget().getFullName().startsWith("java.io.File.mkdir")))
           .because("DataDirectory creates directories that only their owner can access");
 
-  static final ArchRule ONLY_ONE_PACKAGE_USES_THE_CLUSTER =
-      noClasses()
-          .that()
-          .resideOutsideOfPackages(
-              "io.pekkoraft.tool.demo", "io.pekkoraft.internal.placement.cluster")
-          .should()
-          .dependOnClassesThat()
-          .resideInAPackage("org.apache.pekko.cluster..")
-          .because("the safety of a group must not depend on cluster membership");
-
   /** Class files do not show Scala's {@code private[pekko]}, so such classes are listed by name. */
-  static final ArchRule ONLY_ONE_PACKAGE_USES_INTERNAL_CLASSES_OF_PEKKO =
+  static final ArchRule ONLY_ONE_PACKAGE_OF_THE_LIBRARY_USES_INTERNAL_CLASSES_OF_PEKKO =
       noClasses()
           .that()
-          .resideOutsideOfPackage("io.pekkoraft.internal.common.pekko")
+          .resideOutsideOfPackages("io.pekkoraft.internal.common.pekko", "io.pekkoraft.tool..")
           .should()
           .dependOnClassesThat(
               resideInAPackage("org.apache.pekko..")
@@ -425,67 +379,9 @@ class ArchitectureTest {
                               nameMatching(
                                   ".*\\.(ActorCell|ActorRefWithCell|\\w+ActorRef|Mailbox|RARP|JournalProtocol.*)"))));
 
-  static final ArchRule ONLY_THE_DEMO_USES_PCOLLECTIONS =
-      noClasses()
-          .that()
-          .resideOutsideOfPackage("io.pekkoraft.tool.demo")
-          .should()
-          .dependOnClassesThat()
-          .resideInAPackage("org.pcollections..")
-          .because("applications do not need this dependency");
-
-  static final ArchRule GROUPS_DO_NOT_DEPEND_ON_ENTITIES =
-      noClasses()
-          .that()
-          .resideOutsideOfPackages(
-              "io.pekkoraft.tool.demo",
-              "io.pekkoraft.internal.admin.http",
-              "io.pekkoraft.internal.admin.backup",
-              "io.pekkoraft.internal.entity",
-              "io.pekkoraft.tool.migration",
-              "io.pekkoraft.internal.plugin",
-              "io.pekkoraft.internal.placement..",
-              "io.pekkoraft.internal.entity.region..",
-              "io.pekkoraft.sharding..",
-              "io.pekkoraft.internal.admin.status")
-          .should()
-          .dependOnClassesThat()
-          .resideInAnyPackage(
-              "io.pekkoraft.internal.placement..",
-              "io.pekkoraft.internal.entity.region..",
-              "io.pekkoraft.sharding..")
-          .because("the dependencies of entities are optional");
-
-  static final ArchRule NOTHING_DEPENDS_ON_HTTP_DASHBOARD_DEMO_AND_CLI =
-      noClasses()
-          .that()
-          .resideOutsideOfPackages(
-              "io.pekkoraft.tool.cli",
-              "io.pekkoraft.internal.admin.console",
-              "io.pekkoraft.tool.demo",
-              "io.pekkoraft.internal.admin.http",
-              "io.pekkoraft.management")
-          .should()
-          .dependOnClassesThat()
-          .resideInAnyPackage(
-              "io.pekkoraft.tool.cli",
-              "io.pekkoraft.internal.admin.console",
-              "io.pekkoraft.tool.demo",
-              "io.pekkoraft.internal.admin.http",
-              "io.pekkoraft.management",
-              "org.apache.pekko.http..");
-
-  static final ArchRule NOTHING_DEPENDS_ON_THE_TEST_KIT =
-      noClasses()
-          .should()
-          .dependOnClassesThat()
-          .resideInAPackage("io.pekkoraft.testkit..")
-          .because("the test kit ships as a jar of its own");
-
   static final ArchRule A_PEER_IS_DETERMINISTIC =
       noClasses()
-          .that()
-          .resideOutsideOfPackages(NONDETERMINISTIC_PACKAGES)
+          .that(DETERMINISTIC)
           .and()
           .doNotHaveFullyQualifiedName("io.pekkoraft.internal.raft.persistence.MemoryBudget")
           .and()
@@ -505,8 +401,7 @@ class ArchitectureTest {
 
   static final ArchRule A_PEER_USES_NO_SYSTEM_CLOCK_OR_GLOBAL_RANDOM =
       noClasses()
-          .that()
-          .resideOutsideOfPackages(NONDETERMINISTIC_PACKAGES)
+          .that(DETERMINISTIC)
           .should()
           .callMethod(System.class, "nanoTime")
           .orShould()
@@ -566,12 +461,12 @@ class ArchitectureTest {
           .and()
           .areDeclaredInClassesThat()
           // Pekko prescribes these names.
-          .resideOutsideOfPackage("io.pekkoraft.internal.plugin")
+          .resideOutsideOfPackage("io.pekkoraft.internal.plugin..")
           .and()
           .areDeclaredInClassesThat()
           .areNotAssignableTo(EntityContext.class) // It has the names of Pekko's methods.
           .and()
-          .doNotHaveName("getEntityId")
+          .haveNameNotMatching("getEntityId|getInstance")
           .and()
           .areDeclaredInClassesThat()
           .areNotAssignableTo("org.apache.pekko.actor.ActorRef")
@@ -598,5 +493,19 @@ class ArchitectureTest {
   void notEmpty() {
     assertThat(rules()).hasSizeGreaterThan(8);
     assertThat(MAIN_CLASSES.contain(Raft.class)).isTrue();
+  }
+
+  @ParameterizedTest
+  @DisplayName("the rule for layers refuses a higher layer, a sibling, and the facade of either")
+  @CsvSource({
+    "internal.group.A, internal.eventstore.replica.B",
+    "internal.plugin.A, internal.entity.B",
+    "internal.entity.A, internal.plugin.B",
+    "internal.plugin.A, sharding.javadsl.EntityRef",
+    "internal.admin.A, sharding.javadsl.RaftSharding$Id",
+    "internal.raft.A, javadsl.RaftGroup"
+  })
+  void refusedDependencies(String user, String used) {
+    assertThat(Layer.allows("io.pekkoraft." + user, "io.pekkoraft." + used)).isFalse();
   }
 }

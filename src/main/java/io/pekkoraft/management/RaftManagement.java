@@ -70,6 +70,6 @@ public final class RaftManagement {
   }
 
   static Route route(ActorSystem<?> system, boolean readOnly) {
-    return NodeRoutes.of(system, Console.route(), readOnly);
+    return NodeRoutes.of(system, new ShardingAdmin(system), Console.route(), readOnly);
   }
 }

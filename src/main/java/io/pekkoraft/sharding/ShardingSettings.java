@@ -1,6 +1,7 @@
 package io.pekkoraft.sharding;
 
 import com.typesafe.config.Config;
+import io.pekkoraft.internal.common.util.FormerSettings;
 import io.pekkoraft.internal.common.util.SettingsReader;
 import io.pekkoraft.internal.common.util.Slices;
 import java.time.Duration;
@@ -53,6 +54,7 @@ public record ShardingSettings(
    * @throws IllegalArgumentException if a value is out of range; the message names the setting
    */
   public static ShardingSettings create(Config raft) {
+    FormerSettings.refuseInSection(raft);
     return new ShardingSettings(
         raft.getInt("event-store.groups"),
         raft.getInt("event-store.replicas"),

@@ -4,15 +4,15 @@ import io.pekkoraft.RaftException;
 import io.pekkoraft.RaftException.CommandRefused;
 import io.pekkoraft.RaftSettings;
 import io.pekkoraft.internal.common.digest.ReadBackComparison;
+import io.pekkoraft.internal.common.util.PersistenceIds;
 import io.pekkoraft.internal.entity.EntityEnvironment;
 import io.pekkoraft.internal.entity.EntityProcessor;
-import io.pekkoraft.internal.entity.PayloadCodec;
-import io.pekkoraft.internal.entity.region.EntityGroups;
 import io.pekkoraft.internal.eventstore.EventGroup;
 import io.pekkoraft.internal.eventstore.EventRecord;
 import io.pekkoraft.internal.eventstore.EventRequest;
 import io.pekkoraft.internal.eventstore.EventRequest.Append;
 import io.pekkoraft.internal.eventstore.Payload;
+import io.pekkoraft.internal.eventstore.client.PayloadCodec;
 import io.pekkoraft.internal.eventstore.replica.ReplicaStateMachine;
 import io.pekkoraft.internal.eventstore.schema.InMemoryEventGroup;
 import io.pekkoraft.sharding.Entity;
@@ -105,7 +105,7 @@ public final class RaftEntityTestKit<Command, Event, State> {
       SerializationSettings settings) {
     this.system = system;
     this.type = Entity.of(entity.typeKey(), context -> observe(entity.create().apply(context)));
-    this.persistenceId = EntityGroups.persistenceId(entity.typeKey().name(), entityId);
+    this.persistenceId = PersistenceIds.of(entity.typeKey().name(), entityId);
     this.settings = settings;
     this.codec = new PayloadCodec(system);
     clear();

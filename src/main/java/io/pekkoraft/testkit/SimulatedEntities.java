@@ -4,10 +4,10 @@ import io.pekkoraft.Command;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.RaftException;
 import io.pekkoraft.RaftException.OutcomeUnknown;
+import io.pekkoraft.internal.common.util.PersistenceIds;
 import io.pekkoraft.internal.common.util.Slices;
 import io.pekkoraft.internal.entity.EntityEnvironment;
 import io.pekkoraft.internal.entity.region.CommandDelivery;
-import io.pekkoraft.internal.entity.region.EntityGroups;
 import io.pekkoraft.internal.entity.region.EntityLimits;
 import io.pekkoraft.internal.entity.region.GroupProcessor;
 import io.pekkoraft.internal.eventstore.replica.Mutations;
@@ -107,7 +107,8 @@ public final class SimulatedEntities {
           new EntityEnvironment(system, writer, task -> execute(process, task), process::nanoTime);
       processors.add(
           system.systemActorOf(
-              GroupProcessor.create(id -> types.get(EntityGroups.typeOf(id)), environment, limits),
+              GroupProcessor.create(
+                  id -> types.get(PersistenceIds.typeOf(id)), environment, limits),
               "processor-" + processors.size(),
               Props.empty()));
     }
@@ -159,7 +160,7 @@ public final class SimulatedEntities {
     var delivery =
         CommandDelivery.of(
             sender::nanoTime,
-            EntityGroups.persistenceId(type.name(), entityId),
+            PersistenceIds.of(type.name(), entityId),
             command.apply(replyTo),
             reply::completeExceptionally,
             TIMEOUT);

@@ -7,12 +7,12 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.pekkoraft.CborSerializable;
 import io.pekkoraft.RaftException.CommandRefused;
-import io.pekkoraft.internal.entity.PayloadCodec;
 import io.pekkoraft.internal.eventstore.EventRecord;
 import io.pekkoraft.internal.eventstore.EventRequest.Append;
 import io.pekkoraft.internal.eventstore.EventRequest.Load;
 import io.pekkoraft.internal.eventstore.Payload;
 import io.pekkoraft.internal.eventstore.SnapshotCriteria;
+import io.pekkoraft.internal.eventstore.client.PayloadCodec;
 import io.pekkoraft.sharding.javadsl.EntityRef;
 import io.pekkoraft.testkit.Evolution;
 import java.nio.file.Path;

@@ -4,8 +4,8 @@ import static io.pekkoraft.sharding.EntityNode.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.WithoutLogging;
-import io.pekkoraft.internal.entity.PayloadCodec;
 import io.pekkoraft.internal.eventstore.EventRequest.Load;
+import io.pekkoraft.internal.eventstore.client.PayloadCodec;
 import io.pekkoraft.sharding.Ledger.Kind;
 import io.pekkoraft.sharding.Ledger.Options;
 import io.pekkoraft.sharding.Ledger.Order;

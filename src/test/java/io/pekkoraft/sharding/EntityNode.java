@@ -5,10 +5,10 @@ import static io.pekkoraft.Futures.await;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import com.typesafe.config.ConfigValueFactory;
-import io.pekkoraft.internal.entity.region.EntityGroups;
 import io.pekkoraft.internal.eventstore.EventRecord;
 import io.pekkoraft.internal.eventstore.EventRequest;
 import io.pekkoraft.internal.eventstore.EventRequest.Replay;
+import io.pekkoraft.internal.node.Node;
 import io.pekkoraft.sharding.javadsl.EntityRef;
 import io.pekkoraft.sharding.javadsl.RaftSharding;
 import java.nio.file.Path;
@@ -46,7 +46,7 @@ final class EntityNode implements AutoCloseable {
   }
 
   <R> R stored(EventRequest<R> request) throws Exception {
-    return await(EntityGroups.get(system()).client().ask(request, TIMEOUT));
+    return await(Node.get(system()).client().ask(request, TIMEOUT));
   }
 
   List<EventRecord> events(String persistenceId) throws Exception {

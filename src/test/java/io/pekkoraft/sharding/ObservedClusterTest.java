@@ -137,6 +137,7 @@ class ObservedClusterTest {
           ActorTestKit.create(
               "observed",
               ConfigFactory.parseString(config)
+                  .withFallback(ConfigFactory.systemProperties())
                   .withFallback(ConfigFactory.defaultReferenceUnresolved())
                   .resolve());
       nodes.add(node);

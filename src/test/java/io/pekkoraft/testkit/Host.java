@@ -6,13 +6,14 @@ import io.pekkoraft.CborSerializable;
 import io.pekkoraft.Command;
 import io.pekkoraft.CommandHandler;
 import io.pekkoraft.Effect;
+import io.pekkoraft.GroupId;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.RaftEvent;
 import io.pekkoraft.RaftSettings;
-import io.pekkoraft.StateMachine;
 import io.pekkoraft.health.Health;
 import io.pekkoraft.health.HealthReport;
 import io.pekkoraft.internal.common.util.Ask;
+import io.pekkoraft.internal.group.MovableStateMachine;
 import io.pekkoraft.internal.group.SimulatedRuntime;
 import io.pekkoraft.internal.placement.ClusterPlacement;
 import io.pekkoraft.internal.placement.Placement;
@@ -23,6 +24,7 @@ import io.pekkoraft.internal.placement.plan.PlacementRules;
 import io.pekkoraft.internal.placement.plan.PlacementTable;
 import io.pekkoraft.internal.placement.plan.PlacementTable.DataDir;
 import io.pekkoraft.internal.placement.plan.PlacementTable.DataDirState;
+import io.pekkoraft.internal.raft.persistence.DiskState;
 import io.pekkoraft.internal.raft.rules.snapshot.SnapshotStorage;
 import io.pekkoraft.internal.transport.PeerKey;
 import io.pekkoraft.internal.transport.node.RaftNode;
@@ -70,7 +72,23 @@ final class Host {
   /** Replies with the new value of the counter. */
   record Increment() implements Command<Long>, CborSerializable {}
 
-  private static final class Counter extends StateMachine<Long> {
+  private static final class Counter extends MovableStateMachine<Long> {
+    @Override
+    public void attach(ActorSystem<?> system, String group, PeerId peer) {}
+
+    @Override
+    public Optional<DiskState> diskState() {
+      return Optional.empty();
+    }
+
+    @Override
+    public void erase(ActorSystem<?> system, String group, PeerId peer) {}
+
+    @Override
+    public Long reassignTo(GroupId group) {
+      throw new UnsupportedOperationException("A counter has no data on disk.");
+    }
+
     @Override
     public Long emptyState() {
       return 0L;

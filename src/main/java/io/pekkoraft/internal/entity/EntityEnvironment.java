@@ -5,6 +5,7 @@ import io.pekkoraft.RaftException.OutcomeUnknown;
 import io.pekkoraft.internal.common.util.CallOrder;
 import io.pekkoraft.internal.eventstore.EventGroup;
 import io.pekkoraft.internal.eventstore.EventRequest;
+import io.pekkoraft.internal.eventstore.client.PayloadCodec;
 import io.pekkoraft.sharding.Entity;
 import java.util.Optional;
 import java.util.concurrent.Executor;

@@ -6,6 +6,7 @@ import io.pekkoraft.internal.eventstore.EventPage;
 import io.pekkoraft.internal.eventstore.EventRecord;
 import io.pekkoraft.internal.eventstore.SnapshotCriteria;
 import io.pekkoraft.internal.eventstore.SnapshotRecord;
+import io.pekkoraft.internal.eventstore.client.PayloadCodec;
 import io.pekkoraft.sharding.Entity;
 import io.pekkoraft.sharding.EntityContext;
 import io.pekkoraft.sharding.EntityTypeKey;

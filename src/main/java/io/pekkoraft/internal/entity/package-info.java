@@ -2,8 +2,5 @@
  * Runs the application's entities on the event store: loads an entity, runs its handlers, and
  * persists their effects, by the rules of Pekko's {@code EventSourcedBehavior}. All application
  * code, serializers included, runs on an executor that is apart from Raft's threads.
- *
- * <p>May depend on {@code io.pekkoraft.sharding}, the requests of {@code internal.eventstore} and
- * Pekko Persistence Typed. Knows nothing of leaders, routing and placement.
  */
 package io.pekkoraft.internal.entity;

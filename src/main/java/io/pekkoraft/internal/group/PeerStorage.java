@@ -3,7 +3,6 @@ package io.pekkoraft.internal.group;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.RaftSettings;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
-import io.pekkoraft.internal.eventstore.replica.NodeStore;
 import io.pekkoraft.internal.raft.persistence.JournalEraser;
 import io.pekkoraft.internal.raft.persistence.PeerEvent;
 import io.pekkoraft.internal.raft.persistence.PeerPersistence;
@@ -61,10 +60,7 @@ public final class PeerStorage {
     return Path.of(settings.snapshots().directory(), group, id.value());
   }
 
-  /**
-   * Supplies the peer's snapshot store. The persistence actor is opened on first use, because
-   * opening it blocks.
-   */
+  /** Supplies the peer's snapshot storage. It is opened on first use, because opening it blocks. */
   public static Supplier<SnapshotStorage> snapshotsOf(
       String group, PeerId id, RaftSettings settings) {
     return new Supplier<>() {
@@ -148,13 +144,17 @@ public final class PeerStorage {
   }
 
   /**
-   * Deletes the journal, the snapshots and the data in the event store of a peer that has stopped
-   * and is no longer a member of its group.
+   * Deletes the journal, the snapshots and the state machine's data of a peer that has stopped and
+   * is no longer a member of its group.
    *
    * @return completes when the journal and the snapshots are deleted
    */
   public static CompletionStage<Done> erase(
-      ActorSystem<?> system, String group, PeerId peer, RaftSettings settings) {
+      ActorSystem<?> system,
+      String group,
+      PeerId peer,
+      RaftSettings settings,
+      MovableStateMachine<?> machine) {
     var erased = new CompletableFuture<Done>();
     ((ExtendedActorSystem) system.classicSystem())
         .systemActorOf(
@@ -166,7 +166,7 @@ public final class PeerStorage {
             "raft-eraser-" + ERASER_COUNT.incrementAndGet());
     return erased.thenApplyAsync(
         done -> {
-          NodeStore.ifUsed(system).ifPresent(persistence -> persistence.erase(group, peer));
+          machine.erase(system, group, peer);
           SimulatedRuntime.of(system)
               .ifPresentOrElse(
                   runtime -> runtime.deleteSnapshots(group, peer),

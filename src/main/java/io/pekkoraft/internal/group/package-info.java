@@ -3,6 +3,5 @@
  * requests to the leader, and collects their status.
  *
  * <p>Clients find the leader as in thesis §6.2; the other classes have no counterpart in the paper.
- * May depend on all internal packages except {@code internal.entity.region}.
  */
 package io.pekkoraft.internal.group;

@@ -2,8 +2,8 @@ package io.pekkoraft.internal.placement;
 
 import io.pekkoraft.PeerId;
 import io.pekkoraft.RaftSettings;
-import io.pekkoraft.StateMachine;
 import io.pekkoraft.health.ReadinessProblem;
+import io.pekkoraft.internal.group.MovableStateMachine;
 import io.pekkoraft.internal.placement.plan.PlacementTable;
 import io.pekkoraft.javadsl.RaftGroup;
 import java.util.List;
@@ -30,7 +30,7 @@ public interface Placement {
    * @param machine creates the state machine of a peer
    */
   record Setup(
-      int groups, int replicas, Supplier<? extends StateMachine<?>> machine, RaftSettings raft) {}
+      int groups, int replicas, Supplier<MovableStateMachine<?>> machine, RaftSettings raft) {}
 
   /** Whether the actor system is a node of a Pekko Cluster. */
   static boolean isClusterNode(ActorSystem<?> system) {

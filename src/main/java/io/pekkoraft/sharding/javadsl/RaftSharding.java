@@ -1,10 +1,11 @@
 package io.pekkoraft.sharding.javadsl;
 
 import io.pekkoraft.internal.common.util.OptionalDependency;
+import io.pekkoraft.internal.common.util.PersistenceIds;
 import io.pekkoraft.internal.common.util.PrintableText;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
-import io.pekkoraft.internal.entity.region.EntityGroups;
 import io.pekkoraft.internal.eventstore.client.IdListing;
+import io.pekkoraft.internal.node.Node;
 import io.pekkoraft.internal.placement.LocalPlacement;
 import io.pekkoraft.internal.placement.Placement;
 import io.pekkoraft.javadsl.RaftGroup;
@@ -83,9 +84,9 @@ public class RaftSharding implements Extension {
    */
   public <Command> CompletionStage<Done> init(Entity<Command> entity) {
     LocalPlacement.requireNoGroupsOfType(system, entity.typeKey().name());
-    var groups = EntityGroups.get(system);
-    requireSameCommandClass(entity.typeKey(), groups.register(entity));
-    return groups.ready();
+    var node = Node.get(system);
+    requireSameCommandClass(entity.typeKey(), node.entities().register(entity));
+    return node.ready();
   }
 
   /**
@@ -95,8 +96,8 @@ public class RaftSharding implements Extension {
    *     system
    */
   public PlacementAdmin placement() {
-    return EntityGroups.find(system)
-        .flatMap(groups -> groups.placement().operations())
+    return Node.find(system)
+        .flatMap(node -> node.placement().operations())
         .map(PlacementAdmin::new)
         .orElseThrow(
             () ->
@@ -107,7 +108,7 @@ public class RaftSharding implements Extension {
   }
 
   private Entity<?> typeOf(EntityTypeKey<?> typeKey) {
-    var type = EntityGroups.find(system).flatMap(groups -> groups.entityType(typeKey.name()));
+    var type = Node.find(system).flatMap(node -> node.entities().entityType(typeKey.name()));
     if (type.isEmpty()) {
       throw new IllegalStateException(
           "The entity type "
@@ -161,10 +162,10 @@ public class RaftSharding implements Extension {
     requireSameCommandClass(typeKey, type);
     return new RegionEntityRef<>(
         system,
-        EntityGroups.get(system),
+        Node.get(system).entities(),
         typeKey,
         entityId,
-        EntityGroups.persistenceId(typeKey.name(), entityId),
+        PersistenceIds.of(typeKey.name(), entityId),
         false);
   }
 
@@ -173,7 +174,7 @@ public class RaftSharding implements Extension {
    * them, and do not change their members. Starts the groups if {@link #init} has not done so.
    */
   public List<RaftGroup> groups() {
-    return EntityGroups.get(system).groups();
+    return Node.get(system).groups();
   }
 
   /**
@@ -185,7 +186,14 @@ public class RaftSharding implements Extension {
    * @throws IllegalArgumentException if the name is empty or contains {@code |}
    */
   public StoredEntities storedEntities(String typeName) {
-    return new StoredEntities(system, typeName);
+    if (typeName.isEmpty() || typeName.contains("|")) {
+      throw new IllegalArgumentException(
+          "The name of an entity type must not be empty or contain '|', but was \""
+              + PrintableText.line(typeName)
+              + "\".");
+    }
+    var node = Node.get(system);
+    return new StoredEntities(system, node.client(), node.entities(), typeName);
   }
 
   /**
@@ -198,7 +206,7 @@ public class RaftSharding implements Extension {
    */
   public CompletionStage<SortedSet<String>> storedTypes() {
     var timeout = system.settings().config().getDuration("pekko-raft.client.timeout");
-    return IdListing.types(EntityGroups.get(system).client(), timeout)
+    return IdListing.types(Node.get(system).client(), timeout)
         .whenCompleteAsync((types, failure) -> {}, RaftDispatchers.clients(system));
   }
 

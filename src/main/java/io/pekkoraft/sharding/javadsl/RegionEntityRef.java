@@ -7,8 +7,8 @@ import io.pekkoraft.internal.common.util.Ask;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
 import io.pekkoraft.internal.entity.region.AskListener;
 import io.pekkoraft.internal.entity.region.CommandDelivery;
-import io.pekkoraft.internal.entity.region.EntityGroups;
 import io.pekkoraft.internal.entity.region.EntityRegion;
+import io.pekkoraft.internal.entity.region.EntityRuntime;
 import io.pekkoraft.sharding.EntityTypeKey;
 import java.time.Duration;
 import java.util.Objects;
@@ -27,7 +27,7 @@ import org.apache.pekko.actor.typed.ActorSystem;
  */
 record RegionEntityRef<Command>(
     ActorSystem<?> system,
-    EntityGroups groups,
+    EntityRuntime entities,
     EntityTypeKey<Command> typeKey,
     String entityId,
     String persistenceId,
@@ -35,24 +35,24 @@ record RegionEntityRef<Command>(
     implements EntityRef<Command>, AskableRef<Command> {
   @Override
   public EntityRef<Command> withDirectCallbacks() {
-    return new RegionEntityRef<>(system, groups, typeKey, entityId, persistenceId, true);
+    return new RegionEntityRef<>(system, entities, typeKey, entityId, persistenceId, true);
   }
 
   @Override
   public void tell(Command command) {
-    groups.tell(persistenceId, Objects.requireNonNull(command, "command must not be null"));
+    entities.tell(persistenceId, Objects.requireNonNull(command, "command must not be null"));
   }
 
   @Override
   public <Reply> CompletionStage<Reply> ask(
       Function<ActorRef<Reply>, Command> message, Duration timeout) {
-    var replyRef = new ReplyRef<Reply>(groups.region());
+    var replyRef = new ReplyRef<Reply>(entities.region());
     var replyTo = replyRef.replyTo();
     var listener = new AskListener(system, replyRef);
     var delivery = CommandDelivery.of(persistenceId, message.apply(replyTo), listener, timeout);
-    var counters = groups.traffic().of(typeKey.name());
+    var counters = entities.traffic().of(typeKey.name());
     var start = System.nanoTime();
-    var admission = groups.admissionOf(typeKey.name(), persistenceId);
+    var admission = entities.admissionOf(typeKey.name(), persistenceId);
     if (!admission.tryAdmit(persistenceId, timeout, start)) {
       counters.completed(start, true);
       return refusal();
@@ -74,7 +74,7 @@ record RegionEntityRef<Command>(
                   }
                 });
     replyRef.whenComplete(onReplyOrFailure);
-    groups.send(delivery);
+    entities.send(delivery);
     return result;
   }
 
@@ -116,7 +116,7 @@ record RegionEntityRef<Command>(
 
   @Override
   public ActorRef<?> actor() {
-    return groups.region();
+    return entities.region();
   }
 
   @Override

@@ -4,11 +4,10 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.pekkoraft.RaftException;
 import io.pekkoraft.RaftException.Overloaded;
 import io.pekkoraft.internal.common.util.Causes;
-import io.pekkoraft.internal.common.util.PrintableText;
+import io.pekkoraft.internal.common.util.PersistenceIds;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
 import io.pekkoraft.internal.common.util.Slices;
-import io.pekkoraft.internal.entity.PayloadCodec;
-import io.pekkoraft.internal.entity.region.EntityGroups;
+import io.pekkoraft.internal.entity.region.EntityRuntime;
 import io.pekkoraft.internal.eventstore.EventRecord;
 import io.pekkoraft.internal.eventstore.EventRequest;
 import io.pekkoraft.internal.eventstore.EventRequest.DeleteEntity;
@@ -18,7 +17,10 @@ import io.pekkoraft.internal.eventstore.EventRequest.Replay;
 import io.pekkoraft.internal.eventstore.IdSummary;
 import io.pekkoraft.internal.eventstore.Payload;
 import io.pekkoraft.internal.eventstore.SequenceConflict;
+import io.pekkoraft.internal.eventstore.client.EventClient;
 import io.pekkoraft.internal.eventstore.client.IdListing;
+import io.pekkoraft.internal.eventstore.client.PayloadCodec;
+import io.pekkoraft.internal.placement.Placement;
 import io.pekkoraft.sharding.StoredEvent;
 import java.time.Duration;
 import java.time.Instant;
@@ -48,21 +50,17 @@ public final class StoredEntities {
 
   private final String type;
   private final String prefix;
-  private final EntityGroups groups;
+  private final EventClient client;
+  private final EntityRuntime entities;
   private final Duration timeout;
   private final Executor callbacks;
   private final PayloadCodec codec;
 
-  StoredEntities(ActorSystem<?> system, String type) {
-    if (type.isEmpty() || type.contains("|")) {
-      throw new IllegalArgumentException(
-          "The name of an entity type must not be empty or contain '|', but was \""
-              + PrintableText.line(type)
-              + "\".");
-    }
+  StoredEntities(ActorSystem<?> system, EventClient client, EntityRuntime entities, String type) {
     this.type = type;
-    this.prefix = EntityGroups.persistenceId(type, "");
-    this.groups = EntityGroups.get(system);
+    this.prefix = PersistenceIds.of(type, "");
+    this.client = client;
+    this.entities = entities;
     this.timeout = system.settings().config().getDuration("pekko-raft.client.timeout");
     this.callbacks = RaftDispatchers.clients(system);
     this.codec = new PayloadCodec(system);
@@ -115,7 +113,7 @@ public final class StoredEntities {
   /** The name of the group that stores an entity, whether or not it exists. */
   public String groupOf(String entityId) {
     var slice = Slices.sliceOf(prefix.concat(entityId));
-    return RaftSharding.groupName(Slices.groupOfSlice(slice, groups.groups().size()));
+    return Placement.groupName(Slices.groupOfSlice(slice, client.groupCount()));
   }
 
   /**
@@ -188,7 +186,7 @@ public final class StoredEntities {
   public CompletionStage<RemovalStep> removeSome(Optional<String> after) {
     return forCaller(
         list(id -> true, after, REMOVALS_PER_STEP)
-            .thenCompose(page -> groups.requireRetired(type, timeout).thenApply(retired -> page))
+            .thenCompose(page -> entities.requireRetired(type, timeout).thenApply(retired -> page))
             .thenCompose(
                 page -> {
                   var step =
@@ -211,12 +209,11 @@ public final class StoredEntities {
 
   private CompletionStage<List<IdSummary>> list(
       Predicate<IdSummary> filter, Optional<String> after, int limit) {
-    return new IdListing(groups.client(), timeout, prefix, filter)
-        .page(after.map(prefix::concat), limit);
+    return new IdListing(client, timeout, prefix, filter).page(after.map(prefix::concat), limit);
   }
 
   private <R> CompletionStage<R> ask(EventRequest<R> request) {
-    return groups.client().ask(request, timeout);
+    return client.ask(request, timeout);
   }
 
   private <R> CompletionStage<R> forCaller(CompletionStage<R> stage) {

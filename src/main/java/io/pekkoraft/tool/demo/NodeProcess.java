@@ -5,6 +5,7 @@ import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.internal.admin.http.RaftHttp;
 import io.pekkoraft.internal.common.util.Causes;
+import io.pekkoraft.internal.common.util.FormerSettings;
 import io.pekkoraft.journal.JournalException;
 import io.pekkoraft.tls.ArteryTls;
 import io.pekkoraft.tool.demo.DemoService.Running;
@@ -106,6 +107,7 @@ public final class NodeProcess {
             .withFallback(defaults)
             .withFallback(ConfigFactory.load())
             .resolve();
+    FormerSettings.refuse(config); // Before the node waits for its host name.
     return ArteryTls.configure(config);
   }
 

@@ -3,7 +3,7 @@ package io.pekkoraft.tool.migration;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import com.typesafe.config.ConfigResolveOptions;
-import io.pekkoraft.internal.plugin.OffsetSerializer;
+import io.pekkoraft.internal.plugin.query.OffsetSerializer;
 import io.pekkoraft.tls.ArteryTls;
 import java.util.List;
 import org.apache.pekko.actor.AddressFromURIString;

@@ -3,7 +3,6 @@ package io.pekkoraft.tool.migration;
 import io.pekkoraft.RaftException.CommandRefused;
 import io.pekkoraft.RaftSettings;
 import io.pekkoraft.internal.common.util.Slices;
-import io.pekkoraft.internal.entity.region.EntityGroups;
 import io.pekkoraft.internal.eventstore.EventPage;
 import io.pekkoraft.internal.eventstore.EventRecord;
 import io.pekkoraft.internal.eventstore.EventRequest;
@@ -26,8 +25,9 @@ import io.pekkoraft.internal.eventstore.client.EventClient;
 import io.pekkoraft.internal.eventstore.client.IdListing;
 import io.pekkoraft.internal.eventstore.replica.ReplicaStateMachine;
 import io.pekkoraft.internal.eventstore.schema.InMemoryEventGroup;
-import io.pekkoraft.internal.plugin.OffsetCursor;
-import io.pekkoraft.internal.plugin.OffsetSerializer;
+import io.pekkoraft.internal.node.Node;
+import io.pekkoraft.internal.plugin.query.OffsetCursor;
+import io.pekkoraft.internal.plugin.query.OffsetSerializer;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Base64;
@@ -56,9 +56,9 @@ public final class RaftStorage implements Storage {
 
   /** Waits until each group has a leader. */
   public RaftStorage(ActorSystem<?> system) {
-    var groups = EntityGroups.get(system);
-    groups.ready().toCompletableFuture().join();
-    this.client = groups.client();
+    var node = Node.get(system);
+    node.ready().toCompletableFuture().join();
+    this.client = node.client();
     this.timeout = system.settings().config().getDuration("pekko-raft.persistence.timeout");
     this.maxBatchBytes = ReplicaStateMachine.maxBatchBytes(RaftSettings.create(system));
     this.offsets = new OffsetSerializer((ExtendedActorSystem) system.classicSystem());

@@ -14,7 +14,7 @@ import io.pekkoraft.backup.BackupProgress;
 import io.pekkoraft.backup.RestoreTarget;
 import io.pekkoraft.backup.javadsl.Backups;
 import io.pekkoraft.internal.common.util.Sha256;
-import io.pekkoraft.internal.entity.region.EntityGroups;
+import io.pekkoraft.internal.node.Node;
 import io.pekkoraft.internal.raft.wal.WalExtension;
 import io.pekkoraft.javadsl.RaftGroup;
 import io.pekkoraft.management.RaftManagement;
@@ -175,7 +175,7 @@ class BackupAndRestoreTest {
         .contains("groups = 5, replicas = 1", "Projections start again");
 
     var unaware = systems.start("five", SETTINGS + "pekko-raft.event-store.replicas = 1");
-    assertThatThrownBy(() -> await(EntityGroups.get(unaware).ready()))
+    assertThatThrownBy(() -> await(Node.get(unaware).ready()))
         .hasCauseInstanceOf(GroupCountMismatchException.class);
     PersistenceSystems.stop(unaware);
 
@@ -275,7 +275,7 @@ class BackupAndRestoreTest {
           if (step.bytes() > 0) {
             try (var early = new PersistenceSystems(target)) {
               var system = early.start("n1", "");
-              assertThatThrownBy(() -> EntityGroups.get(system)).hasMessageContaining("A restore");
+              assertThatThrownBy(() -> Node.get(system)).hasMessageContaining("A restore");
               WalExtension.open(system);
             }
           }

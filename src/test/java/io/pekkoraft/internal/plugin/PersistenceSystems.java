@@ -39,7 +39,10 @@ public final class PersistenceSystems implements AutoCloseable {
         ActorSystem.<Void>create(
             Behaviors.empty(),
             "app",
-            config.withFallback(ConfigFactory.defaultReferenceUnresolved()).resolve());
+            config
+                .withFallback(ConfigFactory.systemProperties())
+                .withFallback(ConfigFactory.defaultReferenceUnresolved())
+                .resolve());
     systems.add(system);
     return system;
   }

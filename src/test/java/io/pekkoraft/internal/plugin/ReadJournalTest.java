@@ -13,6 +13,8 @@ import io.pekkoraft.internal.eventstore.EventRequest.DeleteEvents;
 import io.pekkoraft.internal.eventstore.Feed;
 import io.pekkoraft.internal.eventstore.FeedPosition;
 import io.pekkoraft.internal.eventstore.TestEvents;
+import io.pekkoraft.internal.plugin.query.OffsetCursor;
+import io.pekkoraft.internal.plugin.state.ScalaDurableStateStore;
 import io.pekkoraft.persistence.javadsl.RaftReadJournal;
 import io.pekkoraft.sharding.javadsl.RaftSharding;
 import java.nio.file.Path;
@@ -190,8 +192,8 @@ class ReadJournalTest {
   void tooManyGroups() {
 
     var offset =
-        new OffsetCursor(new Feed(Feed.Kind.EVENTS_BY_TAG, "a"), 17, noOffset())
-            .advance(0, new OffsetCursor.Progress(new FeedPosition(1, 0), 0));
+        OffsetCursor.offsetAt(
+            new Feed(Feed.Kind.EVENTS_BY_TAG, "a"), 17, group -> new FeedPosition(1, 0));
 
     assertThatThrownBy(() -> SerializationExtension.get(system).serialize(offset).get())
         .hasMessageContainingAll("at most 16 groups", "max-offset-length = 264");

@@ -9,7 +9,7 @@ import io.pekkoraft.SumMachine;
 import io.pekkoraft.backup.RestoreTarget;
 import io.pekkoraft.backup.javadsl.Backups;
 import io.pekkoraft.internal.entity.region.Account;
-import io.pekkoraft.internal.entity.region.EntityGroups;
+import io.pekkoraft.internal.node.Node;
 import io.pekkoraft.javadsl.RaftGroup;
 import io.pekkoraft.persistence.RaftOffset;
 import io.pekkoraft.persistence.javadsl.RaftReadJournal;
@@ -121,7 +121,7 @@ class StoredFormatsTest {
       app.deposit("deleted", 9);
       await(RaftSharding.get(app.system).storedEntities("Account").delete("deleted"));
       await(app.sum.propose(new SumMachine.Add(40)));
-      for (var group : EntityGroups.get(app.system).groups()) {
+      for (var group : Node.get(app.system).groups()) {
         await(group.admin().takeSnapshot(group.admin().peers().first(), TIMEOUT));
       }
       await(app.sum.admin().takeSnapshot(PEER, TIMEOUT));

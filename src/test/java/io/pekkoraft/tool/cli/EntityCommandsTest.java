@@ -4,8 +4,8 @@ import static io.pekkoraft.Futures.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.typesafe.config.ConfigFactory;
-import io.pekkoraft.internal.entity.region.EntityGroups;
 import io.pekkoraft.internal.eventstore.TestEvents;
+import io.pekkoraft.internal.node.Node;
 import io.pekkoraft.management.RaftManagement;
 import io.pekkoraft.sharding.Entity;
 import io.pekkoraft.sharding.javadsl.RaftSharding;
@@ -173,7 +173,7 @@ class EntityCommandsTest {
   @DisplayName(
       "a retired type is shown without its classes and removed with --yes; a running type is not")
   void removesType() throws Exception {
-    var client = EntityGroups.get(kit.system()).client();
+    var client = Node.get(kit.system()).client();
     for (var written :
         IntStream.range(0, 1200)
             .mapToObj(

@@ -93,7 +93,13 @@ class EventStoreDirectoryTest {
           assertThatThrownBy(() -> await(group.admin().skipEntry(LogIndex.of(99), PeerId.setOf())))
               .hasMessageContaining("can't undo");
           await(group.stop());
-          await(PeerStorage.erase(system, GROUP, PEERS.first(), RaftSettings.create(system)));
+          await(
+              PeerStorage.erase(
+                  system,
+                  GROUP,
+                  PEERS.first(),
+                  RaftSettings.create(system),
+                  new ReplicaStateMachine()));
         });
 
     try (var store = RocksEngine.openReadOnly(data.resolve("state"))) {

@@ -1,7 +1,5 @@
 /**
  * Takes a consistent cut of a running cluster, streams it, stores it as a directory, and founds a
  * new cluster from that directory. docs/internals/decisions/backup.md has the design.
- *
- * <p>May depend on the runtime, the placement, the event store and the event store.
  */
 package io.pekkoraft.internal.admin.backup;

@@ -1,8 +1,4 @@
-/**
- * The web page of a node, which shows the nodes, groups and entities of the whole cluster.
- *
- * <p>May depend on {@code internal.admin.http}, whose routes supply the page's data.
- */
+/** The web page of a node, which shows the nodes, groups and entities of the whole cluster. */
 @NullMarked
 package io.pekkoraft.internal.admin.console;
 

@@ -7,7 +7,6 @@ import io.pekkoraft.internal.common.util.ApplicationCode;
 import io.pekkoraft.internal.common.util.ApplicationCode.ApplicationFailure;
 import io.pekkoraft.internal.common.util.Causes;
 import io.pekkoraft.sharding.StoredEvent;
-import io.pekkoraft.sharding.javadsl.RaftSharding;
 import io.pekkoraft.sharding.javadsl.StoredEntities;
 import java.util.Base64;
 import java.util.concurrent.CompletableFuture;
@@ -37,14 +36,14 @@ import org.apache.pekko.http.javadsl.server.Route;
 final class EntitiesRoute extends AdminDirectives {
   private static final int PAGE_SIZE = 1000;
 
-  private final RaftSharding sharding;
+  private final EventStoreAdmin store;
 
-  private EntitiesRoute(RaftSharding sharding) {
-    this.sharding = sharding;
+  private EntitiesRoute(EventStoreAdmin store) {
+    this.store = store;
   }
 
-  static Route of(RaftSharding sharding) {
-    return new EntitiesRoute(sharding).route();
+  static Route of(EventStoreAdmin store) {
+    return new EntitiesRoute(store).route();
   }
 
   private Route route() {
@@ -71,7 +70,7 @@ final class EntitiesRoute extends AdminDirectives {
   }
 
   private CompletionStage<ObjectNode> types() {
-    return sharding
+    return store
         .storedTypes()
         .thenApply(
             types -> {
@@ -158,7 +157,7 @@ final class EntitiesRoute extends AdminDirectives {
 
   private StoredEntities entitiesOf(JsonBody body) {
     try {
-      return sharding.storedEntities(body.text("type"));
+      return store.storedEntities(body.text("type"));
     } catch (IllegalArgumentException e) {
       throw new ProblemException(StatusCodes.BAD_REQUEST, e.getMessage());
     }

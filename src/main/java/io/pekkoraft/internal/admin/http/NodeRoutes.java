@@ -1,7 +1,6 @@
 package io.pekkoraft.internal.admin.http;
 
 import io.pekkoraft.internal.admin.status.ClusterMonitor;
-import io.pekkoraft.sharding.javadsl.RaftSharding;
 import io.pekkoraft.status.ClusterStatus;
 import java.util.Set;
 import org.apache.pekko.actor.typed.ActorSystem;
@@ -28,8 +27,10 @@ public final class NodeRoutes extends AllDirectives {
 
   private final ActorSystem<?> system;
   private final ClusterMonitor monitor;
+  private final EventStoreAdmin store;
 
-  private NodeRoutes(ActorSystem<?> system) {
+  private NodeRoutes(ActorSystem<?> system, EventStoreAdmin store) {
+    this.store = store;
     this.system = system;
     this.monitor = ClusterMonitor.get(system);
   }
@@ -40,8 +41,9 @@ public final class NodeRoutes extends AllDirectives {
    * @param pages the web pages, and the routes of their data
    * @param readOnly whether to refuse all changes
    */
-  public static Route of(ActorSystem<?> system, Route pages, boolean readOnly) {
-    return new NodeRoutes(system).route(pages, readOnly);
+  public static Route of(
+      ActorSystem<?> system, EventStoreAdmin store, Route pages, boolean readOnly) {
+    return new NodeRoutes(system, store).route(pages, readOnly);
   }
 
   private Route route(Route pages, boolean readOnly) {
@@ -98,7 +100,6 @@ public final class NodeRoutes extends AllDirectives {
                   "This node has started neither entities nor the replicated journal.")
               .response());
     }
-    var sharding = RaftSharding.get(system);
-    return concat(PlacementRoute.of(sharding), EntitiesRoute.of(sharding));
+    return concat(PlacementRoute.of(store), EntitiesRoute.of(store));
   }
 }

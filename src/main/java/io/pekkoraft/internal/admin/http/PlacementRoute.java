@@ -5,7 +5,6 @@ import io.pekkoraft.internal.common.util.Causes;
 import io.pekkoraft.sharding.PlacementStatus;
 import io.pekkoraft.sharding.RecoveryPlan;
 import io.pekkoraft.sharding.javadsl.PlacementAdmin;
-import io.pekkoraft.sharding.javadsl.RaftSharding;
 import java.util.Locale;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -37,14 +36,14 @@ import org.apache.pekko.http.javadsl.server.Route;
  * visible in it yet.
  */
 final class PlacementRoute extends AdminDirectives {
-  private final RaftSharding sharding;
+  private final EventStoreAdmin store;
 
-  private PlacementRoute(RaftSharding sharding) {
-    this.sharding = sharding;
+  private PlacementRoute(EventStoreAdmin store) {
+    this.store = store;
   }
 
-  static Route of(RaftSharding sharding) {
-    return new PlacementRoute(sharding).route();
+  static Route of(EventStoreAdmin store) {
+    return new PlacementRoute(store).route();
   }
 
   private Route route() {
@@ -117,7 +116,7 @@ final class PlacementRoute extends AdminDirectives {
       Function<PlacementAdmin, CompletionStage<ObjectNode>> action) {
     try {
       return action
-          .apply(sharding.placement())
+          .apply(store.placement())
           .handle(
               (json, failure) -> {
                 var cause = Causes.unwrapped(failure);

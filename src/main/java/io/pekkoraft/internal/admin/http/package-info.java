@@ -3,9 +3,6 @@
  * application. Errors are problem documents (RFC 9457).
  *
  * <p>Pekko HTTP is an optional dependency.
- *
- * <p>May depend on {@code javadsl}, {@code sharding}, {@code health}, {@code metrics}, {@code tls}
- * and {@code internal.common.util}.
  */
 @NullMarked
 package io.pekkoraft.internal.admin.http;

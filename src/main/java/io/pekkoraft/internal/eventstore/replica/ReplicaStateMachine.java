@@ -7,12 +7,11 @@ import io.pekkoraft.PeerId;
 import io.pekkoraft.QueryHandler;
 import io.pekkoraft.RaftSettings;
 import io.pekkoraft.SnapshotFormat;
-import io.pekkoraft.StateMachine;
 import io.pekkoraft.internal.eventstore.replica.ReplicaCommand.Batch;
 import io.pekkoraft.internal.eventstore.replica.ReplicaCommand.Claim;
 import io.pekkoraft.internal.eventstore.replica.ReplicaCommand.ReadFence;
+import io.pekkoraft.internal.group.MovableStateMachine;
 import io.pekkoraft.internal.raft.persistence.DiskState;
-import io.pekkoraft.internal.raft.persistence.OnDiskStateMachine;
 import java.util.Optional;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.serialization.Serialization;
@@ -21,7 +20,7 @@ import org.apache.pekko.serialization.Serialization;
  * The state machine of a group whose data is in the event store. Its state object is only the
  * {@link Fence}. Applying a batch queues it for the disk, and does no I/O.
  */
-public final class ReplicaStateMachine extends StateMachine<Fence> implements OnDiskStateMachine {
+public final class ReplicaStateMachine extends MovableStateMachine<Fence> {
   /** More than the bytes that a serialized batch has besides its mutations. */
   private static final int MAX_HEADER_BYTES = 1024;
 
@@ -52,12 +51,12 @@ public final class ReplicaStateMachine extends StateMachine<Fence> implements On
     return Optional.of(data);
   }
 
-  /**
-   * Durably hands the stored data over to a new group, even if it is newer than the applied
-   * entries. Blocks.
-   *
-   * @return the first state of that group
-   */
+  @Override
+  public void erase(ActorSystem<?> system, String group, PeerId peer) {
+    NodeStore.ifUsed(system).ifPresent(store -> store.erase(group, peer));
+  }
+
+  @Override
   public Fence reassignTo(GroupId group) {
     var stored = data.database().reassign(data.replica().name(), group);
     data.database().flush();

@@ -1,7 +1,5 @@
 /**
  * Keeps the nodes of one placement table in one Pekko Cluster. This is the only package of the
  * library that uses Pekko Cluster; replicas never wait for it.
- *
- * <p>May depend on {@code placement.gossip} and {@code placement.plan}.
  */
 package io.pekkoraft.internal.placement.cluster;

@@ -1,7 +1,5 @@
 /**
  * The placement group, which replicates the placement table, and the driver that runs with its
  * leader and moves replicas (§6) and leaders (thesis §3.10).
- *
- * <p>May depend on {@code placement.plan}, {@code internal.group} and the public API.
  */
 package io.pekkoraft.internal.placement.driver;

@@ -3,6 +3,7 @@ package io.pekkoraft.internal.placement.node;
 import io.pekkoraft.GroupId;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.internal.common.util.Causes;
+import io.pekkoraft.internal.group.MovableStateMachine;
 import io.pekkoraft.internal.group.PeerStorage;
 import io.pekkoraft.internal.placement.driver.GroupClients;
 import io.pekkoraft.internal.placement.plan.PlacementTable;
@@ -16,6 +17,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Supplier;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -33,14 +35,20 @@ final class GenerationCheck {
   private final ActorSystem<?> system;
   private final GroupClients groups;
   private final LocalReplicas replicas;
+  private final Supplier<MovableStateMachine<?>> machine;
   private final Map<String, Attempt> attempts = new TreeMap<>();
 
   private record Attempt(long groupId, long startedAtNanos, CompletableFuture<Boolean> result) {}
 
-  GenerationCheck(ActorSystem<?> system, GroupClients groups, LocalReplicas replicas) {
+  GenerationCheck(
+      ActorSystem<?> system,
+      GroupClients groups,
+      LocalReplicas replicas,
+      Supplier<MovableStateMachine<?>> machine) {
     this.system = system;
     this.groups = groups;
     this.replicas = replicas;
+    this.machine = machine;
   }
 
   /**
@@ -94,7 +102,7 @@ final class GenerationCheck {
             settings,
             journal ->
                 isFounder && !belongsTo(journal, id)
-                    ? List.of(rebuild.prepare(journal, table))
+                    ? List.of(rebuild.prepare(journal, table, machine.get()))
                     : List.of())
         .thenCompose(
             journal ->
@@ -116,7 +124,8 @@ final class GenerationCheck {
             statuses ->
                 statuses.values().stream()
                         .anyMatch(other -> other.isLeader() && other.groupId().equals(id))
-                    ? PeerStorage.erase(system, group, peer, groups.settingsOf(group))
+                    ? PeerStorage.erase(
+                            system, group, peer, groups.settingsOf(group), machine.get())
                         .thenApply(done -> true)
                     : CompletableFuture.completedStage(false));
   }

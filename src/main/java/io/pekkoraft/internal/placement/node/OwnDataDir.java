@@ -3,8 +3,8 @@ package io.pekkoraft.internal.placement.node;
 import io.pekkoraft.Configuration;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.RaftStatus;
-import io.pekkoraft.StateMachine;
 import io.pekkoraft.internal.common.util.Causes;
+import io.pekkoraft.internal.group.MovableStateMachine;
 import io.pekkoraft.internal.group.PeerFactory;
 import io.pekkoraft.internal.group.PeerStorage;
 import io.pekkoraft.internal.placement.driver.GroupClients;
@@ -47,7 +47,7 @@ public final class OwnDataDir {
   private final SavedPlacement saved;
   private final PlacementView placementView;
   private final GroupClients groups;
-  private final Supplier<? extends StateMachine<?>> machine;
+  private final Supplier<MovableStateMachine<?>> machine;
   private final LocalReplicas replicas;
   private final GenerationCheck generationCheck;
   private final StartThrottle startThrottle =
@@ -67,14 +67,14 @@ public final class OwnDataDir {
       PlacementStorage files,
       PlacementView placementView,
       GroupClients groups,
-      Supplier<? extends StateMachine<?>> machine) {
+      Supplier<MovableStateMachine<?>> machine) {
     this.system = system;
     this.saved = new SavedPlacement(files);
     this.placementView = placementView;
     this.groups = groups;
     this.machine = machine;
     this.replicas = new LocalReplicas(system);
-    this.generationCheck = new GenerationCheck(system, groups, replicas);
+    this.generationCheck = new GenerationCheck(system, groups, replicas, machine);
   }
 
   String id() {
@@ -234,7 +234,8 @@ public final class OwnDataDir {
         .thenCompose(
             removed ->
                 removed
-                    ? PeerStorage.erase(system, group, peer, groups.settingsOf(group))
+                    ? PeerStorage.erase(
+                            system, group, peer, groups.settingsOf(group), machine.get())
                         .thenApply(done -> true)
                     : notDeleted());
   }

@@ -8,8 +8,8 @@ import io.pekkoraft.RaftSettings;
 import io.pekkoraft.SnapshotFormat;
 import io.pekkoraft.StateMachine;
 import io.pekkoraft.Term;
-import io.pekkoraft.internal.eventstore.replica.ReplicaStateMachine;
 import io.pekkoraft.internal.group.JournalEditor;
+import io.pekkoraft.internal.group.MovableStateMachine;
 import io.pekkoraft.internal.group.NewGroup;
 import io.pekkoraft.internal.group.PeerStorage;
 import io.pekkoraft.internal.placement.driver.PlacementStateMachine;
@@ -46,8 +46,9 @@ record ReplicaRebuild(
    * Writes the snapshot, and returns the event that puts it into effect. Blocks.
    *
    * @param table the state of the placement group
+   * @param machine a new state machine for any other group
    */
-  Compacted prepare(Recovered journal, PlacementTable table) {
+  <S> Compacted prepare(Recovered journal, PlacementTable table, MovableStateMachine<S> machine) {
     try (var snapshots = PeerStorage.snapshotsOf(group, peer, settings).get()) {
       if (group.equals(PlacementTable.GROUP)) {
         return write(
@@ -56,7 +57,6 @@ record ReplicaRebuild(
             new PlacementStateMachine(),
             new PlacementStateMachine.State(Optional.of(table)));
       }
-      var machine = new ReplicaStateMachine();
       machine.attach(system, group, peer);
       applyWholeLog(journal, snapshots, machine);
       return write(journal, snapshots, machine, machine.reassignTo(newGroup));
@@ -67,7 +67,7 @@ record ReplicaRebuild(
 
   /** Includes the entries after the commit index, because a lost leader may have committed them. */
   private void applyWholeLog(
-      Recovered journal, SnapshotStorage snapshots, ReplicaStateMachine machine) {
+      Recovered journal, SnapshotStorage snapshots, StateMachine<?> machine) {
     var applier = new Applier<>(machine, new PekkoCommandCodec(SerializationExtension.get(system)));
     if (journal.snapshot().isPresent()) {
       var checkpoint = journal.snapshot().get();

@@ -2,7 +2,5 @@
  * The parts of a leader, which exist for one term: replication (§5.3), commands and sessions (§8),
  * reads (thesis §6.4), membership changes (§6), sending snapshots (§7), leadership transfer (thesis
  * §3.10) and quiescence.
- *
- * <p>May depend on {@code internal.raft.peer} and what it depends on, but not on the roles.
  */
 package io.pekkoraft.internal.raft.leader;

@@ -5,7 +5,6 @@
  *
  * <p>A write is acknowledged once it is on disk. Missing or damaged events are reported as errors.
  *
- * <p>Implements no part of Raft. May depend on {@code io.pekkoraft.journal} and {@code
- * internal.common.files}.
+ * <p>Implements no part of Raft.
  */
 package io.pekkoraft.internal.raft.wal;

@@ -1,7 +1,5 @@
 /**
  * Connects the peers of an actor system to other nodes: starts the transport and the failure
  * detector, and passes each inbound message to its receiver.
- *
- * <p>May depend on {@code internal.transport} and its other subpackages.
  */
 package io.pekkoraft.internal.transport.node;

@@ -14,6 +14,7 @@ import io.pekkoraft.backup.javadsl.Backups;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
 import io.pekkoraft.internal.common.util.Slices;
 import io.pekkoraft.internal.entity.region.Account.Balance;
+import io.pekkoraft.internal.node.Node;
 import io.pekkoraft.internal.transport.node.RaftNode;
 import io.pekkoraft.management.RaftManagement;
 import io.pekkoraft.sharding.PlacementStatus;
@@ -222,10 +223,10 @@ class BackupOverNodesTest {
       "a node that is killed before its groups are read fails the backup, which leaves no files;"
           + " the next backup is complete without it")
   void killedNode() throws Exception {
-    var lastGroup = EntityGroups.get(nodes.system("n1")).groups().get(GROUPS - 1);
+    var lastGroup = Node.get(nodes.system("n1")).groups().get(GROUPS - 1);
     var leader =
         awaitValue(() -> await(lastGroup.admin().leader()), Optional::isPresent).get().id();
-    var address = EntityGroups.get(nodes.system("n1")).placement().nodeOf(leader).orElseThrow();
+    var address = Node.get(nodes.system("n1")).placement().nodeOf(leader).orElseThrow();
     var victim =
         NODES.stream().filter(id -> nodes.address(id).equals(address)).findAny().orElseThrow();
     var backups = Backups.get(nodes.system(victim.equals("n1") ? "n2" : "n1"));

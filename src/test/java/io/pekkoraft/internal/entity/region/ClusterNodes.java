@@ -170,6 +170,7 @@ final class ClusterNodes implements AutoCloseable {
         .withFallback(ConfigFactory.parseString(settings))
         .withFallback(ConfigFactory.parseString(DEFAULT_SETTINGS))
         .withFallback(ConfigFactory.parseResources("pekko-raft-cluster.conf"))
+        .withFallback(ConfigFactory.systemProperties())
         .withFallback(ConfigFactory.defaultReferenceUnresolved())
         .resolve();
   }

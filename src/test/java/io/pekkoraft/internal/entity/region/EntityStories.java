@@ -6,6 +6,7 @@ import static java.util.stream.Collectors.groupingBy;
 import io.pekkoraft.CborSerializable;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.RaftException.OutcomeUnknown;
+import io.pekkoraft.internal.common.util.PersistenceIds;
 import io.pekkoraft.internal.common.util.Slices;
 import io.pekkoraft.sharding.Entity;
 import io.pekkoraft.sharding.EntityContext;
@@ -54,8 +55,7 @@ public final class EntityStories {
     this.cluster = cluster;
     this.random = cluster.random();
     for (var i = 0; ids.size() < groups * ENTITIES_PER_GROUP; i++) {
-      if (Slices.groupOf(EntityGroups.persistenceId(KEY.name(), "e" + i), groups)
-          == ids.size() % groups) {
+      if (Slices.groupOf(PersistenceIds.of(KEY.name(), "e" + i), groups) == ids.size() % groups) {
         ids.add("e" + i);
       }
     }

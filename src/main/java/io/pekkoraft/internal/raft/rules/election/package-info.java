@@ -2,7 +2,5 @@
  * The rules of leader election (§5.2): the term and vote of a peer, the counting of votes, and the
  * order of candidates. {@code MailboxClock} and {@code RecentDelays} keep a busy process from
  * timing out too early.
- *
- * <p>May depend on the value types in {@code io.pekkoraft}. No I/O and no threads.
  */
 package io.pekkoraft.internal.raft.rules.election;

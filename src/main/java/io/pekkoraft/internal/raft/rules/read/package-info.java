@@ -1,6 +1,2 @@
-/**
- * Reads that do not go through the log: {@code ReadIndex} and leader leases (thesis §6.4).
- *
- * <p>May depend on the value types in {@code io.pekkoraft}. No I/O and no threads.
- */
+/** Reads that do not go through the log: {@code ReadIndex} and leader leases (thesis §6.4). */
 package io.pekkoraft.internal.raft.rules.read;

@@ -1,8 +1,5 @@
 /**
  * Rules of replication: the progress of each follower, its in-flight window, the commit index
  * (§5.3, §5.4.2), and heartbeat rounds (thesis §6.4).
- *
- * <p>May depend on the value types in {@code io.pekkoraft} and on {@code internal.raft.rules.log}.
- * No I/O and no threads.
  */
 package io.pekkoraft.internal.raft.rules.replication;

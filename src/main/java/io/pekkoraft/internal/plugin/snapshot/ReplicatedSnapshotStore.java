@@ -1,4 +1,4 @@
-package io.pekkoraft.internal.plugin;
+package io.pekkoraft.internal.plugin.snapshot;
 
 import io.pekkoraft.internal.common.util.CallOrder;
 import io.pekkoraft.internal.eventstore.EventRequest.DeleteSnapshots;
@@ -6,6 +6,7 @@ import io.pekkoraft.internal.eventstore.EventRequest.LoadSnapshot;
 import io.pekkoraft.internal.eventstore.EventRequest.SaveSnapshot;
 import io.pekkoraft.internal.eventstore.SnapshotCriteria;
 import io.pekkoraft.internal.eventstore.SnapshotRecord;
+import io.pekkoraft.internal.plugin.PluginStore;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;

@@ -1,6 +1,7 @@
-package io.pekkoraft.internal.plugin;
+package io.pekkoraft.internal.plugin.query;
 
 import io.pekkoraft.internal.common.util.Slices;
+import io.pekkoraft.internal.plugin.PluginStore;
 import io.pekkoraft.persistence.scaladsl.RaftReadJournal;
 import java.time.Instant;
 import org.apache.pekko.NotUsed;

@@ -1,5 +1,6 @@
-package io.pekkoraft.internal.entity.region;
+package io.pekkoraft.internal.node;
 
+import io.pekkoraft.internal.common.util.FormerSettings;
 import io.pekkoraft.internal.placement.ClusterPlacement;
 import io.pekkoraft.internal.placement.Placement;
 import io.pekkoraft.internal.placement.cluster.PekkoCluster;
@@ -24,6 +25,7 @@ public final class RejoinExtension extends AbstractExtensionId<Extension> {
 
   @Override
   public Extension createExtension(ExtendedActorSystem classic) {
+    FormerSettings.refuse(classic.settings().config()); // This extension precedes all others.
     var system = Adapter.toTyped(classic);
     if (Placement.isClusterNode(system) && ClusterPlacement.hasSavedTable(system)) {
       var cluster = PekkoCluster.of(system, "");
@@ -43,7 +45,7 @@ public final class RejoinExtension extends AbstractExtensionId<Extension> {
 
   private static void startGroupsUnlessJoined(ActorSystem<?> system, PekkoCluster cluster) {
     if (cluster.members().isEmpty() && !cluster.isStopping()) {
-      EntityGroups.get(system);
+      Node.get(system);
     }
   }
 }

@@ -1,4 +1,4 @@
-package io.pekkoraft.internal.entity.region;
+package io.pekkoraft.internal.node;
 
 import io.pekkoraft.PeerId;
 import io.pekkoraft.RaftEvent.RoleChanged;

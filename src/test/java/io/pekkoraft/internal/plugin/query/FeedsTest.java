@@ -1,4 +1,4 @@
-package io.pekkoraft.internal.plugin;
+package io.pekkoraft.internal.plugin.query;
 
 import static io.pekkoraft.Futures.await;
 import static io.pekkoraft.internal.eventstore.TestEvents.append;
@@ -18,8 +18,8 @@ import io.pekkoraft.internal.eventstore.TestEvents;
 import io.pekkoraft.internal.eventstore.client.EventClient;
 import io.pekkoraft.internal.eventstore.client.RequestFormat;
 import io.pekkoraft.internal.eventstore.schema.InMemoryEventGroup;
-import io.pekkoraft.internal.plugin.Feeds.Element;
-import io.pekkoraft.internal.plugin.Feeds.Mode;
+import io.pekkoraft.internal.plugin.query.Feeds.Element;
+import io.pekkoraft.internal.plugin.query.Feeds.Mode;
 import io.pekkoraft.persistence.RaftOffset;
 import java.time.Duration;
 import java.util.ArrayList;

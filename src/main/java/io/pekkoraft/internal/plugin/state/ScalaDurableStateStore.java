@@ -1,6 +1,7 @@
-package io.pekkoraft.internal.plugin;
+package io.pekkoraft.internal.plugin.state;
 
 import io.pekkoraft.internal.common.util.Slices;
+import io.pekkoraft.internal.plugin.PluginStore;
 import org.apache.pekko.Done;
 import org.apache.pekko.NotUsed;
 import org.apache.pekko.persistence.Persistence;
@@ -19,7 +20,7 @@ import scala.concurrent.Future;
 import scala.jdk.javaapi.OptionConverters;
 
 /** The durable state store, with Pekko's Scala interfaces. */
-record ScalaDurableStateStore(ReplicatedDurableStateStore store, Persistence persistence)
+public record ScalaDurableStateStore(ReplicatedDurableStateStore store, Persistence persistence)
     implements DurableStateUpdateStore<Object>,
         DurableStateStoreQuery<Object>,
         DurableStateStoreBySliceQuery<Object>,

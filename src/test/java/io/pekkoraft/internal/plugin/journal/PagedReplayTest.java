@@ -1,4 +1,4 @@
-package io.pekkoraft.internal.plugin;
+package io.pekkoraft.internal.plugin.journal;
 
 import static io.pekkoraft.internal.eventstore.TestEvents.append;
 import static io.pekkoraft.internal.eventstore.TestEvents.failureOf;

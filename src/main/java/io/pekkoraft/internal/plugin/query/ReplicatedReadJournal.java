@@ -1,12 +1,13 @@
-package io.pekkoraft.internal.plugin;
+package io.pekkoraft.internal.plugin.query;
 
 import io.pekkoraft.internal.common.util.Slices;
 import io.pekkoraft.internal.eventstore.EventRequest.Describe;
 import io.pekkoraft.internal.eventstore.Feed;
 import io.pekkoraft.internal.eventstore.Feed.Kind;
 import io.pekkoraft.internal.eventstore.FeedPage.Entry;
-import io.pekkoraft.internal.plugin.Feeds.Element;
-import io.pekkoraft.internal.plugin.Feeds.Mode;
+import io.pekkoraft.internal.plugin.PluginStore;
+import io.pekkoraft.internal.plugin.query.Feeds.Element;
+import io.pekkoraft.internal.plugin.query.Feeds.Mode;
 import io.pekkoraft.persistence.javadsl.RaftReadJournal;
 import java.time.Instant;
 import java.util.List;
@@ -92,7 +93,7 @@ final class ReplicatedReadJournal implements RaftReadJournal {
 
   @Override
   public Source<String, NotUsed> currentPersistenceIds(Optional<String> afterId, long limit) {
-    return store.feeds().ids(id -> id.exists() && id.highestSequenceNr() > 0, afterId, limit);
+    return Feeds.of(store).ids(id -> id.exists() && id.highestSequenceNr() > 0, afterId, limit);
   }
 
   @Override
@@ -139,12 +140,11 @@ final class ReplicatedReadJournal implements RaftReadJournal {
   }
 
   private Source<Entry, NotUsed> entryAt(String persistenceId, long sequenceNr) {
-    return store.feeds().eventsOf(persistenceId, sequenceNr, sequenceNr, Mode.CURRENT);
+    return Feeds.of(store).eventsOf(persistenceId, sequenceNr, sequenceNr, Mode.CURRENT);
   }
 
   private Source<String, NotUsed> ids(Mode mode) {
-    return store
-        .feeds()
+    return Feeds.of(store)
         .read(
             new Feed(Kind.IDS, ""),
             Offset.noOffset(),
@@ -154,15 +154,14 @@ final class ReplicatedReadJournal implements RaftReadJournal {
   }
 
   private Source<EventEnvelope, NotUsed> byId(String persistenceId, long from, long to, Mode mode) {
-    return store
-        .feeds()
+    return Feeds.of(store)
         .eventsOf(persistenceId, from, to, mode)
         .mapConcat(this::numbered)
         .map(this::envelope);
   }
 
   private Source<Element<Object>, NotUsed> events(Feed feed, Offset offset, Mode mode) {
-    return store.feeds().read(feed, offset, mode, this::adapted);
+    return Feeds.of(store).read(feed, offset, mode, this::adapted);
   }
 
   private List<Element<Object>> numbered(Entry entry) {

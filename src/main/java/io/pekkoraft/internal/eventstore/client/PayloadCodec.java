@@ -1,4 +1,4 @@
-package io.pekkoraft.internal.entity;
+package io.pekkoraft.internal.eventstore.client;
 
 import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.JsonNode;
@@ -105,7 +105,7 @@ public final class PayloadCodec {
   }
 
   /** The serialized size of a value, in bytes; empty if its class can't be serialized. */
-  OptionalInt sizeOf(Object value) {
+  public OptionalInt sizeOf(Object value) {
     if (unmeasurable.contains(value.getClass())) {
       return OptionalInt.empty();
     }

@@ -1,4 +1,4 @@
-package io.pekkoraft.internal.plugin;
+package io.pekkoraft.internal.plugin.query;
 
 import io.pekkoraft.persistence.RaftOffset;
 import java.util.Locale;

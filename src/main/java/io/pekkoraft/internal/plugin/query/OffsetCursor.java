@@ -1,4 +1,4 @@
-package io.pekkoraft.internal.plugin;
+package io.pekkoraft.internal.plugin.query;
 
 import io.pekkoraft.internal.common.util.Slices;
 import io.pekkoraft.internal.eventstore.Feed;

@@ -1,4 +1,4 @@
-package io.pekkoraft.internal.plugin;
+package io.pekkoraft.internal.plugin.query;
 
 import io.pekkoraft.RaftException.NotLeader;
 import io.pekkoraft.RaftException.OutcomeUnknown;
@@ -14,7 +14,8 @@ import io.pekkoraft.internal.eventstore.IdSummary;
 import io.pekkoraft.internal.eventstore.SequenceConflict;
 import io.pekkoraft.internal.eventstore.client.EventClient;
 import io.pekkoraft.internal.eventstore.client.IdListing;
-import io.pekkoraft.internal.plugin.OffsetCursor.Progress;
+import io.pekkoraft.internal.plugin.PluginStore;
+import io.pekkoraft.internal.plugin.query.OffsetCursor.Progress;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -39,24 +40,28 @@ import scala.util.Try;
  *
  * @param timeout for each request
  */
-record Feeds(EventClient client, Duration timeout) {
+public record Feeds(EventClient client, Duration timeout) {
   private static final Logger LOG = LoggerFactory.getLogger(Feeds.class);
   private static final int IDS_PER_PAGE = 1000;
 
-  enum Mode {
+  public static Feeds of(PluginStore store) {
+    return new Feeds(store.client(), store.timeout());
+  }
+
+  public enum Mode {
     CURRENT,
     LIVE
   }
 
   /** One of the values of an entry. */
-  record Element<T>(Offset offset, Entry entry, T value) {}
+  public record Element<T>(Offset offset, Entry entry, T value) {}
 
   /**
    * Merges the feed's groups. Nothing is emitted until each has accepted the offset.
    *
    * @param decode returns the values of an entry, the same ones each time
    */
-  <T> Source<Element<T>, NotUsed> read(
+  public <T> Source<Element<T>, NotUsed> read(
       Feed feed, Offset start, Mode mode, Function<Entry, List<T>> decode) {
     return Source.single(feed)
         .flatMapConcat(
@@ -85,7 +90,8 @@ record Feeds(EventClient client, Duration timeout) {
   }
 
   /** At most {@code limit} of the ids that pass the filter, in the order of {@link IdListing}. */
-  Source<String, NotUsed> ids(Predicate<IdSummary> filter, Optional<String> after, long limit) {
+  public Source<String, NotUsed> ids(
+      Predicate<IdSummary> filter, Optional<String> after, long limit) {
     var listing = new IdListing(client, timeout, "", filter);
     var size = (int) Math.max(1, Math.min(limit, IDS_PER_PAGE));
     return Source.unfoldAsync(

@@ -1,5 +1,6 @@
-package io.pekkoraft.internal.plugin;
+package io.pekkoraft.internal.plugin.state;
 
+import io.pekkoraft.internal.plugin.PluginStore;
 import org.apache.pekko.actor.ExtendedActorSystem;
 import org.apache.pekko.persistence.Persistence;
 import org.apache.pekko.persistence.state.DurableStateStoreProvider;

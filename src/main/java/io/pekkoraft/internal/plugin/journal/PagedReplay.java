@@ -1,4 +1,4 @@
-package io.pekkoraft.internal.plugin;
+package io.pekkoraft.internal.plugin.journal;
 
 import io.pekkoraft.internal.eventstore.EventPage;
 import io.pekkoraft.internal.eventstore.EventRecord;

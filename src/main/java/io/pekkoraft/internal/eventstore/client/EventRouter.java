@@ -1,4 +1,4 @@
-package io.pekkoraft.internal.entity.region;
+package io.pekkoraft.internal.eventstore.client;
 
 import io.pekkoraft.PeerId;
 import io.pekkoraft.RaftException.NotLeader;
@@ -9,10 +9,6 @@ import io.pekkoraft.internal.common.util.Slices;
 import io.pekkoraft.internal.eventstore.EventGroup;
 import io.pekkoraft.internal.eventstore.EventRequest;
 import io.pekkoraft.internal.eventstore.SequenceConflict;
-import io.pekkoraft.internal.eventstore.client.EventClient;
-import io.pekkoraft.internal.eventstore.client.EventTransport;
-import io.pekkoraft.internal.eventstore.client.GroupRequests;
-import io.pekkoraft.internal.eventstore.client.RequestFormat;
 import io.pekkoraft.internal.eventstore.writer.ActorHost;
 import io.pekkoraft.internal.placement.Placement;
 import io.pekkoraft.internal.transport.node.RaftNode;
@@ -33,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  * Connects the clients of the event store to its writers. A request for a peer on this node goes
  * straight to the local writer; any other travels as a request to this service on the peer's node.
  */
-final class EventRouter implements EventClient, EventTransport, NodeService {
+public final class EventRouter implements EventClient, EventTransport, NodeService {
   private static final String SERVICE = "raft-events";
 
   /** {@link GroupRequests} ends each request in time, unless the actor system terminates. */
@@ -47,7 +43,7 @@ final class EventRouter implements EventClient, EventTransport, NodeService {
   private volatile boolean isPlaced;
   private volatile @Nullable Throwable refusal;
 
-  EventRouter(ActorSystem<?> system, Placement placement, List<EventGroup> writers) {
+  public EventRouter(ActorSystem<?> system, Placement placement, List<EventGroup> writers) {
     this.ask = Ask.in(system);
     this.placement = placement;
     this.writers = writers;

@@ -1,4 +1,4 @@
-package io.pekkoraft.internal.plugin;
+package io.pekkoraft.internal.plugin.state;
 
 import io.pekkoraft.RaftException.CommandRefused;
 import io.pekkoraft.internal.common.util.CallOrder;
@@ -12,7 +12,9 @@ import io.pekkoraft.internal.eventstore.Feed;
 import io.pekkoraft.internal.eventstore.Feed.Kind;
 import io.pekkoraft.internal.eventstore.SequenceConflict;
 import io.pekkoraft.internal.eventstore.StateRecord;
-import io.pekkoraft.internal.plugin.Feeds.Mode;
+import io.pekkoraft.internal.plugin.PluginStore;
+import io.pekkoraft.internal.plugin.query.Feeds;
+import io.pekkoraft.internal.plugin.query.Feeds.Mode;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -40,7 +42,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** The durable state store, with Pekko's Java interface. Thread-safe. */
-final class ReplicatedDurableStateStore
+public final class ReplicatedDurableStateStore
     implements DurableStateUpdateStore<Object>,
         DurableStateStoreQuery<Object>,
         DurableStateStoreBySliceQuery<Object>,
@@ -53,7 +55,7 @@ final class ReplicatedDurableStateStore
   private final long writer = ThreadLocalRandom.current().nextInt();
   private final AtomicInteger writes = new AtomicInteger();
 
-  ReplicatedDurableStateStore(PluginStore store, Persistence persistence) {
+  public ReplicatedDurableStateStore(PluginStore store, Persistence persistence) {
     this.persistence = persistence;
     this.store = store;
     this.order = new CallOrder(store.executor());
@@ -144,7 +146,7 @@ final class ReplicatedDurableStateStore
 
   @Override
   public Source<String, NotUsed> currentPersistenceIds(Optional<String> afterId, long limit) {
-    return store.feeds().ids(id -> id.exists() && id.revision() > 0, afterId, limit);
+    return Feeds.of(store).ids(id -> id.exists() && id.revision() > 0, afterId, limit);
   }
 
   @Override
@@ -159,8 +161,7 @@ final class ReplicatedDurableStateStore
 
   private Source<DurableStateChange<Object>, NotUsed> changesOf(
       Feed feed, Offset offset, Mode mode) {
-    return store
-        .feeds()
+    return Feeds.of(store)
         .read(feed, offset, mode, entry -> List.of(entry.payload()))
         .map(
             change -> {

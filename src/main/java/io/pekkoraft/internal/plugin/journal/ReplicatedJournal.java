@@ -1,4 +1,4 @@
-package io.pekkoraft.internal.plugin;
+package io.pekkoraft.internal.plugin.journal;
 
 import io.pekkoraft.RaftException.CommandRefused;
 import io.pekkoraft.internal.common.util.CallOrder;
@@ -9,6 +9,7 @@ import io.pekkoraft.internal.eventstore.EventRequest.DeleteEvents;
 import io.pekkoraft.internal.eventstore.EventRequest.Describe;
 import io.pekkoraft.internal.eventstore.EventRequest.Replay;
 import io.pekkoraft.internal.eventstore.IdSummary;
+import io.pekkoraft.internal.plugin.PluginStore;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;

@@ -12,6 +12,7 @@ import io.pekkoraft.RaftStatus;
 import io.pekkoraft.health.Health;
 import io.pekkoraft.internal.common.util.Slices;
 import io.pekkoraft.internal.group.LocalPeerStatus;
+import io.pekkoraft.internal.node.Node;
 import io.pekkoraft.javadsl.RaftGroup;
 import io.pekkoraft.sharding.Entity;
 import io.pekkoraft.sharding.EntityTypeKey;
@@ -30,7 +31,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests the start of the entity groups in one actor system. */
-class EntityGroupsTest {
+class EntityRuntimeTest {
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
   @TempDir private Path directory;
@@ -59,7 +60,7 @@ class EntityGroupsTest {
   @DisplayName("ten types share 16 groups, keep their entities apart, and are quiescent at rest")
   void typesShareQuiescentGroups() throws Exception {
     var sharding = start("pekko-raft.election-timeout { min = 1s, max = 2s }");
-    await(EntityGroups.get(kit.system()).ready()); // The groups start without any type.
+    await(Node.get(kit.system()).ready()); // The groups start without any type.
 
     for (var i = 0; i < 10; i++) {
       var type = accounts("Type" + i);

@@ -1,0 +1,15 @@
+package io.pekkoraft.internal.admin.http;
+
+import io.pekkoraft.sharding.javadsl.PlacementAdmin;
+import io.pekkoraft.sharding.javadsl.StoredEntities;
+import java.util.SortedSet;
+import java.util.concurrent.CompletionStage;
+
+/** The methods of {@code RaftSharding} that routes call once the event store has started. */
+public interface EventStoreAdmin {
+  PlacementAdmin placement();
+
+  StoredEntities storedEntities(String typeName);
+
+  CompletionStage<SortedSet<String>> storedTypes();
+}

@@ -1,0 +1,216 @@
+package io.pekkoraft.internal.node;
+
+import com.typesafe.config.ConfigValueFactory;
+import io.pekkoraft.RaftSettings;
+import io.pekkoraft.health.Health;
+import io.pekkoraft.health.ReadinessProblem;
+import io.pekkoraft.internal.admin.backup.BackupNode;
+import io.pekkoraft.internal.admin.backup.EntityData;
+import io.pekkoraft.internal.admin.status.ClusterMonitor;
+import io.pekkoraft.internal.common.files.DataDirectory;
+import io.pekkoraft.internal.common.util.Ask;
+import io.pekkoraft.internal.common.util.ExtensionKey;
+import io.pekkoraft.internal.common.util.OptionalDependency;
+import io.pekkoraft.internal.common.util.RaftDispatchers;
+import io.pekkoraft.internal.common.util.SettingsReader;
+import io.pekkoraft.internal.entity.region.EntityRuntime;
+import io.pekkoraft.internal.eventstore.client.EventClient;
+import io.pekkoraft.internal.eventstore.client.EventRouter;
+import io.pekkoraft.internal.eventstore.replica.NodeStore;
+import io.pekkoraft.internal.eventstore.replica.ReplicaStateMachine;
+import io.pekkoraft.internal.eventstore.writer.EventWriters;
+import io.pekkoraft.internal.placement.ClusterPlacement;
+import io.pekkoraft.internal.placement.LocalPlacement;
+import io.pekkoraft.internal.placement.Placement;
+import io.pekkoraft.internal.placement.PlacementOperations;
+import io.pekkoraft.internal.placement.StartupRequest;
+import io.pekkoraft.internal.placement.plan.PlacementTable;
+import io.pekkoraft.javadsl.RaftGroup;
+import io.pekkoraft.sharding.ShardingSettings;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.apache.pekko.Done;
+import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.actor.typed.Extension;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Builds a node of the event store, from the lowest layer to the highest. The replicated journal
+ * and replicated entities share it; a plain group needs none. Thread-safe.
+ */
+public final class Node implements Extension {
+  private static final Logger LOG = LoggerFactory.getLogger(Node.class);
+  private static final ExtensionKey<Node> ID = new ExtensionKey<>(Node::new);
+
+  /** The idle time before quiescence, unless {@code quiescence.after} sets one. */
+  private static final Duration QUIESCENT_AFTER = Duration.ofMillis(250);
+
+  /** How long the start waits for the next group to answer. */
+  private static final Duration START_PATIENCE = Duration.ofSeconds(10);
+
+  private final ActorSystem<?> system;
+
+  private final Placement placement;
+  private final EventClient client;
+  private final EntityRuntime entities;
+  private final List<RaftGroup> groups;
+  private final CompletableFuture<Done> ready = new CompletableFuture<>();
+
+  private Node(ActorSystem<?> system) {
+    this.system = system;
+
+    // 1. The checks that need no open file.
+    OptionalDependency.CLUSTER_TYPED.requireFor("The replicated journal and entities");
+    OptionalDependency.PERSISTENCE_TYPED.requireFor("The replicated journal and entities");
+    var raft = raftSettings(system);
+    var settings = ShardingSettings.create(system);
+    DataDirectory.requireNoRestore(
+        system.settings().config().getString("pekko-raft.data-dir"), IllegalStateException::new);
+
+    // 2. The data directory.
+    var setup =
+        new Placement.Setup(settings.groups(), settings.replicas(), ReplicaStateMachine::new, raft);
+    this.placement =
+        Placement.isClusterNode(system)
+            ? new ClusterPlacement(system, setup)
+            : new LocalPlacement(system, setup);
+    if (Placement.hasDataDir(system)) {
+      NodeStore.get(system).open();
+    }
+
+    // 3. The parts that follow the leaders. They precede the peers, which report an election once.
+    var names = IntStream.range(0, settings.groups()).mapToObj(Placement::groupName).toList();
+    var writers = EventWriters.start(system, names, raft, System::currentTimeMillis);
+    this.client = new EventRouter(system, placement, List.copyOf(writers));
+    this.entities = new EntityRuntime(system, settings, placement, writers);
+    system.systemActorOf(LeadershipLog.create(names), "raft-leadership-log", RaftDispatchers.PEERS);
+
+    // 4. The peers.
+    this.groups = placement.start();
+
+    // 5. Backups, health and status.
+    BackupNode.get(system).include(new EntityData(placement, groups, writers, settings.replicas()));
+    observeStart();
+    ClusterMonitor.get(system)
+        .include(
+            new ClusterMonitor.Placed(
+                Stream.concat(names.stream(), Stream.of(PlacementTable.GROUP)).toList(),
+                settings.replicas(),
+                () -> placement.operations().flatMap(PlacementOperations::statusIfKnown)));
+  }
+
+  /**
+   * Returns the node, and builds it at the first call, which blocks while the WAL opens. After a
+   * failed start, the node is not ready, and each call throws the same exception.
+   *
+   * @throws IllegalArgumentException if a setting is invalid
+   * @throws IllegalStateException if the data directory is damaged or has an earlier format
+   */
+  public static Node get(ActorSystem<?> system) {
+    try {
+      return ID.apply(system);
+    } catch (RuntimeException e) {
+      reportFailure(system, e);
+      throw e;
+    }
+  }
+
+  /** The node, if it was built. */
+  public static Optional<Node> find(ActorSystem<?> system) {
+    return system.hasExtension(ID) ? Optional.of(get(system)) : Optional.empty();
+  }
+
+  private static RaftSettings raftSettings(ActorSystem<?> system) {
+    var config = system.settings().config().getConfig("pekko-raft");
+    var after = SettingsReader.durationOrOff(config, "quiescence.after").orElse(QUIESCENT_AFTER);
+    return RaftSettings.create(
+        config.withValue(
+            "quiescence.after", ConfigValueFactory.fromAnyRef(SettingsReader.text(after))));
+  }
+
+  private void observeStart() {
+    Health.get(system).require("entities", placement::problems);
+    placement.refused().thenAccept(this::fail);
+    placement
+        .opened()
+        .thenCompose(done -> whenGroupsAnswer())
+        .whenCompleteAsync(Ask.completing(ready), RaftDispatchers.clients(system));
+    system
+        .getWhenTerminated()
+        .thenRunAsync(
+            () ->
+                ready.completeExceptionally(
+                    new IllegalStateException(
+                        "The actor system terminated before the event store was available.")),
+            RaftDispatchers.clients(system));
+  }
+
+  /**
+   * A group without a quorum must not keep the application from serving the others, or its
+   * recovery.
+   */
+  private CompletionStage<Done> whenGroupsAnswer() {
+    var requests =
+        groups.stream()
+            .map(group -> StartupRequest.untilAnswered(system, group.admin()::members))
+            .toList();
+    return StartupRequest.whileAnswersArrive(system, requests, START_PATIENCE)
+        .thenApply(
+            silent -> {
+              if (silent > 0) {
+                LOG.warn(
+                    "The event store has started, but {} of the {} groups do not answer yet. If"
+                        + " this lasts, see `pekko-raft ctl placement` and `pekko-raft ctl"
+                        + " explain`.",
+                    silent,
+                    groups.size());
+              } else {
+                LOG.info("The event store has started: all {} groups answer.", groups.size());
+              }
+              return Done.done();
+            });
+  }
+
+  private void fail(Throwable reason) {
+    reportFailure(system, reason);
+    RaftDispatchers.clients(system).execute(() -> ready.completeExceptionally(reason));
+  }
+
+  private static void reportFailure(ActorSystem<?> system, Throwable reason) {
+    var problem = ReadinessProblem.local("The event store can't start: " + reason.getMessage());
+    Health.get(system).require("entities", () -> List.of(problem));
+  }
+
+  /**
+   * Completes when this node has opened its data directory, if it has one, and the leader of each
+   * group has answered it, or no further one has for {@link #START_PATIENCE}. Fails with an {@link
+   * IllegalStateException} if this node must not use the groups. Callbacks may block.
+   */
+  public CompletionStage<Done> ready() {
+    return ready;
+  }
+
+  /** The groups by their numbers. */
+  public List<RaftGroup> groups() {
+    return groups;
+  }
+
+  /** Sends requests to the event store, whichever node leads their group. */
+  public EventClient client() {
+    return client;
+  }
+
+  public Placement placement() {
+    return placement;
+  }
+
+  public EntityRuntime entities() {
+    return entities;
+  }
+}

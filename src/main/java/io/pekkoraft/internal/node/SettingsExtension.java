@@ -1,0 +1,15 @@
+package io.pekkoraft.internal.node;
+
+import io.pekkoraft.internal.common.util.FormerSettings;
+import org.apache.pekko.actor.AbstractExtensionId;
+import org.apache.pekko.actor.ExtendedActorSystem;
+import org.apache.pekko.actor.Extension;
+
+/** Fails the start of an actor system that has {@link FormerSettings}. */
+public final class SettingsExtension extends AbstractExtensionId<Extension> {
+  @Override
+  public Extension createExtension(ExtendedActorSystem system) {
+    FormerSettings.refuse(system.settings().config());
+    return new Extension() {};
+  }
+}

@@ -1,0 +1,52 @@
+package io.pekkoraft;
+
+import java.util.List;
+
+/**
+ * The layers of docs/internals/architecture.md. Public types belong to layers too, so that no
+ * facade leads upwards. Layers of the same height do not use each other.
+ */
+enum Layer {
+  TOOL(10, "tool"),
+  TEST_KIT(10, "testkit"),
+  NODE(9, "internal.node", "management", "sharding.javadsl.RaftSharding"),
+  ADMIN(8, "internal.admin", "backup", "status"),
+  PLUGIN(7, "internal.plugin", "persistence"),
+  ENTITY(7, "internal.entity", "sharding.javadsl"),
+  EVENT_STORE(6, "internal.eventstore"),
+  PLACEMENT(5, "internal.placement", "sharding"),
+  GROUP(4, "internal.group", "javadsl", "health"),
+  TRANSPORT(3, "internal.transport", "tls"),
+  RAFT(2, "internal.raft", "journal"),
+  /** Also has the value types in {@code io.pekkoraft} itself. */
+  COMMON(1, "internal.common");
+
+  private static final String ROOT = "io.pekkoraft.";
+
+  private final int height;
+  private final List<String> members;
+
+  Layer(int height, String... members) {
+    this.height = height;
+    this.members = List.of(members);
+  }
+
+  /** Whether one class may use another, by their full names. */
+  static boolean allows(String user, String used) {
+    return !used.startsWith(ROOT) || of(user) == of(used) || of(user).height > of(used).height;
+  }
+
+  private static Layer of(String className) {
+    var name = className.substring(ROOT.length());
+    if (!name.contains(".")) {
+      return COMMON;
+    }
+    var path = name.replace('$', '.') + ".";
+    for (var layer : values()) {
+      if (layer.members.stream().anyMatch(member -> path.startsWith(member + "."))) {
+        return layer;
+      }
+    }
+    throw new AssertionError(className + " belongs to no layer.");
+  }
+}
