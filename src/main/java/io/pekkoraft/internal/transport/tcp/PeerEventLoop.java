@@ -1,8 +1,13 @@
 package io.pekkoraft.internal.transport.tcp;
 
+import io.netty.channel.EventLoopGroup;
+import io.netty.channel.IoEventLoop;
 import io.netty.channel.IoEventLoopGroup;
 import io.netty.channel.IoHandlerFactory;
+import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.SingleThreadIoEventLoop;
+import io.netty.channel.epoll.EpollIoHandler;
+import io.netty.channel.nio.NioIoHandler;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import io.netty.util.concurrent.FastThreadLocalThread;
 import io.netty.util.concurrent.RejectedExecutionHandlers;
@@ -54,7 +59,7 @@ final class PeerEventLoop extends SingleThreadIoEventLoop {
    * @param primary starts the primary thread. Tasks may block only if that thread comes from the
    *     factory {@link #threads}
    */
-  PeerEventLoop(IoEventLoopGroup parent, Executor primary, IoHandlerFactory io) {
+  private PeerEventLoop(IoEventLoopGroup parent, Executor primary, IoHandlerFactory io) {
     super(
         parent,
         primary,
@@ -64,7 +69,20 @@ final class PeerEventLoop extends SingleThreadIoEventLoop {
         MAX_TASK_MILLIS);
   }
 
-  static DefaultThreadFactory threads(String name) {
+  static EventLoopGroup newGroup(String threadName, int threads, boolean isEpoll) {
+    // Tasks may block only if there is a single loop. With several loops, a blocking task would
+    // delay the groups on its loop even while the other loops are idle.
+    var factory = threads == 1 ? threads(threadName) : new DefaultThreadFactory(threadName, true);
+    var ioHandlers = isEpoll ? EpollIoHandler.newFactory() : NioIoHandler.newFactory();
+    return new MultiThreadIoEventLoopGroup(threads, factory, ioHandlers) {
+      @Override
+      protected IoEventLoop newChild(Executor thread, IoHandlerFactory io, Object... arguments) {
+        return new PeerEventLoop(this, thread, io);
+      }
+    };
+  }
+
+  private static DefaultThreadFactory threads(String name) {
     return new DefaultThreadFactory(name, true) {
       @Override
       protected Thread newThread(Runnable task, String name) {

@@ -1,65 +1,92 @@
 package io.pekkoraft.internal.transport.tcp;
 
 import io.netty.bootstrap.Bootstrap;
+import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.EventLoopGroup;
-import io.netty.channel.IoEventLoop;
-import io.netty.channel.IoHandlerFactory;
-import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.ServerChannel;
 import io.netty.channel.epoll.Epoll;
 import io.netty.channel.epoll.EpollChannelOption;
-import io.netty.channel.epoll.EpollIoHandler;
+import io.netty.channel.epoll.EpollEventLoopGroup;
 import io.netty.channel.epoll.EpollServerSocketChannel;
 import io.netty.channel.epoll.EpollSocketChannel;
-import io.netty.channel.nio.NioIoHandler;
+import io.netty.channel.nio.NioEventLoopGroup;
 import io.netty.channel.socket.nio.NioServerSocketChannel;
 import io.netty.channel.socket.nio.NioSocketChannel;
+import io.netty.handler.timeout.IdleState;
+import io.netty.util.AttributeKey;
 import io.netty.util.concurrent.DefaultThreadFactory;
-import java.util.concurrent.Executor;
+import java.util.Objects;
+import java.util.stream.Stream;
 
 /**
  * The Netty classes for one socket implementation. {@link #best} selects epoll if {@code
  * netty-transport-native-epoll} is available on this system, and otherwise the JDK's NIO.
+ *
+ * <p>The application chooses between Netty 4.1 and 4.2. Only {@link PeerEventLoop} may use what 4.2
+ * has added.
  */
-record Sockets(
-    IoHandlerFactory ioHandlers,
-    Class<? extends ServerChannel> server,
-    Class<? extends Channel> client) {
+record Sockets(Class<? extends ServerChannel> server, Class<? extends Channel> client) {
 
   private static final long MAX_UNSENT_BYTES = 64 << 10;
   private static final int NIO_SEND_BUFFER_BYTES = 128 << 10;
 
+  private static final boolean IS_NETTY_4_2 = hasClass("io.netty.channel.IoHandler");
+
+  /**
+   * @throws IllegalStateException when the application mixes core modules of Netty 4.1 and 4.2
+   */
   static Sockets best() {
+    requireOneRelease();
     return hasEpoll()
-        ? new Sockets(
-            EpollIoHandler.newFactory(), EpollServerSocketChannel.class, EpollSocketChannel.class)
-        : new Sockets(
-            NioIoHandler.newFactory(), NioServerSocketChannel.class, NioSocketChannel.class);
+        ? new Sockets(EpollServerSocketChannel.class, EpollSocketChannel.class)
+        : new Sockets(NioServerSocketChannel.class, NioSocketChannel.class);
   }
 
-  private static boolean hasEpoll() {
-    try {
-      return Epoll.isAvailable();
-    } catch (NoClassDefFoundError missing) {
-      return false;
+  private static void requireOneRelease() {
+    var versions =
+        Stream.<Class<?>>of(AttributeKey.class, ByteBuf.class, Channel.class, IdleState.class)
+            .map(type -> type.getPackage().getImplementationVersion())
+            .filter(Objects::nonNull)
+            .distinct()
+            .toList();
+    if (versions.stream().map(version -> version.startsWith("4.1.")).distinct().count() > 1) {
+      throw new IllegalStateException(
+          "The application mixes modules of Netty %s. Pekko Raft runs on 4.1 and on 4.2, but the modules must match. Declare netty-handler without a version, under the BOM of Spring Boot or io.netty:netty-bom."
+              .formatted(versions));
     }
   }
 
+  /** Another library may have brought the epoll module of 4.1 to Netty 4.2, or the reverse. */
+  private static boolean hasEpoll() {
+    return hasClass("io.netty.channel.epoll.Epoll")
+        && hasClass("io.netty.channel.epoll.EpollIoHandler") == IS_NETTY_4_2
+        && Epoll.isAvailable();
+  }
+
+  private static boolean hasClass(String name) {
+    return Channel.class.getResource("/" + name.replace('.', '/') + ".class") != null;
+  }
+
+  private boolean isEpoll() {
+    return client != NioSocketChannel.class; // Epoll's classes may be missing.
+  }
+
+  /**
+   * The loops of Netty 4.1 can't be extended, so their tasks may not block: the WAL syncs on its
+   * own thread.
+   */
+  @SuppressWarnings("deprecation") // Deprecated only in 4.2.
   EventLoopGroup newLoops(String threadName, int threads) {
-    // Tasks may block only if there is a single loop. With several loops, a blocking task would
-    // delay the groups on its loop even while the other loops are idle.
-    var factory =
-        threads == 1
-            ? PeerEventLoop.threads(threadName)
-            : new DefaultThreadFactory(threadName, true);
-    return new MultiThreadIoEventLoopGroup(threads, factory, ioHandlers) {
-      @Override
-      protected IoEventLoop newChild(Executor thread, IoHandlerFactory io, Object... arguments) {
-        return new PeerEventLoop(this, thread, io);
-      }
-    };
+    if (IS_NETTY_4_2) {
+      return PeerEventLoop.newGroup(threadName, threads, isEpoll());
+    }
+    var factory = new DefaultThreadFactory(threadName, true);
+    if (isEpoll()) {
+      return new EpollEventLoopGroup(threads, factory);
+    }
+    return new NioEventLoopGroup(threads, factory);
   }
 
   /**
@@ -68,7 +95,7 @@ record Sockets(
    * applies, which may be many minutes.
    */
   void setTcpUserTimeout(Bootstrap bootstrap, int millis) {
-    if (client != NioSocketChannel.class) { // Epoll's classes may be missing.
+    if (isEpoll()) {
       bootstrap.option(EpollChannelOption.TCP_USER_TIMEOUT, millis);
     }
   }
@@ -78,7 +105,7 @@ record Sockets(
    * can limit only the whole buffer, which also limits the bytes per round trip.
    */
   void limitUnsentBytes(Bootstrap bootstrap) {
-    if (client == NioSocketChannel.class) {
+    if (!isEpoll()) {
       bootstrap.option(ChannelOption.SO_SNDBUF, NIO_SEND_BUFFER_BYTES);
     } else {
       bootstrap.option(EpollChannelOption.TCP_NOTSENT_LOWAT, MAX_UNSENT_BYTES);

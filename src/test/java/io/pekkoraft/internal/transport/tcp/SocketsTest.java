@@ -1,50 +1,142 @@
 package io.pekkoraft.internal.transport.tcp;
 
+import static io.pekkoraft.Futures.await;
+import static io.pekkoraft.Futures.awaitUntil;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatCode;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.netty.bootstrap.Bootstrap;
-import io.netty.channel.socket.nio.NioSocketChannel;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.pekkoraft.ConnectedNodes;
+import io.pekkoraft.FullTier;
+import io.pekkoraft.PeerId;
+import io.pekkoraft.RaftSettings;
+import io.pekkoraft.SumMachine;
+import io.pekkoraft.SumMachine.Add;
+import io.pekkoraft.javadsl.RaftGroup;
 import java.io.File;
-import java.net.MalformedURLException;
 import java.net.URL;
 import java.net.URLClassLoader;
-import java.nio.file.Path;
-import java.util.stream.Stream;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.Callable;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
+/**
+ * Runs on the modules of Netty that applications have. The build copies those of 4.1 to {@code
+ * target}.
+ */
 class SocketsTest {
-  private static URL url(String path) {
-    try {
-      return Path.of(path).toUri().toURL();
-    } catch (MalformedURLException e) {
-      throw new IllegalArgumentException(e);
-    }
+  @ParameterizedTest(name = "of 4.1: {0}; of 4.2: {1}")
+  @DisplayName("without an epoll module that matches Netty, the sockets of the JDK are used")
+  @CsvSource({
+    "none, (?!.*epoll).*",
+    "(?!.*epoll).*, none",
+    ".*epoll.*, (?!.*epoll).*",
+    "(?!.*epoll).*, .*epoll.*"
+  })
+  void usesJdkSocketsWithoutMatchingEpoll(String of41, String of42) throws Exception {
+    assertThat(run(OpenChannel.class, of41, of42)).isEqualTo("NioSocketChannel");
   }
 
   @Test
-  @DisplayName("without Netty's epoll classes, the sockets of the JDK are used")
-  void usesJdkSocketsWithoutEpoll() throws Exception {
-    var classPath =
-        Stream.of(System.getProperty("java.class.path").split(File.pathSeparator))
-            .filter(path -> !path.contains("epoll"))
-            .map(SocketsTest::url)
-            .toArray(URL[]::new);
-    try (var loader = new URLClassLoader(classPath, ClassLoader.getPlatformClassLoader())) {
-      var type = loader.loadClass(Sockets.class.getName());
-      var bestMethod = type.getDeclaredMethod("best");
-      var timeoutMethod =
-          type.getDeclaredMethod(
-              "setTcpUserTimeout", loader.loadClass(Bootstrap.class.getName()), int.class);
-      var clientMethod = type.getDeclaredMethod("client");
-      Stream.of(bestMethod, timeoutMethod, clientMethod)
-          .forEach(method -> method.setAccessible(true));
-      var sockets = bestMethod.invoke(null);
-      assertThat(clientMethod.invoke(sockets)).hasToString(NioSocketChannel.class.toString());
-      var bootstrap =
-          loader.loadClass(Bootstrap.class.getName()).getDeclaredConstructor().newInstance();
-      assertThatCode(() -> timeoutMethod.invoke(sockets, bootstrap, 1)).doesNotThrowAnyException();
+  @DisplayName("netty-handler 4.2 on top of Netty 4.1 is refused, and the error has the remedy")
+  void refusesMixedModules() {
+    assertThatThrownBy(() -> run(OpenChannel.class, "(?!handler).*", "(handler|codec).*"))
+        .isInstanceOf(IllegalStateException.class)
+        .hasMessageContainingAll("4.1.", "4.2.", "netty-bom");
+  }
+
+  @Test
+  @FullTier
+  @DisplayName("two nodes commit a command on Netty 4.1")
+  void commitsOnNetty41() throws Exception {
+    assertThat(run(CommitCommand.class, ".*", "none")).startsWith("4.1.");
+  }
+
+  /** Returns the type of the channel. */
+  public record OpenChannel() implements Callable<String> {
+    @Override
+    public String call() throws Exception {
+      var sockets = Sockets.best();
+      var loops = sockets.newLoops("test", 1);
+      try {
+        var bootstrap =
+            new Bootstrap()
+                .group(loops)
+                .channel(sockets.client())
+                .handler(new ChannelInboundHandlerAdapter());
+        sockets.setTcpUserTimeout(bootstrap, 1);
+        sockets.limitUnsentBytes(bootstrap);
+        return bootstrap.register().sync().channel().getClass().getSimpleName();
+      } finally {
+        loops.shutdownGracefully(0, 60, TimeUnit.SECONDS).sync();
+      }
+    }
+  }
+
+  /** Returns the version of Netty. */
+  public record CommitCommand() implements Callable<String> {
+    @Override
+    public String call() throws Exception {
+      try (var nodes =
+          new ConnectedNodes("include classpath(\"long-timeouts.conf\")", "p1", "p2")) {
+        var groups = new ArrayList<RaftGroup>();
+        for (var id : List.of("p1", "p2")) {
+          var system = nodes.system(id);
+          groups.add(
+              RaftGroup.spawn(
+                  system,
+                  "sum",
+                  PeerId.of(id),
+                  nodes.addresses(),
+                  SumMachine::new,
+                  RaftSettings.create(system)));
+        }
+        var sum = 0;
+        for (var group : groups) {
+          awaitUntil(() -> await(group.admin().leader()).isPresent());
+          assertThat(await(group.propose(new Add(1)))).isEqualTo(++sum);
+        }
+      }
+      return Channel.class.getPackage().getImplementationVersion();
+    }
+  }
+
+  /**
+   * Runs a program in a class loader that has only the modules of Netty whose names match the
+   * patterns.
+   */
+  private static String run(Class<? extends Callable<String>> program, String of41, String of42)
+      throws Exception {
+    var classPath = new ArrayList<URL>();
+    for (var entry : System.getProperty("java.class.path").split(File.pathSeparator)) {
+      var file = new File(entry);
+      if (!file.getName().startsWith("netty-") || file.getName().matches("netty-" + of42)) {
+        classPath.add(file.toURI().toURL());
+      }
+    }
+    var jars =
+        new File("target/netty-4.1").listFiles((directory, name) -> name.matches("netty-" + of41));
+    assertThat(jars).as("the jars of mvn dependency:copy@netty-4.1").isNotNull();
+    for (var jar : jars) {
+      classPath.add(jar.toURI().toURL());
+    }
+    // Not closed, because event loops load classes while they end.
+    var loader =
+        new URLClassLoader(classPath.toArray(URL[]::new), ClassLoader.getPlatformClassLoader());
+    var previous = Thread.currentThread().getContextClassLoader();
+    Thread.currentThread().setContextClassLoader(loader);
+    try {
+      return (String)
+          ((Callable<?>) loader.loadClass(program.getName()).getConstructor().newInstance()).call();
+    } finally {
+      Thread.currentThread().setContextClassLoader(previous);
     }
   }
 }
