@@ -8,6 +8,8 @@ import io.pekkoraft.internal.transport.node.RaftNode;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import org.apache.pekko.actor.Address;
+import org.apache.pekko.actor.BootstrapSetup;
+import org.apache.pekko.actor.setup.ActorSystemSetup;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 
@@ -16,12 +18,10 @@ import org.apache.pekko.actor.typed.javadsl.Behaviors;
  * unless the settings name another plugin.
  */
 public final class ConnectedNodes implements AutoCloseable {
-  /** Sends all messages over Pekko's remoting. */
-  public static final String OVER_ARTERY = "include classpath(\"pekko-raft-artery.conf\")\n";
-
   private final Map<PeerId, ActorSystem<Void>> systems = new LinkedHashMap<>();
   private final Map<PeerId, Address> addresses = new LinkedHashMap<>();
   private final String settings;
+  private final ActorSystemSetup setup;
 
   /**
    * Starts one node for each id. The nodes run no peers yet.
@@ -29,6 +29,12 @@ public final class ConnectedNodes implements AutoCloseable {
    * @param settings settings of all nodes, in HOCON
    */
   public ConnectedNodes(String settings, String... ids) {
+    this(ActorSystemSetup.empty(), settings, ids);
+  }
+
+  /** Starts nodes whose actor systems have this setup. */
+  public ConnectedNodes(ActorSystemSetup setup, String settings, String... ids) {
+    this.setup = setup;
     this.settings = settings;
     for (var id : ids) {
       start(PeerId.of(id), FreePorts.next());
@@ -41,7 +47,9 @@ public final class ConnectedNodes implements AutoCloseable {
    * @param port the port of Pekko's remoting; 0 selects a free one
    */
   public ActorSystem<Void> start(PeerId id, int port) {
-    var system = ActorSystem.<Void>create(Behaviors.empty(), "nodes", config(port));
+    var system =
+        ActorSystem.<Void>create(
+            Behaviors.empty(), "nodes", setup.and(BootstrapSetup.create(config(port))));
     systems.put(id, system);
     addresses.put(id, RaftNode.get(system).address());
     return system;

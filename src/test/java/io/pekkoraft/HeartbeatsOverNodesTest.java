@@ -9,6 +9,9 @@ import io.pekkoraft.internal.group.MessageListeners;
 import io.pekkoraft.internal.raft.protocol.PeerMessage;
 import io.pekkoraft.internal.raft.protocol.PeerMessage.AppendAccepted;
 import io.pekkoraft.internal.raft.protocol.PeerMessage.AppendEntries;
+import io.pekkoraft.internal.transport.NodeMessage.CoalescedMessages;
+import io.pekkoraft.internal.transport.NodeMessage.PeerDelivery;
+import io.pekkoraft.internal.transport.node.NodeTraffic;
 import io.pekkoraft.javadsl.RaftGroup;
 import java.util.ArrayList;
 import java.util.List;
@@ -26,17 +29,17 @@ class HeartbeatsOverNodesTest {
 
   private static final List<String> IDS = List.of("p1", "p2", "p3");
   private static final String SETTINGS =
-      NodeTraffic.SETTINGS
-          + """
-          pekko-raft {
-            election-timeout { min = 2s, max = 3s }
-            heartbeat-interval = 200ms
-            leadership.disk-timeout = 10s
-            client.timeout = 20s
-            node.unreachable-after = 3s
-          }
-          """;
+      """
+      pekko-raft {
+        election-timeout { min = 2s, max = 3s }
+        heartbeat-interval = 200ms
+        leadership.disk-timeout = 10s
+        client.timeout = 20s
+        node.unreachable-after = 3s
+      }
+      """;
 
+  private final NodeTraffic traffic = new NodeTraffic();
   private final List<RaftGroup> groups = new ArrayList<>();
   private final LongAdder heartbeatsAndReplies = new LongAdder();
 
@@ -73,10 +76,6 @@ class HeartbeatsOverNodesTest {
     IDS.forEach(id -> MessageListeners.get(nodes.system(id)).add(new HeartbeatCounter()));
   }
 
-  private static long sentMessages(ConnectedNodes nodes, String messageType) {
-    return IDS.stream().mapToLong(id -> NodeTraffic.messages(nodes.system(id), messageType)).sum();
-  }
-
   private TreeMap<String, Term> termsOfLeaders() throws Exception {
     var terms = new TreeMap<String, Term>();
     for (var group : groups) {
@@ -92,16 +91,21 @@ class HeartbeatsOverNodesTest {
           + " changes")
   void coalesced() throws Exception {
     try (var nodes =
-        new ConnectedNodes(SETTINGS + "pekko-raft.node.heartbeat-wait = 100ms", "p1", "p2", "p3")) {
+        new ConnectedNodes(
+            traffic.setup(),
+            SETTINGS + "pekko-raft.node.heartbeat-wait = 100ms",
+            "p1",
+            "p2",
+            "p3")) {
       spawnGroupsAndCountHeartbeats(nodes);
       var leaders = termsOfLeaders();
       heartbeatsAndReplies.reset();
-      var coalescedBefore = sentMessages(nodes, "CoalescedMessages");
-      var separateBefore = sentMessages(nodes, "PeerDelivery");
+      var coalescedBefore = traffic.sent(CoalescedMessages.class);
+      var separateBefore = traffic.sent(PeerDelivery.class);
 
       awaitUntil(() -> heartbeatsAndReplies.sum() > 10 * MESSAGES_PER_INTERVAL);
-      var coalesced = sentMessages(nodes, "CoalescedMessages") - coalescedBefore;
-      var separate = sentMessages(nodes, "PeerDelivery") - separateBefore;
+      var coalesced = traffic.sent(CoalescedMessages.class) - coalescedBefore;
+      var separate = traffic.sent(PeerDelivery.class) - separateBefore;
 
       assertThat(coalesced).isPositive();
       assertThat(coalesced + separate).isLessThan(heartbeatsAndReplies.sum() / 3);
@@ -113,15 +117,16 @@ class HeartbeatsOverNodesTest {
   @DisplayName("without coalescing, each heartbeat is sent in a separate message")
   void coalescingOff() throws Exception {
     try (var nodes =
-        new ConnectedNodes(SETTINGS + "pekko-raft.node.heartbeat-wait = off", "p1", "p2", "p3")) {
+        new ConnectedNodes(
+            traffic.setup(), SETTINGS + "pekko-raft.node.heartbeat-wait = off", "p1", "p2", "p3")) {
       spawnGroupsAndCountHeartbeats(nodes);
       heartbeatsAndReplies.reset();
-      var before = sentMessages(nodes, "PeerDelivery");
+      var before = traffic.sent(PeerDelivery.class);
 
       awaitUntil(() -> heartbeatsAndReplies.sum() > 2 * MESSAGES_PER_INTERVAL);
-      awaitUntil(() -> sentMessages(nodes, "PeerDelivery") - before >= 2 * MESSAGES_PER_INTERVAL);
+      awaitUntil(() -> traffic.sent(PeerDelivery.class) - before >= 2 * MESSAGES_PER_INTERVAL);
 
-      assertThat(sentMessages(nodes, "CoalescedMessages")).isZero();
+      assertThat(traffic.sent(CoalescedMessages.class)).isZero();
     }
   }
 }

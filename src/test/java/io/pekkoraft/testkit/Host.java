@@ -148,7 +148,7 @@ final class Host {
         ActorSystemSetup.create(
             BootstrapSetup.create(config).withClassloader(new NodeClassLoader()),
             MAPPERS,
-            new RaftNode.SimulatedTransport(hosts.network().bind(process, address)),
+            new RaftNode.TransportSetup(unused -> hosts.network().bind(process, address)),
             new SimulatedRuntime(
                 hosts.world().random(),
                 volume.snapshots,

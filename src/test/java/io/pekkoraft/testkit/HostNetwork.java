@@ -1,10 +1,8 @@
 package io.pekkoraft.testkit;
 
 import io.pekkoraft.PeerId;
-import io.pekkoraft.internal.transport.FrameLimits;
 import io.pekkoraft.internal.transport.NodeMessage;
 import io.pekkoraft.internal.transport.NodeTransport;
-import io.pekkoraft.internal.transport.SendQueueLimits;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.HashMap;
@@ -22,8 +20,6 @@ import org.apache.pekko.actor.Address;
 final class HostNetwork {
   private static final long MIN_DELAY_NANOS = 100_000;
   private static final long MAX_DELAY_NANOS = 3_000_000;
-  private static final FrameLimits LIMITS =
-      new FrameLimits(1 << 24, 1 << 24, "the simulated frame size");
 
   private final World world;
   private final SplittableRandom random;
@@ -123,13 +119,8 @@ final class HostNetwork {
     }
 
     @Override
-    public FrameLimits frameLimits() {
-      return LIMITS;
-    }
-
-    @Override
-    public SendQueueLimits sendQueueLimits() {
-      return SendQueueLimits.NONE;
+    public int maxFrameBytes() {
+      return 1 << 24;
     }
 
     @Override

@@ -17,7 +17,10 @@ public interface NodeTransport {
    * The maximum number of bytes that headers add to a command, a batch of entries or a snapshot
    * chunk on the wire.
    */
-  public int MAX_OVERHEAD_BYTES = 32 * 1024;
+  int MAX_OVERHEAD_BYTES = 32 * 1024;
+
+  /** The setting that limits the size of a message. */
+  String MAX_FRAME_SIZE = "pekko-raft.node.tcp.max-frame-size";
 
   /**
    * Receives the messages and failures of a transport, on any thread. It must neither block nor
@@ -25,7 +28,7 @@ public interface NodeTransport {
    */
   interface Listener {
     /** Another node has sent a message. */
-    void received(Object message);
+    void received(NodeMessage message);
 
     /**
      * A message could not be read, or a connection was closed because its sender or its data is not
@@ -52,9 +55,8 @@ public interface NodeTransport {
   /** The uid of this node, which changes with each start. */
   long uid();
 
-  FrameLimits frameLimits();
-
-  SendQueueLimits sendQueueLimits();
+  /** The maximum size of a message, with its headers. */
+  int maxFrameBytes();
 
   /**
    * Sends a message without waiting for a reply.
@@ -88,26 +90,25 @@ public interface NodeTransport {
    */
   default void disconnect() {}
 
-  /** Whether content of this size is sent over the stream for large messages. */
-  default boolean isLarge(int bytes) {
-    return bytes + MAX_OVERHEAD_BYTES > frameLimits().maxOrdinaryBytes();
+  /** The maximum size of the content of a message. */
+  default int maxContentBytes() {
+    return maxFrameBytes() - MAX_OVERHEAD_BYTES;
   }
 
   /**
    * The approximate size of a message's content in bytes, for {@link #send}. A snapshot chunk
-   * always counts as large, so that Artery sends it over the stream for large messages, where it
-   * does not delay heartbeats.
+   * always counts as large, so that it does not delay heartbeats.
    */
   default int sizeOf(PeerMessage message) {
     if (message instanceof AppendEntries append) {
       return append.entries().packed().size();
     }
-    return message instanceof InstallSnapshot ? frameLimits().maxOrdinaryBytes() : 0;
+    return message instanceof InstallSnapshot ? maxFrameBytes() : 0;
   }
 
   /** The error for content of this size if it is too large for a message; otherwise empty. */
   default Optional<RaftException> errorIfTooLarge(int bytes) {
-    return bytes + MAX_OVERHEAD_BYTES <= frameLimits().maxBytes()
+    return bytes <= maxContentBytes()
         ? Optional.empty()
         : Optional.of(
             new CommandRefused(
@@ -115,9 +116,9 @@ public interface NodeTransport {
                 "The message has "
                     + bytes
                     + " bytes, but at most "
-                    + (frameLimits().maxBytes() - MAX_OVERHEAD_BYTES)
+                    + maxContentBytes()
                     + " bytes can be sent between nodes. Send less at once, or raise "
-                    + frameLimits().maxBytesKey()
+                    + MAX_FRAME_SIZE
                     + " on all nodes."));
   }
 

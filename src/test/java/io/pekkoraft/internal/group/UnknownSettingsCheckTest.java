@@ -48,7 +48,6 @@ class UnknownSettingsCheckTest {
   @ValueSource(
       strings = {
         "application",
-        "pekko-raft-artery",
         "pekko-raft-many-groups",
         "ticket-office-demo",
         "ticket-office-node",

@@ -83,6 +83,16 @@ class FormerSettingsTest {
   }
 
   @Test
+  @DisplayName("the include of the former transport is refused")
+  void arteryInclude() {
+    assertThatThrownBy(
+            () ->
+                RaftSettings.create(
+                    ConfigFactory.load("pekko-raft-artery").getConfig("pekko-raft")))
+        .hasMessageContainingAll("include of pekko-raft-artery", "second port");
+  }
+
+  @Test
   @DisplayName("one error names all former settings")
   void namesAll() {
     var section =

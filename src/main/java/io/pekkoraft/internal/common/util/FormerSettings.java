@@ -12,6 +12,10 @@ public final class FormerSettings {
   private static final String SERIALIZER_IDS = "pekko.actor.serialization-identifiers";
   private static final List<Former> ALL =
       List.of(
+          new Former(
+              ROOT + ".node.transport",
+              "remove it, or the include of pekko-raft-artery. Nodes always connect over a second"
+                  + " port, Artery's plus pekko-raft.node.tcp.port-offset"),
           renamed(ROOT, "journal.dir", "data-dir"),
           renamed(ROOT, "journal.segment-size", "wal.segment-size"),
           renamed(ROOT, "journal.metrics", "wal.metrics"),

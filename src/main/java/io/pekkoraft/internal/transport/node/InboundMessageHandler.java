@@ -69,22 +69,16 @@ final class InboundMessageHandler {
   }
 
   /**
-   * Handles a message. Does not throw, because an exception could stop the transport's receiver,
-   * and this node would receive no more messages.
+   * Handles a message. Does not throw, because an exception would close the connection, and the
+   * messages behind this one would be lost.
    */
-  void receive(Object message) {
+  void receive(NodeMessage message) {
     if (message instanceof CoalescedMessages coalescedMessages) {
       coalescedMessages
           .deliveries()
           .forEach(delivery -> receiveOrDrop(delivery, this::deliverCoalesced));
-    } else if (message instanceof NodeMessage nodeMessage) {
-      receiveOrDrop(nodeMessage, this::dispatch);
     } else {
-      dropCounters.recordMalformed(
-          "an unknown node",
-          new IllegalArgumentException(
-              message.getClass().getName()
-                  + " is not a message that nodes of Pekko Raft exchange."));
+      receiveOrDrop(message, this::dispatch);
     }
   }
 
@@ -92,6 +86,7 @@ final class InboundMessageHandler {
     try {
       receiver.accept(message);
     } catch (Exception
+        | AssertionError
         | LinkageError
         | StackOverflowError e) { // Scala code also throws checked exceptions.
       dropCounters.recordFailed(message.from(), e);

@@ -10,8 +10,6 @@ import io.pekkoraft.internal.common.util.RaftDispatchers;
 import io.pekkoraft.internal.common.util.ShutdownPhases;
 import io.pekkoraft.internal.raft.persistence.DiskState;
 import io.pekkoraft.internal.raft.protocol.Envelope;
-import io.pekkoraft.internal.transport.ArteryTransport;
-import io.pekkoraft.internal.transport.FrameLimits;
 import io.pekkoraft.internal.transport.LocalPeers;
 import io.pekkoraft.internal.transport.NodeCounters;
 import io.pekkoraft.internal.transport.NodeCounters.DropCounters;
@@ -41,6 +39,7 @@ import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import org.apache.pekko.Done;
 import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.AddressFromURIString;
@@ -99,9 +98,10 @@ public final class RaftNode implements Extension {
         system
             .settings()
             .setup()
-            .get(SimulatedTransport.class)
-            .map(setup -> setup.transport)
-            .orElseGet(() -> newTransport(classic));
+            .get(TransportSetup.class)
+            .map(setup -> setup.factory)
+            .orElse(RaftNode::newTransport)
+            .apply(classic);
     this.nodeTransport = new RelayingTransport(directTransport, new RelayLiveness());
     this.address = AddressFromURIString.parse(nodeTransport.self());
     var format = new ClientMessageFormat(SerializationExtension.get(system));
@@ -139,24 +139,27 @@ public final class RaftNode implements Extension {
         dispatcher);
   }
 
-  /** Replaces the connections of a node in a simulation. */
-  public static final class SimulatedTransport extends Setup {
-    private final NodeTransport transport;
+  /** Replaces the connections of a node, in a simulation or a test. */
+  public static final class TransportSetup extends Setup {
+    private final Function<ExtendedActorSystem, NodeTransport> factory;
 
-    public SimulatedTransport(NodeTransport transport) {
-      this.transport = transport;
+    public TransportSetup(Function<ExtendedActorSystem, NodeTransport> factory) {
+      this.factory = factory;
     }
   }
 
-  private static NodeTransport newTransport(ExtendedActorSystem system) {
+  static NodeTransport newTransport(ExtendedActorSystem system) {
     var address = reachableAddress(system);
     var config = system.settings().config();
     ArteryTls.requireConfigured(config);
-    FrameLimits.ofArtery(config); // Throws if pekko-raft-node is not included.
-    var uid = new SplittableRandom().nextLong();
-    return TcpSettings.of(config)
-        .<NodeTransport>map(tcp -> new TcpTransport(system, address, uid, tcp))
-        .orElseGet(() -> new ArteryTransport(system, address, uid));
+    if (!config.getBoolean("pekko-raft.node.enabled")) {
+      throw new IllegalArgumentException(
+          "The settings for peers on several nodes are missing. Add include \"pekko-raft-node\" (or"
+              + " \"pekko-raft-cluster\", for a Pekko Cluster) to the application's"
+              + " configuration.");
+    }
+    var tcp = TcpSettings.of(config); // Reports a missing Netty before its classes are loaded.
+    return new TcpTransport(system, address, new SplittableRandom().nextLong(), tcp);
   }
 
   private static Address reachableAddress(ExtendedActorSystem system) {
@@ -181,9 +184,7 @@ public final class RaftNode implements Extension {
 
   private HeartbeatCoalescer heartbeatCoalescer(Duration wait) {
     return new HeartbeatCoalescer(
-        nodeTransport::send,
-        nodeTransport.frameLimits().maxOrdinaryBytes() - NodeTransport.MAX_OVERHEAD_BYTES,
-        flush -> scheduleOnce(wait, flush));
+        nodeTransport::send, nodeTransport.maxContentBytes(), flush -> scheduleOnce(wait, flush));
   }
 
   private final class RelayLiveness implements RelayingTransport.Liveness {
@@ -205,7 +206,7 @@ public final class RaftNode implements Extension {
 
   private final class TransportListener implements NodeTransport.Listener {
     @Override
-    public void received(Object message) {
+    public void received(NodeMessage message) {
       inboundMessageHandler.receive(message);
     }
 
@@ -409,8 +410,8 @@ public final class RaftNode implements Extension {
   /**
    * Sends a request to a service of another node.
    *
-   * <p>A request may arrive after later ones in two cases: Artery sends it as a large message, or
-   * it has already failed with an unknown outcome and is still on its way.
+   * <p>A request may arrive after later ones only if it has already failed with an unknown outcome
+   * and is still on its way.
    *
    * @return a {@link org.apache.pekko.pattern.StatusReply} with the service's reply, or with the
    *     failure; fails like {@link #ask}
@@ -459,11 +460,12 @@ public final class RaftNode implements Extension {
    */
   public void requireSupported(RaftSettings group) {
     settings.requireValidHeartbeatWait(group.heartbeatInterval());
-    var frameLimits = nodeTransport.frameLimits();
-    frameLimits.requireCapacityFor(
-        "pekko-raft.proposals.max-command-size", group.proposals().maxCommandBytes());
-    frameLimits.requireCapacityFor(
-        "pekko-raft.proposals.max-command-size plus 64 KiB for the keys of events",
-        group.proposals().maxCommandBytes() + DiskState.COMMAND_ALLOWANCE);
+    var maxBytes = nodeTransport.maxContentBytes() - DiskState.COMMAND_ALLOWANCE;
+    if (group.proposals().maxCommandBytes() > maxBytes) {
+      throw new IllegalArgumentException(
+          "pekko-raft.proposals.max-command-size = %d bytes exceeds the maximum for messages between nodes, %d bytes. Lower it, or raise %s."
+              .formatted(
+                  group.proposals().maxCommandBytes(), maxBytes, NodeTransport.MAX_FRAME_SIZE));
+    }
   }
 }

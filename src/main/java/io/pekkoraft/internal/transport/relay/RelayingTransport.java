@@ -1,12 +1,10 @@
 package io.pekkoraft.internal.transport.relay;
 
-import io.pekkoraft.internal.transport.FrameLimits;
 import io.pekkoraft.internal.transport.NodeMessage;
 import io.pekkoraft.internal.transport.NodeMessage.Ping;
 import io.pekkoraft.internal.transport.NodeMessage.Pong;
 import io.pekkoraft.internal.transport.NodeMessage.Relayed;
 import io.pekkoraft.internal.transport.NodeTransport;
-import io.pekkoraft.internal.transport.SendQueueLimits;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -105,13 +103,8 @@ public final class RelayingTransport implements NodeTransport {
   }
 
   @Override
-  public FrameLimits frameLimits() {
-    return direct.frameLimits();
-  }
-
-  @Override
-  public SendQueueLimits sendQueueLimits() {
-    return direct.sendQueueLimits();
+  public int maxFrameBytes() {
+    return direct.maxFrameBytes();
   }
 
   private final class Receiver implements Listener {
@@ -122,7 +115,7 @@ public final class RelayingTransport implements NodeTransport {
     }
 
     @Override
-    public void received(Object message) {
+    public void received(NodeMessage message) {
       if (message instanceof Relayed relayed) {
         onRelayed(relayed);
       } else if (!(message instanceof Pong pong) || isOnRoute(pong)) {

@@ -16,7 +16,6 @@ import io.pekkoraft.internal.transport.NodeMessage.RequestId;
 import io.pekkoraft.internal.transport.NodeMessage.ServiceRequest;
 import io.pekkoraft.internal.transport.NodeTransport;
 import io.pekkoraft.internal.transport.PeerKey;
-import io.pekkoraft.internal.transport.SendQueueLimits;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Optional;
@@ -24,7 +23,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
 import java.util.concurrent.TimeoutException;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -43,11 +41,6 @@ public final class OutboundRequests {
   private final int maxRequests;
   private final AtomicLong latestRequestNumber = new AtomicLong();
   private final ConcurrentMap<Long, SentRequest> inFlight = new ConcurrentHashMap<>();
-
-  /** The number of requests in flight for each send queue. */
-  private final ConcurrentMap<SendQueue, AtomicInteger> inFlightByQueue = new ConcurrentHashMap<>();
-
-  private record SendQueue(Address node, boolean isLarge) {}
 
   /**
    * A request in flight.
@@ -161,11 +154,7 @@ public final class OutboundRequests {
       Function<RequestId, NodeRequest> requestWithId) {
     var reply = new CompletableFuture<Object>();
     var request = new SentRequest(node, expectsStatus, reply);
-    var queue = new SendQueue(node, nodeTransport.isLarge(content.length));
-    var inFlightCount = inFlightByQueue.computeIfAbsent(queue, newQueue -> new AtomicInteger());
-    var refusal =
-        errorIfTooManyOrTooLarge(content)
-            .or(() -> errorIfSendQueueFull(queue, inFlightCount.get()));
+    var refusal = errorIfTooManyOrTooLarge(content);
     if (refusal.isPresent()) {
       request.fail(refusal.get());
       return reply;
@@ -174,7 +163,6 @@ public final class OutboundRequests {
     var nodeRequest = requestWithId.apply(new RequestId(nodeTransport.uid(), number));
     // Registered before the timer starts, so that the timeout finds the request.
     inFlight.put(number, request);
-    inFlightCount.incrementAndGet();
     var timer =
         scheduler.scheduleOnce(
             nodeRequest.timeout(), () -> timeOut(number, request, nodeRequest.timeout()));
@@ -182,7 +170,6 @@ public final class OutboundRequests {
         (received, failure) -> { // Also runs if the requester cancels the future.
           timer.cancel();
           inFlight.remove(number, request);
-          inFlightCount.decrementAndGet();
         });
     nodeTransport.send(node, nodeRequest, content.length);
     return reply;
@@ -201,26 +188,7 @@ public final class OutboundRequests {
 
   /** Whether another small request to the node would be accepted. */
   public boolean hasCapacity(Address node) {
-    var inFlightCount = inFlightByQueue.get(new SendQueue(node, false));
-    return inFlight.size() < maxRequests
-        && nodeTransport.isReady(node)
-        && (inFlightCount == null
-            || inFlightCount.get() < nodeTransport.sendQueueLimits().limit(false));
-  }
-
-  private Optional<RaftException> errorIfSendQueueFull(SendQueue queue, int inFlightCount) {
-    return inFlightCount < nodeTransport.sendQueueLimits().limit(queue.isLarge())
-        ? Optional.empty()
-        : Optional.of(
-            new Overloaded(
-                "This node has "
-                    + inFlightCount
-                    + " requests to "
-                    + queue.node()
-                    + " in flight. More could overflow the send queue. Send fewer at once, or"
-                    + " raise "
-                    + SendQueueLimits.setting(queue.isLarge())
-                    + "."));
+    return inFlight.size() < maxRequests && nodeTransport.isReady(node);
   }
 
   /** Fails a request that was not sent. */

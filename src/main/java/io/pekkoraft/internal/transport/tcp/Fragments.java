@@ -1,6 +1,7 @@
 package io.pekkoraft.internal.transport.tcp;
 
 import io.netty.buffer.ByteBuf;
+import io.pekkoraft.internal.transport.NodeTransport;
 import java.net.ProtocolException;
 import org.jspecify.annotations.Nullable;
 
@@ -38,7 +39,7 @@ final class Fragments {
                 + " bytes, but at most "
                 + maxFrameBytes
                 + " are allowed. Give "
-                + TcpSettings.MAX_FRAME_SIZE
+                + NodeTransport.MAX_FRAME_SIZE
                 + " the same value on all nodes.");
       }
       incomplete = content.alloc().buffer((int) length, (int) length);

@@ -20,16 +20,12 @@ import org.apache.pekko.actor.Address;
  */
 public record TcpSettings(int portOffset, int maxFrameBytes) {
 
-  private static final String TRANSPORT = "pekko-raft.node.transport";
   private static final String TCP = "pekko-raft.node.tcp";
   private static final String ARTERY = "pekko.remote.artery.";
   private static final int MIN_BYTES = 1 << 20;
   private static final int MAX_BYTES = 1 << 30;
 
   private static final String THREADS = TCP + ".threads";
-
-  /** The setting that limits the size of a message. */
-  static final String MAX_FRAME_SIZE = TCP + ".max-frame-size";
 
   public TcpSettings {
     requireSizeInRange("max-frame-size", maxFrameBytes);
@@ -47,23 +43,14 @@ public record TcpSettings(int portOffset, int maxFrameBytes) {
   }
 
   /**
-   * Reads the settings; empty when {@code pekko-raft.node.transport} is {@code artery}.
+   * Reads the settings.
    *
    * @throws IllegalArgumentException when a setting is invalid
    * @throws IllegalStateException when Netty is missing
    */
-  public static Optional<TcpSettings> of(Config config) {
-    var transport = config.getString(TRANSPORT);
-    if (transport.equals("artery")) {
-      return Optional.empty();
-    }
-    if (!transport.equals("tcp")) {
-      throw new IllegalArgumentException(
-          TRANSPORT + " = " + transport + ": it must be artery or tcp.");
-    }
-    OptionalDependency.NETTY.requireFor("Connections with " + TRANSPORT + " = tcp");
-    return Optional.of(
-        SettingsReader.read(TcpSettings.class, config.getConfig("pekko-raft"), "node.tcp"));
+  public static TcpSettings of(Config config) {
+    OptionalDependency.NETTY.requireFor("Connections between nodes");
+    return SettingsReader.read(TcpSettings.class, config.getConfig("pekko-raft"), "node.tcp");
   }
 
   /**
@@ -144,9 +131,7 @@ public record TcpSettings(int portOffset, int maxFrameBytes) {
     if (port < 1 || port > 65_535) {
       throw new IllegalArgumentException(
           node
-              + " has no port for "
-              + TRANSPORT
-              + " = tcp: "
+              + " has no port for Pekko Raft: "
               + port
               + " is out of range. Choose another Artery port, or another "
               + TCP

@@ -17,11 +17,9 @@ import io.netty.handler.timeout.ReadTimeoutHandler;
 import io.netty.util.concurrent.GlobalEventExecutor;
 import io.pekkoraft.internal.common.util.Causes;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
-import io.pekkoraft.internal.transport.FrameLimits;
 import io.pekkoraft.internal.transport.NodeMessage;
 import io.pekkoraft.internal.transport.NodeMessageSerializer;
 import io.pekkoraft.internal.transport.NodeTransport;
-import io.pekkoraft.internal.transport.SendQueueLimits;
 import io.pekkoraft.tls.NodeTls;
 import java.net.ConnectException;
 import java.net.InetSocketAddress;
@@ -327,7 +325,7 @@ public final class TcpTransport implements NodeTransport {
     LOG.warn(
         "Can't reach the peers on {} at port {}: {}. This node keeps trying. If the other node is"
             + " running, check that no firewall blocks this port (its Artery port plus the port"
-            + " offset), and that pekko-raft.node.transport,"
+            + " offset), and that"
             + " pekko-raft.node.tcp.port-offset and pekko-raft.tls match on both nodes.",
         node,
         settings.uncheckedPort(node),
@@ -350,13 +348,7 @@ public final class TcpTransport implements NodeTransport {
   }
 
   @Override
-  public FrameLimits frameLimits() {
-    return new FrameLimits(
-        settings.maxFrameBytes(), settings.maxFrameBytes(), TcpSettings.MAX_FRAME_SIZE);
-  }
-
-  @Override
-  public SendQueueLimits sendQueueLimits() {
-    return SendQueueLimits.NONE;
+  public int maxFrameBytes() {
+    return settings.maxFrameBytes();
   }
 }

@@ -4,27 +4,19 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.PeerId;
-import io.pekkoraft.internal.transport.ArteryTransport;
 import io.pekkoraft.internal.transport.NodeMessage.PeerAnnouncement;
 import io.pekkoraft.internal.transport.NodeMessage.Pong;
 import io.pekkoraft.internal.transport.NodeSettings;
 import io.pekkoraft.internal.transport.PeerAddresses;
-import io.pekkoraft.internal.transport.SystemWithoutRemoting;
+import io.pekkoraft.internal.transport.StubTransport;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import org.apache.pekko.actor.Address;
-import org.apache.pekko.actor.ExtendedActorSystem;
-import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
-import org.apache.pekko.actor.typed.javadsl.Adapter;
-import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.TestInstance;
-import org.junit.jupiter.api.TestInstance.Lifecycle;
 
-@TestInstance(Lifecycle.PER_CLASS)
 class NodeFailureDetectorTest {
   private static final Address NODE = new Address("pekko", "nodes", "127.0.0.1", 7401);
   private static final Address SELF = new Address("pekko", "nodes", "127.0.0.1", 7402);
@@ -32,25 +24,19 @@ class NodeFailureDetectorTest {
   private static final long NODE_UID = 7;
   private static final long SELF_UID = 1;
 
-  private final ActorTestKit kit = ActorTestKit.create(SystemWithoutRemoting.CONFIG);
   private final List<NodeEvent> events = new ArrayList<>();
   private long nowNanos = 1_000_000_000;
-
-  @AfterAll
-  void shutdown() {
-    kit.shutdownTestKit();
-  }
 
   private void advanceMillis(long millis) {
     nowNanos += Duration.ofMillis(millis).toNanos();
   }
 
   private NodeFailureDetector nodeFailureDetector() {
-    var system = (ExtendedActorSystem) Adapter.toClassic(kit.system());
+
     // Pings are sent every 100 ms, and a node counts as unreachable after 400 ms of silence.
     var settings = NodeSettings.of(ConfigFactory.load());
     return new NodeFailureDetector(
-        new ArteryTransport(system, SELF, SELF_UID), new PeerAddresses(), settings, () -> nowNanos);
+        new StubTransport(SELF, SELF_UID), new PeerAddresses(), settings, () -> nowNanos);
   }
 
   @Test

@@ -1,8 +1,6 @@
 package io.pekkoraft.internal.transport.node;
 
-import static io.pekkoraft.ConnectedNodes.OVER_ARTERY;
 import static io.pekkoraft.Futures.awaitUntil;
-import static org.apache.pekko.actor.ActorRef.noSender;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.ClientMessage;
@@ -14,10 +12,8 @@ import io.pekkoraft.SumMachine.Add;
 import io.pekkoraft.Term;
 import io.pekkoraft.internal.raft.protocol.Envelope;
 import io.pekkoraft.internal.raft.protocol.PeerMessage.TimeoutNow;
-import io.pekkoraft.internal.transport.ArteryTransport;
 import io.pekkoraft.internal.transport.LocalPeers;
 import io.pekkoraft.internal.transport.NodeCounters;
-import io.pekkoraft.internal.transport.NodeMessage;
 import io.pekkoraft.internal.transport.NodeMessage.ClientRequest;
 import io.pekkoraft.internal.transport.NodeMessage.CoalescedMessages;
 import io.pekkoraft.internal.transport.NodeMessage.PeerAnnouncement;
@@ -35,9 +31,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
-import org.apache.pekko.actor.ExtendedActorSystem;
 import org.apache.pekko.actor.typed.ActorRef;
-import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.pattern.StatusReply;
 import org.apache.pekko.serialization.SerializationExtension;
 import org.junit.jupiter.api.AfterAll;
@@ -46,7 +40,7 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 
-/** Tests how a node validates and delivers the messages that other nodes send it over Artery. */
+/** Tests how a node validates and delivers the messages that other nodes send it. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class InboundMessageHandlerTest {
   private static final PeerId P1 = PeerId.of("p1");
@@ -60,20 +54,27 @@ class InboundMessageHandlerTest {
   private static final byte FAILS = 2;
   private static final byte DECLINES = 3;
 
+  private final NodeTraffic traffic = new NodeTraffic();
   private final ConnectedNodes nodes =
-      new ConnectedNodes(OVER_ARTERY + "pekko-raft.node.unreachable-after = 10s", "p1", "p2", "p3");
-  private final ConnectedNodes unlistedNodes = new ConnectedNodes(OVER_ARTERY, "p2");
+      new ConnectedNodes(
+          traffic.setup(), "pekko-raft.node.unreachable-after = 10s", "p1", "p2", "p3");
+  private final ConnectedNodes unlistedNodes = new ConnectedNodes(traffic.setup(), "", "p2");
   private final RaftNode receiver = RaftNode.get(nodes.system("p1"));
   private final RaftNode sender = RaftNode.get(nodes.system("p2"));
   private final BlockingQueue<Term> deliveredTerms = new LinkedBlockingQueue<>();
   private final BlockingQueue<ClientMessage> deliveredRequests = new LinkedBlockingQueue<>();
 
   @BeforeAll
-  void setUp() {
+  void setUp() throws Exception {
     var locator = PeerLocator.of(nodes.addresses());
-    for (var node : List.of(receiver, sender, RaftNode.get(unlistedNodes.system("p2")))) {
+    receiver.useLocator("kv", locator);
+    for (var node :
+        List.of(
+            sender, RaftNode.get(nodes.system("p3")), RaftNode.get(unlistedNodes.system("p2")))) {
       node.useLocator("kv", locator);
+      traffic.awaitConnection(node, receiver);
     }
+    traffic.awaitConnection(receiver, sender);
     receiver.serve(localPeers(deliveredTerms));
   }
 
@@ -157,10 +158,7 @@ class InboundMessageHandlerTest {
     var p9 = PeerId.of("p9");
     var unlisted = unlistedNodes.address("p2").toString();
     var before = receiver.counters().unknownSenders();
-    tell(nodes.system("p2"), receiver, new PeerAnnouncement(unlisted, "kv", p9));
-    // This message arrives last, because it uses the same connection.
-    sender.send(receiver.address(), "kv", P1, envelopeFrom(P2, 9));
-    assertThat(nextDeliveredTerm()).isEqualTo(Term.of(9));
+    traffic.deliver(receiver, new PeerAnnouncement(unlisted, "kv", p9));
     assertThat(receiver.nodeOf("kv", p9)).isEmpty();
     assertThat(receiver.counters().unknownSenders()).isGreaterThan(before);
   }
@@ -176,8 +174,7 @@ class InboundMessageHandlerTest {
     var format = new ClientMessageFormat(SerializationExtension.get(system));
     var content = format.write(new ClientMessage.Propose<>(new Add(1), system.ignoreRef()));
     for (var number : List.of(1L, 1L, 2L, 1L, 2L)) {
-      tell(
-          system,
+      traffic.send(
           receiver,
           new ClientRequest(
               requester.address().toString(),
@@ -203,7 +200,7 @@ class InboundMessageHandlerTest {
     var wrong = format.writeReply(StatusReply.success("wrong"));
     for (var number = 1L; number < 5; number++) {
       var id = new RequestId(UID_BEFORE_RESTART, number);
-      tell(nodes.system("p2"), receiver, new Reply(sender.address().toString(), id, wrong));
+      traffic.send(receiver, new Reply(sender.address().toString(), id, wrong));
     }
     sender.send(receiver.address(), "kv", P1, envelopeFrom(P2, 8));
     assertThat(nextDeliveredTerm()).isEqualTo(Term.of(8));
@@ -282,7 +279,7 @@ class InboundMessageHandlerTest {
   @Test
   @DisplayName("each message in a coalesced message is validated individually")
   void validatesEachCoalescedMessage() throws Exception {
-    try (var freshNodes = new ConnectedNodes(OVER_ARTERY, "p1", "p2")) {
+    try (var freshNodes = new ConnectedNodes(traffic.setup(), "", "p1", "p2")) {
       var freshReceiver = RaftNode.get(freshNodes.system("p1"));
       var from = freshNodes.address("p2").toString();
       var terms = new LinkedBlockingQueue<Term>();
@@ -291,12 +288,9 @@ class InboundMessageHandlerTest {
 
       var unlisted = nodes.address("p2").toString();
       var fromUnlisted = new PeerDelivery(unlisted, "kv", P2, P1, envelopeFrom(P2, 10));
-      tell(
-          freshNodes.system("p2"),
-          freshReceiver,
-          new CoalescedMessages(unlisted, List.of(fromUnlisted, fromUnlisted)));
-      tell(
-          freshNodes.system("p2"),
+      traffic.deliver(
+          freshReceiver, new CoalescedMessages(unlisted, List.of(fromUnlisted, fromUnlisted)));
+      traffic.deliver(
           freshReceiver,
           new CoalescedMessages(
               from,
@@ -317,13 +311,5 @@ class InboundMessageHandlerTest {
           .returns(5L, NodeCounters::unknownSenders)
           .returns(2L, NodeCounters::unknownReceivers);
     }
-  }
-
-  private static void tell(ActorSystem<?> from, RaftNode to, NodeMessage message) {
-    var classic = (ExtendedActorSystem) from.classicSystem();
-    classic
-        .provider()
-        .resolveActorRef(to.address() + "/system/" + ArteryTransport.ENDPOINT)
-        .tell(message, noSender());
   }
 }

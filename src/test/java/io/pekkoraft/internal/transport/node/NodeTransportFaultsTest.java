@@ -1,11 +1,10 @@
 package io.pekkoraft.internal.transport.node;
 
-import static io.pekkoraft.ConnectedNodes.OVER_ARTERY;
-import static org.apache.pekko.actor.ActorRef.noSender;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.ClientMessage;
 import io.pekkoraft.ConnectedNodes;
+import io.pekkoraft.FourEventLoops;
 import io.pekkoraft.FullTier;
 import io.pekkoraft.GroupId;
 import io.pekkoraft.PeerId;
@@ -14,9 +13,9 @@ import io.pekkoraft.SumMachine.Add;
 import io.pekkoraft.Term;
 import io.pekkoraft.internal.raft.protocol.Envelope;
 import io.pekkoraft.internal.raft.protocol.PeerMessage.TimeoutNow;
-import io.pekkoraft.internal.transport.ArteryTransport;
 import io.pekkoraft.internal.transport.LocalPeers;
 import io.pekkoraft.internal.transport.NodeCounters;
+import io.pekkoraft.internal.transport.NodeMessage;
 import io.pekkoraft.internal.transport.NodeMessage.ClientRequest;
 import io.pekkoraft.internal.transport.NodeMessage.CoalescedMessages;
 import io.pekkoraft.internal.transport.NodeMessage.PeerAnnouncement;
@@ -38,7 +37,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 import org.apache.pekko.actor.Address;
-import org.apache.pekko.actor.ExtendedActorSystem;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.pattern.StatusReply;
 import org.apache.pekko.serialization.SerializationExtension;
@@ -49,6 +47,7 @@ import org.junit.jupiter.api.Test;
 
 /** An invalid message or a failing handler does not affect later messages. */
 @FullTier
+@FourEventLoops
 class NodeTransportFaultsTest {
   private static final PeerId P1 = PeerId.of("p1");
   private static final PeerId P2 = PeerId.of("p2");
@@ -58,8 +57,13 @@ class NodeTransportFaultsTest {
   private static final Term THROWS_LINKAGE_ERROR = Term.of(3);
   private static final long REQUESTER_UID = 77;
 
+  private final NodeTraffic traffic = new NodeTraffic();
   private final ConnectedNodes nodes =
-      new ConnectedNodes(OVER_ARTERY + "pekko-raft.node.accept-newcomers = on", "p1", "p2");
+      new ConnectedNodes(
+          traffic.setup(),
+          "pekko-raft.node { accept-newcomers = on, unreachable-after = 10s }",
+          "p1",
+          "p2");
   private final RaftNode receiver = RaftNode.get(nodes.system("p1"));
   private final RaftNode sender = RaftNode.get(nodes.system("p2"));
   private final String senderAddress = sender.address().toString();
@@ -67,9 +71,11 @@ class NodeTransportFaultsTest {
   private final BlockingQueue<Duration> timeouts = new LinkedBlockingQueue<>();
 
   @BeforeEach
-  void setUp() {
+  void setUp() throws Exception {
     receiver.useLocator("kv", PeerLocator.of(nodes.addresses()));
     sender.useLocator("kv", PeerLocator.of(nodes.addresses()));
+    traffic.awaitConnection(sender, receiver);
+    traffic.awaitConnection(receiver, sender);
     receiver.serve(
         new LocalPeers() {
           @Override
@@ -102,11 +108,8 @@ class NodeTransportFaultsTest {
     nodes.close();
   }
 
-  private void tell(Object message) {
-    ((ExtendedActorSystem) nodes.system("p2").classicSystem())
-        .provider()
-        .resolveActorRef(receiver.address() + "/system/" + ArteryTransport.ENDPOINT)
-        .tell(message, noSender());
+  private void tell(NodeMessage message) {
+    traffic.send(receiver, message);
   }
 
   private PeerDelivery delivery(Term term) {
@@ -144,16 +147,15 @@ class NodeTransportFaultsTest {
   }
 
   @Test
-  @DisplayName("unknown messages and announcements with invalid addresses are counted")
+  @DisplayName("announcements with invalid addresses are counted")
   void countsInvalidMessages() throws Exception {
-    tell("not a node message");
-    tell(new PeerAnnouncement("no address", "kv", PeerId.of("p9")));
+
+    traffic.deliver(receiver, new PeerAnnouncement("no address", "kv", PeerId.of("p9")));
     // An address without host would mean the receiver itself.
-    tell(new PeerAnnouncement("pekko://nodes", "kv", PeerId.of("p9")));
+    traffic.deliver(receiver, new PeerAnnouncement("pekko://nodes", "kv", PeerId.of("p9")));
     sendAndAssertDelivered(4);
-    assertThat(receiver.counters())
-        .returns(1L, NodeCounters::malformed)
-        .returns(2L, NodeCounters::failed);
+    assertThat(receiver.counters()).returns(2L, NodeCounters::failed);
+
     assertThat(receiver.peersOf("kv")).isEqualTo(nodes.addresses().keySet());
   }
 
@@ -220,7 +222,8 @@ class NodeTransportFaultsTest {
   @Test
   @DisplayName("a listener or PeerLocator that throws does not stop the failure detector")
   void failureDetectorSurvivesThrowingCallbacks() throws Exception {
-    try (var freshNodes = new ConnectedNodes(OVER_ARTERY, "p1", "p2")) {
+    try (var freshNodes =
+        new ConnectedNodes("pekko-raft.node.unreachable-after = 10s", "p1", "p2")) {
       var observer = RaftNode.get(freshNodes.system("p1"));
       var events = new LinkedBlockingQueue<NodeEvent>();
       observer.subscribe(

@@ -1,6 +1,5 @@
 package io.pekkoraft.internal.transport.node;
 
-import static io.pekkoraft.ConnectedNodes.OVER_ARTERY;
 import static io.pekkoraft.Futures.await;
 import static io.pekkoraft.Futures.awaitUntil;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -50,13 +49,14 @@ class RaftNodeTest {
         thread-pool-executor.fixed-pool-size = 1
       }
       pekko.coordinated-shutdown.run-by-actor-system-terminate = off
+      pekko-raft.node.unreachable-after = 2s
       """;
 
   @Test
   @DisplayName("heartbeats and failure detection work while the application blocks its threads")
   void worksWhileApplicationBlocks() throws Exception {
     var release = new CountDownLatch(1);
-    try (var nodes = new ConnectedNodes(OVER_ARTERY + ONE_THREAD_AND_ABRUPT_STOP, "p1", "p2")) {
+    try (var nodes = new ConnectedNodes(ONE_THREAD_AND_ABRUPT_STOP, "p1", "p2")) {
       var node1 = RaftNode.get(nodes.system("p1"));
       var node2 = RaftNode.get(nodes.system("p2"));
       var events = new LinkedBlockingQueue<NodeEvent>();
@@ -66,9 +66,7 @@ class RaftNodeTest {
       for (var node : List.of(node1, node2)) {
         node.useLocator("kv", PeerLocator.of(nodes.addresses()));
       }
-      // The nodes connect first, because Pekko resolves host names on the application's threads.
-      node1.send(node2.address(), "kv", P2, envelopeInTerm(6));
-      assertThat(terms.poll(10, TimeUnit.SECONDS)).isEqualTo(Term.of(6));
+
       assertThat(events.poll(10, TimeUnit.SECONDS)).isInstanceOf(NodeEvent.Reachable.class);
 
       try {
@@ -93,8 +91,7 @@ class RaftNodeTest {
       value = {
         "pekko-raft.tls { certificate = pom.xml, private-key = pom.xml, authority = pom.xml }"
             + " | ArteryTls.configure(config)",
-        "pekko.remote.artery.large-message-destinations = [] | include \"pekko-raft-node\"",
-        "pekko.remote.artery.advanced.compression.actor-refs.max = 256 | Set it to off",
+        "pekko-raft.node.enabled = off | include \"pekko-raft-node\"",
         "pekko.actor.provider = local | include \"pekko-raft-node\""
       })
   void refusesToStart(String settings, String expectedAdvice) throws Exception {
@@ -106,7 +103,7 @@ class RaftNodeTest {
                     "pekko.remote.artery.canonical { hostname = 127.0.0.1, port = "
                         + FreePorts.next()
                         + " }")
-                .withFallback(ConfigFactory.parseString(OVER_ARTERY + settings))
+                .withFallback(ConfigFactory.parseString(settings))
                 .withFallback(ConfigFactory.parseResources("pekko-raft-node.conf"))
                 .withFallback(ConfigFactory.load("in-memory.conf")));
     try {

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.PeerId;
-import io.pekkoraft.internal.transport.FrameLimits;
 import io.pekkoraft.internal.transport.NodeMessage;
 import io.pekkoraft.internal.transport.NodeMessage.Ping;
 import io.pekkoraft.internal.transport.NodeMessage.Pong;
@@ -14,7 +13,6 @@ import io.pekkoraft.internal.transport.NodeSettings;
 import io.pekkoraft.internal.transport.NodeTransport;
 import io.pekkoraft.internal.transport.PeerAddresses;
 import io.pekkoraft.internal.transport.PeerLocator;
-import io.pekkoraft.internal.transport.SendQueueLimits;
 import io.pekkoraft.internal.transport.liveness.NodeFailureDetector;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -85,7 +83,7 @@ class RelayingTransportTest {
     }
 
     @Override
-    public void received(Object message) {
+    public void received(NodeMessage message) {
       if (message instanceof Ping ping) {
         detector.onPing(AddressFromURIString.parse(ping.from()), ping);
       } else if (message instanceof Pong pong) {
@@ -131,13 +129,8 @@ class RelayingTransportTest {
     }
 
     @Override
-    public FrameLimits frameLimits() {
-      return new FrameLimits(1, 1, "");
-    }
-
-    @Override
-    public SendQueueLimits sendQueueLimits() {
-      return SendQueueLimits.NONE;
+    public int maxFrameBytes() {
+      return 1;
     }
 
     @Override

@@ -2,15 +2,16 @@ package io.pekkoraft.internal.transport.request;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.RaftException.Overloaded;
-import io.pekkoraft.internal.transport.ArteryTransport;
 import io.pekkoraft.internal.transport.NodeCounters.DropCounters;
+import io.pekkoraft.internal.transport.NodeMessage;
 import io.pekkoraft.internal.transport.NodeMessage.Reply;
 import io.pekkoraft.internal.transport.NodeMessage.RequestId;
 import io.pekkoraft.internal.transport.NodeMessage.ServiceRequest;
 import io.pekkoraft.internal.transport.NodeTransport;
-import io.pekkoraft.internal.transport.SystemWithoutRemoting;
+import io.pekkoraft.internal.transport.StubTransport;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -19,23 +20,16 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import org.apache.pekko.actor.Address;
-import org.apache.pekko.actor.ExtendedActorSystem;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
-import org.apache.pekko.actor.typed.Props;
-import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.pattern.StatusReply;
 import org.apache.pekko.serialization.SerializationExtension;
 import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 
-/**
- * Tests how a node serves requests of other nodes. In these tests the requester is in the same
- * actor system, so its address has no host and port.
- */
+/** Tests how a node serves requests of other nodes. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class InboundRequestsTest {
   private static final PeerId P1 = PeerId.of("p1");
@@ -43,12 +37,12 @@ class InboundRequestsTest {
   private static final long OWN_UID = 7;
   private static final long REQUESTER_UID = 77;
 
-  private final ActorTestKit kit = ActorTestKit.create(SystemWithoutRemoting.CONFIG);
-  private final ExtendedActorSystem system = (ExtendedActorSystem) kit.system().classicSystem();
-  private final Address requester = system.provider().rootPath().address();
+  private final ActorTestKit kit = ActorTestKit.create(ConfigFactory.load());
+  private final Address requester = new Address("pekko", "nodes", "127.0.0.1", 7401);
   private final ClientMessageFormat format =
       new ClientMessageFormat(SerializationExtension.get(kit.system()));
-  private final NodeTransport nodeTransport = new ArteryTransport(system, requester, OWN_UID);
+  private final NodeTransport nodeTransport =
+      new StubTransport("pekko://nodes@127.0.0.1:7402", OWN_UID, this::recordReply);
   private final BlockingQueue<Reply> replies = new LinkedBlockingQueue<>();
 
   /** The replies of the service, which the test completes. */
@@ -57,21 +51,15 @@ class InboundRequestsTest {
   private final ManualScheduler timers = new ManualScheduler();
   private final DropCounters dropCounters = new DropCounters();
 
-  @BeforeAll
-  void spawnRequesterEndpoint() {
-    kit.system()
-        .systemActorOf(
-            Behaviors.<Reply>receiveMessage(
-                reply -> {
-                  replies.add(reply);
-                  return Behaviors.same();
-                }),
-            ArteryTransport.ENDPOINT,
-            Props.empty());
+  private void recordReply(Address to, NodeMessage reply) {
+    if (to.equals(requester)) {
+      replies.add((Reply) reply);
+    }
   }
 
   @BeforeEach
   void reset() {
+    replies.clear();
     serviceReplies.clear();
     timers.all().clear();
   }

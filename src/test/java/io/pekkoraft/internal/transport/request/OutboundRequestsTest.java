@@ -2,6 +2,7 @@ package io.pekkoraft.internal.transport.request;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.ClientMessage;
 import io.pekkoraft.GroupId;
 import io.pekkoraft.PeerId;
@@ -10,14 +11,12 @@ import io.pekkoraft.RaftException.OutcomeUnknown;
 import io.pekkoraft.RaftException.Overloaded;
 import io.pekkoraft.RaftException.ResultLost;
 import io.pekkoraft.SumMachine.Add;
-import io.pekkoraft.internal.transport.ArteryTransport;
 import io.pekkoraft.internal.transport.NodeMessage;
 import io.pekkoraft.internal.transport.NodeMessage.Reply;
 import io.pekkoraft.internal.transport.NodeMessage.RequestId;
 import io.pekkoraft.internal.transport.NodeTransport;
 import io.pekkoraft.internal.transport.PeerKey;
-import io.pekkoraft.internal.transport.SendQueueLimits;
-import io.pekkoraft.internal.transport.SystemWithoutRemoting;
+import io.pekkoraft.internal.transport.StubTransport;
 import io.pekkoraft.internal.transport.request.OutboundRequests.Scheduler;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -28,7 +27,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeoutException;
 import org.apache.pekko.actor.Address;
-import org.apache.pekko.actor.ExtendedActorSystem;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.pattern.StatusReply;
 import org.apache.pekko.serialization.SerializationExtension;
@@ -50,11 +48,10 @@ class OutboundRequestsTest {
   /** The reply of a node on which the requested peer does not run. */
   private static final byte[] EMPTY_REPLY = new byte[0];
 
-  private final ActorTestKit kit = ActorTestKit.create(SystemWithoutRemoting.CONFIG);
+  private final ActorTestKit kit = ActorTestKit.create(ConfigFactory.load());
   private final ClientMessageFormat format =
       new ClientMessageFormat(SerializationExtension.get(kit.system()));
-  private final NodeTransport nodeTransport =
-      new ArteryTransport((ExtendedActorSystem) kit.system().classicSystem(), SELF, UID);
+  private final NodeTransport nodeTransport = new StubTransport(SELF, UID);
   private final List<Exception> malformed = new ArrayList<>();
 
   @BeforeEach
@@ -176,31 +173,7 @@ class OutboundRequestsTest {
   }
 
   @Test
-  @DisplayName(
-      "requests that exceed the send queue for a node are refused at once, and requests to other"
-          + " nodes are not affected")
-  void refusesBurstBeyondSendQueue() throws Exception {
-    var outboundRequests =
-        new OutboundRequests(new ManualScheduler(), nodeTransport, format, 100_000);
-    var queueLimit = nodeTransport.sendQueueLimits().ordinary();
-    var sent = new ArrayList<CompletableFuture<Object>>();
-    for (var i = 0; i < queueLimit; i++) {
-      sent.add(propose(outboundRequests));
-    }
-    assertThat(sent).noneMatch(CompletableFuture::isDone);
-
-    assertThat(errorOf(propose(outboundRequests)))
-        .isInstanceOf(Overloaded.class)
-        .hasMessageContaining(SendQueueLimits.ORDINARY_SETTING);
-    var other = new Address("pekko", "kv", "10.0.0.3", 7400);
-    assertThat(outboundRequests.call(other, "any", new byte[0], TIMEOUT)).isNotDone();
-
-    deliverReply(outboundRequests, 1, EMPTY_REPLY);
-    assertThat(propose(outboundRequests)).isNotDone();
-  }
-
-  @Test
-  @DisplayName("a request that Artery's full send queue has dropped fails with Overloaded")
+  @DisplayName("a request that a full send queue has dropped fails with Overloaded")
   void droppedRequestIsOverloaded() throws Exception {
     var outboundRequests = outboundRequests(new ManualScheduler());
     var dropped = propose(outboundRequests);

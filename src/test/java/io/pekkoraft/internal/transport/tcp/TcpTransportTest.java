@@ -60,15 +60,7 @@ class TcpTransportTest {
   private static final int MESSAGE_FRAME_TYPE = 1;
 
   private static final int UNKNOWN_FRAME_TYPE = 100;
-  private static final TcpSettings SETTINGS =
-      TcpSettings.of(
-              ConfigFactory.parseString(
-                      """
-                      pekko-raft.node.transport = tcp
-                      pekko-raft.node.tcp { max-frame-size = 1 MiB }
-                      """)
-                  .withFallback(ConfigFactory.load()))
-          .orElseThrow();
+  private static final TcpSettings SETTINGS = new TcpSettings(50, 1 << 20);
 
   private final List<Node> nodes = new ArrayList<>();
   private final Node n1 = new Node(FreePorts.next(), "");
@@ -106,7 +98,7 @@ class TcpTransportTest {
     }
 
     @Override
-    public void received(Object message) {
+    public void received(NodeMessage message) {
       received.add(message);
     }
 

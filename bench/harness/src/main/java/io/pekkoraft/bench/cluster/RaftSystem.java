@@ -49,7 +49,6 @@ public record RaftSystem(
       List.of(
           PEKKO_RAFT,
           PEKKO_RAFT_TUNED,
-          PEKKO_RAFT.withConfig("pekko-raft-artery.conf").withName("pekko-raft-artery"),
           system(OWN_MODULE, "PekkoRaftOneJvmPeer")
               .withName("pekko-raft-one-jvm")
               .withSharedProcess(),
