@@ -7,10 +7,8 @@ import io.pekkoraft.backup.BackupProgress;
 import io.pekkoraft.backup.RestoreResult;
 import io.pekkoraft.backup.RestoreTarget;
 import io.pekkoraft.backup.javadsl.Backups;
-import io.pekkoraft.internal.admin.backup.BackupJson;
 import io.pekkoraft.internal.admin.backup.BackupNode;
 import io.pekkoraft.internal.admin.backup.BackupWriter;
-import io.pekkoraft.internal.common.util.PrintableText;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
@@ -147,20 +145,16 @@ final class BackupCommand {
                   new BackupWriter(
                           directory, (long) rate * MIB, listener, () -> progress.isCancelled)
                       .write(() -> endpoints.download("/raft/backup", BackupNode.MEDIA_TYPE)));
-      var json = BackupJson.toJson(backup);
+
       try {
-        ctl.post(CtlCommand.DEFAULT_TIMEOUT, "/raft/backup/complete", json, "id");
+        ctl.endpoints().post("/raft/backup/complete", backup, BackupInfo.class).value();
       } catch (CommandException e) {
-        progress
-            .spec
-            .commandLine()
-            .getErr()
-            .println(
-                "The backup is complete, but the cluster may not show it as its last backup: "
-                    + PrintableText.lines(e.getMessage()));
+        ctl.warn(
+            "The backup is complete, but the cluster may not show it as its last backup: "
+                + e.getMessage());
       }
       return ctl.show(
-          json,
+          backup,
           () ->
               ctl.println(
                   "The backup in [" + directory + "] is complete: " + describe(backup) + "."));

@@ -1,7 +1,12 @@
 package io.pekkoraft.tool.cli;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import io.pekkoraft.backup.BackupInfo;
+import io.pekkoraft.internal.admin.api.AdminJson;
+import io.pekkoraft.internal.admin.api.GroupApi.GroupExplanation;
+import io.pekkoraft.status.ClusterStatus;
+import io.pekkoraft.status.ClusterStatus.Group;
+import io.pekkoraft.status.ClusterStatus.GroupState;
+import io.pekkoraft.status.ClusterStatus.Replica;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
@@ -23,23 +28,20 @@ final class ClusterCommands {
   private ClusterCommands() {}
 
   /** The status of the cluster; empty if the endpoint serves only one group. */
-  static Optional<JsonNode> fetchIfSeveralGroups(Endpoints endpoints) {
-    var response = endpoints.get(PATH, each -> each.has("groups"));
+  static Optional<ClusterStatus> fetchIfSeveralGroups(Endpoints endpoints) {
+    var response = endpoints.get(PATH, ClusterStatus.class);
     return response.status() == NOT_FOUND
         ? Optional.empty()
-        : Optional.of(Endpoints.requireOk(response).json())
-            .filter(cluster -> cluster.path("groups").size() > 1);
+        : Optional.of(response.value()).filter(cluster -> cluster.groups().size() > 1);
   }
 
-  static void printStatus(CtlCommand ctl, JsonNode cluster) {
-    ctl.println(cluster.path("summary").asText());
-    printSection(ctl, nodes(cluster.path("nodes")));
+  static void printStatus(CtlCommand ctl, ClusterStatus cluster) {
+    ctl.println(cluster.summary());
+    printSection(ctl, nodes(cluster.nodes()));
     var atRisk =
-        cluster
-            .path("groups")
-            .valueStream()
-            .filter(group -> !group.path("state").asText().equals("healthy"))
-            .sorted(Comparator.comparing(group -> group.path("healthyReplicas").asInt()))
+        cluster.groups().stream()
+            .filter(group -> group.state() != GroupState.HEALTHY)
+            .sorted(Comparator.comparing(Group::healthyReplicas))
             .toList();
     if (!atRisk.isEmpty()) {
       printSection(ctl, groups(atRisk.stream().limit(MAX_GROUPS_AT_RISK).toList()));
@@ -50,21 +52,22 @@ final class ClusterCommands {
     if (atRisk.stream().anyMatch(ClusterCommands::isUnavailableEntityGroup)) {
       ctl.println(RecoverCommand.ADVICE);
     }
-    if (!cluster.path("moves").isEmpty()) {
-      printSection(ctl, PlacementCommands.moves(cluster.path("moves")));
+    if (!cluster.moves().isEmpty()) {
+      printSection(ctl, PlacementCommands.moves(cluster.moves()));
     }
-    if (!cluster.path("traffic").isEmpty()) {
-      printSection(ctl, traffic(cluster.path("traffic")));
+    if (!cluster.traffic().isEmpty()) {
+      printSection(ctl, traffic(cluster.traffic()));
     }
     ctl.println("");
-    if (cluster.path("paused").asBoolean()) {
+    if (cluster.paused()) {
       ctl.println("Moves are paused. Continue with `ctl placement resume`.");
     }
-    ctl.println("Last backup: " + backup(cluster.path("lastBackup")) + ".");
+    ctl.println(
+        "Last backup: " + cluster.lastBackup().map(ClusterCommands::backup).orElse("none") + ".");
   }
 
-  private static boolean isUnavailableEntityGroup(JsonNode group) {
-    return group.path("state").asText().equals("unavailable") && group.path("placed").asBoolean();
+  private static boolean isUnavailableEntityGroup(Group group) {
+    return group.state() == GroupState.UNAVAILABLE && group.placed();
   }
 
   private static void printSection(CtlCommand ctl, Table table) {
@@ -72,78 +75,67 @@ final class ClusterCommands {
     table.print(ctl.out());
   }
 
-  private static Table nodes(JsonNode nodes) {
+  private static Table nodes(List<ClusterStatus.Node> nodes) {
     var table = new Table("NODE", "STATE", "ZONE", "REPLICAS", "LEADERS", "DATA", "FREE");
     for (var node : nodes) {
       table.styledRow(
-          node.path("down").asBoolean() ? "red" : "",
-          node.path("name").asText(),
-          node.path("state").asText().replace("away", "down"),
-          node.path("zone").asText(""),
-          node.path("replicas").asInt(),
-          node.path("leaders").asInt(),
-          bytes(node.path("disk").path("dataBytes")),
-          bytes(node.path("disk").path("freeBytes")));
+          node.isDown() ? "red" : "",
+          node.name(),
+          AdminJson.word(node.state()).replace("away", "down"),
+          node.zone(),
+          node.replicas(),
+          node.leaders(),
+          node.disk().map(disk -> bytes(disk.dataBytes())),
+          node.disk().map(disk -> bytes(disk.freeBytes())));
     }
     return table;
   }
 
-  private static Table groups(List<JsonNode> groups) {
+  private static Table groups(List<Group> groups) {
     var table = new Table("GROUP", "STATE", "HEALTHY", "LEADER", "NODES", "PROBLEMS");
     for (var group : groups) {
-      var replicas = group.path("replicas").valueStream().toList();
+      var replicas = group.replicas();
       table.styledRow(
-          group.path("state").asText().equals("unavailable") ? "red" : "",
-          group.path("name").asText(),
-          group.path("state").asText(),
-          group.path("healthyReplicas") + " of " + group.path("wantedReplicas"),
-          nodesOf(replicas.stream().filter(replica -> replica.path("leader").asBoolean()).toList()),
+          group.state() == GroupState.UNAVAILABLE ? "red" : "",
+          group.name(),
+          AdminJson.word(group.state()),
+          group.healthyReplicas() + " of " + group.wantedReplicas(),
+          nodesOf(replicas.stream().filter(Replica::leader).toList()),
           nodesOf(replicas),
           replicas.stream()
-              .filter(replica -> replica.hasNonNull("problem"))
-              .map(it -> it.path("node").asText() + " " + it.path("problem").asText())
+              .flatMap(it -> it.problem().map(problem -> it.node() + " " + problem).stream())
               .collect(Collectors.joining("; ")));
     }
     return table;
   }
 
-  private static String nodesOf(List<JsonNode> replicas) {
+  private static String nodesOf(List<Replica> replicas) {
     return replicas.stream()
-        .map(replica -> replica.path("node").asText())
+        .map(Replica::node)
         .sorted()
         .distinct()
         .collect(Collectors.joining(","));
   }
 
-  private static Table traffic(JsonNode traffic) {
+  private static Table traffic(List<ClusterStatus.Traffic> traffic) {
     var table = new Table("TYPE", "PER SECOND", "FAILED", "P50 MS", "P99 MS");
     for (var type : traffic) {
       table.row(
-          type.path("type").asText(),
-          decimal(type.path("perSecond")),
-          decimal(type.path("failuresPerSecond")),
-          decimal(type.path("medianMillis")),
-          decimal(type.path("p99Millis")));
+          type.type(),
+          decimal(type.perSecond()),
+          decimal(type.failuresPerSecond()),
+          type.median().map(latency -> decimal(latency.toNanos() / 1e6)),
+          type.p99().map(latency -> decimal(latency.toNanos() / 1e6)));
     }
     return table;
   }
 
-  private static String backup(JsonNode backup) {
-    return backup.isObject()
-        ? String.join(
-            ", ",
-            backup.path("time").asText(),
-            bytes(backup.path("bytes")),
-            backup.path("location").asText())
-        : "none";
+  private static String backup(BackupInfo backup) {
+    return backup.time() + ", " + bytes(backup.bytes()) + ", " + backup.location();
   }
 
-  private static String decimal(JsonNode number) {
-    return number.isNumber() ? String.format(Locale.ROOT, "%.1f", number.asDouble()) : "";
-  }
-
-  private static String bytes(JsonNode count) {
-    return count.isNumber() ? bytes(count.asLong()) : "";
+  private static String decimal(double number) {
+    return String.format(Locale.ROOT, "%.1f", number);
   }
 
   /** As in {@code 1.5 MiB}. */
@@ -162,39 +154,31 @@ final class ClusterCommands {
    *
    * @return the exit code
    */
-  static int explain(CtlCommand ctl, Endpoints endpoints, JsonNode cluster) {
-    var report =
-        JsonNodeFactory.instance.objectNode().put("summary", cluster.path("summary").asText());
-    var explanations = report.putArray("groups");
+  static int explain(CtlCommand ctl, Endpoints endpoints, ClusterStatus cluster) {
+    record Report(String summary, List<GroupExplanation> groups, boolean progressing) {}
+    var explanations = new ArrayList<GroupExplanation>();
     var groupsByProblem = new LinkedHashMap<String, List<String>>();
-    var stuck = new ArrayList<JsonNode>();
-    for (var group : cluster.path("groups")) {
-      var explanation =
-          Endpoints.requireOk(
-                  endpoints.get(
-                      CtlCommand.inGroup("/raft/explain", group.path("name").asText()),
-                      response -> response.has("progressing")))
-              .json();
+    var stuck = new ArrayList<Group>();
+    for (var group : cluster.groups()) {
+      var path = CtlCommand.inGroup("/raft/explain", group.name());
+      var explanation = endpoints.get(path, GroupExplanation.class).value();
       explanations.add(explanation);
       addProblems(group, explanation, groupsByProblem);
       // A leader notices the loss of its quorum later than the cluster's status does.
-      if (!explanation.path("progressing").asBoolean()
-          || group.path("state").asText().equals("unavailable")) {
+      if (!explanation.progressing() || group.state() == GroupState.UNAVAILABLE) {
         stuck.add(group);
       }
     }
     ctl.show(
-        report.put("progressing", stuck.isEmpty()),
+        new Report(cluster.summary(), explanations, stuck.isEmpty()),
         () -> {
-          ctl.println(cluster.path("summary").asText());
+          ctl.println(cluster.summary());
           groupsByProblem.forEach((problem, names) -> ctl.println(named(names) + ": " + problem));
           ctl.println(
               stuck.isEmpty()
                   ? "All " + explanations.size() + " groups make progress."
-                  : "No progress in "
-                      + named(stuck.stream().map(group -> group.path("name").asText()).toList())
-                      + ".");
-          if (stuck.stream().anyMatch(group -> group.path("placed").asBoolean())) {
+                  : "No progress in " + named(stuck.stream().map(Group::name).toList()) + ".");
+          if (stuck.stream().anyMatch(Group::placed)) {
             ctl.println(RecoverCommand.ADVICE);
           }
         });
@@ -202,24 +186,20 @@ final class ClusterCommands {
   }
 
   private static void addProblems(
-      JsonNode group, JsonNode explanation, Map<String, List<String>> groupsByProblem) {
-    for (var peer : explanation.path("peers").properties()) {
-      if (peer.getValue().path("progressing").asBoolean()
-          && peer.getValue().path("diagnostics").isEmpty()) {
+      Group group, GroupExplanation explanation, Map<String, List<String>> groupsByProblem) {
+    for (var peer : explanation.peers().entrySet()) {
+      if (peer.getValue().progressing() && peer.getValue().diagnostics().isEmpty()) {
         continue;
       }
       var where =
-          group
-              .path("replicas")
-              .valueStream()
-              .filter(replica -> replica.path("peer").asText().equals(peer.getKey()))
-              .map(replica -> "on " + replica.path("node").asText() + ", ")
+          group.replicas().stream()
+              .filter(replica -> replica.peer().equals(peer.getKey().value()))
+              .map(replica -> "on " + replica.node() + ", ")
               .findFirst()
               .orElse("");
       groupsByProblem
-          .computeIfAbsent(
-              where + peer.getValue().path("description").asText(), problem -> new ArrayList<>())
-          .add(group.path("name").asText());
+          .computeIfAbsent(where + peer.getValue().description(), problem -> new ArrayList<>())
+          .add(group.name());
     }
   }
 
@@ -235,11 +215,11 @@ final class ClusterCommands {
   static final class Groups extends CtlCommand.Subcommand {
     @Override
     public Integer call() {
-      var groups = ctl.get(PATH, response -> response.has("groups")).path("groups");
+      var groups = ctl.endpoints().get(PATH, ClusterStatus.class).value().groups();
       if (ctl.isJson()) {
-        groups.forEach(ctl.out()::println);
+        groups.forEach(ctl::printJson);
       } else {
-        groups(groups.valueStream().toList()).print(ctl.out());
+        groups(groups).print(ctl.out());
       }
       return ExitCode.OK;
     }

@@ -1,7 +1,9 @@
 package io.pekkoraft.tool.cli;
 
-import com.fasterxml.jackson.databind.JsonNode;
+import io.pekkoraft.internal.admin.api.AdminJson;
+import io.pekkoraft.internal.admin.api.GroupApi.GroupMembers;
 import io.pekkoraft.internal.common.util.PrintableText;
+import io.pekkoraft.status.ClusterStatus;
 import io.pekkoraft.tls.TlsFiles;
 import java.io.PrintWriter;
 import java.net.URI;
@@ -16,7 +18,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Callable;
-import java.util.function.Predicate;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLContext;
 import picocli.CommandLine.Command;
@@ -139,13 +140,17 @@ final class CtlCommand implements Runnable {
                 + " cover all groups.")
     private String group;
 
+    final GroupMembers members() {
+      return ctl.endpoints().get(inGroup("/raft/members"), GroupMembers.class).value();
+    }
+
     /** Adds the selected group to the path of a request. */
     final String inGroup(String path) {
       return group == null ? path : CtlCommand.inGroup(path, group);
     }
 
     /** The status of the cluster, if the command concerns several groups. */
-    final Optional<JsonNode> cluster(Endpoints endpoints) {
+    final Optional<ClusterStatus> cluster(Endpoints endpoints) {
       return group == null ? ClusterCommands.fetchIfSeveralGroups(endpoints) : Optional.empty();
     }
   }
@@ -188,8 +193,9 @@ final class CtlCommand implements Runnable {
     return json;
   }
 
-  void printJson(JsonNode result) {
-    out().println(result.toPrettyString());
+  /** Prints JSON on one line. */
+  void printJson(Object item) {
+    out().println(AdminJson.tree(item));
   }
 
   /**
@@ -198,30 +204,13 @@ final class CtlCommand implements Runnable {
    * @param printText prints the result as text
    * @return {@link ExitCode#OK}, which the subcommand can return as its exit code
    */
-  int show(JsonNode result, Runnable printText) {
+  int show(Object result, Runnable printText) {
     if (json) {
-      printJson(result);
+      out().println(AdminJson.tree(result).toPrettyString());
     } else {
       printText.run();
     }
     return ExitCode.OK;
-  }
-
-  /**
-   * @param isFromNode tests whether a successful response comes from a Pekko Raft node
-   */
-  JsonNode get(String path, Predicate<Endpoints.Response> isFromNode) {
-    return Endpoints.requireOk(endpoints().get(path, isFromNode)).json();
-  }
-
-  /**
-   * @param defaultTimeout used if {@code --timeout} is not given
-   * @param requiredField a field that the JSON of a node's response must contain
-   */
-  JsonNode post(Duration defaultTimeout, String path, JsonNode body, String requiredField) {
-    return Endpoints.requireOk(
-            endpoints(defaultTimeout).post(path, body, response -> response.has(requiredField)))
-        .json();
   }
 
   Endpoints endpoints() {

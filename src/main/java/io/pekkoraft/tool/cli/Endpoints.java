@@ -1,11 +1,7 @@
 package io.pekkoraft.tool.cli;
 
-import com.fasterxml.jackson.databind.DeserializationFeature;
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
-import com.fasterxml.jackson.databind.cfg.JsonNodeFeature;
-import com.fasterxml.jackson.databind.json.JsonMapper;
-import com.fasterxml.jackson.databind.node.MissingNode;
+import io.pekkoraft.internal.admin.api.AdminJson;
+import io.pekkoraft.internal.admin.api.ClusterApi.ProblemDetails;
 import io.pekkoraft.internal.common.util.Causes;
 import io.pekkoraft.internal.common.util.PrintableText;
 import java.io.IOException;
@@ -22,12 +18,10 @@ import java.net.http.HttpResponse.BodyHandlers;
 import java.net.http.HttpResponse.BodySubscribers;
 import java.net.http.HttpTimeoutException;
 import java.nio.channels.UnresolvedAddressException;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.function.Predicate;
 import javax.net.ssl.SSLHandshakeException;
 
 /**
@@ -35,12 +29,6 @@ import javax.net.ssl.SSLHandshakeException;
  * change that a node may have executed is not sent to the next node.
  */
 final class Endpoints {
-  /** Keeps all digits of the numbers in events. */
-  private static final ObjectMapper JSON =
-      JsonMapper.builder()
-          .enable(DeserializationFeature.USE_BIG_DECIMAL_FOR_FLOATS)
-          .disable(JsonNodeFeature.STRIP_TRAILING_BIGDECIMAL_ZEROES)
-          .build();
 
   private static final int UNAVAILABLE = 503;
 
@@ -56,59 +44,65 @@ final class Endpoints {
     this.token = token;
   }
 
-  record Response(HttpResponse<byte[]> http) {
+  /**
+   * @param result empty unless the response is a success with JSON of the expected type
+   */
+  record Response<T>(HttpResponse<byte[]> http, Optional<T> result) {
+    static <T> Response<T> of(HttpResponse<byte[]> http, Class<T> type) {
+      return new Response<>(
+          http, http.statusCode() / 100 == 2 ? parse(http, type) : Optional.empty());
+    }
+
     int status() {
       return http.statusCode();
     }
 
-    boolean isOk() {
-      return status() >= 200 && status() < 300;
+    /** The message of a node's error, in one line. */
+    Optional<String> problem() {
+      return parse(http, ProblemDetails.class)
+          .filter(problem -> status() >= 400 && problem.status() == status())
+          .map(problem -> PrintableText.line(problem.detail()));
     }
 
-    /** Whether the response is a problem document (RFC 9457). */
-    boolean isProblem() {
-      var json = json();
-      return status() >= 400
-          && json.path("status").asInt() == status()
-          && json.path("detail").isTextual();
+    /** False for the response of another server, or of a proxy. */
+    boolean isFromNode() {
+      return result.isPresent() || problem().isPresent();
     }
 
-    /** The message of an error, in one line. */
-    String detail() {
-      return PrintableText.line(json().path("detail").asText());
+    /**
+     * @throws CommandException with the node's message and the matching exit code
+     */
+    T value() {
+      return result.orElseThrow(this::failure);
     }
 
-    boolean has(String field) {
-      return json().has(field);
+    private CommandException failure() {
+      var detail = problem().orElseThrow();
+      return switch (status()) {
+        case 401 ->
+            new CommandException(
+                ExitCode.FAILED,
+                detail + "\nSet the token with --token or PEKKO_RAFT_ADMIN_TOKEN.");
+        case 500, 504 -> new CommandException(ExitCode.UNKNOWN, detail);
+        default -> new CommandException(ExitCode.FAILED, detail);
+      };
     }
 
-    byte[] body() {
-      return http.body();
-    }
-
-    /** The content as JSON; a missing node when it is not JSON. */
-    JsonNode json() {
+    private static <T> Optional<T> parse(HttpResponse<byte[]> http, Class<T> type) {
       try {
-        return JSON.readTree(body());
-      } catch (IOException e) {
-        return MissingNode.getInstance();
+        return Optional.of(AdminJson.read(http.body(), type));
+      } catch (IllegalArgumentException e) {
+        return Optional.empty();
       }
     }
   }
 
-  /**
-   * @param isFromNode tests whether a successful response comes from a Pekko Raft node
-   */
-  Response get(String path, Predicate<Response> isFromNode) {
-    return ask(new EndpointRequest(Method.GET, path, new byte[0], isFromNode));
+  <T> Response<T> get(String path, Class<T> result) {
+    return ask(new EndpointRequest(Method.GET, path, new byte[0]), result);
   }
 
-  /**
-   * @param isFromNode tests whether a successful response comes from a Pekko Raft node
-   */
-  Response post(String path, JsonNode body, Predicate<Response> isFromNode) {
-    var bytes = body.toString().getBytes(StandardCharsets.UTF_8);
-    return ask(new EndpointRequest(Method.POST, path, bytes, isFromNode));
+  <T> Response<T> post(String path, Object body, Class<T> result) {
+    return ask(new EndpointRequest(Method.POST, path, AdminJson.write(body)), result);
   }
 
   enum Method {
@@ -116,16 +110,7 @@ final class Endpoints {
     POST
   }
 
-  /**
-   * @param isFromNode tests whether a successful response comes from a Pekko Raft node, and not
-   *     from another server or a proxy
-   */
-  record EndpointRequest(Method method, String path, byte[] body, Predicate<Response> isFromNode) {
-
-    boolean isAnsweredBy(Response response) {
-      return response.isOk() ? isFromNode.test(response) : response.isProblem();
-    }
-  }
+  record EndpointRequest(Method method, String path, byte[] body) {}
 
   /** The failure of a request to one endpoint. */
   private static final class NoResponseException extends Exception {
@@ -147,13 +132,13 @@ final class Endpoints {
    * @throws CommandException when no node responds, or when the request may have taken effect
    *     without a response
    */
-  Response ask(EndpointRequest endpointRequest) {
+  <T> Response<T> ask(EndpointRequest endpointRequest, Class<T> result) {
     var failures = new ArrayList<String>();
     var mayHaveTakenEffect = false;
-    var unavailable = Optional.<Response>empty();
+    var unavailable = Optional.<Response<T>>empty();
     for (var endpoint : endpoints) {
       try {
-        var response = send(endpoint, endpointRequest);
+        var response = send(endpoint, endpointRequest, result);
         if (response.status() != UNAVAILABLE) {
           return response;
         }
@@ -172,12 +157,14 @@ final class Endpoints {
     throw noResponse(failures, mayHaveTakenEffect);
   }
 
-  private Response send(URI endpoint, EndpointRequest endpointRequest) throws NoResponseException {
+  private <T> Response<T> send(URI endpoint, EndpointRequest endpointRequest, Class<T> result)
+      throws NoResponseException {
     var isChange = endpointRequest.method() != Method.GET;
     try {
       var response =
-          new Response(client.send(request(endpoint, endpointRequest), BodyHandlers.ofByteArray()));
-      if (endpointRequest.isAnsweredBy(response)) {
+          Response.of(
+              client.send(request(endpoint, endpointRequest), BodyHandlers.ofByteArray()), result);
+      if (response.isFromNode()) {
         return response;
       }
       throw new NoResponseException(endpoint, notFromNode(response), isChange);
@@ -198,23 +185,24 @@ final class Endpoints {
    * @throws CommandException when no node responds, or a node refuses the request
    */
   InputStream download(String path, String mediaType) {
-    var request = new EndpointRequest(Method.POST, path, new byte[0], any -> false);
+    var request = new EndpointRequest(Method.POST, path, new byte[0]);
     var failures = new ArrayList<String>();
     for (var endpoint : endpoints) {
       var download = new Download(timeout);
       try {
         var response =
-            new Response(
+            new Response<>(
                 client.send(
                     request(endpoint, request),
                     head ->
                         head.headers().allValues("Content-Type").contains(mediaType)
                             ? download.subscriber()
-                            : BodySubscribers.ofByteArray()));
+                            : BodySubscribers.ofByteArray()),
+                Optional.empty());
         if (download.hasBegun()) {
           return download;
-        } else if (response.isProblem()) {
-          requireOk(response);
+        } else if (response.isFromNode()) {
+          throw response.failure();
         }
         failures.add(endpoint + ": " + notFromNode(response));
       } catch (IOException e) {
@@ -226,10 +214,10 @@ final class Endpoints {
     throw noResponse(failures, false);
   }
 
-  private static String notFromNode(Response response) {
+  private static String notFromNode(Response<?> response) {
     return "the response with status "
         + response.status()
-        + " does not come from a Pekko Raft node";
+        + " does not come from a Pekko Raft node of a version that this ctl knows";
   }
 
   private HttpRequest request(URI endpoint, EndpointRequest endpointRequest) {
@@ -293,24 +281,5 @@ final class Endpoints {
             "No node answered. Start a node at one of these endpoints, or set others with"
                 + " --endpoint or PEKKO_RAFT_ENDPOINTS.\n  "
                 + reasons);
-  }
-
-  /**
-   * Returns the response if the request was successful.
-   *
-   * @throws CommandException with the node's message and the matching exit code
-   */
-  static Response requireOk(Response response) {
-    if (response.isOk()) {
-      return response;
-    }
-    var detail = response.detail();
-    throw switch (response.status()) {
-      case 401 ->
-          new CommandException(
-              ExitCode.FAILED, detail + "\nSet the token with --token or PEKKO_RAFT_ADMIN_TOKEN.");
-      case 500, 504 -> new CommandException(ExitCode.UNKNOWN, detail);
-      default -> new CommandException(ExitCode.FAILED, detail);
-    };
   }
 }

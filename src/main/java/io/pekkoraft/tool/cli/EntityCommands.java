@@ -1,11 +1,21 @@
 package io.pekkoraft.tool.cli;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.JsonNodeFactory;
-import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.fasterxml.jackson.annotation.JsonInclude;
+import io.pekkoraft.internal.admin.api.EntityApi.DeleteRequest;
+import io.pekkoraft.internal.admin.api.EntityApi.DeletedEntity;
+import io.pekkoraft.internal.admin.api.EntityApi.EventView;
+import io.pekkoraft.internal.admin.api.EntityApi.EventsPage;
+import io.pekkoraft.internal.admin.api.EntityApi.EventsRequest;
+import io.pekkoraft.internal.admin.api.EntityApi.IdsPage;
+import io.pekkoraft.internal.admin.api.EntityApi.IdsRequest;
+import io.pekkoraft.internal.admin.api.EntityApi.RemovalPage;
+import io.pekkoraft.internal.admin.api.EntityApi.RemovalRequest;
+import io.pekkoraft.internal.admin.api.EntityApi.TypeNames;
 import java.util.Locale;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import picocli.CommandLine.Command;
@@ -17,26 +27,23 @@ import picocli.CommandLine.Parameters;
 final class EntityCommands {
   private EntityCommands() {}
 
-  private static JsonNode post(CtlCommand ctl, String action, JsonNode body, String resultField) {
-    return ctl.post(CtlCommand.DEFAULT_TIMEOUT, "/raft/entities/" + action, body, resultField);
+  private static <T> T post(CtlCommand ctl, String action, Object request, Class<T> result) {
+    return ctl.endpoints().post("/raft/entities/" + action, request, result).value();
   }
 
-  /** The result of each page, requested when the stream needs it. */
-  private static Stream<JsonNode> pages(
-      CtlCommand ctl, String action, ObjectNode body, String cursorField, String resultField) {
+  /** Fetches each page when the stream needs it, with the cursor of the page before. */
+  private static <P, C> Stream<P> pages(
+      Function<Optional<C>, P> fetch, Function<P, Optional<C>> next) {
     return Stream.iterate(
-            post(ctl, action, body, resultField),
-            Objects::nonNull,
-            page ->
-                page.has("next")
-                    ? post(ctl, action, body.set(cursorField, page.get("next")), resultField)
-                    : null)
-        .map(page -> page.get(resultField));
+        fetch.apply(Optional.empty()),
+        Objects::nonNull,
+        page -> next.apply(page).isPresent() ? fetch.apply(next.apply(page)) : null);
   }
 
-  private static long count(CtlCommand ctl, String type) {
-    var body = JsonNodeFactory.instance.objectNode().put("type", type);
-    return pages(ctl, "list", body, "after", "entities").mapToLong(JsonNode::size).sum();
+  private static Stream<String> ids(CtlCommand ctl, String type) {
+    Function<Optional<String>, IdsPage> fetch =
+        after -> post(ctl, "list", new IdsRequest(type, after, Optional.empty()), IdsPage.class);
+    return pages(fetch, IdsPage::next).flatMap(page -> page.entities().stream());
   }
 
   @Command(name = "types", description = "Lists the types that have stored entities.")
@@ -49,15 +56,14 @@ final class EntityCommands {
     @Override
     public Integer call() {
       var table = counts ? new Table("TYPE", "ENTITIES") : new Table("TYPE");
-      for (var name :
-          ctl.get("/raft/entities/types", response -> response.has("types")).get("types")) {
-        var row = JsonNodeFactory.instance.objectNode().put("type", name.asText());
-        if (counts) {
-          row.put("entities", count(ctl, name.asText()));
-        }
-        table.row(row.valueStream().map(JsonNode::asText).toArray());
+      @JsonInclude(JsonInclude.Include.NON_ABSENT)
+      record Row(String type, Optional<Long> entities) {}
+      for (var type :
+          ctl.endpoints().get("/raft/entities/types", TypeNames.class).value().types()) {
+        var row = new Row(type, counts ? Optional.of(ids(ctl, type).count()) : Optional.empty());
+        table.row(Stream.concat(Stream.of(type), row.entities().stream()).toArray());
         if (ctl.isJson()) {
-          ctl.out().println(row);
+          ctl.printJson(row);
         }
       }
       if (!ctl.isJson()) {
@@ -72,13 +78,9 @@ final class EntityCommands {
     @Parameters(index = "0", paramLabel = "TYPE", description = "Name of the entity type.")
     String type;
 
-    final ObjectNode body() {
-      return JsonNodeFactory.instance.objectNode().put("type", type);
-    }
-
-    final void printLine(JsonNode item, String text) {
+    final void printLine(Object item, String text) {
       if (ctl.isJson()) {
-        ctl.out().println(item);
+        ctl.printJson(item);
       } else {
         ctl.println(text);
       }
@@ -103,9 +105,7 @@ final class EntityCommands {
   static final class Entities extends TypeSubcommand {
     @Override
     public Integer call() {
-      pages(ctl, "list", body(), "after", "entities")
-          .flatMap(JsonNode::valueStream)
-          .forEach(id -> printLine(id, id.asText()));
+      ids(ctl, type).forEach(id -> printLine(id, id));
       return ExitCode.OK;
     }
   }
@@ -160,39 +160,37 @@ final class EntityCommands {
       return ExitCode.OK;
     }
 
+    private EventsPage fetch(Optional<Long> next) {
+      var request =
+          new EventsRequest(type, entity, Optional.of(next.orElse(from)), Optional.empty());
+      return post(ctl, "events", request, EventsPage.class);
+    }
+
     private void printNewEvents() {
-      pages(ctl, "events", body().put("entity", entity).put("from", from), "from", "events")
-          .flatMap(JsonNode::valueStream)
+      pages(this::fetch, EventsPage::next)
+          .flatMap(page -> page.events().stream())
           .forEach(
               event -> {
                 printLine(event, text(event));
-                from = event.path("sequenceNr").asLong() + 1;
+                from = event.sequenceNr() + 1;
               });
     }
 
-    private static String columns(String number, String time, String event) {
+    private static String columns(Object number, Object time, String event) {
       return String.format(Locale.ROOT, "%-6s  %-24s  %s", number, time, event);
     }
 
-    private static String text(JsonNode event) {
-      var tags =
-          event.path("tags").isEmpty()
-              ? ""
-              : "  tags: " + StatusCommands.commaSeparated(event.get("tags"));
-      return columns(
-          event.path("sequenceNr").asText(),
-          event.path("timestamp").asText(),
-          payload(event) + tags);
+    private static String text(EventView event) {
+      var tags = event.tags().isEmpty() ? "" : "  tags: " + String.join(", ", event.tags());
+      return columns(event.sequenceNr(), event.timestamp(), payload(event) + tags);
     }
 
-    private static String payload(JsonNode event) {
-      var manifest = event.path("manifest").asText();
-      if (event.has("event")) {
-        return manifest.replaceFirst(".*[.$]", "") + " " + event.get("event");
-      }
+    private static String payload(EventView event) {
       return event
-          .path("text")
-          .asText(manifest + " can't be read: " + event.path("unreadable").asText());
+          .event()
+          .map(json -> event.manifest().replaceFirst(".*[.$]", "") + " " + json)
+          .or(event::text)
+          .orElse(event.manifest() + " can't be read: " + event.unreadable().orElse(""));
     }
   }
 
@@ -208,7 +206,7 @@ final class EntityCommands {
       var name = "entity " + entity + " of type " + type;
       confirm(() -> name);
       return ctl.show(
-          post(ctl, "delete", body().put("entity", entity), "deleted"),
+          post(ctl, "delete", new DeleteRequest(type, entity), DeletedEntity.class),
           () -> ctl.println("Deleted " + name + "."));
     }
   }
@@ -224,13 +222,18 @@ final class EntityCommands {
 
     @Override
     public Integer call() {
-      confirm(() -> "every entity of type " + type + " (now " + count(ctl, type) + ")");
-      pages(ctl, "remove-type", body(), "after", "removed").forEach(this::showProgress);
-      return ctl.show(body().put("removed", removed), () -> ctl.println(summary()));
+      confirm(() -> "every entity of type " + type + " (now " + ids(ctl, type).count() + ")");
+      pages(this::removeSome, RemovalPage::next).forEach(this::showProgress);
+      record Result(String type, long removed) {}
+      return ctl.show(new Result(type, removed), () -> ctl.println(summary()));
     }
 
-    private void showProgress(JsonNode count) {
-      removed += count.asLong();
+    private RemovalPage removeSome(Optional<String> after) {
+      return post(ctl, "remove-type", new RemovalRequest(type, after), RemovalPage.class);
+    }
+
+    private void showProgress(RemovalPage page) {
+      removed += page.removed();
       if (StandardOutput.isTerminal() && !ctl.isJson()) {
         ctl.out().append(summary()).append('\r').flush();
       }

@@ -1,5 +1,6 @@
 package io.pekkoraft.tool.cli;
 
+import io.pekkoraft.PeerId;
 import io.pekkoraft.internal.common.util.PrintableText;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -107,10 +108,19 @@ public final class Main implements Runnable {
   static CommandLine commandLine() {
     return new CommandLine(new Main())
         .setCaseInsensitiveEnumValuesAllowed(true)
+        .registerConverter(PeerId.class, Main::peerId)
         .setUsageHelpAutoWidth(true)
         .setExpandAtFiles(false) // A value may begin with @.
         .setExecutionStrategy(Main::runParsed)
         .setExecutionExceptionHandler(Main::printFailure);
+  }
+
+  private static PeerId peerId(String text) {
+    try {
+      return PeerId.of(text);
+    } catch (IllegalArgumentException e) {
+      throw new CommandLine.TypeConversionException(e.getMessage());
+    }
   }
 
   /** Runs the command or prints the help. Either can throw a {@link CommandException}. */

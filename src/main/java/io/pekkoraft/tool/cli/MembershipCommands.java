@@ -1,11 +1,11 @@
 package io.pekkoraft.tool.cli;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import io.pekkoraft.PeerId;
+import io.pekkoraft.internal.admin.api.GroupApi.ChangeMembers;
+import io.pekkoraft.internal.admin.api.GroupApi.GroupMembers;
 import io.pekkoraft.tool.cli.CtlCommand.GroupSubcommand;
 import java.time.Duration;
-import java.util.List;
-import java.util.stream.StreamSupport;
+import java.util.SortedSet;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
@@ -21,39 +21,23 @@ final class MembershipCommands {
   private static final Duration TIMEOUT = Duration.ofSeconds(75);
 
   private static final int CONFLICT = 409;
+  private static final SortedSet<PeerId> NONE = PeerId.setOf();
 
   private MembershipCommands() {}
 
-  /**
-   * Sends a change to a node, and prints the resulting members.
-   *
-   * @param current the configuration on which the change is based
-   * @param field the JSON field that lists {@code peers} and selects the kind of change
-   */
-  private static int postChange(
-      GroupSubcommand command, JsonNode current, String field, List<String> peers) {
-    var body = JsonNodeFactory.instance.objectNode().put("from", current.path("version").asLong());
-    var ids = body.putArray(field);
-    peers.forEach(ids::add);
+  /** Sends a change to a node, and prints the resulting members. */
+  private static int post(GroupSubcommand command, ChangeMembers change) {
     var response =
         command
             .ctl
             .endpoints(TIMEOUT)
-            .post(command.inGroup("/raft/members"), body, each -> each.has("voters"));
+            .post(command.inGroup("/raft/members"), change, GroupMembers.class);
     if (response.status() == CONFLICT) {
       throw new CommandException(
-          ExitCode.FAILED, response.detail() + "\n`ctl members` prints the current members.");
+          ExitCode.FAILED,
+          response.problem().orElseThrow() + "\n`ctl members` prints the current members.");
     }
-    return StatusCommands.Members.show(command.ctl, Endpoints.requireOk(response).json());
-  }
-
-  private static JsonNode fetchMembers(GroupSubcommand command) {
-    return command.ctl.get(command.inGroup("/raft/members"), response -> response.has("voters"));
-  }
-
-  private static boolean contains(JsonNode ids, String id) {
-    return StreamSupport.stream(ids.spliterator(), false)
-        .anyMatch(each -> each.asText().equals(id));
+    return StatusCommands.Members.show(command.ctl, response.value());
   }
 
   @Command(
@@ -64,7 +48,7 @@ final class MembershipCommands {
       })
   static final class Add extends GroupSubcommand {
     @Parameters(arity = "1..*", paramLabel = "PEER", description = "Ids, such as p4.")
-    private List<String> peers;
+    private SortedSet<PeerId> peers;
 
     @Option(
         names = "--learner",
@@ -73,7 +57,9 @@ final class MembershipCommands {
 
     @Override
     public Integer call() {
-      return postChange(this, fetchMembers(this), learner ? "learners" : "add", peers);
+      var from = members().version();
+      return post(
+          this, new ChangeMembers(learner ? NONE : peers, NONE, learner ? peers : NONE, from));
     }
   }
 
@@ -82,11 +68,11 @@ final class MembershipCommands {
       description = "Removes peers from the group, even if they are unreachable.")
   static final class Remove extends GroupSubcommand {
     @Parameters(arity = "1..*", paramLabel = "PEER", description = "Ids, such as p1.")
-    private List<String> peers;
+    private SortedSet<PeerId> peers;
 
     @Override
     public Integer call() {
-      return postChange(this, fetchMembers(this), "remove", peers);
+      return post(this, new ChangeMembers(NONE, peers, NONE, members().version()));
     }
   }
 
@@ -95,24 +81,20 @@ final class MembershipCommands {
       description = "Promotes learners to voters, after they have caught up.")
   static final class Promote extends GroupSubcommand {
     @Parameters(arity = "1..*", paramLabel = "PEER", description = "Ids of learners.")
-    private List<String> peers;
+    private SortedSet<PeerId> peers;
 
     @Override
     public Integer call() {
-      var current = fetchMembers(this);
+      var current = members();
       for (var peer : peers) {
-        if (!contains(current.path("learners"), peer)) {
+        if (!current.learners().contains(peer)) {
           throw new CommandException(
               ExitCode.FAILED,
-              peer
-                  + " is not a learner. The group has the voters ["
-                  + StatusCommands.commaSeparated(current.path("voters"))
-                  + "] and the learners ["
-                  + StatusCommands.commaSeparated(current.path("learners"))
-                  + "]. To add a new peer, use `ctl add`.");
+              "%s is not a learner. The voters are %s, the learners %s. `ctl add` adds a new peer."
+                  .formatted(peer, current.voters(), current.learners()));
         }
       }
-      return postChange(this, current, "add", peers);
+      return post(this, new ChangeMembers(peers, NONE, NONE, current.version()));
     }
   }
 }

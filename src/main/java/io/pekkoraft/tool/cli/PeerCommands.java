@@ -1,10 +1,20 @@
 package io.pekkoraft.tool.cli;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import io.pekkoraft.LogIndex;
+import io.pekkoraft.LogPosition;
+import io.pekkoraft.PeerId;
+import io.pekkoraft.internal.admin.api.GroupApi.SkipRequest;
+import io.pekkoraft.internal.admin.api.GroupApi.SnapshotPositions;
+import io.pekkoraft.internal.admin.api.GroupApi.SnapshotRequest;
+import io.pekkoraft.internal.admin.api.GroupApi.TransferRequest;
+import io.pekkoraft.internal.admin.api.GroupApi.Transferred;
+import io.pekkoraft.status.ClusterStatus;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.List;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.SortedSet;
+import java.util.TreeSet;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -22,18 +32,15 @@ final class PeerCommands {
         arity = "0..1",
         paramLabel = "PEER",
         description = "New leader. By default, the current leader chooses a voter.")
-    private String newLeader;
+    private PeerId newLeader;
 
     @Override
     public Integer call() {
-      var body = JsonNodeFactory.instance.objectNode();
-      if (newLeader != null) {
-        body.put("to", newLeader);
-      }
-      var response = ctl.post(CtlCommand.DEFAULT_TIMEOUT, inGroup("/raft/transfer"), body, "to");
+      var request = new TransferRequest(Optional.ofNullable(newLeader));
+      var response =
+          ctl.endpoints().post(inGroup("/raft/transfer"), request, Transferred.class).value();
       return ctl.show(
-          response,
-          () -> ctl.println("Leadership transferred to " + response.path("to").asText() + "."));
+          response, () -> ctl.println("Leadership transferred to " + response.to() + "."));
     }
   }
 
@@ -43,16 +50,11 @@ final class PeerCommands {
   static final class TakeSnapshot extends CtlCommand.GroupSubcommand {
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
-    private static boolean hasIndexForEachPeer(Endpoints.Response response) {
-      var json = response.json();
-      return json.isObject() && json.findValues("index").size() == json.size();
-    }
-
     @Parameters(
         arity = "0..1",
         paramLabel = "PEER",
         description = "The peer that takes a snapshot. Default: all peers.")
-    private String peer;
+    private PeerId peer;
 
     @Override
     public Integer call() {
@@ -63,20 +65,16 @@ final class PeerCommands {
           .orElseGet(() -> inOneGroup(endpoints));
     }
 
-    private JsonNode take(Endpoints endpoints, String path) {
-      var body = JsonNodeFactory.instance.objectNode();
-      if (peer != null) {
-        body.put("peer", peer);
-      }
-      return Endpoints.requireOk(endpoints.post(path, body, TakeSnapshot::hasIndexForEachPeer))
-          .json();
+    private Map<PeerId, LogPosition> take(Endpoints endpoints, String path) {
+      var request = new SnapshotRequest(Optional.ofNullable(peer));
+      return endpoints.post(path, request, SnapshotPositions.class).value().byPeer();
     }
 
-    private int inAllGroups(Endpoints endpoints, JsonNode cluster) {
-      var byGroup = JsonNodeFactory.instance.objectNode();
-      for (var group : cluster.path("groups")) {
-        var name = group.path("name").asText();
-        byGroup.set(name, take(endpoints, CtlCommand.inGroup("/raft/snapshot", name)));
+    private int inAllGroups(Endpoints endpoints, ClusterStatus cluster) {
+      var byGroup = new LinkedHashMap<String, Map<PeerId, LogPosition>>();
+      for (var group : cluster.groups()) {
+        var name = group.name();
+        byGroup.put(name, take(endpoints, CtlCommand.inGroup("/raft/snapshot", name)));
         if (!ctl.isJson()) {
           ctl.println(name + ": " + byGroup.get(name).size() + " peers have taken a snapshot.");
           ctl.out().flush();
@@ -88,14 +86,7 @@ final class PeerCommands {
     private int inOneGroup(Endpoints endpoints) {
       var response = take(endpoints, inGroup("/raft/snapshot"));
       var table = new Table("PEER", "INDEX", "TERM");
-      response
-          .properties()
-          .forEach(
-              each ->
-                  table.row(
-                      each.getKey(),
-                      each.getValue().path("index").asLong(),
-                      each.getValue().path("term").asLong()));
+      response.forEach((id, position) -> table.row(id, position.index(), position.term()));
       return ctl.show(response, () -> table.print(ctl.out()));
     }
   }
@@ -123,7 +114,7 @@ final class PeerCommands {
             "Peers that are permanently lost. All other peers must confirm that they have not"
                 + " applied the command. If a lost peer has applied it and replied to the client,"
                 + " that write is lost.")
-    private List<String> lostPeers = new ArrayList<>();
+    private SortedSet<PeerId> lostPeers = new TreeSet<>();
 
     @Mixin private Confirmation confirmation;
 
@@ -136,11 +127,9 @@ final class PeerCommands {
                   + group
                   + " permanently skip the entry at index "
                   + index);
-      var body = JsonNodeFactory.instance.objectNode().put("group", group).put("index", index);
-      var without = body.putArray("without");
-      lostPeers.forEach(without::add);
+      var request = new SkipRequest(group, LogIndex.of(index), lostPeers);
       return ctl.show(
-          ctl.post(TIMEOUT, "/raft/skip-entry", body, "index"),
+          ctl.endpoints(TIMEOUT).post("/raft/skip-entry", request, LogPosition.class).value(),
           () -> ctl.out().println("All peers skip the command at index " + index + "."));
     }
   }

@@ -1,15 +1,18 @@
 package io.pekkoraft.tool.cli;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import io.pekkoraft.internal.admin.api.AdminJson;
+import io.pekkoraft.internal.admin.api.ClusterApi.NodeRequest;
 import io.pekkoraft.internal.placement.plan.PlacementTable;
+import io.pekkoraft.sharding.PlacementStatus;
+import io.pekkoraft.sharding.PlacementStatus.State;
 import java.time.Duration;
+import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 import java.util.function.ToIntFunction;
 import java.util.stream.IntStream;
-import java.util.stream.StreamSupport;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
@@ -18,7 +21,7 @@ import picocli.CommandLine.ParentCommand;
 /** Commands that show and control the placement of the replicas of entities. */
 final class PlacementCommands {
   private static final String PATH = "/raft/placement";
-  private static final String DATA_DIRS = "dataDirs";
+
   private static final int NOT_FOUND = 404;
   private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
@@ -30,7 +33,7 @@ final class PlacementCommands {
 
   private PlacementCommands() {}
 
-  private static JsonNode placementOf(Endpoints.Response response) {
+  private static <T> T valueOf(Endpoints.Response<T> response) {
     if (response.status() == NOT_FOUND) {
       throw new CommandException(
           ExitCode.FAILED,
@@ -39,70 +42,50 @@ final class PlacementCommands {
               + " does not report the placement of entities. Use --endpoint to select a node that"
               + " runs entities.");
     }
-    return Endpoints.requireOk(response).json();
+    return response.value();
   }
 
-  private static JsonNode fetchPlacement(CtlCommand ctl) {
-    return placementOf(ctl.endpoints().get(PATH, response -> response.has(DATA_DIRS)));
+  private static PlacementStatus fetchPlacement(CtlCommand ctl) {
+    return valueOf(ctl.endpoints().get(PATH, PlacementStatus.class));
   }
 
-  static JsonNode post(CtlCommand ctl, String action, JsonNode body) {
-    return placementOf(
-        ctl.endpoints(TIMEOUT)
-            .post(
-                PATH + "/" + action,
-                body,
-                response -> response.has(DATA_DIRS) || response.has("plan")));
+  static <T> T post(CtlCommand ctl, String action, Object body, Class<T> result) {
+    return valueOf(ctl.endpoints(TIMEOUT).post(PATH + "/" + action, body, result));
   }
 
-  private static JsonNode bodyWithNode(String name) {
-    return JsonNodeFactory.instance.objectNode().put("node", name);
-  }
-
-  private static void print(CtlCommand ctl, JsonNode placement) {
+  private static void print(CtlCommand ctl, PlacementStatus placement) {
     var table = new Table("NODE", "STATE", "ZONE", "REPLICAS", "LEADERS");
-    placement
-        .path(DATA_DIRS)
-        .forEach(
-            dataDir ->
-                table.row(
-                    dataDir.path("node").asText(),
-                    dataDir.path("state").asText(),
-                    dataDir.path("zone").asText(""),
-                    dataDir.path("replicas").asInt(),
-                    dataDir.path("leaders").asInt()));
+    for (var dir : placement.dataDirs()) {
+      table.row(dir.node(), AdminJson.word(dir.state()), dir.zone(), dir.replicas(), dir.leaders());
+    }
     table.print(ctl.out());
-    if (!placement.path("moves").isEmpty()) {
+    if (!placement.moves().isEmpty()) {
       ctl.out().println();
-      moves(placement.path("moves")).print(ctl.out());
+      moves(placement.moves()).print(ctl.out());
     }
     ctl.println(summary(placement));
   }
 
-  static Table moves(JsonNode moves) {
+  static Table moves(List<PlacementStatus.Move> moves) {
     var table = new Table("GROUP", "FROM", "TO", "PROGRESS");
     for (var move : moves) {
-      table.row(
-          move.path("group").asText(),
-          move.path("from").asText(),
-          move.path("to").asText(),
-          Math.round(100 * move.path("progress").asDouble()) + " %");
+      table.row(move.group(), move.from(), move.to(), Math.round(100 * move.progress()) + " %");
     }
     return table;
   }
 
-  private static String summary(JsonNode placement) {
-    if (!placement.path("withoutQuorum").isEmpty()) {
+  private static String summary(PlacementStatus placement) {
+    if (!placement.withoutQuorum().isEmpty()) {
       return "Groups without a quorum: "
-          + placement.path("withoutQuorum").size()
+          + placement.withoutQuorum().size()
           + ". "
           + RecoverCommand.ADVICE;
     }
-    if (placement.path("paused").asBoolean()) {
+    if (placement.paused()) {
       return "Paused: no further replicas and leaders are moved. Continue with `ctl placement"
           + " resume`.";
     }
-    return placement.path("balanced").asBoolean()
+    return placement.balanced()
         ? "The placement is balanced."
         : "The placement is not balanced yet.";
   }
@@ -112,8 +95,8 @@ final class PlacementCommands {
    *
    * @param countLeft counts the replicas that are left to move
    */
-  private static JsonNode awaitMoves(
-      CtlCommand ctl, JsonNode initialPlacement, ToIntFunction<JsonNode> countLeft)
+  private static PlacementStatus awaitMoves(
+      CtlCommand ctl, PlacementStatus initialPlacement, ToIntFunction<PlacementStatus> countLeft)
       throws InterruptedException {
     var bar = new ProgressBar(ctl);
     var placement = initialPlacement;
@@ -122,10 +105,10 @@ final class PlacementCommands {
         left > 0;
         left = countLeft.applyAsInt(placement)) {
       bar.show(left);
-      idlePolls = placement.path("moves").isEmpty() ? idlePolls + 1 : 0;
+      idlePolls = placement.moves().isEmpty() ? idlePolls + 1 : 0;
       if (idlePolls == IDLE_POLLS_BEFORE_HINT) {
         bar.printHint(
-            placement.path("paused").asBoolean()
+            placement.paused()
                 ? "No replica is being moved, because the placement is paused. Continue with `ctl"
                     + " placement resume`."
                 : "No replica is being moved. Too few other nodes may be running, or groups may"
@@ -139,7 +122,7 @@ final class PlacementCommands {
     return placement;
   }
 
-  private static JsonNode poll(CtlCommand ctl) {
+  private static PlacementStatus poll(CtlCommand ctl) {
     try {
       return fetchPlacement(ctl);
     } catch (CommandException e) {
@@ -177,19 +160,16 @@ final class PlacementCommands {
      * The number of replicas by which the data directories exceed the average; at least 1 until the
      * placement is balanced.
      */
-    private static int estimateReplicasLeft(JsonNode placement) {
-      if (placement.path("balanced").asBoolean()) {
+    private static int estimateReplicasLeft(PlacementStatus placement) {
+      if (placement.balanced()) {
         return 0;
       }
       var replicaCounts =
-          StreamSupport.stream(placement.path(DATA_DIRS).spliterator(), false)
-              .filter(dataDir -> dataDir.path("state").asText().equals("up"))
-              .mapToInt(dataDir -> dataDir.path("replicas").asInt())
+          placement.dataDirs().stream()
+              .filter(dataDir -> dataDir.state() == State.UP)
+              .mapToInt(dataDir -> dataDir.replicas())
               .toArray();
-      var average =
-          replicaCounts.length == 0
-              ? 0
-              : (int) Math.ceil(IntStream.of(replicaCounts).average().orElse(0));
+      var average = (int) Math.ceil(IntStream.of(replicaCounts).average().orElse(0));
       var surplus =
           IntStream.of(replicaCounts).map(replicas -> Math.max(0, replicas - average)).sum();
       return Math.max(1, surplus);
@@ -223,7 +203,7 @@ final class PlacementCommands {
     @Override
     public Integer call() {
       var ctl = parent.ctl;
-      var placement = post(ctl, action, JsonNodeFactory.instance.objectNode());
+      var placement = post(ctl, action, Map.of(), PlacementStatus.class);
       return ctl.show(placement, () -> print(ctl, placement));
     }
   }
@@ -244,7 +224,7 @@ final class PlacementCommands {
 
     @Override
     public Integer call() throws InterruptedException {
-      var placement = post(ctl, "drain", bodyWithNode(name));
+      var placement = post(ctl, "drain", new NodeRequest(name), PlacementStatus.class);
       if (noWait) {
         return ctl.show(
             placement,
@@ -255,11 +235,11 @@ final class PlacementCommands {
     }
 
     /** The number of replicas left on the node; at least 1 until the node can be stopped. */
-    private int replicasLeft(JsonNode placement) {
-      return StreamSupport.stream(placement.path(DATA_DIRS).spliterator(), false)
-          .filter(dataDir -> dataDir.path("node").asText().equals(name))
-          .filter(dataDir -> !Set.of("drained", "lost").contains(dataDir.path("state").asText()))
-          .mapToInt(dataDir -> Math.max(1, dataDir.path("replicas").asInt()))
+    private int replicasLeft(PlacementStatus placement) {
+      return placement.dataDirs().stream()
+          .filter(dataDir -> dataDir.node().equals(name))
+          .filter(dataDir -> !Set.of(State.DRAINED, State.LOST).contains(dataDir.state()))
+          .mapToInt(dataDir -> Math.max(1, dataDir.replicas()))
           .sum();
     }
   }
@@ -273,7 +253,7 @@ final class PlacementCommands {
 
     @Override
     public Integer call() {
-      var placement = post(ctl, "undrain", bodyWithNode(name));
+      var placement = post(ctl, "undrain", new NodeRequest(name), PlacementStatus.class);
       return ctl.show(placement, () -> print(ctl, placement));
     }
   }
@@ -287,14 +267,12 @@ final class PlacementCommands {
 
     @Override
     public Integer call() {
-      for (var group : fetchPlacement(ctl).path("withoutQuorum")) {
-        if (group.asText().equals(PlacementTable.GROUP)) {
-          throw new CommandException(
-              ExitCode.FAILED,
-              "The group that stores the placement has no quorum. " + RecoverCommand.ADVICE);
-        }
+      if (fetchPlacement(ctl).withoutQuorum().contains(PlacementTable.GROUP)) {
+        throw new CommandException(
+            ExitCode.FAILED,
+            "The group that stores the placement has no quorum. " + RecoverCommand.ADVICE);
       }
-      var placement = post(ctl, "declare-lost", bodyWithNode(name));
+      var placement = post(ctl, "declare-lost", new NodeRequest(name), PlacementStatus.class);
       return ctl.show(placement, () -> print(ctl, placement));
     }
   }

@@ -1,11 +1,13 @@
 package io.pekkoraft.tool.cli;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import io.pekkoraft.internal.admin.api.ClusterApi.PlanRequest;
+import io.pekkoraft.internal.admin.api.ClusterApi.RecoverRequest;
 import io.pekkoraft.internal.placement.plan.PlacementTable;
-import java.util.ArrayList;
+import io.pekkoraft.sharding.PlacementStatus;
+import io.pekkoraft.sharding.RecoveryPlan;
 import java.util.Comparator;
-import java.util.List;
+import java.util.LinkedHashSet;
+import java.util.Set;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
@@ -28,21 +30,22 @@ final class RecoverCommand extends CtlCommand.Subcommand {
       paramLabel = "NODE",
       arity = "0..*",
       description = "The nodes whose data is gone permanently.")
-  private List<String> lost = new ArrayList<>();
+  private Set<String> lost = new LinkedHashSet<>();
 
   @Mixin private Confirmation confirmation;
 
   @Override
   public Integer call() {
-    var request = JsonNodeFactory.instance.objectNode();
-    lost.forEach(request.putArray("lost")::add);
-    var plan = PlacementCommands.post(ctl, "recovery-plan", request);
+
+    var plan =
+        PlacementCommands.post(ctl, "recovery-plan", new PlanRequest(lost), RecoveryPlan.class);
     ctl.show(plan, () -> print(plan));
-    if (plan.path("groups").isEmpty()) {
+    if (plan.groups().isEmpty()) {
       return ExitCode.OK;
     }
     confirmation.require(ctl, () -> "carries this plan out");
-    PlacementCommands.post(ctl, "recover", request.put("plan", plan.path("plan").asText()));
+    PlacementCommands.post(
+        ctl, "recover", new RecoverRequest(lost, plan.id()), PlacementStatus.class);
     if (!ctl.isJson()) {
       ctl.println(
           "The groups are being restored. `ctl placement --wait` waits until they have all their"
@@ -51,37 +54,32 @@ final class RecoverCommand extends CtlCommand.Subcommand {
     return ExitCode.OK;
   }
 
-  private void print(JsonNode plan) {
-    if (plan.path("groups").isEmpty()) {
+  private void print(RecoveryPlan plan) {
+    if (plan.groups().isEmpty()) {
       ctl.println(
           "Every group still has a quorum, so nothing was changed. To replace a dead node, use `ctl"
               + " declare-lost`.");
       return;
     }
     var table = new Table("GROUP", "CONTINUES ON", "MAY LOSE");
-    plan.path("groups")
-        .valueStream()
-        .sorted(Comparator.comparing(group -> group.path("group").asText().length()))
-        .forEach(
-            group ->
-                table.row(group.path("group").asText(), group.path("node").asText(), loss(group)));
+    plan.groups().stream()
+        .sorted(Comparator.comparing(group -> group.name().length()))
+        .forEach(group -> table.row(group.name(), group.node(), loss(group)));
     table.print(ctl.out());
     if (!lost.isEmpty()) {
       ctl.println("The nodes " + lost + " must never run with their data directories again.");
     }
   }
 
-  private static String loss(JsonNode group) {
-    if (group.path("group").asText().equals(PlacementTable.GROUP)) {
+  private static String loss(RecoveryPlan.Group group) {
+    if (group.name().equals(PlacementTable.GROUP)) {
       return "the latest changes of the placement";
     }
-    if (!group.has("lastIndex")) {
+    if (group.last().isEmpty()) {
       return "EVERYTHING: no replica is left";
     }
-    var later =
-        "writes after index " + group.path("lastIndex") + ", term " + group.path("lastTerm");
-    return group.path("damaged").asBoolean()
-        ? later + ", and more: this replica has lost data"
-        : later;
+    var last = group.last().get();
+    var later = "writes after index " + last.index() + ", term " + last.term();
+    return group.damaged() ? later + ", and more: this replica has lost data" : later;
   }
 }

@@ -1,14 +1,20 @@
 package io.pekkoraft.tool.cli;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.JsonNodeFactory;
-import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.pekkoraft.PeerId;
+import io.pekkoraft.RaftStatus.FollowerStatus;
+import io.pekkoraft.Term;
+import io.pekkoraft.internal.admin.api.AdminJson;
+import io.pekkoraft.internal.admin.api.GroupApi.GroupExplanation;
+import io.pekkoraft.internal.admin.api.GroupApi.GroupMembers;
+import io.pekkoraft.internal.admin.api.GroupApi.PeerStatus;
 import io.pekkoraft.internal.common.util.PrintableText;
 import io.pekkoraft.internal.placement.plan.PlacementTable;
-import java.util.Locale;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.Collectors;
-import java.util.stream.StreamSupport;
+import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Help.Ansi;
 import picocli.CommandLine.Option;
@@ -29,94 +35,69 @@ final class StatusCommands {
     @Override
     public Integer call() {
       var report = fetch(this, ctl.endpoints());
-      return ctl.show(report, () -> print(ctl, report));
+      return ctl.show(report.json(), report.printText());
     }
 
-    static JsonNode fetch(CtlCommand.GroupSubcommand command, Endpoints endpoints) {
-      return command
-          .cluster(endpoints)
-          .orElseGet(() -> fetchGroup(endpoints, command.inGroup("/raft/status")));
-    }
+    private record Report(Object json, Runnable printText) {}
 
     /**
-     * Fetches the status of each member. The status of a member that does not answer is JSON null.
-     *
-     * @param path the path of the group's status
+     * @param peers has an empty status for a member that does not answer
      */
-    private static ObjectNode fetchGroup(Endpoints endpoints, String path) {
-      var leaderStatus =
-          Endpoints.requireOk(endpoints.get(path, response -> response.has("configuration")))
-              .json();
-      var report =
-          JsonNodeFactory.instance
-              .objectNode()
-              .put("group", leaderStatus.path("group").asText())
-              .put("leader", leaderStatus.path("leader").asText(null))
-              .put("term", leaderStatus.path("term").asLong());
-      report.set("configuration", leaderStatus.path("configuration"));
-      var peers = report.putObject("peers");
-      for (var memberType : new String[] {"voters", "outgoing", "learners"}) {
-        for (var id : leaderStatus.path("configuration").path(memberType)) {
-          peers.set(id.asText(), fetchPeerStatus(endpoints, leaderStatus, id.asText()));
-        }
+    private record GroupStatus(
+        String group,
+        Optional<PeerId> leader,
+        Term term,
+        GroupMembers configuration,
+        Map<PeerId, Optional<PeerStatus>> peers) {}
+
+    private static Report fetch(CtlCommand.GroupSubcommand command, Endpoints endpoints) {
+      var cluster = command.cluster(endpoints);
+      if (cluster.isPresent()) {
+        return new Report(
+            cluster.get(), () -> ClusterCommands.printStatus(command.ctl, cluster.get()));
       }
-      return report;
+      var leader = endpoints.get(command.inGroup("/raft/status"), PeerStatus.class).value();
+      var members = leader.configuration();
+      var peers = new LinkedHashMap<PeerId, Optional<PeerStatus>>();
+      Stream.of(members.voters(), members.outgoing(), members.learners())
+          .flatMap(Set::stream)
+          .distinct()
+          .forEach(id -> peers.put(id, fetchPeer(endpoints, leader, id)));
+      return new Report(
+          new GroupStatus(leader.group(), leader.leader(), leader.term(), members, peers),
+          () -> print(command.ctl, leader, peers));
     }
 
-    private static JsonNode fetchPeerStatus(Endpoints endpoints, JsonNode leaderStatus, String id) {
-      if (leaderStatus.path("id").asText().equals(id)) {
-        return leaderStatus;
-      }
-      var peerResponse =
-          endpoints.get(
-              "/raft/status?group="
-                  + CtlCommand.urlEncoded(leaderStatus.path("group").asText())
-                  + "&peer="
-                  + CtlCommand.urlEncoded(id),
-              response -> response.has("configuration"));
-      var peerStatus =
-          peerResponse.isOk() ? peerResponse.json() : JsonNodeFactory.instance.nullNode();
-      var progress = leaderStatus.path("peers").path(id);
-      if (peerStatus instanceof ObjectNode object && progress.isObject()) {
-        object.set("progress", progress);
-      }
-      return peerStatus;
+    private static Optional<PeerStatus> fetchPeer(
+        Endpoints endpoints, PeerStatus leader, PeerId id) {
+      var path = CtlCommand.inGroup("/raft/status", leader.group()) + "&peer=" + id;
+      return leader.id().equals(id)
+          ? Optional.of(leader)
+          : endpoints.get(path, PeerStatus.class).result();
     }
 
-    static void print(CtlCommand ctl, JsonNode report) {
-      if (report.has("groups")) {
-        ClusterCommands.printStatus(ctl, report);
-        return;
-      }
-      ctl.println(
-          "Group "
-              + report.path("group").asText()
-              + ": "
-              + report.path("leader").asText("no peer")
-              + " leads in term "
-              + report.path("term").asLong()
-              + ".");
+    private static void print(
+        CtlCommand ctl, PeerStatus leader, Map<PeerId, Optional<PeerStatus>> peers) {
+      var name = leader.leader().map(PeerId::value).orElse("no peer");
+      ctl.println("Group %s: %s leads in term %s.".formatted(leader.group(), name, leader.term()));
       var table =
           new Table("PEER", "ROLE", "TERM", "VOTE", "COMMIT", "APPLIED", "FIRST", "LAST", "MATCH");
-      report
-          .path("peers")
-          .properties()
-          .forEach(peer -> addRow(table, peer.getKey(), peer.getValue()));
+      peers.forEach(
+          (id, peer) -> {
+            var role = peer.map(status -> AdminJson.word(status.role())).orElse("no reply");
+            table.styledRow(
+                role.equals("leader") ? "green" : "",
+                id,
+                role,
+                peer.map(PeerStatus::term),
+                peer.flatMap(PeerStatus::votedFor),
+                peer.map(PeerStatus::commitIndex),
+                peer.map(PeerStatus::lastApplied),
+                peer.map(PeerStatus::firstIndex),
+                peer.map(PeerStatus::lastIndex),
+                leader.peers().map(followers -> followers.get(id)).map(FollowerStatus::matchIndex));
+          });
       table.print(ctl.out());
-    }
-
-    private static void addRow(Table table, String id, JsonNode peer) {
-      table.styledRow(
-          peer.path("role").asText().equals("LEADER") ? "green" : "",
-          id,
-          peer.isNull() ? "no reply" : peer.path("role").asText().toLowerCase(Locale.ROOT),
-          peer.path("term").asText(),
-          peer.path("votedFor").isNull() ? "" : peer.path("votedFor").asText(),
-          peer.path("commitIndex").asText(),
-          peer.path("lastApplied").asText(),
-          peer.path("firstIndex").asText(),
-          peer.path("lastIndex").asText(),
-          peer.path("progress").path("matchIndex").asText());
     }
   }
 
@@ -126,24 +107,24 @@ final class StatusCommands {
   static final class Members extends CtlCommand.GroupSubcommand {
     @Override
     public Integer call() {
-      return show(ctl, ctl.get(inGroup("/raft/members"), response -> response.has("voters")));
+      return show(ctl, members());
     }
 
-    static int show(CtlCommand ctl, JsonNode members) {
+    static int show(CtlCommand ctl, GroupMembers members) {
       var table = new Table("PEER", "TYPE");
-      addRows(table, members.path("voters"), "voter");
-      addRows(table, members.path("outgoing"), "outgoing voter");
-      addRows(table, members.path("learners"), "learner");
+      addRows(table, members.voters(), "voter");
+      addRows(table, members.outgoing(), "outgoing voter");
+      addRows(table, members.learners(), "learner");
       return ctl.show(
           members,
           () -> {
-            ctl.out().println("Version " + members.path("version").asLong() + ".");
+            ctl.out().println("Version " + members.version() + ".");
             table.print(ctl.out());
           });
     }
 
-    private static void addRows(Table table, JsonNode peers, String type) {
-      peers.forEach(peer -> table.row(peer.asText(), type));
+    private static void addRows(Table table, Set<PeerId> peers, String type) {
+      peers.forEach(peer -> table.row(peer, type));
     }
   }
 
@@ -163,19 +144,17 @@ final class StatusCommands {
     }
 
     private int explainGroup() {
-      var report = ctl.get(inGroup("/raft/explain"), response -> response.has("progressing"));
+      var report = ctl.endpoints().get(inGroup("/raft/explain"), GroupExplanation.class).value();
       ctl.show(
-          report,
-          () ->
-              report.path("peers").forEach(peer -> ctl.println(peer.path("description").asText())));
-      var group = report.path("group").asText();
+          report, () -> report.peers().values().forEach(peer -> ctl.println(peer.description())));
+      var group = report.group();
       if (!ctl.isJson()
-          && !report.path("progressing").asBoolean()
+          && !report.progressing()
           && (group.startsWith(PlacementTable.ENTITY_GROUP_PREFIX)
               || group.equals(PlacementTable.GROUP))) {
         ctl.println(RecoverCommand.ADVICE);
       }
-      return report.path("progressing").asBoolean() ? ExitCode.OK : ExitCode.FAILED;
+      return report.progressing() ? ExitCode.OK : ExitCode.FAILED;
     }
   }
 
@@ -229,33 +208,24 @@ final class StatusCommands {
      * operators use {@code watch} to observe outages.
      */
     private int printStatus(Endpoints endpoints) {
-      JsonNode report;
+      Status.Report report;
       try {
         report = Status.fetch(this, endpoints);
       } catch (CommandException failure) {
         ctl.out()
             .println(
-                ctl.isJson() ? failureAsJson(failure) : PrintableText.lines(failure.getMessage()));
+                ctl.isJson()
+                    ? AdminJson.tree(Map.of("problem", failure.getMessage()))
+                    : PrintableText.lines(failure.getMessage()));
         return failure.exitCode();
       }
       if (ctl.isJson()) {
-        ctl.out().println(report);
+        ctl.printJson(report.json());
       } else {
         ctl.out().print(Ansi.AUTO.enabled() ? CLEAR_SCREEN : "");
-        Status.print(ctl, report);
+        report.printText().run();
       }
       return ExitCode.OK;
     }
-
-    private static String failureAsJson(CommandException failure) {
-      return JsonNodeFactory.instance.objectNode().put("problem", failure.getMessage()).toString();
-    }
-  }
-
-  /** Joins ids with commas, as in {@code p1, p2}. */
-  static String commaSeparated(JsonNode ids) {
-    return StreamSupport.stream(ids.spliterator(), false)
-        .map(JsonNode::asText)
-        .collect(Collectors.joining(", "));
   }
 }

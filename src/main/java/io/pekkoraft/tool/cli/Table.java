@@ -4,6 +4,7 @@ import io.pekkoraft.internal.common.util.PrintableText;
 import java.io.PrintWriter;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.IntStream;
 import picocli.CommandLine.Help.Ansi;
 
@@ -26,7 +27,7 @@ final class Table {
     this.headings = List.of(headings);
   }
 
-  /** Adds a row. {@code null} and empty cells are printed as a dash. */
+  /** Adds a row. {@code null}, an empty {@code Optional} and empty text are printed as a dash. */
   Table row(Object... cells) {
     return styledRow("", cells);
   }
@@ -43,7 +44,8 @@ final class Table {
     }
     var texts = new ArrayList<String>();
     for (var cell : cells) {
-      var text = cell == null ? "" : PrintableText.line(cell.toString());
+      var value = cell instanceof Optional<?> optional ? optional.orElse(null) : cell;
+      var text = value == null ? "" : PrintableText.line(value.toString());
       texts.add(text.isEmpty() ? EMPTY_CELL : text);
     }
     rows.add(new Row(texts, style));

@@ -8,7 +8,8 @@ import io.pekkoraft.RaftEvent;
 import io.pekkoraft.RaftEvent.ConfigurationChanged;
 import io.pekkoraft.RaftEvent.RoleChanged;
 import io.pekkoraft.RaftSettings;
-import io.pekkoraft.internal.admin.http.RaftJson;
+import io.pekkoraft.internal.admin.api.AdminJson;
+import io.pekkoraft.internal.admin.api.GroupApi.GroupMembers;
 import java.util.SortedSet;
 import org.apache.pekko.http.javadsl.model.sse.ServerSentEvent;
 
@@ -79,7 +80,7 @@ final class DashboardMessages {
     }
     if (event instanceof ConfigurationChanged changed) {
       json.put("committed", changed.committed())
-          .set("members", RaftJson.of(changed.configuration()));
+          .set("members", AdminJson.tree(GroupMembers.of(changed.configuration())));
     }
     return json;
   }

@@ -10,7 +10,8 @@ import io.pekkoraft.PeerDetails;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.RaftStatus;
 import io.pekkoraft.VersionedConfiguration;
-import io.pekkoraft.internal.admin.http.RaftJson;
+import io.pekkoraft.internal.admin.api.AdminJson;
+import io.pekkoraft.internal.admin.api.GroupApi.GroupMembers;
 import io.pekkoraft.internal.group.GroupPeers;
 import java.util.Collection;
 import java.util.Comparator;
@@ -62,7 +63,9 @@ record GroupStateJson(
     }
     json.set("entries", entries);
     leader.ifPresent(status -> putFollowers(json, status));
-    configuration().ifPresent(configuration -> json.set("members", RaftJson.of(configuration)));
+    configuration()
+        .ifPresent(
+            configuration -> json.set("members", AdminJson.tree(GroupMembers.of(configuration))));
     json.putObject("batches")
         .put("count", batchLatencies.batches())
         .put("median", batchLatencies.medianMicros())

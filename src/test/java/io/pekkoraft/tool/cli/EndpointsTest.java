@@ -45,17 +45,27 @@ class EndpointsTest {
     return URI.create(server.endpoint());
   }
 
-  private static Response send(Method method, URI... endpoints) {
+  record Result(Boolean done) {}
+
+  private static Response<Result> send(Method method, URI... endpoints) {
     return new Endpoints(
             HttpClient.newHttpClient(),
             List.of(endpoints),
             Duration.ofSeconds(30),
             Optional.empty())
-        .ask(new EndpointRequest(method, "/", new byte[0], response -> response.has("done")));
+        .ask(new EndpointRequest(method, "/", new byte[0]), Result.class);
   }
 
   private static int exitCodeOf(Method method, URI... endpoints) {
     return catchThrowableOfType(CommandException.class, () -> send(method, endpoints)).exitCode();
+  }
+
+  @Test
+  @DisplayName("JSON of another type is not taken for the response of a node")
+  void otherJson() throws IOException {
+    for (var json : List.of("{}", "null", "[]", "{\"ok\": true}")) {
+      assertThat(exitCodeOf(Method.POST, serve(200, json))).isEqualTo(ExitCode.UNKNOWN);
+    }
   }
 
   @Test

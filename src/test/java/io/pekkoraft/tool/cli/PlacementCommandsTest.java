@@ -16,8 +16,8 @@ class PlacementCommandsTest {
     var statuses = List.of(200, 503).iterator();
     var content =
         """
-        {"status": STATUS, "detail": "status STATUS",
-         "data directories": [{"node": "n1", "state": "draining", "replicas": 1}]}
+        {"status": STATUS, "detail": "status STATUS", "withoutQuorum": [],
+         "moves": [], "dataDirs": [{"peer": "s1", "node": "n1", "state": "draining", "replicas": 1}]}
         """;
     try (var server = StubServer.start(statuses::next, content)) {
       var drain = Shell.run("ctl", "-e", server.endpoint(), "drain", "n1");
@@ -31,8 +31,10 @@ class PlacementCommandsTest {
     var requests = new AtomicInteger();
     var plan =
         """
-        {"plan": "1", "groups": [{"group": "entities-0", "node": "n1", "lastIndex": 7, "lastTerm": 2},
-                                 {"group": "entities-1", "node": "n1"}]}
+        {"id": "1", "lostNodes": ["n2", "n3"],
+         "groups": [{"name": "entities-0", "node": "n1", "last": {"index": 7, "term": 2}},
+                    {"name": "entities-1", "node": "n1"}],
+         "dataDirs": [], "moves": [], "withoutQuorum": []}
         """;
     try (var server =
         StubServer.start(
@@ -71,7 +73,7 @@ class PlacementCommandsTest {
     var content =
         """
         {"status": STATUS, "detail": "status STATUS", "withoutQuorum": ["%s"],
-         "data directories": [{"node": "n1", "state": "lost"}]}
+         "moves": [], "dataDirs": [{"peer": "s1", "node": "n1", "state": "lost"}]}
         """;
     try (var server =
         StubServer.start(List.of(statuses).iterator()::next, content.formatted(group))) {

@@ -2,8 +2,13 @@ package io.pekkoraft.tool.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.pekkoraft.internal.admin.api.AdminJson;
+import io.pekkoraft.status.ClusterStatus;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
@@ -24,8 +29,20 @@ class StatusCommandsTest {
           }
         };
     // The status is larger than the output's buffers, so the write fails before the flush.
-    var status =
-        "{\"groups\": [], \"configuration\": {}, \"group\": \"" + "g".repeat(100_000) + "\"}";
+    var group =
+        new ClusterStatus.Group(
+            "g".repeat(100_000), ClusterStatus.GroupState.UNAVAILABLE, false, 3, List.of());
+    var cluster =
+        new ClusterStatus(
+            Instant.EPOCH,
+            "n1",
+            List.of(),
+            List.of(group, group),
+            List.of(),
+            false,
+            List.of(),
+            Optional.empty());
+    var status = AdminJson.tree(cluster).toString();
     try (var server = StubServer.start(() -> 200, status)) {
       var watch =
           Shell.run(failsOnce, "ctl", "-e", server.endpoint(), "watch", "-n", "2", "-i", "50");

@@ -6,6 +6,7 @@ import io.pekkoraft.LogPosition;
 import io.pekkoraft.Term;
 import io.pekkoraft.backup.BackupException;
 import io.pekkoraft.backup.BackupInfo;
+import io.pekkoraft.internal.admin.api.AdminJson;
 import io.pekkoraft.internal.common.util.NameRule;
 import io.pekkoraft.internal.common.util.Slices;
 import io.pekkoraft.internal.placement.Placement;
@@ -105,7 +106,7 @@ record BackupManifest(
    * @throws IllegalArgumentException if the bytes are not a manifest
    */
   static BackupManifest parse(byte[] json) {
-    var format = BackupJson.read(json, JsonNode.class).path("format").asInt();
+    var format = AdminJson.read(json, JsonNode.class).path("format").asInt();
     if (format > FORMAT) {
       throw new BackupException(
           BackupException.Reason.REFUSED,
@@ -115,6 +116,6 @@ record BackupManifest(
               + FORMAT
               + ". Use the version that the cluster runs, or a later one.");
     }
-    return BackupJson.read(json, BackupManifest.class);
+    return AdminJson.read(json, BackupManifest.class);
   }
 }

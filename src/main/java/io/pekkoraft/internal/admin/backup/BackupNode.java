@@ -1,8 +1,8 @@
 package io.pekkoraft.internal.admin.backup;
 
-import io.pekkoraft.PeerId;
 import io.pekkoraft.RaftException;
 import io.pekkoraft.backup.BackupInfo;
+import io.pekkoraft.internal.admin.api.AdminJson;
 import io.pekkoraft.internal.common.util.Causes;
 import io.pekkoraft.internal.common.util.ExtensionKey;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
@@ -110,7 +110,7 @@ public final class BackupNode implements Extension {
                             reply ->
                                 reply.length == 0
                                     ? CompletableFuture.completedStage(null)
-                                    : offer(BackupJson.parseInfo(reply)))
+                                    : offer(AdminJson.read(reply, BackupInfo.class)))
                         .exceptionally(silent -> null))
             .toArray(CompletableFuture<?>[]::new));
   }
@@ -146,14 +146,14 @@ public final class BackupNode implements Extension {
     }
     return node()
         .orElseThrow()
-        .call(address.get(), SERVICE, BackupJson.write(request), timeout)
+        .call(address.get(), SERVICE, AdminJson.write(request), timeout)
         .thenApply(StatusReply::getValue)
         .orTimeout(timeout.toMillis(), TimeUnit.MILLISECONDS);
   }
 
   private CompletionStage<StatusReply<byte[]>> serve(byte[] content) {
     return CompletableFuture.completedStage(content)
-        .thenCompose(json -> handle(BackupJson.read(json, BackupRequest.class)))
+        .thenCompose(json -> handle(AdminJson.read(json, BackupRequest.class)))
         .handle(
             (reply, failure) ->
                 failure == null
@@ -187,10 +187,10 @@ public final class BackupNode implements Extension {
         yield CompletableFuture.completedStage(NOTHING);
       }
       case LAST -> {
-        var known = last.get().map(BackupJson.Info::of).map(BackupJson::write).orElse(NOTHING);
-        yield request.last() == null
+        var known = last.get().map(AdminJson::write).orElse(NOTHING);
+        yield request.last().isEmpty()
             ? CompletableFuture.completedStage(known)
-            : offer(request.last().toInfo()).thenApply(done -> known);
+            : offer(request.last().get()).thenApply(done -> known);
       }
     };
   }
@@ -210,7 +210,7 @@ public final class BackupNode implements Extension {
               return new HeldViews(system);
             });
     return views
-        .hold(request.group(), PeerId.of(request.peer()), writers.get(request.group()))
+        .hold(request.group(), request.peer().orElseThrow(), writers.get(request.group()))
         .thenApply(batch -> ByteBuffer.allocate(Long.BYTES).putLong(batch).array());
   }
 

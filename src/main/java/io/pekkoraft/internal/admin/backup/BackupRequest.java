@@ -3,7 +3,6 @@ package io.pekkoraft.internal.admin.backup;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.backup.BackupInfo;
 import java.util.Optional;
-import org.jspecify.annotations.Nullable;
 
 /**
  * A request from the node that makes a backup to another node, or to itself.
@@ -12,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  * @param last for {@link Kind#LAST}, the last backup that the sender knows of
  */
 record BackupRequest(
-    Kind kind, String cut, int group, @Nullable String peer, BackupJson.@Nullable Info last) {
+    Kind kind, String cut, int group, Optional<PeerId> peer, Optional<BackupInfo> last) {
 
   enum Kind {
     /** Pauses a group's writer, and holds a view of the peer. The reply is its last batch. */
@@ -28,18 +27,18 @@ record BackupRequest(
   }
 
   static BackupRequest hold(String cut, int group, PeerId peer) {
-    return new BackupRequest(Kind.HOLD, cut, group, peer.value(), null);
+    return new BackupRequest(Kind.HOLD, cut, group, Optional.of(peer), Optional.empty());
   }
 
   static BackupRequest read(String cut, int group) {
-    return new BackupRequest(Kind.READ, cut, group, null, null);
+    return new BackupRequest(Kind.READ, cut, group, Optional.empty(), Optional.empty());
   }
 
   static BackupRequest of(Kind kind, String cut) {
-    return new BackupRequest(kind, cut, 0, null, null);
+    return new BackupRequest(kind, cut, 0, Optional.empty(), Optional.empty());
   }
 
   static BackupRequest last(Optional<BackupInfo> known) {
-    return new BackupRequest(Kind.LAST, "", 0, null, known.map(BackupJson.Info::of).orElse(null));
+    return new BackupRequest(Kind.LAST, "", 0, Optional.empty(), known);
   }
 }

@@ -1,10 +1,12 @@
 package io.pekkoraft.internal.admin.backup;
 
 import io.pekkoraft.Bytes;
+import io.pekkoraft.internal.admin.api.AdminJson;
 import io.pekkoraft.internal.admin.backup.Frame.Kind;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -90,7 +92,8 @@ final class BackupStream extends InputStream {
       return Frame.of(Kind.WAITING);
     }
     files = source.manifest().files().size();
-    return new Frame(Kind.MANIFEST, Bytes.wrap(BackupJson.write(source.manifest())));
+    var manifest = AdminJson.tree(source.manifest()).toPrettyString();
+    return new Frame(Kind.MANIFEST, Bytes.wrap(manifest.getBytes(StandardCharsets.UTF_8)));
   }
 
   private Frame nextOfFile() {

@@ -3,6 +3,7 @@ package io.pekkoraft.internal.admin.backup;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.pekkoraft.backup.BackupInfo;
+import io.pekkoraft.internal.admin.api.AdminJson;
 import io.pekkoraft.internal.common.files.ChecksummedFile;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -22,7 +23,7 @@ final class LastBackup {
   LastBackup(Path dataDirectory) {
     this.file = new ChecksummedFile(dataDirectory.resolve("last-backup"));
     try {
-      last = file.read().map(text -> BackupJson.parseInfo(text.getBytes(UTF_8)));
+      last = file.read().map(text -> AdminJson.read(text.getBytes(UTF_8), BackupInfo.class));
     } catch (IOException | IllegalArgumentException e) {
       LOG.warn("[{}] is ignored, because it can't be read: {}", file.path(), e.toString());
     }
@@ -40,7 +41,7 @@ final class LastBackup {
     last = Optional.of(backup);
     try {
       if (Files.isDirectory(file.path().getParent())) { // A node without replicas has none.
-        file.write(BackupJson.toJson(backup).toString());
+        file.write(AdminJson.tree(backup).toString());
       }
     } catch (IOException e) {
       LOG.warn("The last backup can't be noted in [{}]: {}", file.path(), e.toString());

@@ -1,6 +1,7 @@
 package io.pekkoraft.internal.admin.http;
 
 import java.util.Optional;
+import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.apache.pekko.http.javadsl.model.HttpRequest;
@@ -29,6 +30,19 @@ public abstract class AdminDirectives extends AllDirectives {
    */
   protected final Route adminRead(Supplier<Route> inner) {
     return guardedPost(AdminGuard::refusalToRead, inner);
+  }
+
+  /** Responds with the JSON of a result. */
+  final Route answer(CompletionStage<?> result) {
+    return completeWithFuture(result.thenApply(RaftJson::ok));
+  }
+
+  /**
+   * Passes the {@linkplain JsonBody body} to an action, and responds with the JSON of its result.
+   */
+  final <T extends Record> Supplier<Route> answer(
+      Class<T> body, Function<T, CompletionStage<?>> action) {
+    return () -> extractRequest(request -> answer(action.apply(JsonBody.of(request, body))));
   }
 
   private Route guardedPost(

@@ -1,6 +1,5 @@
 package io.pekkoraft.internal.admin.http;
 
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.pekkoraft.internal.common.util.Sha256;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
@@ -59,11 +58,11 @@ final class AdminGuard extends AllDirectives {
   }
 
   /** What a client with the token may do, so that a page offers only what works. */
-  static ObjectNode access(HttpRequest request) {
+  record Access(boolean payloads, boolean changes) {}
+
+  static Access access(HttpRequest request) {
     var guard = request.getAttribute(KEY).orElseThrow();
-    return RaftJson.object()
-        .put("payloads", guard.isLoopbackOrHasToken)
-        .put("changes", guard.isLoopbackOrHasToken && !guard.readOnly);
+    return new Access(guard.isLoopbackOrHasToken, guard.isLoopbackOrHasToken && !guard.readOnly);
   }
 
   Route around(Route inner) {

@@ -1,6 +1,7 @@
 package io.pekkoraft.internal.admin.http;
 
-import io.pekkoraft.internal.admin.backup.BackupJson;
+import io.pekkoraft.backup.BackupInfo;
+import io.pekkoraft.internal.admin.api.AdminJson;
 import io.pekkoraft.internal.admin.backup.BackupNode;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.http.javadsl.model.ContentTypes;
@@ -55,9 +56,10 @@ final class BackupRoute extends AdminDirectives {
 
   private Route announce(HttpRequest request) {
     try {
-      var backup = BackupJson.parseInfo(((HttpEntity.Strict) request.entity()).getData().toArray());
-      return completeWithFuture(
-          node.announce(backup).thenApply(done -> RaftJson.ok(BackupJson.toJson(backup))));
+      var backup =
+          AdminJson.read(
+              ((HttpEntity.Strict) request.entity()).getData().toArray(), BackupInfo.class);
+      return answer(node.announce(backup).thenApply(done -> backup));
     } catch (IllegalArgumentException e) {
       throw new ProblemException(StatusCodes.BAD_REQUEST, "The body does not describe a backup.");
     }

@@ -1,18 +1,25 @@
 package io.pekkoraft.internal.admin.http;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
-import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.fasterxml.jackson.databind.JsonNode;
+import io.pekkoraft.internal.admin.api.EntityApi.DeleteRequest;
+import io.pekkoraft.internal.admin.api.EntityApi.DeletedEntity;
+import io.pekkoraft.internal.admin.api.EntityApi.EventView;
+import io.pekkoraft.internal.admin.api.EntityApi.EventsPage;
+import io.pekkoraft.internal.admin.api.EntityApi.EventsRequest;
+import io.pekkoraft.internal.admin.api.EntityApi.IdsPage;
+import io.pekkoraft.internal.admin.api.EntityApi.IdsRequest;
+import io.pekkoraft.internal.admin.api.EntityApi.RemovalPage;
+import io.pekkoraft.internal.admin.api.EntityApi.RemovalRequest;
+import io.pekkoraft.internal.admin.api.EntityApi.TypeNames;
 import io.pekkoraft.internal.common.util.ApplicationCode;
 import io.pekkoraft.internal.common.util.ApplicationCode.ApplicationFailure;
 import io.pekkoraft.internal.common.util.Causes;
 import io.pekkoraft.sharding.StoredEvent;
 import io.pekkoraft.sharding.javadsl.StoredEntities;
-import java.util.Base64;
+import java.util.Optional;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.function.Function;
-import java.util.function.Supplier;
 import org.apache.pekko.http.javadsl.model.StatusCodes;
 import org.apache.pekko.http.javadsl.server.PathMatchers;
 import org.apache.pekko.http.javadsl.server.Route;
@@ -29,9 +36,6 @@ import org.apache.pekko.http.javadsl.server.Route;
  *   POST /raft/entities/delete        {"type", "entity"}                     404 if there is no such entity
  *   POST /raft/entities/remove-type   {"type", "after"?}                     409 if this node runs the type
  * </pre>
- *
- * <p>While a response has the field {@code next}, repeat the request with its value as {@code
- * after} or {@code from}.
  */
 final class EntitiesRoute extends AdminDirectives {
   private static final int PAGE_SIZE = 1000;
@@ -51,139 +55,121 @@ final class EntitiesRoute extends AdminDirectives {
         PathMatchers.segment("raft").slash("entities"),
         () ->
             concat(
-                path("types", () -> get(() -> completeWithFuture(types().thenApply(RaftJson::ok)))),
-                path("list", () -> adminRead(answer(this::list, "type", "after", "limit"))),
                 path(
-                    "events",
-                    () -> adminRead(answer(this::events, "type", "entity", "from", "limit"))),
-                path("delete", () -> adminPost(answer(this::deleteEntity, "type", "entity"))),
-                path("remove-type", () -> adminPost(answer(this::removeType, "type", "after")))));
+                    "types",
+                    () -> get(() -> answer(store.storedTypes().thenApply(TypeNames::new)))),
+                path("list", () -> adminRead(answer(IdsRequest.class, this::list))),
+                path("events", () -> adminRead(answer(EventsRequest.class, this::events))),
+                path("delete", () -> adminPost(answer(DeleteRequest.class, this::deleteEntity))),
+                path(
+                    "remove-type",
+                    () -> adminPost(answer(RemovalRequest.class, this::removeType)))));
   }
 
-  private Supplier<Route> answer(
-      Function<JsonBody, CompletionStage<ObjectNode>> action, String... fields) {
-    return () ->
-        extractRequest(
-            request ->
-                completeWithFuture(
-                    action.apply(JsonBody.of(request, fields)).thenApply(RaftJson::ok)));
+  private static int pageSize(Optional<Integer> limit) {
+    int size = limit.orElse(PAGE_SIZE);
+    require(size >= 1 && size <= PAGE_SIZE, "\"limit\" must be from 1 to " + PAGE_SIZE + ".");
+    return size;
   }
 
-  private CompletionStage<ObjectNode> types() {
-    return store
-        .storedTypes()
-        .thenApply(
-            types -> {
-              var json = RaftJson.object();
-              types.forEach(json.putArray("types")::add);
-              return json;
-            });
+  private CompletionStage<IdsPage> list(IdsRequest request) {
+    var limit = pageSize(request.limit());
+    return entitiesOf(request.type())
+        .ids(request.after(), limit)
+        .thenApply(ids -> new IdsPage(ids, ids.stream().skip(limit - 1).findFirst()));
   }
 
-  private static int limitOf(JsonBody body) {
-    var limit = body.optionalNumber("limit").orElse(PAGE_SIZE);
-    if (limit < 1 || limit > PAGE_SIZE) {
-      throw new ProblemException(
-          StatusCodes.BAD_REQUEST, "\"limit\" must be from 1 to " + PAGE_SIZE + ".");
-    }
-    return (int) limit;
-  }
-
-  private CompletionStage<ObjectNode> list(JsonBody body) {
-    var limit = limitOf(body);
-    return entitiesOf(body)
-        .ids(body.optionalText("after"), limit)
-        .thenApply(
-            ids -> {
-              var json = RaftJson.object();
-              ids.forEach(json.putArray("entities")::add);
-              return ids.size() < limit ? json : json.put("next", ids.get(limit - 1));
-            });
-  }
-
-  private CompletionStage<ObjectNode> events(JsonBody body) {
-    var entities = entitiesOf(body);
-    var entity = body.text("entity");
-    var json = RaftJson.object().put("group", entities.groupOf(entity));
-    var array = json.putArray("events");
+  private CompletionStage<EventsPage> events(EventsRequest request) {
+    var entities = entitiesOf(request.type());
+    var entity = notBlank("entity", request.entity());
+    long from = request.from().orElse(1L);
+    require(from >= 0, "\"from\" must not be negative.");
     return entities
-        .events(entity, body.optionalNumber("from").orElse(1), limitOf(body))
+        .events(entity, from, pageSize(request.limit()))
         .thenCompose(
             events -> {
-              events.forEach(event -> array.add(json(event, entities)));
+              var views = events.stream().map(event -> view(event, entities)).toList();
               // The size of a page does not show whether it is the last.
-              return events.isEmpty()
-                  ? CompletableFuture.completedStage(events)
-                  : entities.events(entity, events.get(events.size() - 1).sequenceNr() + 1, 1);
-            })
-        .thenApply(later -> later.isEmpty() ? json : json.put("next", later.get(0).sequenceNr()));
+              var later =
+                  events.isEmpty()
+                      ? CompletableFuture.completedStage(events)
+                      : entities.events(entity, events.get(events.size() - 1).sequenceNr() + 1, 1);
+              return later
+                  .thenApply(found -> found.stream().map(StoredEvent::sequenceNr).findFirst())
+                  .thenApply(next -> new EventsPage(entities.groupOf(entity), views, next));
+            });
   }
 
-  private CompletionStage<ObjectNode> deleteEntity(JsonBody body) {
-    var entity = body.text("entity");
-    return entitiesOf(body)
-        .delete(entity)
+  private CompletionStage<DeletedEntity> deleteEntity(DeleteRequest request) {
+    return entitiesOf(request.type())
+        .delete(notBlank("entity", request.entity()))
         .thenApply(
             existed -> {
               if (!existed) {
                 throw new ProblemException(
                     StatusCodes.NOT_FOUND,
-                    "There is no entity "
-                        + entity
-                        + " of type "
-                        + body.text("type")
-                        + ". Check its type and id.");
+                    "There is no entity %s of type %s. Check its type and id."
+                        .formatted(request.entity(), request.type()));
               }
-              return RaftJson.object().put("deleted", entity);
+              return new DeletedEntity(request.entity());
             });
   }
 
-  private CompletionStage<ObjectNode> removeType(JsonBody body) {
-    return entitiesOf(body)
-        .removeSome(body.optionalText("after"))
+  private CompletionStage<RemovalPage> removeType(RemovalRequest request) {
+    return entitiesOf(request.type())
+        .removeSome(request.after())
         .exceptionallyCompose(
             failure ->
                 CompletableFuture.failedStage(
                     Causes.unwrapped(failure) instanceof IllegalStateException inUse
                         ? new ProblemException(StatusCodes.CONFLICT, inUse.getMessage())
                         : failure))
-        .thenApply(
-            step -> {
-              var json = RaftJson.object().put("removed", step.removed());
-              step.last().ifPresent(last -> json.put("next", last));
-              return json;
-            });
+        .thenApply(step -> new RemovalPage(step.removed(), step.last()));
   }
 
-  private StoredEntities entitiesOf(JsonBody body) {
+  private StoredEntities entitiesOf(String type) {
     try {
-      return store.storedEntities(body.text("type"));
+      return store.storedEntities(notBlank("type", type));
     } catch (IllegalArgumentException e) {
-      throw new ProblemException(StatusCodes.BAD_REQUEST, e.getMessage());
+      throw ProblemException.badRequest(e.getMessage());
     }
   }
 
-  private static ObjectNode json(StoredEvent event, StoredEntities entities) {
-    var json =
-        RaftJson.object()
-            .put("sequenceNr", event.sequenceNr())
-            .put("timestamp", event.timestamp().toString())
-            .put("serializerId", event.serializerId())
-            .put("manifest", event.manifest())
-            .put("adapterManifest", event.adapterManifest())
-            .put(
-                "base64",
-                UTF_8.decode(Base64.getEncoder().encode(event.bytes().buffer())).toString());
-    event.tags().stream().sorted().forEach(json.putArray("tags")::add);
-    try {
-      return ApplicationCode.call(
-          () ->
-              entities
-                  .json(event)
-                  .map(tree -> json.<ObjectNode>set("event", tree))
-                  .orElseGet(() -> json.put("text", String.valueOf(entities.deserialize(event)))));
-    } catch (ApplicationFailure e) {
-      return json.put("unreadable", e.getMessage());
+  private static String notBlank(String field, String value) {
+    require(!value.isBlank(), "\"" + field + "\" must not be blank.");
+    return value;
+  }
+
+  private static void require(boolean isValid, String rule) {
+    if (!isValid) {
+      throw ProblemException.badRequest(rule);
     }
+  }
+
+  private static EventView view(StoredEvent event, StoredEntities entities) {
+    var tree = Optional.<JsonNode>empty();
+    var text = Optional.<String>empty();
+    var unreadable = Optional.<String>empty();
+    try {
+      tree = ApplicationCode.call(() -> entities.json(event));
+      if (tree.isEmpty()) {
+        text = Optional.of(ApplicationCode.call(() -> "" + entities.deserialize(event)));
+      }
+    } catch (ApplicationFailure e) {
+      unreadable = Optional.of(e.getMessage());
+    }
+    var bytes = new byte[event.bytes().size()];
+    event.bytes().buffer().get(bytes);
+    return new EventView(
+        event.sequenceNr(),
+        event.timestamp(),
+        event.serializerId(),
+        event.manifest(),
+        event.adapterManifest(),
+        bytes,
+        new TreeSet<>(event.tags()),
+        tree,
+        text,
+        unreadable);
   }
 }

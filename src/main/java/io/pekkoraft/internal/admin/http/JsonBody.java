@@ -1,177 +1,120 @@
 package io.pekkoraft.internal.admin.http;
 
+import com.fasterxml.jackson.annotation.JsonSetter;
+import com.fasterxml.jackson.annotation.Nulls;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.DeserializationFeature;
+import com.fasterxml.jackson.databind.JsonMappingException;
 import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.MapperFeature;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.pekkoraft.PeerId;
+import com.fasterxml.jackson.databind.cfg.CoercionAction;
+import com.fasterxml.jackson.databind.cfg.CoercionInputShape;
+import com.fasterxml.jackson.databind.exc.UnrecognizedPropertyException;
+import com.fasterxml.jackson.databind.type.LogicalType;
+import io.pekkoraft.internal.admin.api.AdminJson;
+import io.pekkoraft.internal.common.util.Causes;
 import java.io.IOException;
-import java.util.Arrays;
+import java.util.HashSet;
 import java.util.List;
-import java.util.Optional;
-import java.util.OptionalLong;
 import java.util.SortedSet;
-import java.util.TreeSet;
+import java.util.stream.Stream;
 import org.apache.pekko.http.javadsl.model.HttpEntity;
 import org.apache.pekko.http.javadsl.model.HttpRequest;
 import org.apache.pekko.http.javadsl.model.StatusCodes;
 
 /**
- * The body of an admin request: a JSON object with known fields. An empty body is an object without
- * fields. Unknown fields are rejected, because a misspelled one would otherwise be ignored.
+ * Reads the body of an admin request. An empty body is an object without fields, and a missing
+ * {@code SortedSet} is empty. Unknown fields, nulls, duplicates and values of another type are
+ * rejected, because the request would otherwise do something that its sender did not mean.
  */
 final class JsonBody {
-  /** The maximum size of a body that {@link #of} accepts, in bytes. */
   static final int MAX_BYTES = 64 * 1024;
 
-  private static final ObjectMapper JSON =
-      new ObjectMapper()
+  private static final ObjectMapper STRICT =
+      AdminJson.builder()
           .enable(JsonParser.Feature.STRICT_DUPLICATE_DETECTION)
-          .enable(DeserializationFeature.FAIL_ON_TRAILING_TOKENS);
+          .enable(DeserializationFeature.FAIL_ON_TRAILING_TOKENS)
+          .enable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
+          .disable(DeserializationFeature.ACCEPT_FLOAT_AS_INT)
+          .disable(MapperFeature.ALLOW_COERCION_OF_SCALARS)
+          .withCoercionConfig(
+              LogicalType.Textual,
+              text ->
+                  Stream.of(
+                          CoercionInputShape.Integer,
+                          CoercionInputShape.Float,
+                          CoercionInputShape.Boolean)
+                      .forEach(shape -> text.setCoercion(shape, CoercionAction.Fail)))
+          .withConfigOverride(
+              SortedSet.class,
+              set -> set.setSetterInfo(JsonSetter.Value.forValueNulls(Nulls.AS_EMPTY)))
+          .build();
 
-  private final ObjectNode object;
-
-  private JsonBody(ObjectNode object) {
-    this.object = object;
-  }
+  private JsonBody() {}
 
   /**
-   * Parses the body of a request.
-   *
-   * @param fields the names of the fields that the object may have
-   * @throws ProblemException 400 when the body is not a JSON object or has an unknown field, 413
-   *     when it is larger than {@link #MAX_BYTES}
+   * @throws ProblemException 400 if the body is not of this type, 413 if it exceeds {@link
+   *     #MAX_BYTES}
    */
-  static JsonBody of(HttpRequest request, String... fields) {
-    // RaftHttp has read the body into memory.
+  static <T extends Record> T of(HttpRequest request, Class<T> type) {
+    var object = parse(request);
+    object.fieldNames().forEachRemaining(name -> requireDistinctValues(name, object.get(name)));
+    try {
+      return STRICT.convertValue(object, type);
+    } catch (IllegalArgumentException e) {
+      throw ProblemException.badRequest(
+          e.getCause() instanceof JsonMappingException mismatch && !mismatch.getPath().isEmpty()
+              ? describe(mismatch, object)
+              : Causes.root(e).getMessage());
+    }
+  }
+
+  private static JsonNode parse(HttpRequest request) {
+    // RequestBodyLimit has read the body into memory.
     var bytes = ((HttpEntity.Strict) request.entity()).getData().toArray();
-    var size = bytes.length;
-    if (size > MAX_BYTES) {
+    if (bytes.length > MAX_BYTES) {
       throw new ProblemException(
           StatusCodes.CONTENT_TOO_LARGE,
-          "The body of this request may have at most "
-              + MAX_BYTES
-              + " bytes, but has "
-              + size
-              + ".");
+          "The body may have at most %s bytes, but has %s.".formatted(MAX_BYTES, bytes.length));
     }
-
-    if (bytes.length == 0) {
-      return new JsonBody(RaftJson.object());
-    }
-    if (!(parse(bytes) instanceof ObjectNode object)) {
-      throw badRequest("The body is not a JSON object.");
-    }
-    object.fieldNames().forEachRemaining(name -> requireKnown(name, Arrays.asList(fields)));
-    return new JsonBody(object);
-  }
-
-  private static JsonNode parse(byte[] bytes) {
     try {
-      return JSON.readTree(bytes);
-    } catch (JsonProcessingException e) {
-      throw badRequest("The body is not JSON: " + e.getOriginalMessage());
-    } catch (IOException e) {
-      // Jackson throws a plain IOException if, for example, the body has an unsupported encoding.
-      throw badRequest("The body is not JSON: " + e.getMessage());
+      var json = bytes.length == 0 ? STRICT.createObjectNode() : STRICT.readTree(bytes);
+      if (!json.isObject()) {
+        throw ProblemException.badRequest("The body is not a JSON object.");
+      }
+      return json;
+    } catch (IOException | NumberFormatException e) {
+      var reason =
+          e instanceof JsonProcessingException syntax
+              ? syntax.getOriginalMessage()
+              : e.getMessage();
+      throw ProblemException.badRequest("The body is not JSON: " + reason);
     }
   }
 
-  private static void requireKnown(String name, List<String> fields) {
-    if (!fields.contains(name)) {
-      throw badRequest("Unknown field \"" + name + "\". The known fields are " + fields + ".");
-    }
-  }
-
-  Optional<PeerId> peer(String field) {
-    return Optional.ofNullable(object.get(field)).map(value -> peer(field, value));
-  }
-
-  /**
-   * The peer ids in a list field, which must not contain duplicates; empty when the field is
-   * missing.
-   */
-  SortedSet<PeerId> peers(String field) {
-    var peers = new TreeSet<PeerId>();
-    var list = object.get(field);
-    if (list == null) {
-      return peers;
-    }
-    if (!list.isArray()) {
-      throw badRequest("\"" + field + "\" must be a list of peer ids, as in [\"p4\"].");
-    }
-    for (var value : list) {
-      if (!peers.add(peer(field, value))) {
-        throw badRequest("\"" + field + "\" contains " + value + " twice.");
+  private static void requireDistinctValues(String name, JsonNode field) {
+    var seen = new HashSet<JsonNode>();
+    for (var value : field.isArray() ? field : List.of(field)) {
+      if (value.isNull() || !seen.add(value)) {
+        throw ProblemException.badRequest(
+            "\"" + name + "\" must have no null, and no value twice.");
       }
     }
-    return peers;
   }
 
-  /** The strings of a required list field. */
-  SortedSet<String> texts(String field) {
-    var list = object.path(field);
-    var texts = new TreeSet<String>();
-    list.forEach(value -> texts.add(value.isTextual() ? value.textValue() : ""));
-    if (!list.isArray() || texts.contains("")) {
-      throw badRequest("\"" + field + "\" must be a list of names, as in [\"n4\"].");
+  private static String describe(JsonMappingException mismatch, JsonNode object) {
+    var name = mismatch.getPath().get(0).getFieldName();
+    if (mismatch instanceof UnrecognizedPropertyException unknown) {
+      return "Unknown field \"%s\". The known fields are %s."
+          .formatted(name, unknown.getKnownPropertyIds());
     }
-    return texts;
-  }
-
-  /** The text of a required field, which must not be blank. */
-  String text(String field) {
-    var value = object.get(field);
-    if (value == null || !value.isTextual() || value.textValue().isBlank()) {
-      throw badRequest("\"" + field + "\" is missing, blank, or not a string.");
+    if (mismatch.getCause() instanceof IllegalArgumentException invalid) {
+      return "\"" + name + "\": " + invalid.getMessage();
     }
-    return value.textValue();
-  }
-
-  /** A string, which may be empty; nothing if the field is missing. */
-  Optional<String> optionalText(String field) {
-    var value = Optional.ofNullable(object.get(field));
-    if (value.isPresent() && !value.get().isTextual()) {
-      throw badRequest("\"" + field + "\" must be a string.");
-    }
-    return value.map(JsonNode::textValue);
-  }
-
-  /** The value of a required integer field. */
-  long requiredNumber(String field) {
-    var value = object.path(field);
-    if (!value.isIntegralNumber() || !value.canConvertToLong()) {
-      throw badRequest("\"" + field + "\" is missing, or is not a 64-bit integer.");
-    }
-    return value.longValue();
-  }
-
-  private static PeerId peer(String field, JsonNode value) {
-    if (!value.isTextual()) {
-      throw badRequest("\"" + field + "\" must contain peer ids, which are strings.");
-    }
-    try {
-      return PeerId.of(value.textValue());
-    } catch (IllegalArgumentException e) {
-      throw badRequest("\"" + field + "\": " + e.getMessage());
-    }
-  }
-
-  /** The value of an optional integer field, which must not be negative. */
-  OptionalLong optionalNumber(String field) {
-    var value = object.get(field);
-    if (value == null) {
-      return OptionalLong.empty();
-    }
-    if (!value.isIntegralNumber() || !value.canConvertToLong() || value.longValue() < 0) {
-      throw badRequest("\"" + field + "\" must be a 64-bit integer that is not negative.");
-    }
-    return OptionalLong.of(value.longValue());
-  }
-
-  private static ProblemException badRequest(String detail) {
-    return new ProblemException(StatusCodes.BAD_REQUEST, detail);
+    return "\""
+        + name
+        + (object.has(name) ? "\" has the wrong type, or is out of range." : "\" is missing.");
   }
 }

@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.pekkoraft.health.Health;
 import io.pekkoraft.health.HealthReport;
 import io.pekkoraft.internal.admin.metrics.PrometheusExposition;
+import java.util.List;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 import org.apache.pekko.actor.typed.ActorSystem;
@@ -48,13 +49,9 @@ final class MonitoringRoute extends AllDirectives {
   }
 
   private static HttpResponse response(String check, HealthReport report) {
-    var json =
-        RaftJson.object()
-            .put("status", report.isHealthy() ? check : "not " + check)
-            .put("peers", report.peers());
-    var problems = json.putArray("problems");
-    report.problems().forEach(problems::add);
-    return RaftJson.ok(json)
+    record Result(String status, int peers, List<String> problems) {}
+    var status = report.isHealthy() ? check : "not " + check;
+    return RaftJson.ok(new Result(status, report.peers(), report.problems()))
         .withStatus(report.isHealthy() ? StatusCodes.OK : StatusCodes.SERVICE_UNAVAILABLE);
   }
 

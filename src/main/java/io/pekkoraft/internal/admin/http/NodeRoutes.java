@@ -1,5 +1,6 @@
 package io.pekkoraft.internal.admin.http;
 
+import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import io.pekkoraft.internal.admin.status.ClusterMonitor;
 import io.pekkoraft.status.ClusterStatus;
 import java.util.Set;
@@ -82,9 +83,10 @@ public final class NodeRoutes extends AllDirectives {
   }
 
   private HttpResponse response(ClusterStatus status, HttpRequest request) {
-    var json = ClusterJson.of(status).put("entities", hasEntities());
-    json.set("access", AdminGuard.access(request));
-    return RaftJson.ok(json).addHeader(RawHeader.create("Cache-Control", "no-store"));
+    record Overview(
+        @JsonUnwrapped ClusterStatus status, boolean entities, AdminGuard.Access access) {}
+    return RaftJson.ok(new Overview(status, hasEntities(), AdminGuard.access(request)))
+        .addHeader(RawHeader.create("Cache-Control", "no-store"));
   }
 
   private boolean hasEntities() {

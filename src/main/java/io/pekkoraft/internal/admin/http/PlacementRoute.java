@@ -1,18 +1,17 @@
 package io.pekkoraft.internal.admin.http;
 
-import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.pekkoraft.internal.admin.api.ClusterApi.NodeRequest;
+import io.pekkoraft.internal.admin.api.ClusterApi.PlanRequest;
+import io.pekkoraft.internal.admin.api.ClusterApi.RecoverRequest;
 import io.pekkoraft.internal.common.util.Causes;
 import io.pekkoraft.sharding.PlacementStatus;
 import io.pekkoraft.sharding.RecoveryPlan;
 import io.pekkoraft.sharding.javadsl.PlacementAdmin;
-import java.util.Locale;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
+import java.util.function.BiFunction;
 import java.util.function.Function;
 import org.apache.pekko.Done;
-import org.apache.pekko.http.javadsl.model.HttpRequest;
-import org.apache.pekko.http.javadsl.model.HttpResponse;
 import org.apache.pekko.http.javadsl.model.StatusCodes;
 import org.apache.pekko.http.javadsl.server.PathMatchers;
 import org.apache.pekko.http.javadsl.server.Route;
@@ -51,74 +50,46 @@ final class PlacementRoute extends AdminDirectives {
         PathMatchers.segment("raft").slash("placement"),
         () ->
             concat(
-                pathEnd(
-                    () ->
-                        get(
-                            () ->
-                                completeWithFuture(
-                                    runAndReturnPlacement(
-                                        admin -> CompletableFuture.completedStage(Done.done()))))),
+                pathEnd(() -> get(() -> answer(run(PlacementAdmin::status)))),
                 nodeRoute("drain", PlacementAdmin::drain),
                 nodeRoute("undrain", PlacementAdmin::undrain),
                 nodeRoute("declare-lost", PlacementAdmin::declareLost),
-                requestRoute("recovery-plan", this::plan),
-                requestRoute("recover", this::recover),
+                path("recovery-plan", () -> adminPost(answer(PlanRequest.class, this::plan))),
+                path("recover", () -> adminPost(answer(RecoverRequest.class, this::recover))),
                 clusterRoute("pause", PlacementAdmin::pause),
                 clusterRoute("resume", PlacementAdmin::resume)));
   }
 
-  private interface NodeAction {
-    CompletionStage<Done> run(PlacementAdmin admin, String node);
-  }
-
-  private Route requestRoute(
-      String name, Function<HttpRequest, CompletionStage<HttpResponse>> handler) {
-    return path(
-        name,
-        () ->
-            adminPost(() -> extractRequest(request -> completeWithFuture(handler.apply(request)))));
-  }
-
-  private Route nodeRoute(String name, NodeAction action) {
-    return requestRoute(
-        name,
-        request -> {
-          var node = JsonBody.of(request, "node").text("node");
-          return runAndReturnPlacement(admin -> action.run(admin, node));
-        });
-  }
-
-  private CompletionStage<HttpResponse> plan(HttpRequest request) {
-    var lost = JsonBody.of(request, "lost").texts("lost");
-    return run(admin -> admin.planRecovery(lost).thenApply(PlacementRoute::json));
-  }
-
-  private CompletionStage<HttpResponse> recover(HttpRequest request) {
-    var body = JsonBody.of(request, "lost", "plan");
-    return runAndReturnPlacement(admin -> admin.recover(body.texts("lost"), body.text("plan")));
+  private Route nodeRoute(
+      String name, BiFunction<PlacementAdmin, String, CompletionStage<Done>> action) {
+    var handler =
+        answer(NodeRequest.class, body -> change(admin -> action.apply(admin, body.node())));
+    return path(name, () -> adminPost(handler));
   }
 
   private Route clusterRoute(String name, Function<PlacementAdmin, CompletionStage<Done>> action) {
-    return path(name, () -> adminPost(() -> completeWithFuture(runAndReturnPlacement(action))));
+    return path(name, () -> adminPost(() -> answer(change(action))));
   }
 
-  private CompletionStage<HttpResponse> runAndReturnPlacement(
+  private CompletionStage<RecoveryPlan> plan(PlanRequest request) {
+    return run(admin -> admin.planRecovery(request.lost()));
+  }
+
+  private CompletionStage<PlacementStatus> recover(RecoverRequest request) {
+    return change(admin -> admin.recover(request.lost(), request.plan()));
+  }
+
+  private CompletionStage<PlacementStatus> change(
       Function<PlacementAdmin, CompletionStage<Done>> action) {
-    return run(
-        admin ->
-            action
-                .apply(admin)
-                .thenCompose(done -> admin.status())
-                .thenApply(PlacementRoute::json));
+    return run(admin -> action.apply(admin).thenCompose(done -> admin.status()));
   }
 
-  private CompletionStage<HttpResponse> run(
-      Function<PlacementAdmin, CompletionStage<ObjectNode>> action) {
+  private <T> CompletionStage<T> run(Function<PlacementAdmin, CompletionStage<T>> action) {
     try {
       return action
           .apply(store.placement())
           .handle(
-              (json, failure) -> {
+              (result, failure) -> {
                 var cause = Causes.unwrapped(failure);
                 if (cause instanceof IllegalArgumentException) {
                   throw new ProblemException(StatusCodes.UNPROCESSABLE_CONTENT, cause.getMessage());
@@ -127,7 +98,7 @@ final class PlacementRoute extends AdminDirectives {
                 } else if (cause != null) {
                   throw new CompletionException(cause);
                 }
-                return RaftJson.ok(json);
+                return result;
               });
     } catch (IllegalStateException e) {
       throw unavailable(e);
@@ -136,43 +107,5 @@ final class PlacementRoute extends AdminDirectives {
 
   private static ProblemException unavailable(Throwable cause) {
     return new ProblemException(Problem.unavailable(cause.getMessage()));
-  }
-
-  private static ObjectNode json(PlacementStatus placement) {
-    var json = RaftJson.object().put("version", placement.version());
-    var dataDirs = json.putArray("dataDirs");
-    for (var dataDir : placement.dataDirs()) {
-      dataDirs
-          .addObject()
-          .put("node", dataDir.node())
-          .put("peer", dataDir.peer())
-          .put("state", dataDir.state().name().toLowerCase(Locale.ROOT))
-          .put("zone", dataDir.zone().orElse(null))
-          .put("replicas", dataDir.replicas())
-          .put("leaders", dataDir.leaders());
-    }
-    ClusterJson.addMoves(json.putArray("moves"), placement.moves());
-    placement.withoutQuorum().forEach(json.putArray("withoutQuorum")::add);
-    return json.put("paused", placement.paused()).put("balanced", placement.balanced());
-  }
-
-  private static ObjectNode json(RecoveryPlan plan) {
-    var json = RaftJson.object().put("plan", plan.id());
-    plan.lostNodes().forEach(json.putArray("lost")::add);
-    var groups = json.putArray("groups");
-    for (var group : plan.groups()) {
-      var row =
-          groups
-              .addObject()
-              .put("group", group.name())
-              .put("node", group.node())
-              .put("damaged", group.damaged());
-      group
-          .last()
-          .ifPresent(
-              last ->
-                  row.put("lastIndex", last.index().value()).put("lastTerm", last.term().value()));
-    }
-    return json;
   }
 }

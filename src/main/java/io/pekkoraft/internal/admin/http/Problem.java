@@ -7,7 +7,8 @@ import io.pekkoraft.RaftException.NotLeader;
 import io.pekkoraft.RaftException.OutcomeUnknown;
 import io.pekkoraft.RaftException.Overloaded;
 import io.pekkoraft.RaftException.ResultLost;
-import java.nio.charset.StandardCharsets;
+import io.pekkoraft.internal.admin.api.AdminJson;
+import io.pekkoraft.internal.admin.api.ClusterApi.ProblemDetails;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -121,16 +122,12 @@ public record Problem(StatusCode status, String detail, List<HttpHeader> headers
 
   /** The response, with a body of type {@code application/problem+json}. */
   public HttpResponse response() {
-    var json =
-        RaftJson.object()
-            .put("type", "about:blank")
-            .put("title", status.reason())
-            .put("status", status.intValue())
-            .put("detail", detail)
-            .toString();
+    var details =
+        new ProblemDetails(
+            Optional.of("about:blank"), Optional.of(status.reason()), status.intValue(), detail);
     return HttpResponse.create()
         .withStatus(status)
         .withHeaders(headers)
-        .withEntity(HttpEntities.create(CONTENT_TYPE, json.getBytes(StandardCharsets.UTF_8)));
+        .withEntity(HttpEntities.create(CONTENT_TYPE, AdminJson.write(details)));
   }
 }

@@ -1,6 +1,7 @@
 package io.pekkoraft.internal.admin.http;
 
 import org.apache.pekko.http.javadsl.model.StatusCode;
+import org.apache.pekko.http.javadsl.model.StatusCodes;
 
 /**
  * Thrown by a route to end a request with a {@link Problem}. A server that {@link RaftHttp} has
@@ -19,6 +20,10 @@ public final class ProblemException extends RuntimeException {
 
   public ProblemException(StatusCode status, String detail) {
     this(Problem.of(status, detail));
+  }
+
+  static ProblemException badRequest(String detail) {
+    return new ProblemException(StatusCodes.BAD_REQUEST, detail);
   }
 
   public Problem problem() {

@@ -1,12 +1,20 @@
 package io.pekkoraft.internal.admin.http;
 
-import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.pekkoraft.LogIndex;
+import io.pekkoraft.LogPosition;
 import io.pekkoraft.MembershipChange;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.RaftSettings;
 import io.pekkoraft.RaftStatus;
 import io.pekkoraft.VersionedConfiguration;
+import io.pekkoraft.internal.admin.api.GroupApi.ChangeMembers;
+import io.pekkoraft.internal.admin.api.GroupApi.GroupExplanation;
+import io.pekkoraft.internal.admin.api.GroupApi.GroupMembers;
+import io.pekkoraft.internal.admin.api.GroupApi.PeerStatus;
+import io.pekkoraft.internal.admin.api.GroupApi.SkipRequest;
+import io.pekkoraft.internal.admin.api.GroupApi.SnapshotPositions;
+import io.pekkoraft.internal.admin.api.GroupApi.SnapshotRequest;
+import io.pekkoraft.internal.admin.api.GroupApi.TransferRequest;
+import io.pekkoraft.internal.admin.api.GroupApi.Transferred;
 import io.pekkoraft.internal.admin.status.ClusterMonitor;
 import io.pekkoraft.javadsl.RaftAdmin;
 import io.pekkoraft.javadsl.RaftGroup;
@@ -15,6 +23,7 @@ import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -115,17 +124,17 @@ public final class RaftRoutes extends AdminDirectives {
         () ->
             concat(
                 path("status", () -> query(this::status)),
-                path("explain", () -> query(admin -> answer(admin.explain(), ExplanationJson::of))),
+                path("explain", () -> query(this::explain)),
                 path(
                     "members",
                     () ->
                         concat(
-                            query(admin -> answer(admin.members(), RaftJson::of)),
+                            query(admin -> answer(admin.members().thenApply(GroupMembers::of))),
                             // The change has its own timeout, client.change-timeout.
                             withoutRequestTimeout(() -> adminAction(this::changeMembers)))),
                 path("transfer", () -> adminAction(this::transfer)),
                 path("snapshot", () -> adminAction(this::takeSnapshots)),
-                path("skip-entry", () -> adminAction(this::skipEntry))));
+                path("skip-entry", () -> adminPost(answer(SkipRequest.class, this::skipEntry)))));
   }
 
   private Route query(Function<RaftAdmin, Route> inner) {
@@ -142,7 +151,7 @@ public final class RaftRoutes extends AdminDirectives {
       throw new ProblemException(Problem.unavailable("No group has started on this node yet."));
     }
     if (all.size() > 1) {
-      throw badRequest(
+      throw ProblemException.badRequest(
           "This endpoint serves "
               + describe(all)
               + ". Select one with ?group=NAME, or with --group in ctl.");
@@ -172,13 +181,12 @@ public final class RaftRoutes extends AdminDirectives {
     };
   }
 
-  private Route adminAction(Function<HttpRequest, CompletionStage<ObjectNode>> action) {
-    return adminPost(
-        () -> extractRequest(request -> answer(action.apply(request), Function.identity())));
+  private Route adminAction(Function<HttpRequest, CompletionStage<?>> action) {
+    return adminPost(() -> extractRequest(request -> answer(action.apply(request))));
   }
 
-  private <T> Route answer(CompletionStage<T> value, Function<T, ObjectNode> json) {
-    return completeWithFuture(value.thenApply(json.andThen(RaftJson::ok)));
+  private Route explain(RaftAdmin admin) {
+    return answer(admin.explain().thenApply(peers -> GroupExplanation.of(admin.name(), peers)));
   }
 
   private Route status(RaftAdmin admin) {
@@ -203,7 +211,7 @@ public final class RaftRoutes extends AdminDirectives {
         statusRequest.thenApply(
             reply ->
                 reply
-                    .map(status -> RaftJson.ok(RaftJson.of(status)))
+                    .map(status -> RaftJson.ok(PeerStatus.of(status)))
                     .orElseGet(() -> Problem.unavailable(noAnswer + " Try again.").response())));
   }
 
@@ -224,11 +232,7 @@ public final class RaftRoutes extends AdminDirectives {
                         + "."));
   }
 
-  /**
-   * Changes the members, as in {@code {"add": ["p4"], "remove": ["p1"], "learners": ["p5"], "from":
-   * 17}}. {@code from} is the version of the configuration that the change is based on.
-   */
-  private CompletionStage<ObjectNode> changeMembers(HttpRequest request) {
+  private CompletionStage<?> changeMembers(HttpRequest request) {
     var admin = selectedGroup(request);
     if (isPlaced.test(admin.name())) {
       throw new ProblemException(
@@ -237,22 +241,13 @@ public final class RaftRoutes extends AdminDirectives {
               + admin.name()
               + ". Start a node to add replicas, or use `ctl drain` to remove them.");
     }
-    var body = JsonBody.of(request, "add", "remove", "learners", "from");
-    var baseVersion =
-        index(body, "from")
-            .orElseThrow(
-                () ->
-                    badRequest(
-                        "\"from\" is missing. It must be the version that GET /raft/members"
-                            + " returns."));
-    var change =
-        new MembershipChange(
-            body.peers("add"), body.peers("remove"), body.peers("learners"), baseVersion);
+    var body = JsonBody.of(request, ChangeMembers.class);
+    var change = new MembershipChange(body.add(), body.remove(), body.learners(), body.from());
     return admin
         .members()
         .thenCompose(current -> spawnNewPeers(current, change))
         .thenCompose(spawned -> admin.changeMembership(change))
-        .thenApply(RaftJson::of);
+        .thenApply(GroupMembers::of);
   }
 
   /**
@@ -272,61 +267,37 @@ public final class RaftRoutes extends AdminDirectives {
     return spawned;
   }
 
-  /**
-   * Transfers leadership to the peer in the body ({@code {"to": "p2"}}) or, if the body names none,
-   * to a voter that the leader chooses.
-   */
-  private CompletionStage<ObjectNode> transfer(HttpRequest request) {
+  private CompletionStage<?> transfer(HttpRequest request) {
     var admin = selectedGroup(request);
-    return JsonBody.of(request, "to")
-        .peer("to")
+    return JsonBody.of(request, TransferRequest.class)
+        .to()
         .map(successor -> admin.transferLeadership(successor))
         .orElseGet(() -> admin.transferLeadership())
-        .thenApply(successor -> RaftJson.object().put("to", successor.value()));
+        .thenApply(Transferred::new);
   }
 
-  /**
-   * Takes a snapshot on the peer that the body names ({@code {"peer": "p2"}}). If the body names
-   * none, takes one on every peer that answers.
-   */
-  private CompletionStage<ObjectNode> takeSnapshots(HttpRequest request) {
+  private CompletionStage<?> takeSnapshots(HttpRequest request) {
     var admin = selectedGroup(request);
-    var peer = JsonBody.of(request, "peer").peer("peer");
+    var peer = JsonBody.of(request, SnapshotRequest.class).peer();
     return peer.isPresent()
         ? takeSnapshots(admin, List.of(peer.get()))
         : admin.status().thenCompose(statuses -> takeSnapshots(admin, statuses.keySet()));
   }
 
-  private static CompletionStage<ObjectNode> takeSnapshots(
+  private static CompletionStage<SnapshotPositions> takeSnapshots(
       RaftAdmin admin, Collection<PeerId> peers) {
-    CompletionStage<ObjectNode> positionsJson = CompletableFuture.completedStage(RaftJson.object());
+    var positions = new TreeMap<PeerId, LogPosition>();
+    CompletionStage<Void> taken = CompletableFuture.completedStage(null);
     for (var peer : peers) {
-      positionsJson =
-          positionsJson.thenCombine(
+      taken =
+          taken.thenAcceptBoth(
               admin.takeSnapshot(peer, SNAPSHOT_TIMEOUT),
-              (json, position) -> json.set(peer.value(), RaftJson.of(position)));
+              (before, position) -> positions.put(peer, position));
     }
-    return positionsJson;
+    return taken.thenApply(all -> new SnapshotPositions(positions));
   }
 
-  /**
-   * Makes all peers skip the command at an index, as in {@code {"group": "kv", "index": 7,
-   * "without": ["p3"]}}; {@code without} names permanently lost peers.
-   */
-  private CompletionStage<ObjectNode> skipEntry(HttpRequest request) {
-    var body = JsonBody.of(request, "group", "index", "without");
-    var admin = groupNamed(body.text("group"));
-    var index =
-        index(body, "index")
-            .orElseThrow(() -> badRequest("\"index\" is missing. GET /raft/explain returns it."));
-    return admin.skipEntry(index, body.peers("without")).thenApply(RaftJson::of);
-  }
-
-  private static Optional<LogIndex> index(JsonBody body, String field) {
-    return body.optionalNumber(field).stream().mapToObj(LogIndex::of).findFirst();
-  }
-
-  private static ProblemException badRequest(String detail) {
-    return new ProblemException(StatusCodes.BAD_REQUEST, detail);
+  private CompletionStage<?> skipEntry(SkipRequest request) {
+    return groupNamed(request.group()).skipEntry(request.index(), request.without());
   }
 }

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.pekkoraft.Bytes;
 import io.pekkoraft.backup.BackupInfo;
 import io.pekkoraft.backup.javadsl.Backups;
+import io.pekkoraft.internal.admin.api.AdminJson;
 import io.pekkoraft.internal.admin.backup.Frame.Kind;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
@@ -29,7 +30,7 @@ class BackupWriterTest {
     var out = new ByteArrayOutputStream();
     Stream.of(
             Frame.of(Kind.WAITING),
-            new Frame(Kind.MANIFEST, Bytes.wrap(BackupJson.write(manifest))),
+            new Frame(Kind.MANIFEST, Bytes.wrap(AdminJson.write(manifest))),
             new Frame(Kind.DATA, Bytes.wrap(new byte[dataBytes])),
             Frame.of(Kind.END_OF_FILE))
         .forEach(frame -> out.writeBytes(frame.encode().array()));

@@ -3,8 +3,12 @@ package io.pekkoraft.internal.admin.http;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.fasterxml.jackson.databind.ObjectMapper;
+import io.pekkoraft.LogIndex;
 import io.pekkoraft.PeerId;
-import java.util.OptionalLong;
+import io.pekkoraft.internal.admin.api.GroupApi.ChangeMembers;
+import java.util.Optional;
+import java.util.SortedSet;
 import org.apache.pekko.http.javadsl.model.HttpRequest;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
@@ -12,17 +16,19 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class JsonBodyTest {
-  private static JsonBody body(String text) {
-    return JsonBody.of(HttpRequest.POST("/raft/x").withEntity(text), "to", "add", "from");
+  record Body(Optional<PeerId> to, SortedSet<PeerId> add, Optional<LogIndex> from) {}
+
+  private static Body body(String text) {
+    return JsonBody.of(HttpRequest.POST("/raft/x").withEntity(text), Body.class);
   }
 
   @Test
   @DisplayName("peers and optional numbers may be missing, and so may the body")
   void missingFields() {
     for (var empty : new String[] {"", "{}", " { } "}) {
-      assertThat(body(empty).peer("to")).isEmpty();
-      assertThat(body(empty).peers("add")).isEmpty();
-      assertThat(body(empty).optionalNumber("from")).isEmpty();
+      assertThat(body(empty).to()).isEmpty();
+      assertThat(body(empty).add()).isEmpty();
+      assertThat(body(empty).from()).isEmpty();
     }
   }
 
@@ -30,9 +36,9 @@ class JsonBodyTest {
   @DisplayName("a field can be read as a peer id, a list of peer ids or a number")
   void fields() {
     var body = body("{\"to\": \"p2\", \"add\": [\"p5\", \"p4\"], \"from\": 17}");
-    assertThat(body.peer("to")).contains(PeerId.of("p2"));
-    assertThat(body.peers("add")).containsExactly(PeerId.of("p4"), PeerId.of("p5"));
-    assertThat(body.optionalNumber("from")).isEqualTo(OptionalLong.of(17));
+    assertThat(body.to()).contains(PeerId.of("p2"));
+    assertThat(body.add()).containsExactly(PeerId.of("p4"), PeerId.of("p5"));
+    assertThat(body.from()).contains(LogIndex.of(17));
   }
 
   @ParameterizedTest
@@ -68,10 +74,21 @@ class JsonBodyTest {
         "{\"to\": \"\", \"add\": [\"\"], \"from\": 1.5}",
         "{\"to\": \"a/b\", \"add\": [\"p4\", \"p4\"], \"from\": 1e99}"
       })
-  void invalidValue(String text) {
-    assertRejected(() -> body(text).peer("to"), 400);
-    assertRejected(() -> body(text).peers("add"), 400);
-    assertRejected(() -> body(text).optionalNumber("from"), 400);
+  void invalidValue(String text) throws Exception {
+    for (var field : new ObjectMapper().readTree(text).properties()) {
+      var name = "\"" + field.getKey() + "\"";
+      var alone = "{" + name + ":" + field.getValue() + "}";
+      assertRejected(() -> body(alone), 400);
+      assertThatThrownBy(() -> body(alone)).hasMessageStartingWith(name);
+    }
+  }
+
+  @Test
+  @DisplayName("the error names a missing field, or an unknown one")
+  void namesField() {
+    assertThatThrownBy(() -> JsonBody.of(HttpRequest.POST("/"), ChangeMembers.class))
+        .hasMessage("\"from\" is missing.");
+    assertThatThrownBy(() -> body("{\"too\": 1}")).hasMessageContainingAll("\"too\"", "add");
   }
 
   @Test

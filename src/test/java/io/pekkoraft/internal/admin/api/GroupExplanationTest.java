@@ -1,4 +1,4 @@
-package io.pekkoraft.internal.admin.http;
+package io.pekkoraft.internal.admin.api;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -11,6 +11,7 @@ import io.pekkoraft.PeerId;
 import io.pekkoraft.RaftStatus.FollowerStatus.State;
 import io.pekkoraft.RaftStatus.Role;
 import io.pekkoraft.Term;
+import io.pekkoraft.internal.admin.api.GroupApi.GroupExplanation;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -19,7 +20,7 @@ import java.util.TreeMap;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
-class ExplanationJsonTest {
+class GroupExplanationTest {
   private static final PeerId P1 = PeerId.of("p1");
   private static final PeerId P2 = PeerId.of("p2");
 
@@ -45,7 +46,7 @@ class ExplanationJsonTest {
             Optional.empty(),
             Term.ZERO,
             List.of(new Diagnostic.Down(Optional.of("disk full"))));
-    var json = ExplanationJson.of(new TreeMap<>(Map.of(P1, leader, P2, down)));
+    var json = AdminJson.tree(GroupExplanation.of("kv", Map.of(P1, leader, P2, down)));
     assertThat(new ObjectMapper().readTree(json.toString()))
         .isEqualTo(
             new ObjectMapper()
@@ -56,7 +57,7 @@ class ExplanationJsonTest {
                         "description": "p1 (LEADER) has no quorum: there has been no reply from p2\
                      for 700 ms; has a slow follower: p2 is 11 entries behind (PROBE)",
                         "diagnostics": [
-                          {"type": "NoQuorum", "obstacle": true, "silent": {"p2": 700},
+                          {"type": "NoQuorum", "obstacle": true, "silent": {"p2": 700.0},
                            "description":
                              "has no quorum: there has been no reply from p2 for 700 ms"},
                           {"type": "FollowerLagging", "obstacle": false, "follower": "p2",
@@ -89,8 +90,8 @@ class ExplanationJsonTest {
             Term.of(3),
             List.of(
                 new Diagnostic.ReceivingSnapshot(new LogPosition(Term.of(2), LogIndex.of(50)))));
-    var json = ExplanationJson.of(new TreeMap<>(Map.of(P1, leader, P2, receiving)));
+    var json = AdminJson.tree(GroupExplanation.of("kv", Map.of(P1, leader, P2, receiving)));
     assertThat(json.get("progressing").booleanValue()).isTrue();
-    assertThat(json.at("/peers/p2/diagnostics/0/position").textValue()).isNotBlank();
+    assertThat(json.at("/peers/p2/diagnostics/0/position/index").longValue()).isEqualTo(50);
   }
 }

@@ -1,4 +1,4 @@
-package io.pekkoraft.internal.admin.http;
+package io.pekkoraft.internal.admin.api;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -13,19 +13,24 @@ import io.pekkoraft.RaftStatus.FollowerStatus.State;
 import io.pekkoraft.RaftStatus.Role;
 import io.pekkoraft.Term;
 import io.pekkoraft.VersionedConfiguration;
+import io.pekkoraft.internal.admin.api.EntityApi.EventView;
+import io.pekkoraft.internal.admin.api.GroupApi.PeerStatus;
+import io.pekkoraft.status.ClusterStatus;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
-class RaftJsonTest {
+class AdminJsonTest {
   @Test
   @DisplayName("the status of a leader contains the replication progress of each follower")
   void leader() throws Exception {
     var p2 = new FollowerStatus(LogIndex.of(7), LogIndex.of(9), State.REPLICATE);
     var status = status(Role.LEADER, Optional.of(PeerId.of("p1")), Map.of(PeerId.of("p2"), p2));
-    assertThat(RaftJson.of(status))
+    assertThat(AdminJson.tree(PeerStatus.of(status)))
         .hasToString(
             """
             {"id":"p1","group":"kv","groupId":"12c","role":"LEADER","term":3,"leader":"p1",\
@@ -41,7 +46,7 @@ class RaftJsonTest {
       "the status of a peer that does not lead has no followers, and unknown values are null")
   void preCandidate() throws Exception {
     var status = status(Role.PRE_CANDIDATE, Optional.empty(), Map.of());
-    assertThat(new ObjectMapper().readTree(RaftJson.of(status).toString()))
+    assertThat(new ObjectMapper().readTree(AdminJson.tree(PeerStatus.of(status)).toString()))
         .isEqualTo(
             new ObjectMapper()
                 .readTree(
@@ -53,6 +58,44 @@ class RaftJsonTest {
                      "configuration":
                        {"version": 5, "voters": ["p1", "p2"], "outgoing": [], "learners": []}}
                     """));
+  }
+
+  @Test
+  @DisplayName(
+      "a cluster's status has the fields that the console reads, and is read back unchanged")
+  void cluster() throws Exception {
+    var json =
+        """
+        {"time": "2026-01-01T00:00:00Z", "self": "n1", "paused": true, "lastBackup": null,
+         "condition": "degraded", "toleratedFailures": 0,
+         "summary": "1 of 1 group is under-replicated.", "problems": ["1 of 1 group is under-replicated."],
+         "nodes": [{"name": "n1", "state": "up", "down": false, "zone": null, "replicas": 1, "leaders": 1,
+                    "disk": {"dataBytes": 1, "freeBytes": 2, "totalBytes": 3, "full": false}}],
+         "groups": [{"name": "g", "state": "under-replicated", "placed": true,
+                     "healthyReplicas": 1, "wantedReplicas": 3,
+                     "replicas": [{"peer": "s1", "node": "n1", "leader": true, "problem": null}]}],
+         "moves": [{"group": "g", "from": "n1", "to": "n2", "progress": 0.5}],
+         "traffic": [{"type": "Show", "perSecond": 2.5, "failuresPerSecond": 0.0,
+                      "medianMillis": 0.25, "p99Millis": null}]}
+        """;
+    var status = AdminJson.read(json.getBytes(StandardCharsets.UTF_8), ClusterStatus.class);
+    var plain = new ObjectMapper();
+    assertThat(plain.readTree(AdminJson.write(status))).isEqualTo(plain.readTree(json));
+  }
+
+  @Test
+  @DisplayName("the numbers in an event keep their digits, and an event without JSON gets none")
+  void events() {
+    for (var content : List.of("\"event\":[1.10,0.12345678901234567890123]", "\"text\":\"Sold\"")) {
+      var json =
+          """
+          {"sequenceNr":1,"timestamp":"2026-01-01T00:00:00Z","serializerId":33,"manifest":"Sold",\
+          "adapterManifest":"","base64":"AQI=","tags":[],%s}\
+          """
+              .formatted(content);
+      var event = AdminJson.read(json.getBytes(StandardCharsets.UTF_8), EventView.class);
+      assertThat(AdminJson.tree(event)).hasToString(json);
+    }
   }
 
   private static RaftStatus status(

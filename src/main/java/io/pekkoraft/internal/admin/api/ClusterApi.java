@@ -1,0 +1,22 @@
+package io.pekkoraft.internal.admin.api;
+
+import java.util.Optional;
+import java.util.Set;
+
+/** The requests that change the placement, and the error of any request. */
+public interface ClusterApi {
+  record NodeRequest(String node) {}
+
+  /**
+   * @param lost the names of the nodes whose data is gone permanently
+   */
+  record PlanRequest(Set<String> lost) {}
+
+  /**
+   * @param plan the id of the plan that the operator has confirmed
+   */
+  record RecoverRequest(Set<String> lost, String plan) {}
+
+  /** An error, as in RFC 9457. */
+  record ProblemDetails(Optional<String> type, Optional<String> title, int status, String detail) {}
+}
