@@ -1,5 +1,7 @@
 package io.pekkoraft;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -33,5 +35,11 @@ public final class GoldenFile {
       throw new UncheckedIOException(
           file + " can't be read or written. -Dgolden=write creates a missing file.", e);
     }
+  }
+
+  /** Asserts that {@code current} equals the golden file, and returns it. */
+  public static byte[] matching(String name, byte[] current) {
+    assertThat(current).as(name).isEqualTo(of(name, current));
+    return current;
   }
 }

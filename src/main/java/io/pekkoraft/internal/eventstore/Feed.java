@@ -11,7 +11,7 @@ import java.util.Objects;
  * @param maxSlice inclusive
  */
 public record Feed(Kind kind, String name, int minSlice, int maxSlice) {
-  /** The ordinals are part of requests and of stored offsets. */
+  /** The names are part of requests, and the ordinals of stored offsets. */
   public enum Kind {
     EVENTS_BY_TYPE,
     EVENTS_BY_TAG,

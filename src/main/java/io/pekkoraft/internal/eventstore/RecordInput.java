@@ -22,10 +22,6 @@ public final class RecordInput {
     this.buffer = ByteBuffer.wrap(record);
   }
 
-  public boolean isAtEnd() {
-    return !buffer.hasRemaining();
-  }
-
   public long number() {
     var value = 0L;
     for (var shift = 0; ; shift += 7) {

@@ -49,8 +49,7 @@ public final class ClusterPlacement implements Placement {
 
   /**
    * @throws IllegalArgumentException when a setting is invalid
-   * @throws java.io.UncheckedIOException when the data directory's directory can't be read or
-   *     written
+   * @throws java.io.UncheckedIOException when the data directory can't be read or written
    * @throws IllegalStateException when a file in that directory is damaged
    */
   public ClusterPlacement(ActorSystem<?> system, Placement.Setup entities) {
@@ -58,7 +57,7 @@ public final class ClusterPlacement implements Placement {
         system,
         entities,
         checkedCluster(system, entities),
-        dataDirDirectory(system).map(PlacementFiles::in));
+        placementDirectory(system).map(PlacementFiles::in));
   }
 
   /** For simulations. */
@@ -93,7 +92,7 @@ public final class ClusterPlacement implements Placement {
   }
 
   /** Empty on a node without a data directory. */
-  private static Optional<String> dataDirDirectory(ActorSystem<?> system) {
+  private static Optional<String> placementDirectory(ActorSystem<?> system) {
     return Placement.hasDataDir(system)
         ? Optional.of(PlacementSettings.directoryOf(configOf(system)))
         : Optional.empty();
@@ -101,7 +100,7 @@ public final class ClusterPlacement implements Placement {
 
   /** Whether this node has a data directory that has saved a placement table. Starts nothing. */
   public static boolean hasSavedTable(ActorSystem<?> system) {
-    return dataDirDirectory(system).filter(PlacementFiles::hasTable).isPresent();
+    return placementDirectory(system).filter(PlacementFiles::hasTable).isPresent();
   }
 
   @Override

@@ -1,12 +1,9 @@
 package io.pekkoraft.internal.placement;
 
 import io.pekkoraft.PeerId;
-import io.pekkoraft.RaftSettings;
 import io.pekkoraft.StateMachine;
 import io.pekkoraft.health.ReadinessProblem;
-import io.pekkoraft.internal.group.PeerStorage;
 import io.pekkoraft.internal.placement.driver.PlacementStateMachine;
-import io.pekkoraft.internal.placement.node.PlacementFiles;
 import io.pekkoraft.internal.placement.plan.PlacementRules;
 import io.pekkoraft.internal.placement.plan.PlacementTable;
 import io.pekkoraft.javadsl.RaftGroup;
@@ -45,22 +42,6 @@ public final class LocalPlacement implements Placement {
 
   private static PeerId peer(int number) {
     return PeerId.of("r" + number);
-  }
-
-  /**
-   * Checks that the embedded journal has no groups that an earlier version created for an entity
-   * type. Their entities would appear to be empty.
-   *
-   * @throws IllegalStateException if it has such groups
-   */
-  public static void requireNoGroupsOfType(ActorSystem<?> system, String type) {
-    var group = type + "-0";
-    if (!Placement.isClusterNode(system)
-        && !group.equals(Placement.groupName(0))
-        && PeerStorage.usesEmbeddedJournal(RaftSettings.create(system))
-        && PeerStorage.hasJournalOf(system, group, peer(1))) {
-      throw PlacementFiles.earlierFormat("The journal of group " + group);
-    }
   }
 
   @Override

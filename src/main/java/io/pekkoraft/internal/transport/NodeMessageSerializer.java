@@ -38,8 +38,7 @@ import org.apache.pekko.actor.ExtendedActorSystem;
 public final class NodeMessageSerializer extends ManifestSerializer {
   private static final String PEER_DELIVERY = "peer-delivery/1";
   private static final String COALESCED_MESSAGES = "coalesced-messages/1";
-  private static final String CLIENT_REQUEST_WITHOUT_GROUP_ID = "client-request/1";
-  private static final String CLIENT_REQUEST = "client-request/2";
+  private static final String CLIENT_REQUEST = "client-request/1";
   private static final String SERVICE_REQUEST = "service-request/1";
   private static final String REPLY = "reply/1";
   private static final String PING = "ping/1";
@@ -79,14 +78,13 @@ public final class NodeMessageSerializer extends ManifestSerializer {
       List.of(
           PEER_DELIVERY,
           COALESCED_MESSAGES,
-          CLIENT_REQUEST_WITHOUT_GROUP_ID,
+          CLIENT_REQUEST,
           SERVICE_REQUEST,
           REPLY,
           PING,
           PONG,
           NODE_LEAVING,
           PEER_ANNOUNCEMENT,
-          CLIENT_REQUEST,
           RELAYED);
 
   private final RaftSerializer peerMessageSerializer;
@@ -181,12 +179,12 @@ public final class NodeMessageSerializer extends ManifestSerializer {
       case PEER_DELIVERY ->
           new PeerDelivery(from, in.readUTF(), readPeerId(in), readPeerId(in), readEnvelope(in));
       case COALESCED_MESSAGES -> readDeliveries(from, in);
-      case CLIENT_REQUEST, CLIENT_REQUEST_WITHOUT_GROUP_ID ->
+      case CLIENT_REQUEST ->
           new ClientRequest(
               from,
               readId(in),
               in.readUTF(),
-              manifest.equals(CLIENT_REQUEST) ? GroupId.of(in.readLong()) : GroupId.NONE,
+              GroupId.of(in.readLong()),
               readPeerId(in),
               in.readLong(),
               readRest(in));

@@ -6,7 +6,6 @@ import io.pekkoraft.internal.common.util.PrintableText;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
 import io.pekkoraft.internal.eventstore.client.IdListing;
 import io.pekkoraft.internal.node.Node;
-import io.pekkoraft.internal.placement.LocalPlacement;
 import io.pekkoraft.internal.placement.Placement;
 import io.pekkoraft.javadsl.RaftGroup;
 import io.pekkoraft.sharding.Entity;
@@ -83,7 +82,7 @@ public class RaftSharding implements Extension {
    * @throws IllegalStateException if the data directory is damaged or has an earlier format
    */
   public <Command> CompletionStage<Done> init(Entity<Command> entity) {
-    LocalPlacement.requireNoGroupsOfType(system, entity.typeKey().name());
+
     var node = Node.get(system);
     requireSameCommandClass(entity.typeKey(), node.entities().register(entity));
     return node.ready();

@@ -89,10 +89,12 @@ final class JournalCommand implements Runnable {
   static CommandException notOpened(Path directory, JournalException.NotOpened e) {
     var subdirectory = directory.resolve("journal");
     var hint = ReadOnlyWal.exists(subdirectory) ? " Did you mean [" + subdirectory + "]?" : "";
-    return new CommandException(ExitCode.FAILED, capitalized(e.getMessage()) + "." + hint);
+    return new CommandException(ExitCode.FAILED, sentence(e.getMessage()) + hint);
   }
 
-  private static String capitalized(String text) {
-    return Character.toUpperCase(text.charAt(0)) + text.substring(1);
+  private static String sentence(String text) {
+    return Character.toUpperCase(text.charAt(0))
+        + text.substring(1)
+        + (text.endsWith(".") ? "" : ".");
   }
 }

@@ -239,13 +239,14 @@ class BackupAndRestoreTest {
   @DisplayName("a backup of a later format is refused")
   void laterFormat() throws IOException {
     var copy = copyOfBackup("later");
-    var manifest = "{\"format\": 2}".getBytes(UTF_8);
+    var manifest = "{\"format\": 99}".getBytes(UTF_8);
     Files.write(copy.resolve("manifest.json"), manifest);
     Files.writeString(
         copy.resolve("SHA256SUMS"),
         HexFormat.of().formatHex(Sha256.newDigest().digest(manifest)) + "  manifest.json\n");
 
-    assertThat(restore(copy, directory.resolve("n1")).exits(1).err()).contains("has format 2");
+    assertThat(restore(copy, directory.resolve("n1")).exits(1).err())
+        .contains("has format version 99");
   }
 
   @Test

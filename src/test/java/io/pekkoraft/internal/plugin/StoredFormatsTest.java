@@ -1,13 +1,18 @@
 package io.pekkoraft.internal.plugin;
 
 import static io.pekkoraft.Futures.await;
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.pekkoraft.FreePorts;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.SumMachine;
 import io.pekkoraft.backup.RestoreTarget;
 import io.pekkoraft.backup.javadsl.Backups;
+import io.pekkoraft.internal.common.files.FormatMarker;
+import io.pekkoraft.internal.common.util.Sha256;
 import io.pekkoraft.internal.entity.region.Account;
 import io.pekkoraft.internal.node.Node;
 import io.pekkoraft.javadsl.RaftGroup;
@@ -21,8 +26,13 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.time.Duration;
+import java.util.HexFormat;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
+import java.util.regex.MatchResult;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipInputStream;
@@ -62,19 +72,9 @@ class StoredFormatsTest {
     final RaftGroup sum;
 
     Application(Path directory, String name) throws Exception {
-      var port = FreePorts.next();
+
       systems = new PersistenceSystems(directory);
-      system =
-          systems.start(
-              name,
-              """
-              include "pekko-raft-cluster"
-              pekko.remote.artery.canonical { hostname = 127.0.0.1, port = %d }
-              pekko.cluster { seed-nodes = ["pekko://app@127.0.0.1:%d"], jmx.enabled = off }
-              pekko.coordinated-shutdown.run-by-actor-system-terminate = off
-              pekko-raft { event-store.replicas = 1, client.timeout = 60s, wal.segment-size = 64 KiB }
-              """
-                  .formatted(port, port));
+      system = systems.start(name, clusterSettings());
       sum = RaftGroup.spawn(system, "sum", Set.of(PEER), SumMachine::new);
       await(RaftSharding.get(system).init(Entity.of(Account.KEY, context -> new Account())));
     }
@@ -111,6 +111,88 @@ class StoredFormatsTest {
   @EnabledIfSystemProperty(named = "formats.write", matches = ".+")
   @DisplayName("writes the test data of a new release")
   void write() throws Exception {
+    writeAllKindsOfData();
+    // It names the machine, and is not needed for a start.
+    Files.delete(directory.resolve("data/last-backup"));
+    zip(RELEASES.resolve(System.getProperty("formats.write") + ".zip"));
+  }
+
+  @Test
+  @DisplayName("the only class names in a data directory and a backup are the application's")
+  void noClassNames() throws Exception {
+    writeAllKindsOfData();
+
+    // RocksDB compresses its tables. The backup has their keys and values.
+    var files = contents();
+    files.keySet().removeIf(file -> file.toString().endsWith(".sst"));
+    var names = Pattern.compile("io[./]pekkoraft[\\w./]*").matcher(files.toString()).results();
+    assertThat(names.map(MatchResult::group).distinct())
+        .containsOnly(Account.class.getName(), SumMachine.class.getName());
+  }
+
+  @Test
+  @DisplayName("nodes and offline commands refuse an older directory or backup, and change nothing")
+  void olderFormat() throws Exception {
+    unzip(RELEASES.resolveSibling("format-1.zip"));
+    assertRefused("has format version 1");
+  }
+
+  @Test
+  @DisplayName("nodes and offline commands refuse a newer directory or backup, and change nothing")
+  void newerFormat() throws Exception {
+    unzip(RELEASES.resolve("0.1.0.zip"));
+    FormatMarker.raise(directory.resolve("data"), 99);
+    var manifest = "{\"format\": 99}".getBytes(UTF_8);
+    Files.write(directory.resolve("backup/manifest.json"), manifest);
+    Files.writeString(
+        directory.resolve("backup/SHA256SUMS"),
+        HexFormat.of().formatHex(Sha256.newDigest().digest(manifest)) + "  manifest.json");
+    assertRefused("has format version 99");
+  }
+
+  private void assertRefused(String reason) throws Exception {
+    var before = contents();
+    for (var command :
+        List.of(
+            "journal verify @data",
+            "journal dump @data",
+            "journal accept-loss --actors @data",
+            "backup verify @backup",
+            "backup restore @backup @new")) {
+      var outcome =
+          Shell.run(
+              Stream.of(command.split(" "))
+                  .map(word -> word.replace("@", directory + "/"))
+                  .toArray(String[]::new));
+      assertThat(outcome.err()).as(command).contains(reason);
+      assertThat(outcome.exitCode()).isNotZero();
+    }
+    var onlyPlainGroups = "pekko.actor.typed.library-extensions = []";
+    for (var settings : List.of("", clusterSettings(), onlyPlainGroups)) {
+      try (var systems = new PersistenceSystems(directory)) {
+        assertThatThrownBy(
+                () ->
+                    RaftGroup.spawn(
+                        systems.start("data", settings), "sum", Set.of(PEER), SumMachine::new))
+            .hasMessageStartingWith("The data directory")
+            .hasMessageContaining(reason);
+      }
+    }
+    assertThat(contents()).isEqualTo(before);
+  }
+
+  private Map<Path, String> contents() throws IOException {
+    var contents = new TreeMap<Path, String>();
+    try (var paths = Files.walk(directory)) {
+      for (var path : paths.toList()) {
+        contents.put(
+            directory.relativize(path), isData(path) ? Files.readString(path, ISO_8859_1) : "");
+      }
+    }
+    return contents;
+  }
+
+  private void writeAllKindsOfData() throws Exception {
     try (var app = new Application(directory, "data")) {
       await(Notebook.write(app.system, "Note|1", "a", ".", "b"));
       Files.writeString(
@@ -133,9 +215,18 @@ class StoredFormatsTest {
       await(Backups.get(app.system).create(directory.resolve("backup")));
       await(app.sum.propose(new SumMachine.Add(100)));
     }
-    // It names the machine, and is not needed for a start.
-    Files.delete(directory.resolve("data/last-backup"));
-    zip(RELEASES.resolve(System.getProperty("formats.write") + ".zip"));
+  }
+
+  private static String clusterSettings() {
+    var port = FreePorts.next();
+    return """
+    include "pekko-raft-cluster"
+    pekko.remote.artery.canonical { hostname = 127.0.0.1, port = %d }
+    pekko.cluster { seed-nodes = ["pekko://app@127.0.0.1:%d"], jmx.enabled = off }
+    pekko.coordinated-shutdown.run-by-actor-system-terminate = off
+    pekko-raft { event-store.replicas = 1, client.timeout = 60s, wal.segment-size = 64 KiB }
+    """
+        .formatted(port, port);
   }
 
   static Stream<String> releases() {
@@ -146,7 +237,7 @@ class StoredFormatsTest {
   @MethodSource("releases")
   @DisplayName("a node starts on the data directory of each release")
   void dataDirectory(String release) throws Exception {
-    unzip(release);
+    unzip(RELEASES.resolve(release));
     Shell.run("journal", "verify", directory.resolve("data").toString()).exits(0);
     assertContent("data", 142);
   }
@@ -155,7 +246,7 @@ class StoredFormatsTest {
   @MethodSource("releases")
   @DisplayName("the backup of each release can be restored")
   void backup(String release) throws Exception {
-    unzip(release);
+    unzip(RELEASES.resolve(release));
     Backups.restore(
         directory.resolve("backup"), RestoreTarget.of(List.of(directory.resolve("new"))));
     assertContent("new", 42);
@@ -192,8 +283,8 @@ class StoredFormatsTest {
         && !file.getFileName().toString().matches("LOG(\\.old.*)?|librocksdb.*");
   }
 
-  private void unzip(String release) throws IOException {
-    try (var in = new ZipInputStream(Files.newInputStream(RELEASES.resolve(release)))) {
+  private void unzip(Path zip) throws IOException {
+    try (var in = new ZipInputStream(Files.newInputStream(zip))) {
       for (var entry = in.getNextEntry(); entry != null; entry = in.getNextEntry()) {
         var file = directory.resolve(entry.getName());
         Files.createDirectories(file.getParent());

@@ -137,15 +137,6 @@ class NodeMessageSerializerTest {
   }
 
   @Test
-  @DisplayName("a client request in the first format is read as a request without a group id")
-  void readsClientRequestWithoutGroupId() throws IOException {
-    var bytes = GoldenFile.of("node/client-request/1", new byte[0]);
-    assertThat(serializer().fromBinary(bytes, "client-request/1"))
-        .usingRecursiveComparison()
-        .isEqualTo(new ClientRequest(FROM, REQUEST, "kv", GroupId.NONE, P2, 5_000, CONTENT));
-  }
-
-  @Test
   @DisplayName("a message whose CBOR content is null is rejected, alone or coalesced")
   void rejectsNullContent() throws IOException {
     var alone = new ByteArrayOutputStream();

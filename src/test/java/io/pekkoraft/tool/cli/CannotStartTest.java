@@ -87,8 +87,8 @@ class CannotStartTest {
   @Test
   @DisplayName("if the data directory has an earlier format, the error names the directory")
   void reportsEarlierFormat() throws IOException {
-    Files.createFile(data.resolve("journal.marker"));
-    assertThat(startupError()).contains(data.toString(), "has the format version 1");
+    Files.createFile(data.resolve("journal.manifest"));
+    assertThat(startupError()).contains(data.toString(), "has format version 1");
   }
 
   @Test

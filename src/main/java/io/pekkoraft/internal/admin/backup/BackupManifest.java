@@ -7,6 +7,7 @@ import io.pekkoraft.Term;
 import io.pekkoraft.backup.BackupException;
 import io.pekkoraft.backup.BackupInfo;
 import io.pekkoraft.internal.admin.api.AdminJson;
+import io.pekkoraft.internal.common.util.FormatVersions;
 import io.pekkoraft.internal.common.util.NameRule;
 import io.pekkoraft.internal.common.util.Slices;
 import io.pekkoraft.internal.placement.Placement;
@@ -22,7 +23,7 @@ import java.util.stream.Stream;
 /**
  * Says what a backup contains. It is the file {@code manifest.json}.
  *
- * @param format of the whole backup; raise it when an earlier version could misread a file
+ * @param format the format version of the data
  * @param time when the backup began, in ISO 8601
  * @param entityGroups 0 without entities
  * @param cluster whether the entities ran on Pekko Cluster
@@ -36,7 +37,6 @@ record BackupManifest(
     boolean cluster,
     List<PlainGroup> plainGroups) {
 
-  static final int FORMAT = 1;
   static final String FILE = "manifest.json";
 
   private static final NameRule GROUP_NAME = new NameRule("A group name", 128);
@@ -102,19 +102,14 @@ record BackupManifest(
   }
 
   /**
-   * @throws BackupException if a later version has written the manifest
+   * @throws BackupException if this build does not support the format version
    * @throws IllegalArgumentException if the bytes are not a manifest
    */
   static BackupManifest parse(byte[] json) {
-    var format = AdminJson.read(json, JsonNode.class).path("format").asInt();
-    if (format > FORMAT) {
-      throw new BackupException(
-          BackupException.Reason.REFUSED,
-          "The backup has format "
-              + format
-              + ", but this version of Pekko Raft knows only format "
-              + FORMAT
-              + ". Use the version that the cluster runs, or a later one.");
+    var format = AdminJson.read(json, JsonNode.class).required("format").asInt();
+    var refusal = FormatVersions.SUPPORTED.refusal("The backup", format);
+    if (refusal.isPresent()) {
+      throw new BackupException(BackupException.Reason.REFUSED, refusal.get());
     }
     return AdminJson.read(json, BackupManifest.class);
   }

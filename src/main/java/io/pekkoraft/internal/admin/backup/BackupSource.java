@@ -2,6 +2,7 @@ package io.pekkoraft.internal.admin.backup;
 
 import io.pekkoraft.Bytes;
 import io.pekkoraft.PeerId;
+import io.pekkoraft.internal.common.util.FormatVersions;
 import io.pekkoraft.internal.eventstore.rocksdb.StorageEngine;
 import io.pekkoraft.internal.group.SnapshotExports;
 import io.pekkoraft.internal.placement.Placement;
@@ -71,7 +72,7 @@ final class BackupSource implements AutoCloseable {
     }
     this.manifest =
         new BackupManifest(
-            BackupManifest.FORMAT,
+            FormatVersions.SUPPORTED.oldest(),
             UUID.randomUUID().toString(),
             began.toString(),
             entities.map(data -> data.groups().size()).orElse(0),

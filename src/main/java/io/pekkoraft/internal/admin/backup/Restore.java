@@ -5,6 +5,7 @@ import io.pekkoraft.backup.BackupProgress;
 import io.pekkoraft.backup.RestoreResult;
 import io.pekkoraft.backup.RestoreTarget;
 import io.pekkoraft.internal.common.files.DataDirectory;
+import io.pekkoraft.internal.common.files.FormatMarker;
 import io.pekkoraft.internal.common.util.Causes;
 import io.pekkoraft.internal.group.NewGroup;
 import io.pekkoraft.internal.group.OfflineNode;
@@ -69,7 +70,7 @@ public final class Restore {
         // Throws if another process has used the directory during the verification.
         DataDirectory.create(new NewDirectory(target.path()).path());
         written.add(staged);
-        DataDirectory.create(staged);
+        FormatMarker.raise(staged, backup.manifest().format());
       }
       var staged = List.copyOf(written);
       write(staged, bytes -> progress.accept(progressAt(done.addAndGet(bytes))));

@@ -1,36 +1,14 @@
 package io.pekkoraft.internal.eventstore.client;
 
-import io.pekkoraft.internal.eventstore.EventRequest.Fetch;
-import io.pekkoraft.internal.eventstore.Feed;
 import io.pekkoraft.internal.eventstore.FeedPage;
 import io.pekkoraft.internal.eventstore.FeedPage.Entry;
 import io.pekkoraft.internal.eventstore.FeedPosition;
 import io.pekkoraft.internal.eventstore.RecordInput;
 import io.pekkoraft.internal.eventstore.RecordOutput;
 
-/** A fetch and its page between nodes. */
+/** A page of a feed between nodes. */
 final class FeedFormat {
   private FeedFormat() {}
-
-  static void writeFetch(RecordOutput out, Fetch fetch) {
-    var feed = fetch.feed();
-    out.number(fetch.slice())
-        .number(feed.kind().ordinal())
-        .text(feed.name())
-        .number(feed.minSlice())
-        .number(feed.maxSlice());
-    write(out, fetch.seen()).number(fetch.from()).number(fetch.to()).flag(fetch.waits());
-  }
-
-  static Fetch readFetch(RecordInput in) {
-    return new Fetch(
-        in.integer(),
-        new Feed(Feed.Kind.values()[in.integer()], in.text(), in.integer(), in.integer()),
-        position(in),
-        in.number(),
-        in.number(),
-        in.flag());
-  }
 
   static void writePage(RecordOutput out, FeedPage page) {
     write(out.list(page.entries(), FeedFormat::writeEntry), page.readTo()).number(page.end());

@@ -1,5 +1,14 @@
 package io.pekkoraft.internal.eventstore.client;
 
+import com.fasterxml.jackson.annotation.JsonAutoDetect.Visibility;
+import com.fasterxml.jackson.annotation.PropertyAccessor;
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.databind.DeserializationFeature;
+import com.fasterxml.jackson.databind.JavaType;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import io.pekkoraft.Bytes;
+import io.pekkoraft.RaftException.CommandRefused;
+import io.pekkoraft.internal.common.util.PrintableText;
 import io.pekkoraft.internal.eventstore.EventPage;
 import io.pekkoraft.internal.eventstore.EventRequest;
 import io.pekkoraft.internal.eventstore.EventRequest.Append;
@@ -9,7 +18,6 @@ import io.pekkoraft.internal.eventstore.EventRequest.DeleteSnapshots;
 import io.pekkoraft.internal.eventstore.EventRequest.DeleteState;
 import io.pekkoraft.internal.eventstore.EventRequest.Describe;
 import io.pekkoraft.internal.eventstore.EventRequest.Fetch;
-import io.pekkoraft.internal.eventstore.EventRequest.IdRequest;
 import io.pekkoraft.internal.eventstore.EventRequest.ListIds;
 import io.pekkoraft.internal.eventstore.EventRequest.ListTypes;
 import io.pekkoraft.internal.eventstore.EventRequest.LoadSnapshot;
@@ -18,49 +26,51 @@ import io.pekkoraft.internal.eventstore.EventRequest.Purge;
 import io.pekkoraft.internal.eventstore.EventRequest.Replay;
 import io.pekkoraft.internal.eventstore.EventRequest.SaveSnapshot;
 import io.pekkoraft.internal.eventstore.EventRequest.SaveState;
-import io.pekkoraft.internal.eventstore.IdSummary;
 import io.pekkoraft.internal.eventstore.RecordInput;
 import io.pekkoraft.internal.eventstore.RecordOutput;
 import io.pekkoraft.internal.eventstore.SequenceConflict;
-import io.pekkoraft.internal.eventstore.SnapshotCriteria;
-import io.pekkoraft.internal.eventstore.SnapshotRecord;
-import io.pekkoraft.internal.eventstore.StateRecord;
+import io.pekkoraft.internal.raft.serialization.RaftCbor;
+import java.io.IOException;
 import java.util.List;
-import java.util.Optional;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
 import org.apache.pekko.Done;
 
 /**
- * Requests and their results between nodes. A request begins with the position of its kind in
- * {@link #KINDS}, so new kinds are added at the end, and existing ones never change.
+ * Requests and their results between nodes. A request begins with the manifest of its kind, whose
+ * format never changes. Lists of events are coded by hand, for speed; all else is CBOR.
  */
 public final class RequestFormat {
-  private record Format<T>(BiConsumer<RecordOutput, T> write, Function<RecordInput, T> read) {
-    Format<Optional<T>> optional() {
-      return new Format<>((out, value) -> out.optional(value, write), in -> in.optional(read));
+  private static final ObjectMapper CBOR =
+      RaftCbor.mapper()
+          .enable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
+          .setVisibility(PropertyAccessor.IS_GETTER, Visibility.NONE);
+
+  private record Format<T>(BiConsumer<RecordOutput, T> write, Function<RecordInput, T> read) {}
+
+  private record Kind<Q extends EventRequest<R>, R>(
+      String manifest, Class<Q> type, Format<Q> request, Format<R> result) {
+    Kind(String manifest, Class<Q> type, Format<R> result) {
+      this(manifest, type, cbor(CBOR.constructType(type)), result);
     }
 
-    Format<List<T>> list() {
-      return new Format<>((out, values) -> out.list(values, write), in -> in.list(read));
+    /** The result has the type that the request declares. */
+    Kind(String manifest, Class<Q> type) {
+      this(
+          manifest, type, cbor(CBOR.constructType(type).findTypeParameters(EventRequest.class)[0]));
     }
   }
 
-  private record Kind<Q extends EventRequest<R>, R>(
-      Class<Q> type,
-      BiConsumer<RecordOutput, Q> write,
-      Function<RecordInput, Q> read,
-      Format<R> result) {}
-
   private static final Format<Done> DONE = new Format<>((out, done) -> {}, in -> Done.done());
-  private static final Format<IdSummary> SUMMARY =
+
+  private static final Format<Append> APPEND =
       new Format<>(
-          (out, id) ->
-              out.text(id.persistenceId())
-                  .number(id.highestSequenceNr())
-                  .number(id.revision())
-                  .flag(id.exists()),
-          in -> new IdSummary(in.text(), in.number(), in.number(), in.flag()));
+          (out, append) ->
+              out.text(append.persistenceId())
+                  .number(append.expectedSequenceNr())
+                  .list(append.events(), RecordOutput::event),
+          in -> new Append(in.text(), in.number(), in.list(RecordInput::event)));
+
   private static final Format<EventPage> PAGE =
       new Format<>(
           (out, page) ->
@@ -72,135 +82,46 @@ public final class RequestFormat {
           in ->
               new EventPage(
                   in.list(RecordInput::event), in.flag(), in.number(), in.number(), in.number()));
-  private static final Format<SnapshotRecord> SNAPSHOT =
-      new Format<>(
-          (out, snapshot) ->
-              out.number(snapshot.sequenceNr())
-                  .number(snapshot.timestamp())
-                  .payload(snapshot.payload())
-                  .optional(snapshot.metadata(), RecordOutput::payload),
-          in ->
-              new SnapshotRecord(
-                  in.number(), in.number(), in.payload(), in.optional(RecordInput::payload)));
-  private static final Format<SnapshotCriteria> CRITERIA =
-      new Format<>(
-          (out, criteria) ->
-              out.number(criteria.minSequenceNr())
-                  .number(criteria.maxSequenceNr())
-                  .number(criteria.minTimestamp())
-                  .number(criteria.maxTimestamp()),
-          in -> new SnapshotCriteria(in.number(), in.number(), in.number(), in.number()));
-  private static final Format<StateRecord> STATE =
-      new Format<>(
-          (out, state) ->
-              out.number(state.revision())
-                  .number(state.timestamp())
-                  .number(state.writeId())
-                  .optional(state.payload(), RecordOutput::payload)
-                  .text(state.tag()),
-          in ->
-              new StateRecord(
-                  in.number(),
-                  in.number(),
-                  in.number(),
-                  in.optional(RecordInput::payload),
-                  in.text()));
 
   /** The requests that leave their node. The others come only from beside the writer. */
   private static final List<Kind<?, ?>> KINDS =
       List.of(
+          new Kind<>("append/1", Append.class, APPEND, DONE),
+          new Kind<>("replay/1", Replay.class, PAGE),
           new Kind<>(
-              Append.class,
-              (out, append) ->
-                  id(out, append)
-                      .number(append.expectedSequenceNr())
-                      .list(append.events(), RecordOutput::event),
-              in -> new Append(in.text(), in.number(), in.list(RecordInput::event)),
-              DONE),
-          new Kind<>(Describe.class, RequestFormat::id, in -> new Describe(in.text()), SUMMARY),
-          new Kind<>(
-              Replay.class,
-              (out, replay) ->
-                  id(out, replay)
-                      .number(replay.fromSequenceNr())
-                      .number(replay.toSequenceNr())
-                      .number(replay.max()),
-              in -> new Replay(in.text(), in.number(), in.number(), in.number()),
-              PAGE),
-          new Kind<>(
-              LoadSnapshot.class,
-              (out, load) -> CRITERIA.write.accept(id(out, load), load.criteria()),
-              in -> new LoadSnapshot(in.text(), CRITERIA.read.apply(in)),
-              SNAPSHOT.optional()),
-          new Kind<>(
-              SaveSnapshot.class,
-              (out, save) -> SNAPSHOT.write.accept(id(out, save), save.snapshot()),
-              in -> new SaveSnapshot(in.text(), SNAPSHOT.read.apply(in)),
-              DONE),
-          new Kind<>(
-              DeleteSnapshots.class,
-              (out, delete) -> CRITERIA.write.accept(id(out, delete), delete.criteria()),
-              in -> new DeleteSnapshots(in.text(), CRITERIA.read.apply(in)),
-              DONE),
-          new Kind<>(
-              DeleteEvents.class,
-              (out, delete) -> id(out, delete).number(delete.toSequenceNr()),
-              in -> new DeleteEvents(in.text(), in.number()),
-              DONE),
-          new Kind<>(
-              DeleteEntity.class,
-              (out, delete) -> id(out, delete).number(delete.expectedSequenceNr()),
-              in -> new DeleteEntity(in.text(), in.number()),
-              new Format<Long>(RecordOutput::number, RecordInput::number)),
-          new Kind<>(
-              Purge.class,
-              RequestFormat::id,
-              in -> new Purge(in.text()),
-              new Format<Boolean>(RecordOutput::flag, RecordInput::flag)),
-          new Kind<>(
-              LoadState.class, RequestFormat::id, in -> new LoadState(in.text()), STATE.optional()),
-          new Kind<>(
-              SaveState.class,
-              (out, save) -> STATE.write.accept(id(out, save), save.state()),
-              in -> new SaveState(in.text(), STATE.read.apply(in)),
-              DONE),
-          new Kind<>(
-              DeleteState.class,
-              (out, delete) -> id(out, delete).number(delete.revision()).number(delete.writeId()),
-              in -> new DeleteState(in.text(), in.number(), in.number()),
-              DONE),
-          new Kind<>(
-              ListIds.class,
-              (out, list) ->
-                  out.number(list.slice())
-                      .number(list.lastSlice())
-                      .text(list.prefix())
-                      .text(list.after())
-                      .number(list.limit()),
-              in -> new ListIds(in.integer(), in.integer(), in.text(), in.text(), in.integer()),
-              SUMMARY.list()),
-          new Kind<>(
-              Fetch.class,
-              FeedFormat::writeFetch,
-              FeedFormat::readFetch,
-              new Format<>(FeedFormat::writePage, FeedFormat::readPage)),
-          new Kind<>(
-              ListTypes.class,
-              (out, list) -> out.number(list.slice()).number(list.lastSlice()),
-              in -> new ListTypes(in.integer(), in.integer()),
-              new Format<String>(RecordOutput::text, RecordInput::text).list()));
+              "fetch/1", Fetch.class, new Format<>(FeedFormat::writePage, FeedFormat::readPage)),
+          new Kind<>("describe/1", Describe.class),
+          new Kind<>("load-snapshot/1", LoadSnapshot.class),
+          new Kind<>("save-snapshot/1", SaveSnapshot.class, DONE),
+          new Kind<>("delete-snapshots/1", DeleteSnapshots.class, DONE),
+          new Kind<>("delete-events/1", DeleteEvents.class, DONE),
+          new Kind<>("delete-entity/1", DeleteEntity.class),
+          new Kind<>("purge/1", Purge.class),
+          new Kind<>("load-state/1", LoadState.class),
+          new Kind<>("save-state/1", SaveState.class, DONE),
+          new Kind<>("delete-state/1", DeleteState.class, DONE),
+          new Kind<>("list-ids/1", ListIds.class),
+          new Kind<>("list-types/1", ListTypes.class));
 
   private RequestFormat() {}
 
   public static <R> byte[] writeRequest(EventRequest<R> request) {
-    var out = new RecordOutput().number(positionOf(request));
-    kindOf(request).write.accept(out, request);
+    var kind = kindOf(request);
+    var out = new RecordOutput().text(kind.manifest);
+    kind.request.write.accept(out, request);
     return out.toArray();
   }
 
   public static EventRequest<?> readRequest(byte[] bytes) {
     var in = new RecordInput(bytes);
-    return KINDS.get(in.integer()).read.apply(in);
+    var manifest = in.text();
+    for (var kind : KINDS) {
+      if (kind.manifest.equals(manifest)) {
+        return kind.request.read.apply(in);
+      }
+    }
+    throw new IllegalArgumentException(
+        "Unknown request " + PrintableText.line(manifest) + ". Upgrade this node.");
   }
 
   public static <R> byte[] writeResult(EventRequest<R> request, R result) {
@@ -225,19 +146,34 @@ public final class RequestFormat {
     return kindOf(request).result.read.apply(in);
   }
 
-  private static RecordOutput id(RecordOutput out, IdRequest<?> request) {
-    return out.text(request.persistenceId());
+  private static <T> Format<T> cbor(JavaType type) {
+    return new Format<>((out, value) -> out.bytes(toCbor(value)), in -> fromCbor(in.bytes(), type));
+  }
+
+  private static Bytes toCbor(Object value) {
+    try {
+      return Bytes.wrap(CBOR.writeValueAsBytes(value));
+    } catch (JsonProcessingException e) {
+      throw new CommandRefused(
+          CommandRefused.Reason.NOT_SERIALIZABLE,
+          "A name is not valid Unicode: " + e.getOriginalMessage());
+    }
+  }
+
+  private static <T> T fromCbor(Bytes bytes, JavaType type) {
+    try {
+      return CBOR.readValue(bytes.array(), bytes.offset(), bytes.size(), type);
+    } catch (IOException e) {
+      throw new IllegalArgumentException(
+          PrintableText.line("Malformed request or result: " + e), e);
+    }
   }
 
   @SuppressWarnings("unchecked") // The kind is that of the request's class.
   private static <R> Kind<EventRequest<R>, R> kindOf(EventRequest<R> request) {
-    return (Kind<EventRequest<R>, R>) KINDS.get(positionOf(request));
-  }
-
-  private static int positionOf(EventRequest<?> request) {
-    for (var position = 0; position < KINDS.size(); position++) {
-      if (KINDS.get(position).type == request.getClass()) {
-        return position;
+    for (var kind : KINDS) {
+      if (kind.type == request.getClass()) {
+        return (Kind<EventRequest<R>, R>) kind;
       }
     }
     throw new IllegalArgumentException(request + " can't be sent to another node.");

@@ -1,6 +1,7 @@
 package io.pekkoraft.internal.eventstore.replica;
 
 import io.pekkoraft.RaftSettings;
+import io.pekkoraft.internal.common.files.FormatMarker;
 import io.pekkoraft.internal.common.util.OptionalDependency;
 import io.pekkoraft.internal.eventstore.rocksdb.RocksEngine;
 import io.pekkoraft.internal.eventstore.rocksdb.StorageEngine;
@@ -67,6 +68,7 @@ final class StoreRuntime {
   }
 
   private NodeStore start() {
+    directory.ifPresent(path -> FormatMarker.check(path.toAbsolutePath().getParent()));
     var copyRate = system.settings().config().getBytes(COPY_RATE);
     if (copyRate < MIB) {
       throw new IllegalArgumentException(
@@ -97,6 +99,7 @@ final class StoreRuntime {
   }
 
   private StorageEngine open(long memoryBytes) {
+    directory.ifPresent(path -> FormatMarker.checkOrCreate(path.toAbsolutePath().getParent()));
     var store =
         directory
             .map(path -> RocksEngine.open(path, memoryBytes))

@@ -47,7 +47,7 @@ public record Head(
         in.number(),
         in.number(),
         in.flag(),
-        in.isAtEnd() || in.flag()); // Earlier versions wrote no such flag.
+        in.flag());
   }
 
   byte[] encode() {

@@ -174,7 +174,7 @@ public final class PlacementDriver extends AbstractBehavior<PlacementDriver.Mess
   }
 
   private CompletionStage<PlacementTable> storeFirstTable() {
-    return placement.dataDir(setup.ownTable().withVersion(1));
+    return placement.store(setup.ownTable().withVersion(1));
   }
 
   private void awaitTable(CompletionStage<PlacementTable> stored) {
@@ -212,7 +212,7 @@ public final class PlacementDriver extends AbstractBehavior<PlacementDriver.Mess
   }
 
   /**
-   * Runs a planning round: data directories the next table if anything has to change, and schedules
+   * Runs a planning round: stores the next table if anything has to change, and schedules
    * leadership transfers.
    */
   private void plan() {
@@ -225,7 +225,7 @@ public final class PlacementDriver extends AbstractBehavior<PlacementDriver.Mess
       endedMoves.remove(move);
     }
     if (!next.equals(table.get())) {
-      awaitTable(placement.dataDir(next.withVersion(current.version() + 1)));
+      awaitTable(placement.store(next.withVersion(current.version() + 1)));
     }
     if (!next.paused() && newMoves.isEmpty()) {
       leaderPlanner().next(LeaderPlanner.MAX_TRANSFERS_PER_ROUND).forEach(this::transfer);

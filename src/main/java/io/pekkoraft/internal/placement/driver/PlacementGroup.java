@@ -37,7 +37,7 @@ public final class PlacementGroup {
    *
    * @return the table that the group has afterwards
    */
-  public CompletionStage<PlacementTable> dataDir(PlacementTable next) {
+  public CompletionStage<PlacementTable> store(PlacementTable next) {
     return group.propose(new Replace(next));
   }
 
@@ -64,7 +64,7 @@ public final class PlacementGroup {
                 return CompletableFuture.completedStage(table);
               }
               var next = changedTable.withVersion(table.version() + 1);
-              return dataDir(next)
+              return store(next)
                   .thenCompose(
                       tableAfterStore ->
                           tableAfterStore.equals(next)

@@ -40,10 +40,8 @@ public final class ClusterObserver {
     var dataDirs =
         directory.present().values().stream().flatMap(node -> node.dataDir().stream()).toList();
     var present = PlacementRules.dataDirNumbers(table, dataDirs);
-    // Time counts only while a majority is present: after an outage, the last data directories to
-    // return
-    // must not be declared lost. Neither is a data directory lost because only this node can't
-    // reach it.
+    // Time counts only while a majority is present: after an outage, the last nodes to return must
+    // not be declared lost. Neither is a directory lost because only this node can't reach it.
     var hasMajority = PlacementRules.isMajorityPresent(table, present.size());
     var absent =
         table.dataDirs().keySet().stream().filter(number -> !present.contains(number)).toList();

@@ -1,7 +1,7 @@
 package io.pekkoraft.internal.placement.gossip;
 
 import io.pekkoraft.Bytes;
-import io.pekkoraft.internal.placement.plan.JsonSerializable;
+import io.pekkoraft.internal.placement.plan.PlacementSerializable;
 import io.pekkoraft.internal.placement.plan.PlacementTable;
 import io.pekkoraft.internal.raft.serialization.PekkoCommandCodec;
 import io.pekkoraft.internal.transport.node.RaftNode;
@@ -54,7 +54,7 @@ public final class NodeGossip {
    * @param sequence increases with each change of the sender's report
    */
   public record Gossip(NodeReport report, long sequence, Optional<PlacementTable> table)
-      implements JsonSerializable {}
+      implements PlacementSerializable {}
 
   /**
    * A request or a reply, which has to be passed to {@link #receive}.

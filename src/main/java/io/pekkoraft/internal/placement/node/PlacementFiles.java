@@ -5,10 +5,10 @@ import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.pekkoraft.internal.common.files.ChecksummedFile;
 import io.pekkoraft.internal.common.files.DataDirectory;
+import io.pekkoraft.internal.common.files.FormatMarker;
 import io.pekkoraft.internal.placement.node.PlacementStorage.Saved;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
@@ -34,14 +34,15 @@ public final class PlacementFiles implements PlacementStorage {
   }
 
   /**
-   * @param directory created if it does not exist
+   * @param directory a subdirectory of the data directory; created if it does not exist
+   * @throws IllegalStateException when the data directory has an unsupported format
    * @throws UncheckedIOException when the directory can't be created
    */
   public static PlacementFiles in(String directory) {
     try {
-      var path = Path.of(directory);
+      var path = Path.of(directory).toAbsolutePath();
+      FormatMarker.checkOrCreate(path.getParent());
       DataDirectory.create(path);
-      requireCurrentFormat(path.resolve(PLACEMENT_FILE));
       return new PlacementFiles(path);
     } catch (IOException e) {
       throw new UncheckedIOException("Can't use directory " + directory + ": " + e + CHECK_DISK, e);
@@ -124,22 +125,6 @@ public final class PlacementFiles implements PlacementStorage {
       new ChecksummedFile(file).write(text);
     } catch (IOException e) {
       throw new UncheckedIOException("Can't write " + file + ": " + e + CHECK_DISK, e);
-    }
-  }
-
-  public static IllegalStateException earlierFormat(String data) {
-    return new IllegalStateException(
-        data
-            + " was written by an earlier version, in which each entity type had its own groups."
-            + " This version can't read these entities. Run the earlier version, or start all nodes"
-            + " with empty data directories.");
-  }
-
-  /** Reads the file without its checksum, which the earlier format does not have. */
-  private static void requireCurrentFormat(Path file) throws IOException {
-    if (Files.exists(file)
-        && Files.readString(file, StandardCharsets.ISO_8859_1).contains("\"types\":{")) {
-      throw earlierFormat(file.toString());
     }
   }
 

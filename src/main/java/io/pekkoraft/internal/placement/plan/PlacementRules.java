@@ -12,10 +12,10 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * Computes the next placement table from the observed state of the cluster: which stores the table
- * contains, and which replicas are to be moved. A data directory is <em>present</em> while its node
- * is reachable, has opened the directory and has reported recently. Otherwise the directory is
- * <em>away</em>.
+ * Computes the next placement table from the observed state of the cluster: which data directories
+ * the table contains, and which replicas are to be moved. A data directory is <em>present</em>
+ * while its node is reachable, has opened the directory and has reported recently. Otherwise the
+ * directory is <em>away</em>.
  *
  * @param lostAfter how long a directory may be away before its replicas are recreated on other
  *     directories

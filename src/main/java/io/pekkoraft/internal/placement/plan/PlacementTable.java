@@ -44,7 +44,7 @@ public record PlacementTable(
     SortedMap<String, SortedSet<Integer>> groups,
     List<Move> moves,
     Recoveries recoveries)
-    implements JsonSerializable {
+    implements PlacementSerializable {
   /** The name of the placement group, which stores the table. */
   public static final String GROUP = "raft-placement";
 
@@ -97,7 +97,7 @@ public record PlacementTable(
   /**
    * The data directory of a node.
    *
-   * @param id the id of the directory, which is saved in its directory
+   * @param id the id of the directory, which is saved in it
    * @param node the name of its node
    * @param zone the zone of its node; may be empty
    * @param capacity how many replicas it should have, relative to other directories

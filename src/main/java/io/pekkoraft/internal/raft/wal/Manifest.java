@@ -4,7 +4,6 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import io.pekkoraft.internal.common.files.ChecksummedFile;
 import io.pekkoraft.journal.JournalException;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.util.ArrayList;
@@ -29,9 +28,6 @@ record Manifest(
 
   private static final int FORMAT = 2;
 
-  /** Journals of format 1 have this file instead of a manifest. */
-  private static final String FORMAT_1_FILE = "journal.marker";
-
   private static final ObjectMapper JSON = new ObjectMapper();
 
   /** The byte positions of a segment, from {@code start} to {@code end} (exclusive). */
@@ -52,9 +48,7 @@ record Manifest(
    * @throws JournalException.NotOpened if the journal has another format
    */
   static Optional<Manifest> read(Path directory) throws IOException {
-    if (Files.exists(directory.resolve(FORMAT_1_FILE))) {
-      throw otherFormat(directory, 1);
-    }
+
     var text = new ChecksummedFile(directory.resolve(FILE)).read();
     if (text.isEmpty()) {
       return Optional.empty();

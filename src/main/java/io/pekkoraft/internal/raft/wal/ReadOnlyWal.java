@@ -1,8 +1,10 @@
 package io.pekkoraft.internal.raft.wal;
 
 import io.pekkoraft.internal.common.files.DirectoryLock;
+import io.pekkoraft.internal.common.files.FormatMarker;
 import io.pekkoraft.journal.JournalException;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -50,6 +52,7 @@ public final class ReadOnlyWal implements AutoCloseable {
    *     cannot be read
    */
   public static ReadOnlyWal open(Path directory) {
+    requireSupportedFormat(directory);
     if (!exists(directory)) {
       throw new JournalException.NotOpened(
           "there is no journal in ["
@@ -93,6 +96,14 @@ public final class ReadOnlyWal implements AutoCloseable {
               + e
               + ". Check its permissions and the disk",
           e);
+    }
+  }
+
+  static void requireSupportedFormat(Path directory) {
+    try {
+      FormatMarker.check(directory);
+    } catch (IllegalStateException | UncheckedIOException e) {
+      throw new JournalException.NotOpened(e.getMessage(), e.getCause());
     }
   }
 

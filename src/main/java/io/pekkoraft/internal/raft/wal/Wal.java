@@ -2,6 +2,7 @@ package io.pekkoraft.internal.raft.wal;
 
 import io.pekkoraft.internal.common.files.DataDirectory;
 import io.pekkoraft.internal.common.files.DirectoryLock;
+import io.pekkoraft.internal.common.files.FormatMarker;
 import io.pekkoraft.journal.JournalException;
 import io.pekkoraft.journal.JournalMetrics;
 import java.io.IOException;
@@ -78,8 +79,10 @@ final class Wal implements AutoCloseable {
     }
     DataDirectory.requireNoRestore(
         directory.toString(), problem -> new JournalException.NotOpened(problem, null));
+    ReadOnlyWal.requireSupportedFormat(directory);
     DirectoryLock lock = lock(directory);
     try {
+      FormatMarker.checkOrCreate(directory);
       LogScan scan = LogScan.requireIntact(directory);
       failed.ifPresent(wal -> wal.requireAllWritesIn(scan));
       SegmentedLog log = SegmentedLog.open(scan, settings.segmentBytes());

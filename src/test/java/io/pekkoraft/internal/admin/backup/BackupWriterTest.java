@@ -8,6 +8,7 @@ import io.pekkoraft.backup.BackupInfo;
 import io.pekkoraft.backup.javadsl.Backups;
 import io.pekkoraft.internal.admin.api.AdminJson;
 import io.pekkoraft.internal.admin.backup.Frame.Kind;
+import io.pekkoraft.internal.common.util.FormatVersions;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.nio.file.Path;
@@ -26,7 +27,15 @@ class BackupWriterTest {
 
   private static byte[] stream(int dataBytes) {
     var group = new BackupManifest.PlainGroup("g", 1, 1, dataBytes, List.of("p1"), true);
-    var manifest = new BackupManifest(1, "id", "2026-01-01T00:00:00Z", 0, 0, false, List.of(group));
+    var manifest =
+        new BackupManifest(
+            FormatVersions.SUPPORTED.newest(),
+            "id",
+            "2026-01-01T00:00:00Z",
+            0,
+            0,
+            false,
+            List.of(group));
     var out = new ByteArrayOutputStream();
     Stream.of(
             Frame.of(Kind.WAITING),

@@ -7,18 +7,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.typesafe.config.ConfigFactory;
-import io.pekkoraft.PeerId;
 import io.pekkoraft.RaftStatus;
 import io.pekkoraft.health.Health;
 import io.pekkoraft.internal.common.util.Slices;
 import io.pekkoraft.internal.group.LocalPeerStatus;
 import io.pekkoraft.internal.node.Node;
-import io.pekkoraft.javadsl.RaftGroup;
 import io.pekkoraft.sharding.Entity;
 import io.pekkoraft.sharding.EntityTypeKey;
 import io.pekkoraft.sharding.GroupCountMismatchException;
 import io.pekkoraft.sharding.javadsl.RaftSharding;
-import io.pekkoraft.tool.demo.KeyValue;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
@@ -128,19 +125,6 @@ class EntityRuntimeTest {
     assertThatThrownBy(() -> await(started))
         .hasCauseInstanceOf(GroupCountMismatchException.class)
         .hasMessageContaining("pekko-raft.event-store.groups = 2");
-  }
-
-  @Test
-  @DisplayName("a directory in which an entity type has groups of its own is refused")
-  void refusesEarlierFormat() throws Exception {
-    var sharding = start("");
-    await(
-        RaftGroup.spawn(kit.system(), "Account-0", PeerId.setOf("r1"), KeyValue::new)
-            .admin()
-            .members());
-
-    assertThatThrownBy(() -> sharding.init(accounts("Account")))
-        .hasMessageContaining("earlier version");
   }
 
   @Test

@@ -10,6 +10,7 @@ import io.pekkoraft.FullTier;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.RaftEvent.PeerFailed;
 import io.pekkoraft.health.Health;
+import io.pekkoraft.internal.common.files.FormatMarker;
 import io.pekkoraft.internal.entity.region.Account.Balance;
 import io.pekkoraft.internal.entity.region.Account.Deposit;
 import io.pekkoraft.internal.group.LocalPeerStatus;
@@ -328,6 +329,7 @@ class PlacementOverNodesTest {
       nodes.startThree();
       nodes.initAll();
       var copy = directory.resolve("copy");
+      FormatMarker.checkOrCreate(copy);
       Files.createDirectories(copy.resolve("sharding"));
       for (var file : new String[] {"sharding/data-dir-id", "sharding/placement"}) {
         Files.copy(directory.resolve("n1").resolve(file), copy.resolve(file));
@@ -346,6 +348,7 @@ class PlacementOverNodesTest {
       nodes.startThree();
       nodes.initAll();
       var copy = directory.resolve("copy");
+      FormatMarker.checkOrCreate(copy);
       Files.createDirectories(copy.resolve("sharding"));
       Files.copy(
           directory.resolve("n1/sharding/data-dir-id"), copy.resolve("sharding/data-dir-id"));

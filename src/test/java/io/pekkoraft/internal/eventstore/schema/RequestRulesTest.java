@@ -196,14 +196,13 @@ class RequestRulesTest {
   }
 
   @Test
-  @DisplayName("a head rules out snapshots until one is saved, unless an earlier version wrote it")
+  @DisplayName("a head rules out snapshots until one is saved")
   void headKnowsOfSnapshots() {
     store.execute(append(ID, 1, 1));
     assertThat(Head.read(store, ID).mayHaveSnapshots()).isFalse();
     store.execute(new SaveSnapshot(ID, snapshot(1, 10)));
     store.execute(append(ID, 2, 2));
     assertThat(Head.read(store, ID).mayHaveSnapshots()).isTrue();
-    assertThat(Head.decode(new byte[] {1, 0, 0, 0, 1, 0, 1}).mayHaveSnapshots()).isTrue();
   }
 
   @Test

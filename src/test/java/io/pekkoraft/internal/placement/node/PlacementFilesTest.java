@@ -94,13 +94,4 @@ class PlacementFilesTest {
       }
     }
   }
-
-  @Test
-  @DisplayName("a directory with groups for each entity type is refused")
-  void earlierFormat() throws Exception {
-    files();
-    Files.writeString(directory.resolve("sharding/placement"), "{\"table\":{\"types\":{}}}");
-
-    assertThatThrownBy(this::files).hasMessageContaining("earlier version");
-  }
 }

@@ -9,6 +9,7 @@ import static io.pekkoraft.internal.raft.wal.JournalFixture.replayed;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.pekkoraft.internal.common.files.FormatMarker;
 import io.pekkoraft.journal.JournalException;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -292,6 +293,7 @@ class JournalDamageTest {
       Files.copy(file, copy.resolve(file.getFileName()));
     }
     Files.copy(directory.resolve(Manifest.FILE), copy.resolve(Manifest.FILE));
+    Files.copy(directory.resolve(FormatMarker.FILE), copy.resolve(FormatMarker.FILE));
     Path file = copy.resolve(changed.getFileName());
     Files.write(file, change.apply(Files.readAllBytes(file)));
     return copy;

@@ -1,0 +1,49 @@
+package io.pekkoraft.internal.common.util;
+
+import java.util.Locale;
+import java.util.Optional;
+
+/**
+ * A range of format versions; both bounds are inclusive. One format version stands for all formats
+ * that the library stores or sends. Version 1 was never released.
+ */
+public record FormatVersions(int oldest, int newest) {
+  /** The versions that this build reads and writes. */
+  public static final FormatVersions SUPPORTED = new FormatVersions(2, 2);
+
+  /**
+   * Why a build with this range must not use data, and the remedy; empty if it may.
+   *
+   * @param data begins the message, such as {@code The backup}
+   */
+  public Optional<String> refusal(String data, int version) {
+    if (oldest <= version && version <= newest) {
+      return Optional.empty();
+    }
+    var remedy = version > newest ? "Use a newer release." : "Use the release that wrote it.";
+    return Optional.of(
+        String.format(
+            Locale.ROOT,
+            "%s has format version %d, but this release of Pekko Raft supports only %s. Nothing was"
+                + " changed. %s",
+            data,
+            version,
+            this,
+            remedy));
+  }
+
+  /**
+   * @throws IllegalStateException with the {@link #refusal}, if there is one
+   */
+  public void require(String data, int version) {
+    var refusal = refusal(data, version);
+    if (refusal.isPresent()) {
+      throw new IllegalStateException(refusal.get());
+    }
+  }
+
+  @Override
+  public String toString() {
+    return oldest == newest ? String.valueOf(oldest) : oldest + " to " + newest;
+  }
+}

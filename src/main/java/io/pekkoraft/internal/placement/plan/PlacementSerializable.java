@@ -1,0 +1,4 @@
+package io.pekkoraft.internal.placement.plan;
+
+/** Marks the types that {@code PlacementSerializer} writes. */
+public interface PlacementSerializable {}

@@ -1,0 +1,87 @@
+package io.pekkoraft.internal.eventstore.client;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.pekkoraft.Bytes;
+import io.pekkoraft.GoldenFile;
+import io.pekkoraft.RaftException.CommandRefused;
+import io.pekkoraft.internal.eventstore.EventRequest;
+import io.pekkoraft.internal.eventstore.EventRequest.DeleteEntity;
+import io.pekkoraft.internal.eventstore.EventRequest.DeleteEvents;
+import io.pekkoraft.internal.eventstore.EventRequest.DeleteSnapshots;
+import io.pekkoraft.internal.eventstore.EventRequest.DeleteState;
+import io.pekkoraft.internal.eventstore.EventRequest.Describe;
+import io.pekkoraft.internal.eventstore.EventRequest.Fetch;
+import io.pekkoraft.internal.eventstore.EventRequest.ListIds;
+import io.pekkoraft.internal.eventstore.EventRequest.ListTypes;
+import io.pekkoraft.internal.eventstore.EventRequest.LoadSnapshot;
+import io.pekkoraft.internal.eventstore.EventRequest.LoadState;
+import io.pekkoraft.internal.eventstore.EventRequest.Purge;
+import io.pekkoraft.internal.eventstore.EventRequest.SaveSnapshot;
+import io.pekkoraft.internal.eventstore.EventRequest.SaveState;
+import io.pekkoraft.internal.eventstore.Feed;
+import io.pekkoraft.internal.eventstore.FeedPosition;
+import io.pekkoraft.internal.eventstore.RecordInput;
+import io.pekkoraft.internal.eventstore.RecordOutput;
+import io.pekkoraft.internal.eventstore.SnapshotCriteria;
+import io.pekkoraft.internal.eventstore.TestEvents;
+import io.pekkoraft.internal.eventstore.schema.InMemoryEventGroup;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Test;
+
+class RequestFormatTest {
+  private final InMemoryEventGroup store =
+      new InMemoryEventGroup(TestEvents.MAX_BATCH_BYTES, () -> 42);
+
+  @Test
+  @DisplayName("each kind of request, and its result, matches a golden file and is read back")
+  void goldenFiles() {
+    Stream.<EventRequest<?>>of(
+            TestEvents.append("A|1", 1, 2),
+            new Describe("A|1"),
+            TestEvents.replay("A|1", 1),
+            new Fetch(0, new Feed(Feed.Kind.EVENTS_BY_TAG, "a"), FeedPosition.START, 1, 9, true),
+            new SaveSnapshot("A|1", TestEvents.snapshot(1, 3)),
+            new LoadSnapshot("A|1", SnapshotCriteria.ALL),
+            new DeleteSnapshots("A|1", new SnapshotCriteria(1, 2, 3, 4)),
+            new DeleteEvents("A|1", 1),
+            new SaveState("A|1", TestEvents.state(1, -5, 3)),
+            new LoadState("A|1"),
+            new DeleteState("A|1", 2, 6),
+            new ListIds(0, 1023, "A|", "", 5),
+            new ListTypes(0, 1023),
+            new DeleteEntity("A|1", 2),
+            new Purge("A|1"))
+        .forEach(this::assertGolden);
+  }
+
+  private <R> void assertGolden(EventRequest<R> request) {
+    var result = store.execute(request);
+    var sent = RequestFormat.writeRequest(request);
+    var reply = RequestFormat.writeResult(request, result);
+
+    GoldenFile.matching(
+        "request/" + new RecordInput(sent).text(),
+        new RecordOutput().bytes(Bytes.wrap(sent)).bytes(Bytes.wrap(reply)).toArray());
+    assertThat(RequestFormat.readRequest(sent)).isEqualTo(request);
+    assertThat(RequestFormat.readResult(request, reply)).isEqualTo(result);
+  }
+
+  @Test
+  @DisplayName("an empty result is read back")
+  void emptyResult() {
+    var load = new LoadState("A|1");
+    assertThat(RequestFormat.readResult(load, RequestFormat.writeResult(load, Optional.empty())))
+        .isEmpty();
+  }
+
+  @Test
+  @DisplayName("an id that is not valid Unicode is refused, so that it can't become another id")
+  void invalidId() {
+    assertThatThrownBy(() -> RequestFormat.writeRequest(new Purge("A|" + Character.MIN_SURROGATE)))
+        .isInstanceOf(CommandRefused.class);
+  }
+}

@@ -1,0 +1,76 @@
+package io.pekkoraft.internal.placement;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.pekkoraft.GoldenFile;
+import io.pekkoraft.internal.placement.driver.PlacementStateMachine.Read;
+import io.pekkoraft.internal.placement.driver.PlacementStateMachine.Replace;
+import io.pekkoraft.internal.placement.driver.PlacementStateMachine.State;
+import io.pekkoraft.internal.placement.gossip.NodeGossip.Gossip;
+import io.pekkoraft.internal.placement.gossip.SampleNode;
+import io.pekkoraft.internal.placement.plan.PlacementTable;
+import io.pekkoraft.internal.placement.plan.Recoveries;
+import io.pekkoraft.internal.placement.plan.SamplePlacement;
+import io.pekkoraft.internal.raft.serialization.PekkoCommandCodec;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.stream.Stream;
+import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
+import org.apache.pekko.serialization.Serialization;
+import org.apache.pekko.serialization.SerializationExtension;
+import org.apache.pekko.serialization.Serializers;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+
+class PlacementSerializerTest {
+  private static final ActorTestKit KIT = ActorTestKit.create();
+  private static final PlacementTable TABLE =
+      new PlacementTable(
+          "id",
+          7,
+          true,
+          2,
+          new TreeMap<>(Map.of(1, SamplePlacement.dataDir(1), 2, SamplePlacement.dataDir(2))),
+          new TreeMap<>(Map.of("entities-0", new TreeSet<>(Set.of(1)))),
+          List.of(new PlacementTable.Move("entities-0", 1, 2)),
+          new Recoveries(
+              new TreeMap<>(Map.of("entities-0", new Recoveries.Generation(5, 1))),
+              new TreeSet<>(Set.of("d3"))));
+
+  private final Serialization serialization = SerializationExtension.get(KIT.system());
+  private final PekkoCommandCodec codec = new PekkoCommandCodec(serialization);
+
+  @AfterAll
+  static void stop() {
+    KIT.shutdownTestKit();
+  }
+
+  static Stream<Object> messages() {
+    var report = SampleNode.node(1).leading("entities-0").reaching(1, 2).inCluster(1, 2).report();
+    return Stream.of(
+        TABLE,
+        new State(Optional.of(TABLE)),
+        new Replace(TABLE),
+        new Read(),
+        new Gossip(report, 3, Optional.of(TABLE)));
+  }
+
+  @ParameterizedTest
+  @MethodSource("messages")
+  @DisplayName("a message names no class, matches its golden file, and is read back")
+  void goldenFiles(Object message) {
+    var manifest = Serializers.manifestFor(serialization.findSerializerFor(message), message);
+    var bytes = codec.encode(message);
+
+    assertThat(new String(bytes.array(), ISO_8859_1)).doesNotContain("pekkoraft");
+    GoldenFile.matching("placement/" + manifest, bytes.array());
+    assertThat(codec.decode(bytes)).isEqualTo(message);
+  }
+}
