@@ -1,25 +1,28 @@
 package io.pekkoraft.tool.cli;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
-import com.fasterxml.jackson.databind.node.JsonNodeFactory;
-import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.fasterxml.jackson.databind.module.SimpleModule;
+import com.fasterxml.jackson.databind.ser.std.ToStringSerializer;
 import com.fasterxml.jackson.dataformat.cbor.CBORFactory;
 import io.pekkoraft.Bytes;
+import io.pekkoraft.Configuration;
+import io.pekkoraft.Incarnation;
 import io.pekkoraft.LogEntry;
 import io.pekkoraft.LogIndex;
-import io.pekkoraft.PeerId;
-import io.pekkoraft.internal.common.util.PrintableText;
+import io.pekkoraft.Term;
+import io.pekkoraft.internal.admin.api.AdminJson;
 import io.pekkoraft.internal.eventstore.replica.ReplicaSerializer;
 import io.pekkoraft.internal.raft.persistence.PeerEvent;
 import io.pekkoraft.internal.raft.rules.membership.ConfigurationFormat;
 import io.pekkoraft.internal.raft.rules.session.SessionEntry;
+import io.pekkoraft.internal.raft.rules.snapshot.SnapshotMeta;
 import io.pekkoraft.internal.raft.wal.ReadOnlyWal;
 import io.pekkoraft.journal.JournalException;
 import io.pekkoraft.tool.cli.DataVerifier.PeerName;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
-import java.util.Locale;
+import java.util.Map;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -35,6 +38,18 @@ import picocli.CommandLine.ParentCommand;
     })
 final class DumpCommand implements Callable<Integer> {
   private static final ObjectMapper CBOR = new ObjectMapper(new CBORFactory());
+  private static final ObjectMapper JSON =
+      AdminJson.builder()
+          .addModule(
+              new SimpleModule()
+                  .addSerializer(Incarnation.class, ToStringSerializer.instance)
+                  .addSerializer(Configuration.class, ToStringSerializer.instance)
+                  .addSerializer(SnapshotMeta.class, ToStringSerializer.instance))
+          .build();
+
+  private record Line(String group, String peer, String event, Object details) {}
+
+  private record Entry(LogIndex index, Term term, LogEntry.Kind kind, int bytes, String content) {}
 
   @ParentCommand private JournalCommand journal;
 
@@ -115,73 +130,15 @@ final class DumpCommand implements Callable<Integer> {
     @Override
     public void damage(String reason) {
       isDamaged = true;
-      print("damage", "DAMAGED: " + reason, jsonObject().put("reason", reason));
+      print("Damage", "DAMAGED: " + reason, Map.of("reason", reason));
     }
 
     private void print(PeerEvent event) {
-      if (hasIndexRange() && !(event instanceof PeerEvent.EntriesAppended)) {
-        return;
-      }
-      if (event instanceof PeerEvent.PeerCreated created) {
-        print(
-            "created",
-            "is created as incarnation " + created.incarnation(),
-            jsonObject().put("incarnation", created.incarnation().toString()));
-      } else if (event instanceof PeerEvent.IncarnationMismatch incarnationMismatch) {
-        var id = incarnationMismatch.reportingGroup().toString();
-        print(
-            "incarnation-mismatch",
-            "incarnation mismatch: group " + id + " knows this peer under another incarnation",
-            jsonObject().put("id", id));
-      } else if (event instanceof PeerEvent.GroupJoined joined) {
-        var id = joined.group().toString();
-        print("group", "belongs to group " + id, jsonObject().put("id", id));
-      } else if (event instanceof PeerEvent.GroupForced forced) {
-        var id = forced.identity().group().toString();
-        print(
-            "new-group",
-            "is the only peer of the new group "
-                + id
-                + ", with its data from group "
-                + forced.identity().formerGroup(),
-            jsonObject().put("id", id));
-      } else if (event instanceof PeerEvent.TermStarted started) {
-        var term = started.term().value();
-        print("term", "term " + term, jsonObject().put("term", term));
-      } else if (event instanceof PeerEvent.VoteCast vote) {
-        var term = vote.term().value();
-        print(
-            "vote",
-            "term " + term + ": votes for " + vote.candidate(),
-            jsonObject().put("term", term).put("candidate", vote.candidate().value()));
-      } else if (event instanceof PeerEvent.Completeness completeness) {
-        print(
-            "completeness",
-            completeness.isComplete() ? "counts as complete" : "has lost acknowledged entries",
-            jsonObject().put("complete", completeness.isComplete()));
-      } else if (event instanceof PeerEvent.LeasePromised promised) {
-        var millis = promised.nanos() / 1_000_000;
-        print(
-            "lease",
-            "promises leases of up to " + millis + " ms to leaders",
-            jsonObject().put("millis", millis));
-      } else if (event instanceof PeerEvent.EntriesAppended appended) {
+      if (event instanceof PeerEvent.EntriesAppended appended) {
         print(appended);
-      } else if (event instanceof PeerEvent.LogTruncated truncated) {
-        var first = truncated.first().value();
-        print(
-            "truncated",
-            "removes the entries from " + first + " on",
-            jsonObject().put("from", first));
-      } else if (event instanceof PeerEvent.Compacted compacted) {
-        print(
-            "compacted",
-            "snapshot " + compacted.snapshot() + "; the log starts after " + compacted.base(),
-            jsonObject()
-                .put("snapshot", compacted.snapshot().position().index().value())
-                .put("base", compacted.base().index().value())
-                .put("term", compacted.term().value())
-                .put("votedFor", compacted.votedFor().map(PeerId::value).orElse(null)));
+      } else if (!hasIndexRange()) {
+        var type = event.getClass().getSimpleName();
+        print(type, type + " " + JSON.valueToTree(event), event);
       }
     }
 
@@ -196,43 +153,22 @@ final class DumpCommand implements Callable<Integer> {
     }
 
     private void print(LogIndex index, LogEntry entry) {
-      var kind = entry.kind().name().toLowerCase(Locale.ROOT).replace('_', '-');
-      var fields =
-          jsonObject()
-              .put("index", index.value())
-              .put("term", entry.term().value())
-              .put("kind", entry.kind().name())
-              .put("bytes", entry.payload().size());
+      var bytes = entry.payload().size();
       var content =
           printsCommands || entry.kind() == LogEntry.Kind.CONFIGURATION ? content(entry) : "";
-      if (!content.isEmpty()) {
-        fields.put("content", content);
-      }
-      print(
-          "entry",
-          String.format(
-              Locale.ROOT,
-              "%10d  term %-6d %-15s %8d bytes  %s",
-              index.value(),
-              entry.term().value(),
-              kind,
-              entry.payload().size(),
-              content),
-          fields);
+      var text =
+          "%10s  term %-6s %-15s %8s bytes  %s"
+              .formatted(index, entry.term(), AdminJson.word(entry.kind()), bytes, content);
+      print("Entry", text, new Entry(index, entry.term(), entry.kind(), bytes, content));
     }
 
-    private ObjectNode jsonObject() {
-      return JsonNodeFactory.instance.objectNode();
-    }
-
-    /** Prints one line: {@code type} and {@code fields} with --json, otherwise {@code text}. */
-    private void print(String type, String text, ObjectNode fields) {
+    /** Prints one line: {@code type} and {@code details} with --json, otherwise {@code text}. */
+    private void print(String type, String text, Object details) {
       if (json) {
-        var line =
-            jsonObject().put("group", name.group()).put("peer", name.peer()).put("event", type);
-        journal.out().println(line.setAll(fields).toString());
+        var line = new Line(name.group(), name.peer(), type, details);
+        journal.out().println(JSON.valueToTree(line).toString());
       } else {
-        journal.out().println(PrintableText.line((name + "  " + text).stripTrailing()));
+        journal.println((name + "  " + text).stripTrailing());
       }
     }
   }

@@ -1,14 +1,19 @@
 package io.pekkoraft.tool.cli;
 
-import com.fasterxml.jackson.databind.node.JsonNodeFactory;
-import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.pekkoraft.LogIndex;
+import io.pekkoraft.LogPosition;
 import io.pekkoraft.PeerId;
+import io.pekkoraft.Term;
+import io.pekkoraft.internal.admin.api.AdminJson;
 import io.pekkoraft.internal.common.util.PrintableText;
+import io.pekkoraft.internal.raft.rules.snapshot.SnapshotMeta;
 import io.pekkoraft.tool.cli.DataVerifier.Peer;
 import io.pekkoraft.tool.cli.DataVerifier.Report;
 import io.pekkoraft.tool.cli.JournalVerifier.Summary;
 import java.io.PrintWriter;
 import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Help.Ansi;
 import picocli.CommandLine.Option;
@@ -50,7 +55,7 @@ final class VerifyCommand extends JournalCommand.DirectoryCommand {
 
   private int show(Report report) {
     if (json) {
-      journal.out().println(json(report).toPrettyString());
+      journal.out().println(AdminJson.tree(Result.of(report)).toPrettyString());
     } else {
       print(journal.out(), directory, report);
     }
@@ -61,7 +66,7 @@ final class VerifyCommand extends JournalCommand.DirectoryCommand {
     var table =
         new Table(
             "GROUP", "PEER", "TERM", "VOTE", "FIRST", "LAST", "SNAPSHOT", "EVENTS", "BYTES", "");
-    report.peers().forEach(peer -> addRow(table, peer, verdictOn(peer, report)));
+    report.peers().forEach(peer -> addRow(table, PeerResult.of(peer), verdictOn(peer, report)));
     if (!report.peers().isEmpty()) {
       table.print(out);
     }
@@ -98,57 +103,60 @@ final class VerifyCommand extends JournalCommand.DirectoryCommand {
     return report.damages().isEmpty() ? "intact" : "unknown";
   }
 
-  private static void addRow(Table table, Peer peer, String verdict) {
-    var summary = peer.recovered();
+  private static void addRow(Table table, PeerResult peer, String verdict) {
     table.styledRow(
         peer.damages().isEmpty() ? "" : "red",
-        peer.name().group(),
-        peer.name().peer(),
-        summary.map(each -> each.term().toString()).orElse(null),
-        summary.flatMap(Summary::votedFor).map(PeerId::value).orElse(null),
-        summary.map(each -> each.base().index().next().toString()).orElse(null),
-        summary.map(each -> each.last().index().toString()).orElse(null),
-        summary.flatMap(Summary::snapshot).map(each -> each.position().toString()).orElse(null),
+        peer.group(),
+        peer.peer(),
+        peer.term(),
+        peer.votedFor(),
+        peer.firstIndex(),
+        peer.lastIndex(),
+        peer.snapshot(),
         peer.events(),
         peer.journalBytes() + peer.snapshotBytes(),
         verdict);
   }
 
-  static ObjectNode json(Report report) {
-    var json = JsonNodeFactory.instance.objectNode().put("intact", report.isIntact());
-    var peers = json.putArray("peers");
-    for (var peer : report.peers()) {
-      var peerJson =
-          peers
-              .addObject()
-              .put("group", peer.name().group())
-              .put("peer", peer.name().peer())
-              .put("events", peer.events())
-              .put("journalBytes", peer.journalBytes())
-              .put("snapshotBytes", peer.snapshotBytes());
-      peer.recovered().ifPresent(summary -> putRecoveredState(peerJson, summary));
-      var damages = peerJson.putArray("damages");
-      peer.damages().forEach(damages::add);
+  private record Result(
+      boolean intact, List<PeerResult> peers, List<String> damages, int otherActors) {
+    static Result of(Report report) {
+      var peers = report.peers().stream().map(PeerResult::of).toList();
+      return new Result(report.isIntact(), peers, report.damages(), report.otherActors());
     }
-    var damages = json.putArray("damages");
-    report.damages().forEach(damages::add);
-    return json.put("otherActors", report.otherActors());
   }
 
-  private static void putRecoveredState(ObjectNode json, Summary summary) {
-    json.put("term", summary.term().value())
-        .put("votedFor", summary.votedFor().map(PeerId::value).orElse(null))
-        .put("firstIndex", summary.base().index().next().value())
-        .put("complete", summary.isComplete())
-        .put("lastIndex", summary.last().index().value())
-        .put("lastTerm", summary.last().term().value());
-    summary
-        .snapshot()
-        .ifPresent(
-            meta ->
-                json.putObject("snapshot")
-                    .put("index", meta.position().index().value())
-                    .put("term", meta.position().term().value())
-                    .put("bytes", meta.length()));
+  /** The optional components are empty if the peer's journal is damaged. */
+  private record PeerResult(
+      String group,
+      String peer,
+      long events,
+      long journalBytes,
+      long snapshotBytes,
+      Optional<Term> term,
+      Optional<PeerId> votedFor,
+      Optional<LogIndex> firstIndex,
+      Optional<LogIndex> lastIndex,
+      Optional<Term> lastTerm,
+      Optional<LogPosition> snapshot,
+      Optional<Boolean> complete,
+      List<String> damages) {
+    static PeerResult of(Peer peer) {
+      var log = peer.recovered();
+      return new PeerResult(
+          peer.name().group(),
+          peer.name().peer(),
+          peer.events(),
+          peer.journalBytes(),
+          peer.snapshotBytes(),
+          log.map(Summary::term),
+          log.flatMap(Summary::votedFor),
+          log.map(each -> each.base().index().next()),
+          log.map(each -> each.last().index()),
+          log.map(each -> each.last().term()),
+          log.flatMap(Summary::snapshot).map(SnapshotMeta::position),
+          log.map(Summary::isComplete),
+          peer.damages());
+    }
   }
 }

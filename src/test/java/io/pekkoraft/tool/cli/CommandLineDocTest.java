@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 
 import com.typesafe.config.ConfigFactory;
+import io.pekkoraft.FullTier;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.internal.admin.http.RaftHttp;
 import io.pekkoraft.internal.admin.http.RaftRoutes;
@@ -27,6 +28,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Runs the examples of docs/operations/command-line.md, and parses every pekko-raft command in
  * docs/.
  */
+@FullTier
 class CommandLineDocTest {
   private static final String PROMPT = "$ pekko-raft ";
   private static final String CODE_FENCE = "```";

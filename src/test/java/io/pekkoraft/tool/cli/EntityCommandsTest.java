@@ -4,19 +4,23 @@ import static io.pekkoraft.Futures.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.typesafe.config.ConfigFactory;
+import io.pekkoraft.FullTier;
 import io.pekkoraft.internal.eventstore.TestEvents;
 import io.pekkoraft.internal.node.Node;
 import io.pekkoraft.management.RaftManagement;
 import io.pekkoraft.sharding.Entity;
 import io.pekkoraft.sharding.javadsl.RaftSharding;
+import io.pekkoraft.status.ClusterStatus;
 import io.pekkoraft.tool.cli.Shell.Outcome;
 import io.pekkoraft.tool.demo.TicketOffice;
 import io.pekkoraft.tool.demo.TicketOffice.Buy;
 import io.pekkoraft.tool.demo.TicketOffice.Reply;
 import java.io.ByteArrayOutputStream;
+import java.net.URI;
 import java.time.Duration;
 import java.util.stream.IntStream;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
+import org.apache.pekko.http.javadsl.server.Directives;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.DisplayName;
@@ -26,6 +30,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@FullTier
 class EntityCommandsTest {
   private final ActorTestKit kit =
       ActorTestKit.create(
@@ -57,6 +62,20 @@ class EntityCommandsTest {
 
   private Outcome ctl(String... arguments) {
     return Shell.run(new String[] {"ctl", "-e", endpoint}, arguments);
+  }
+
+  @Test
+  @DisplayName("the application gets the status that ctl prints, and can serve its own routes too")
+  void publicEntryPoints() throws Exception {
+    var own = Directives.path("shop", () -> Directives.complete("open"));
+    var binding = await(RaftManagement.bind(kit.system(), "127.0.0.1", 0, own, 1024));
+    var server = "http://127.0.0.1:" + binding.localAddress().getPort();
+    try (var page = URI.create(server + "/shop").toURL().openStream()) {
+      assertThat(page).hasContent("open");
+    }
+    var groups = await(RaftManagement.status(kit.system())).groups();
+    assertThat(Shell.run("ctl", "-e", server, "groups").exits(ExitCode.OK).out())
+        .contains(groups.stream().map(ClusterStatus.Group::name).toList());
   }
 
   @Test

@@ -209,6 +209,8 @@ class JournalTest {
     assertThat(forced.exits(ExitCode.OK).out()).contains("the only peer of the new group");
     assertThat(writeWithSinglePeer(directory)).isNotEqualTo(formerGroupId);
     Shell.run("journal", "verify", directory.toString()).exits(ExitCode.OK);
+    assertThat(Shell.run("journal", "dump", directory.toString()).exits(ExitCode.OK).out())
+        .contains("GroupForced", "\"formerGroup\":\"" + formerGroupId);
   }
 
   @Test

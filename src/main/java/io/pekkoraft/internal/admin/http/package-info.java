@@ -1,6 +1,6 @@
 /**
- * HTTP routes for the status and the administration of a group, and directives for the routes of an
- * application. Errors are problem documents (RFC 9457).
+ * HTTP routes for the status and the administration of a node and its groups. Errors are problem
+ * documents (RFC 9457).
  *
  * <p>Pekko HTTP is an optional dependency.
  */
