@@ -10,6 +10,7 @@ import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
@@ -71,8 +72,12 @@ public final class OfflineNode implements AutoCloseable {
       stored.toCompletableFuture().orTimeout(WRITE_TIMEOUT.toSeconds(), TimeUnit.SECONDS).join();
     } catch (CompletionException e) {
       throw new UncheckedIOException(
-          "The journal in [%s] can't be written: %s. Check its permissions and the free disk space."
-              .formatted(directory, e.getCause()),
+          String.format(
+              Locale.ROOT,
+              "The journal in [%s] can't be written: %s. Check its permissions and the free disk"
+                  + " space.",
+              directory,
+              e.getCause()),
           new IOException(e.getCause()));
     }
   }

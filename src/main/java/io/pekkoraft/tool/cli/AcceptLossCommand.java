@@ -10,6 +10,7 @@ import io.pekkoraft.tool.cli.DataVerifier.Peer;
 import java.nio.file.Files;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Help.Ansi;
 import picocli.CommandLine.Option;
@@ -92,8 +93,12 @@ final class AcceptLossCommand extends JournalCommand.DirectoryCommand {
     for (var peer : peers) {
       var last = peer.recovered().orElseThrow().last();
       journal.println(
-          "%s is incomplete. Its log ends at index %s, term %s."
-              .formatted(peer.name(), last.index(), last.term()));
+          String.format(
+              Locale.ROOT,
+              "%s is incomplete. Its log ends at index %s, term %s.",
+              peer.name(),
+              last.index(),
+              last.term()));
     }
     return ExitCode.OK;
   }

@@ -22,6 +22,7 @@ import io.pekkoraft.tool.cli.DataVerifier.PeerName;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
@@ -157,8 +158,14 @@ final class DumpCommand implements Callable<Integer> {
       var content =
           printsCommands || entry.kind() == LogEntry.Kind.CONFIGURATION ? content(entry) : "";
       var text =
-          "%10s  term %-6s %-15s %8s bytes  %s"
-              .formatted(index, entry.term(), AdminJson.word(entry.kind()), bytes, content);
+          String.format(
+              Locale.ROOT,
+              "%10s  term %-6s %-15s %8s bytes  %s",
+              index,
+              entry.term(),
+              AdminJson.word(entry.kind()),
+              bytes,
+              content);
       print("Entry", text, new Entry(index, entry.term(), entry.kind(), bytes, content));
     }
 

@@ -5,6 +5,7 @@ import io.pekkoraft.internal.admin.api.GroupApi.ChangeMembers;
 import io.pekkoraft.internal.admin.api.GroupApi.GroupMembers;
 import io.pekkoraft.tool.cli.CtlCommand.GroupSubcommand;
 import java.time.Duration;
+import java.util.Locale;
 import java.util.SortedSet;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -90,8 +91,13 @@ final class MembershipCommands {
         if (!current.learners().contains(peer)) {
           throw new CommandException(
               ExitCode.FAILED,
-              "%s is not a learner. The voters are %s, the learners %s. `ctl add` adds a new peer."
-                  .formatted(peer, current.voters(), current.learners()));
+              String.format(
+                  Locale.ROOT,
+                  "%s is not a learner. The voters are %s, the learners %s. `ctl add` adds a new"
+                      + " peer.",
+                  peer,
+                  current.voters(),
+                  current.learners()));
         }
       }
       return post(this, new ChangeMembers(peers, NONE, NONE, current.version()));

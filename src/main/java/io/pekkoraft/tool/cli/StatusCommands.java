@@ -10,6 +10,7 @@ import io.pekkoraft.internal.admin.api.GroupApi.PeerStatus;
 import io.pekkoraft.internal.common.util.PrintableText;
 import io.pekkoraft.internal.placement.plan.PlacementTable;
 import java.util.LinkedHashMap;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -79,7 +80,9 @@ final class StatusCommands {
     private static void print(
         CtlCommand ctl, PeerStatus leader, Map<PeerId, Optional<PeerStatus>> peers) {
       var name = leader.leader().map(PeerId::value).orElse("no peer");
-      ctl.println("Group %s: %s leads in term %s.".formatted(leader.group(), name, leader.term()));
+      ctl.println(
+          String.format(
+              Locale.ROOT, "Group %s: %s leads in term %s.", leader.group(), name, leader.term()));
       var table =
           new Table("PEER", "ROLE", "TERM", "VOTE", "COMMIT", "APPLIED", "FIRST", "LAST", "MATCH");
       peers.forEach(

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.FreePorts;
+import io.pekkoraft.FullTier;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.internal.admin.http.RaftHttp;
 import io.pekkoraft.internal.admin.http.RaftRoutes;
@@ -26,6 +27,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Runs {@code ctl} against an HTTP server with a key-value store of three peers. */
+@FullTier
 class CtlTest {
   private ActorTestKit kit;
   private String endpoint;

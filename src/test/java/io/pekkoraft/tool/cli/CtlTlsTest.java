@@ -3,6 +3,7 @@ package io.pekkoraft.tool.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.typesafe.config.ConfigFactory;
+import io.pekkoraft.FullTier;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.internal.admin.http.RaftHttp;
 import io.pekkoraft.internal.admin.http.RaftRoutes;
@@ -28,6 +29,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Runs {@code ctl} against a server that requires a client certificate, and a token for changes.
  */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@FullTier
 class CtlTlsTest {
   private static final String TOKEN = "a-token-of-more-than-thirty-two-characters";
 

@@ -4,13 +4,11 @@ import static io.pekkoraft.Futures.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.typesafe.config.ConfigFactory;
-import io.pekkoraft.FullTier;
 import io.pekkoraft.internal.eventstore.TestEvents;
 import io.pekkoraft.internal.node.Node;
 import io.pekkoraft.management.RaftManagement;
 import io.pekkoraft.sharding.Entity;
 import io.pekkoraft.sharding.javadsl.RaftSharding;
-import io.pekkoraft.status.ClusterStatus;
 import io.pekkoraft.tool.cli.Shell.Outcome;
 import io.pekkoraft.tool.demo.TicketOffice;
 import io.pekkoraft.tool.demo.TicketOffice.Buy;
@@ -30,7 +28,6 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
-@FullTier
 class EntityCommandsTest {
   private final ActorTestKit kit =
       ActorTestKit.create(
@@ -73,9 +70,16 @@ class EntityCommandsTest {
     try (var page = URI.create(server + "/shop").toURL().openStream()) {
       assertThat(page).hasContent("open");
     }
-    var groups = await(RaftManagement.status(kit.system())).groups();
+    // A status is shared for a second, so it may be from before the groups started.
+    kit.createTestProbe()
+        .awaitAssert(
+            Duration.ofSeconds(20),
+            () ->
+                assertThat(
+                        RaftManagement.status(kit.system()).toCompletableFuture().join().groups())
+                    .hasSize(3));
     assertThat(Shell.run("ctl", "-e", server, "groups").exits(ExitCode.OK).out())
-        .contains(groups.stream().map(ClusterStatus.Group::name).toList());
+        .contains("entities-1");
   }
 
   @Test

@@ -16,6 +16,7 @@ import io.pekkoraft.internal.common.util.ApplicationCode.ApplicationFailure;
 import io.pekkoraft.internal.common.util.Causes;
 import io.pekkoraft.sharding.StoredEvent;
 import io.pekkoraft.sharding.javadsl.StoredEntities;
+import java.util.Locale;
 import java.util.Optional;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
@@ -108,8 +109,11 @@ final class EntitiesRoute extends AdminDirectives {
               if (!existed) {
                 throw new ProblemException(
                     StatusCodes.NOT_FOUND,
-                    "There is no entity %s of type %s. Check its type and id."
-                        .formatted(request.entity(), request.type()));
+                    String.format(
+                        Locale.ROOT,
+                        "There is no entity %s of type %s. Check its type and id.",
+                        request.entity(),
+                        request.type()));
               }
               return new DeletedEntity(request.entity());
             });

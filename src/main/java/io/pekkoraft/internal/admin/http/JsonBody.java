@@ -18,6 +18,7 @@ import io.pekkoraft.internal.common.util.Causes;
 import java.io.IOException;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Locale;
 import java.util.SortedSet;
 import java.util.stream.Stream;
 import org.apache.pekko.http.javadsl.model.HttpEntity;
@@ -77,7 +78,11 @@ final class JsonBody {
     if (bytes.length > MAX_BYTES) {
       throw new ProblemException(
           StatusCodes.CONTENT_TOO_LARGE,
-          "The body may have at most %s bytes, but has %s.".formatted(MAX_BYTES, bytes.length));
+          String.format(
+              Locale.ROOT,
+              "The body may have at most %s bytes, but has %s.",
+              MAX_BYTES,
+              bytes.length));
     }
     try {
       var json = bytes.length == 0 ? STRICT.createObjectNode() : STRICT.readTree(bytes);
@@ -107,8 +112,11 @@ final class JsonBody {
   private static String describe(JsonMappingException mismatch, JsonNode object) {
     var name = mismatch.getPath().get(0).getFieldName();
     if (mismatch instanceof UnrecognizedPropertyException unknown) {
-      return "Unknown field \"%s\". The known fields are %s."
-          .formatted(name, unknown.getKnownPropertyIds());
+      return String.format(
+          Locale.ROOT,
+          "Unknown field \"%s\". The known fields are %s.",
+          name,
+          unknown.getKnownPropertyIds());
     }
     if (mismatch.getCause() instanceof IllegalArgumentException invalid) {
       return "\"" + name + "\": " + invalid.getMessage();
