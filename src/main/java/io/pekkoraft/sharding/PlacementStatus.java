@@ -8,6 +8,9 @@ import java.util.Optional;
  *
  * @param version increases with each change of the placement
  * @param paused whether moving replicas and leaders is paused
+ * @param replicas the number of replicas that each group should have
+ * @param configuredReplicas {@code pekko-raft.event-store.replicas} on the reporting node, which
+ *     has no effect on an existing cluster
  * @param dataDirs the data directories of all nodes, sorted by the names of the nodes
  * @param moves the replicas that are being moved
  * @param balanced whether no further moves of replicas and no leadership transfers are needed
@@ -16,6 +19,8 @@ import java.util.Optional;
 public record PlacementStatus(
     long version,
     boolean paused,
+    int replicas,
+    int configuredReplicas,
     List<DataDir> dataDirs,
     List<Move> moves,
     boolean balanced,
@@ -59,9 +64,10 @@ public record PlacementStatus(
    * A replica that is being moved.
    *
    * @param group the name of its group
-   * @param from the name of the node that the replica leaves
-   * @param to the name of the node that receives it
+   * @param from the name of the node that the replica leaves; empty if the group gets one more
+   *     replica
+   * @param to the name of the node that receives it; empty if the group gives the replica up
    * @param progress the fraction of the group's log that the new replica has applied, from 0 to 1
    */
-  public record Move(String group, String from, String to, double progress) {}
+  public record Move(String group, Optional<String> from, Optional<String> to, double progress) {}
 }

@@ -21,7 +21,8 @@ import org.apache.pekko.actor.typed.ActorSystem;
 public record ShardingSettings(
     int groups, int replicas, Duration passivateIdleAfter, int maxWaiting) {
 
-  private static final int MAX_REPLICAS = 9;
+  /** The maximum number of replicas of a group. */
+  public static final int MAX_REPLICAS = 9;
 
   public ShardingSettings {
     requireInRange("event-store.groups", groups, Slices.COUNT);

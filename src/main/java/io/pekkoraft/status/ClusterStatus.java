@@ -5,8 +5,12 @@ import io.pekkoraft.sharding.PlacementStatus;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Function;
+import java.util.stream.Collectors;
 
 /**
  * The status of a cluster, as one node sees it. A node or a peer that this node can't reach counts
@@ -192,17 +196,41 @@ public record ClusterStatus(
    * group has none.
    */
   public int toleratedFailures() {
-    return groups.stream().mapToInt(ClusterStatus::toleratedFailures).min().orElse(0);
+    return toleratedFailures(Replica::node);
   }
 
-  private static int toleratedFailures(Group group) {
-    var healthyNodes =
+  /** Like {@link #toleratedFailures}, for whole zones. Empty unless each replica has a zone. */
+  public Optional<Integer> toleratedZoneFailures() {
+    var zones = new HashMap<String, String>();
+    nodes.forEach(node -> node.zone().ifPresent(zone -> zones.put(node.name(), zone)));
+    var replicas = groups.stream().flatMap(group -> group.replicas().stream());
+    return !zones.isEmpty() && replicas.map(Replica::node).allMatch(zones::containsKey)
+        ? Optional.of(toleratedFailures(replica -> zones.get(replica.node())))
+        : Optional.empty();
+  }
+
+  private int toleratedFailures(Function<Replica, String> failureDomain) {
+    return groups.stream()
+        .mapToInt(group -> toleratedFailures(group, failureDomain))
+        .min()
+        .orElse(0);
+  }
+
+  /** In the worst case, the domains with the most healthy replicas fail. */
+  private static int toleratedFailures(Group group, Function<Replica, String> failureDomain) {
+    var healthy =
         group.replicas().stream()
             .filter(replica -> replica.problem().isEmpty())
-            .map(Replica::node)
-            .distinct()
-            .count();
-    return (int) Math.max(0, healthyNodes - (group.replicas().size() / 2 + 1));
+            .collect(Collectors.groupingBy(failureDomain, Collectors.counting()));
+    long spare = group.healthyReplicas() - (group.replicas().size() / 2 + 1);
+    var failures = 0;
+    for (var count : healthy.values().stream().sorted(Comparator.reverseOrder()).toList()) {
+      spare -= count;
+      if (spare >= 0) {
+        failures++;
+      }
+    }
+    return failures;
   }
 
   private static String share(int some, int all, String noun) {

@@ -124,7 +124,9 @@ public final class ClusterPlacement implements Placement {
                     cluster)),
             "raft-placement",
             RaftDispatchers.BLOCKING);
-    operations = Optional.of(new PlacementOperations(system, placementView, groups, actor));
+    operations =
+        Optional.of(
+            new PlacementOperations(system, placementView, groups, actor, entities.replicas()));
     return clients;
   }
 
@@ -141,6 +143,11 @@ public final class ClusterPlacement implements Placement {
   @Override
   public CompletionStage<Throwable> refused() {
     return placementView.refused();
+  }
+
+  @Override
+  public int replicas() {
+    return placementView.table().map(PlacementTable::replicas).orElse(entities.replicas());
   }
 
   @Override

@@ -94,6 +94,11 @@ public final class LocalPlacement implements Placement {
   }
 
   @Override
+  public int replicas() {
+    return peers.size();
+  }
+
+  @Override
   public List<PeerId> peers(int group) {
     return peers;
   }

@@ -26,7 +26,7 @@ public interface Placement {
    * The entity groups that this node is configured for.
    *
    * @param groups the number of groups
-   * @param replicas the number of peers of each group
+   * @param replicas the number of peers of each group at the first start
    * @param machine creates the state machine of a peer
    */
   record Setup(
@@ -67,6 +67,9 @@ public interface Placement {
 
   /** Completes with the reason if this node must not use the groups until it is restarted. */
   CompletionStage<Throwable> refused();
+
+  /** The number of replicas that each group should have. It may change while a cluster runs. */
+  int replicas();
 
   /** The peers of a group; empty while they are unknown. */
   List<PeerId> peers(int group);

@@ -39,17 +39,20 @@ public final class PlacementOperations {
   private final GroupClients groups;
   private final PlacementGroup placementGroup;
   private final ActorRef<PlacementActor.Message> actor;
+  private final int configuredReplicas;
 
   PlacementOperations(
       ActorSystem<?> system,
       PlacementView placementView,
       GroupClients groups,
-      ActorRef<PlacementActor.Message> actor) {
+      ActorRef<PlacementActor.Message> actor,
+      int configuredReplicas) {
     this.system = system;
     this.placementView = placementView;
     this.groups = groups;
     this.placementGroup = new PlacementGroup(groups);
     this.actor = actor;
+    this.configuredReplicas = configuredReplicas;
   }
 
   /**
@@ -74,15 +77,16 @@ public final class PlacementOperations {
             RaftDispatchers.clients(system));
   }
 
-  private static String nodeNameOf(PlacementTable table, int dataDir) {
-    return Optional.ofNullable(table.dataDirs().get(dataDir)).map(DataDir::node).orElse("?");
+  private static Optional<String> nodeNameOf(PlacementTable table, int dataDir) {
+    return Optional.ofNullable(table.dataDirs().get(dataDir)).map(DataDir::node);
   }
 
   private CompletableFuture<PlacementStatus.Move> moveStatus(PlacementTable table, Move move) {
-    return groups
-        .of(move.group())
-        .admin()
-        .status(PlacementTable.peerOn(move.to()))
+    var target =
+        move.hasTarget()
+            ? groups.of(move.group()).admin().status(PlacementTable.peerOn(move.to()))
+            : CompletableFuture.completedStage(Optional.<RaftStatus>empty());
+    return target
         .toCompletableFuture()
         .thenApply(
             peer ->
@@ -123,6 +127,8 @@ public final class PlacementOperations {
     return new PlacementStatus(
         table.version(),
         table.paused(),
+        table.replicas(),
+        configuredReplicas,
         dataDirs,
         moves,
         isBalanced,
@@ -134,14 +140,8 @@ public final class PlacementOperations {
     var present = PlacementRules.dataDirNumbers(table, observation.dataDirs());
     return table.groups().keySet().stream()
         .filter(
-            group -> {
-              var voters =
-                  table.groups().get(group).stream()
-                      .filter(dataDir -> !table.isPlaceholder(group, dataDir))
-                      .toList();
-              return !observation.leaders().containsKey(group)
-                  && 2 * voters.stream().filter(present::contains).count() <= voters.size();
-            })
+            group ->
+                !observation.leaders().containsKey(group) && !table.hasQuorumOn(group, present))
         .toList();
   }
 
@@ -250,6 +250,18 @@ public final class PlacementOperations {
   public CompletionStage<Done> setPaused(boolean isPaused) {
     return placementGroup
         .change(table -> table.withPaused(isPaused))
+        .thenCompose(this::applyLocally);
+  }
+
+  /** See {@link PlacementRules#withReplicas}. Completes when the number is stored. */
+  public CompletionStage<Done> setReplicas(int replicas) {
+    return placementGroup
+        .change(
+            table ->
+                PlacementRules.withReplicas(
+                    table,
+                    replicas,
+                    PlacementRules.dataDirNumbers(table, placementView.observation().dataDirs())))
         .thenCompose(this::applyLocally);
   }
 

@@ -13,10 +13,10 @@ import org.apache.pekko.Done;
  * instance from {@link RaftSharding#placement} on any node. Thread-safe.
  *
  * <p>Replicas move to new nodes and away from lost ones automatically. The future of {@link
- * #drain}, {@link #undrain}, {@link #pause} or {@link #resume} fails with a {@link
- * io.pekkoraft.RaftException} if the Raft group that stores the placement has no quorum. It fails
- * with an {@link IllegalStateException} until an entity type has started on enough nodes ({@code
- * pekko-raft.event-store.replicas}).
+ * #drain}, {@link #undrain}, {@link #setReplicas}, {@link #pause} or {@link #resume} fails with a
+ * {@link io.pekkoraft.RaftException} if the Raft group that stores the placement has no quorum. It
+ * fails with an {@link IllegalStateException} until an entity type has started on enough nodes
+ * ({@code pekko-raft.event-store.replicas}).
  */
 public final class PlacementAdmin {
   private final PlacementOperations operations;
@@ -56,6 +56,21 @@ public final class PlacementAdmin {
    */
   public CompletionStage<Done> undrain(String node) {
     return operations.setDraining(Objects.requireNonNull(node, "node must not be null"), false);
+  }
+
+  /**
+   * Changes the number of replicas of all groups, including the placement group, while they serve.
+   * Each group gains or loses one replica at a time, and keeps a replica while the others have no
+   * reachable quorum. {@link #status} is {@linkplain PlacementStatus#balanced balanced} when all
+   * groups have the new number.
+   *
+   * @param replicas from 1 to 9. Three tolerate the failure of one node, and five that of two
+   * @return completes when the number is stored; fails with an {@link IllegalArgumentException},
+   *     and changes nothing, if the number is out of range, fewer storing nodes are up, or a group
+   *     has no reachable quorum
+   */
+  public CompletionStage<Done> setReplicas(int replicas) {
+    return operations.setReplicas(replicas);
   }
 
   /**

@@ -7,13 +7,13 @@ import io.pekkoraft.backup.BackupInfo;
 import io.pekkoraft.backup.RestoreResult;
 import io.pekkoraft.backup.RestoreTarget;
 import io.pekkoraft.internal.common.util.Slices;
+import io.pekkoraft.sharding.ShardingSettings;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeMap;
 
 /** Completes a {@link RestoreTarget} with the defaults of a backup, and checks that they fit. */
 final class RestorePlan {
-  private static final int MAX_REPLICAS = 9;
 
   private RestorePlan() {}
 
@@ -39,7 +39,8 @@ final class RestorePlan {
     require(
         groups >= 1 && groups <= Slices.COUNT,
         "The number of groups must be from 1 to " + Slices.COUNT + ", but was " + groups + ".");
-    var maxReplicas = isCluster ? Math.min(nodes, MAX_REPLICAS) : MAX_REPLICAS;
+    var maxReplicas =
+        isCluster ? Math.min(nodes, ShardingSettings.MAX_REPLICAS) : ShardingSettings.MAX_REPLICAS;
     int replicas = target.replicas().orElse(Math.min(manifest.replicas(), maxReplicas));
     require(
         replicas >= 1 && replicas <= maxReplicas,

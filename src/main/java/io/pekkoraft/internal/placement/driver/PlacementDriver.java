@@ -271,7 +271,8 @@ public final class PlacementDriver extends AbstractBehavior<PlacementDriver.Mess
       var successors = leaderPlanner().successorsFor(move);
       getContext()
           .pipeToSelf(
-              new ReplicaMove(setup.groups(), move, isTargetLost, successors).step(),
+              new ReplicaMove(move, isTargetLost, successors)
+                  .step(setup.groups().of(move.group()).admin()),
               (result, failure) -> new MoveStepEnded(move, result, failure));
     }
   }
@@ -283,11 +284,8 @@ public final class PlacementDriver extends AbstractBehavior<PlacementDriver.Mess
       getContext()
           .getLog()
           .debug(
-              "A step in moving a replica of group {} from data directory {} to data directory {}"
-                  + " has failed and will be retried. Cause: {}",
-              move.group(),
-              move.from(),
-              move.to(),
+              "A step of {} has failed and will be retried. Cause: {}",
+              move,
               Causes.unwrapped(ended.failure()).toString());
     } else if (table.orElseThrow().moves().contains(move)) {
       if (ended.result() == ReplicaMove.StepResult.CONTINUE) {

@@ -136,6 +136,7 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
     this.joiner = new ClusterJoiner(setup.cluster(), setup.settings().lostAfter());
     this.table = setup.ownDataDir().flatMap(OwnDataDir::savedTable);
     this.firstTableAtNanos = nanoTime();
+    table.ifPresent(this::warnOfOtherReplicas);
     var events = context.getSystem().eventStream();
     events.tell(
         new EventStream.Subscribe<>(
@@ -354,8 +355,24 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
     if (table.isEmpty()) {
       firstTableAtNanos = latestTableAtNanos;
     }
+    if (table.filter(known -> known.replicas() == next.replicas()).isEmpty()) {
+      warnOfOtherReplicas(next);
+    }
     table = Optional.of(next);
     return true;
+  }
+
+  private void warnOfOtherReplicas(PlacementTable current) {
+    if (current.replicas() != setup.replicas()) {
+      getContext()
+          .getLog()
+          .warn(
+              "The cluster keeps {} replicas of each group, but this node has"
+                  + " pekko-raft.event-store.replicas = {}, which applies only to a new cluster."
+                  + " Correct the setting, or change the cluster with `pekko-raft ctl replicas`.",
+              current.replicas(),
+              setup.replicas());
+    }
   }
 
   private boolean isBetter(TableSummary next) {

@@ -1,6 +1,5 @@
 package io.pekkoraft.internal.placement.plan;
 
-import io.pekkoraft.internal.placement.plan.PlacementTable.DataDir;
 import io.pekkoraft.internal.placement.plan.PlacementTable.DataDirState;
 import io.pekkoraft.internal.placement.plan.PlacementTable.Move;
 import java.util.ArrayList;
@@ -17,11 +16,13 @@ import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Function;
 import java.util.function.Predicate;
 
 /**
- * Decides on which data directories replicas are created, and which ones are moved. Unless its
- * directory is lost, a replica is moved only while all directories of its group are present.
+ * Decides on which data directories replicas are created, and which ones are moved or removed.
+ * Unless its directory is lost, a replica is moved or added only while all directories of its group
+ * are present.
  */
 final class MovePlanner {
   /**
@@ -31,8 +32,10 @@ final class MovePlanner {
   private static final Comparator<DataDirLoad> BY_NUMBER =
       Comparator.comparingInt(dataDir -> dataDir.number);
 
+  private final int wantedReplicas;
   private final int movesPerNode;
   private final List<Move> movesInProgress;
+  private final List<String> groupsToResize;
   private final SortedMap<Integer, DataDirLoad> dataDirs = new TreeMap<>();
 
   /** The data directories of each group after the planned moves. */
@@ -40,6 +43,12 @@ final class MovePlanner {
 
   /** The groups for which no further move is planned, because they already have one. */
   private final Set<String> excludedGroups = new HashSet<>();
+
+  /**
+   * The moves that remove a replica. Such a move waits while it would leave no quorum, so it must
+   * not keep its group from giving up lost replicas.
+   */
+  private final Set<Move> removals = new HashSet<>();
 
   /** Groups without a leader. Their replicas may be moved only away from lost data directories. */
   private final Set<String> leaderless = new HashSet<>();
@@ -49,63 +58,6 @@ final class MovePlanner {
    * omitted.
    */
   private Map<String, Integer> leaders = Map.of();
-
-  /** A data directory with the replicas that it has after the planned moves. */
-  private static final class DataDirLoad {
-    private final int number;
-    private final DataDir dataDir;
-    private final boolean isPresent;
-    private final SortedSet<String> groups = new TreeSet<>();
-
-    /**
-     * The number of replicas. The replica of {@link PlacementTable#GROUP} does not count, because
-     * it needs hardly any resources.
-     */
-    private int replicas;
-
-    /** The number of moves from or to this data directory that are in progress or planned. */
-    private int moves;
-
-    private DataDirLoad(int number, DataDir dataDir, boolean isPresent) {
-      this.number = number;
-      this.dataDir = dataDir;
-      this.isPresent = isPresent;
-    }
-
-    private boolean canReceive() {
-      return isPresent && dataDir.state() == DataDirState.UP;
-    }
-
-    /** Compares how full two data directories are, relative to their capacity. */
-    private int compareLoad(DataDirLoad other) {
-      return Long.compare(
-          (long) replicas * other.dataDir.capacity(), (long) other.replicas * dataDir.capacity());
-    }
-
-    /**
-     * Whether this data directory is fuller now than {@code other} would be with one more replica.
-     */
-    private boolean exceedsLoadAfterAdding(DataDirLoad other) {
-      return (long) replicas * other.dataDir.capacity()
-          > (other.replicas + 1L) * dataDir.capacity();
-    }
-
-    /**
-     * How many of the other data directories are in this directory's zone; 0 if this directory has
-     * no zone.
-     */
-    private int countInZone(Collection<DataDirLoad> others) {
-      var count = 0;
-      for (var other : others) {
-        if (other != this
-            && !dataDir.zone().isEmpty()
-            && other.dataDir.zone().equals(dataDir.zone())) {
-          count++;
-        }
-      }
-      return count;
-    }
-  }
 
   /**
    * @param present the numbers of the data directories that are present
@@ -121,8 +73,10 @@ final class MovePlanner {
         .groups()
         .forEach((group, numbers) -> numbers.forEach(number -> add(group, dataDirs.get(number))));
     this.movesPerNode = movesPerNode;
+    wantedReplicas = table.replicas();
     movesInProgress = table.moves();
     movesInProgress.forEach(this::apply);
+    groupsToResize = members.keySet().stream().filter(group -> surplus(group) != 0).toList();
   }
 
   /**
@@ -143,7 +97,7 @@ final class MovePlanner {
         .forEach(leaderless::add);
     movesInProgress.stream()
         .filter(move -> leaderless.contains(move.group()))
-        .filter(move -> dataDirs.get(move.from()).dataDir.state().isLost())
+        .filter(move -> move.hasSource() && dataDirs.get(move.from()).dataDir.state().isLost())
         .forEach(move -> countMove(move, -1));
     return this;
   }
@@ -163,19 +117,28 @@ final class MovePlanner {
 
   private void apply(Move move) {
     var from = dataDirs.get(move.from());
-    var to = dataDirs.get(move.to());
-    if (members.get(move.group()).remove(from)) {
+    if (move.hasSource() && members.get(move.group()).remove(from)) {
       from.groups.remove(move.group());
       countReplica(move.group(), from, -1);
     }
-    add(move.group(), to);
-    excludedGroups.add(move.group());
+    if (move.hasTarget()) {
+      add(move.group(), dataDirs.get(move.to()));
+    }
+    if (move.hasTarget() || from.dataDir.state().isLost()) {
+      excludedGroups.add(move.group());
+    } else {
+      removals.add(move);
+    }
     countMove(move, 1);
   }
 
   private void countMove(Move move, int change) {
-    dataDirs.get(move.from()).moves += change;
-    dataDirs.get(move.to()).moves += change;
+    if (move.hasSource()) {
+      dataDirs.get(move.from()).moves += change;
+    }
+    if (move.hasTarget()) {
+      dataDirs.get(move.to()).moves += change;
+    }
   }
 
   /**
@@ -205,10 +168,50 @@ final class MovePlanner {
   }
 
   private Optional<Move> nextMove() {
-    return moveOffDataDirs(DataDirState::isLost)
+    return resize(this::shrink)
+        .or(() -> moveOffDataDirs(DataDirState::isLost))
         .or(() -> moveOffDataDirs(DataDirState.DRAINING::equals))
+        .or(() -> resize(this::grow))
         .or(this::spreadOverZones)
         .or(this::balance);
+  }
+
+  private Optional<Move> resize(Function<String, Optional<Move>> plan) {
+    return groupsToResize.stream().map(plan).flatMap(Optional::stream).findFirst();
+  }
+
+  /** How many replicas a group has too many; negative if it has too few. */
+  private int surplus(String group) {
+    return wantedReplicas == 0 ? 0 : members.get(group).size() - wantedReplicas;
+  }
+
+  private Optional<Move> grow(String group) {
+    return surplus(group) < 0 && isIdle(group) && isComplete(group)
+        ? bestTarget(group, members.get(group))
+            .filter(to -> !isBusy(to))
+            .map(to -> Move.adding(group, to.number))
+        : Optional.empty();
+  }
+
+  /** Removes the replica that the group needs least: never a present one before an absent one. */
+  private Optional<Move> shrink(String group) {
+    if (surplus(group) <= 0) {
+      return Optional.empty();
+    }
+    var from =
+        Collections.max(
+            members.get(group),
+            Comparator.comparing((DataDirLoad dataDir) -> dataDir.dataDir.state().isLost())
+                .thenComparing(dataDir -> !dataDir.isPresent)
+                .thenComparing(dataDir -> !dataDir.canReceive())
+                .thenComparing(dataDir -> dataDir.countInZone(members.get(group)))
+                .thenComparing(DataDirLoad::compareLoad)
+                .thenComparing(dataDir -> !leads(dataDir, group)));
+    var canBegin =
+        from.dataDir.state().isLost()
+            ? !excludedGroups.contains(group)
+            : isIdle(group) && !isBusy(from);
+    return canBegin ? Optional.of(Move.removing(group, from.number)) : Optional.empty();
   }
 
   /** Whether a data directory has the maximum number of moves in progress. */
@@ -217,10 +220,20 @@ final class MovePlanner {
   }
 
   private boolean canMove(String group, DataDirLoad from) {
-    return !excludedGroups.contains(group)
-        && (from.dataDir.state().isLost()
-            || !leaderless.contains(group)
-                && members.get(group).stream().allMatch(dataDir -> dataDir.isPresent));
+    return from.dataDir.state().isLost()
+        ? !excludedGroups.contains(group)
+        : surplus(group) <= 0 && isIdle(group) && isComplete(group);
+  }
+
+  /** Whether a group has a leader, and no move. */
+  private boolean isIdle(String group) {
+    return !leaderless.contains(group)
+        && !excludedGroups.contains(group)
+        && removals.stream().noneMatch(move -> move.group().equals(group));
+  }
+
+  private boolean isComplete(String group) {
+    return members.get(group).stream().allMatch(dataDir -> dataDir.isPresent);
   }
 
   private static Move move(String group, DataDirLoad from, DataDirLoad to) {
@@ -294,8 +307,7 @@ final class MovePlanner {
       var from = byLoad.get(last);
       for (var to : byLoad) {
         // Try all targets: one more replica may overfill a small data directory, while a larger
-        // data directory later
-        // in the order still has capacity.
+        // one later in the order still has capacity.
         if (from.exceedsLoadAfterAdding(to) && !isBusy(from) && !isBusy(to)) {
           var group = groupToMove(from, to);
           if (group.isPresent()) {
@@ -328,6 +340,7 @@ final class MovePlanner {
   private Optional<DataDirLoad> bestTarget(String group, Collection<DataDirLoad> others) {
     return dataDirs.values().stream()
         .filter(dataDir -> dataDir.canReceive() && !dataDir.groups.contains(group))
+        .filter(dataDir -> !removals.contains(Move.removing(group, dataDir.number)))
         .min(
             Comparator.comparing((DataDirLoad dataDir) -> dataDir.countInZone(others))
                 .thenComparing(this::isBusy)

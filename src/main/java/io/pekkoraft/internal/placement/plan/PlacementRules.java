@@ -2,6 +2,7 @@ package io.pekkoraft.internal.placement.plan;
 
 import io.pekkoraft.internal.placement.plan.PlacementTable.DataDir;
 import io.pekkoraft.internal.placement.plan.PlacementTable.DataDirState;
+import io.pekkoraft.sharding.ShardingSettings;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.Comparator;
@@ -47,7 +48,7 @@ public record PlacementRules(Duration lostAfter, int movesPerNode) {
    */
   public static PlacementTable firstTable(
       String id, List<DataDir> dataDirs, int groups, int replicas) {
-    var table = PlacementTable.create(id);
+    var table = PlacementTable.create(id).withReplicas(replicas);
     for (var dataDir : byName(dataDirs)) {
       table = table.withNewDataDir(dataDir);
     }
@@ -59,6 +60,54 @@ public record PlacementRules(Duration lostAfter, int movesPerNode) {
       table = table.withGroup(group, planner.foundersOf(group, replicas));
     }
     return table;
+  }
+
+  /**
+   * Sets the number of replicas that each group should have. Moves then add or remove replicas.
+   *
+   * @param present the numbers of the data directories that are present
+   * @throws IllegalArgumentException if the number is out of range, or the groups can't reach it
+   */
+  public static PlacementTable withReplicas(
+      PlacementTable table, int replicas, Set<Integer> present) {
+    if (replicas < 1 || replicas > ShardingSettings.MAX_REPLICAS) {
+      throw new IllegalArgumentException(
+          "The number of replicas must be from 1 to "
+              + ShardingSettings.MAX_REPLICAS
+              + ", but was "
+              + replicas
+              + ".");
+    }
+    if (replicas == table.replicas()) {
+      return table;
+    }
+    var up =
+        present.stream()
+            .map(table.dataDirs()::get)
+            .filter(dataDir -> dataDir.state() == DataDirState.UP)
+            .map(DataDir::node)
+            .sorted()
+            .toList();
+    if (up.size() < replicas) {
+      throw new IllegalArgumentException(
+          replicas
+              + " replicas need as many storing nodes that are up and not draining, but there are"
+              + " only "
+              + up
+              + ". Nothing was changed. Start more nodes first.");
+    }
+    var withoutQuorum =
+        table.groups().keySet().stream()
+            .filter(group -> !table.hasQuorumOn(group, present))
+            .toList();
+    if (!withoutQuorum.isEmpty()) {
+      throw new IllegalArgumentException(
+          "These groups have no reachable quorum, which a change of their replicas needs: "
+              + withoutQuorum
+              + ". Nothing was changed. Start the nodes that are down, or see `pekko-raft ctl"
+              + " recover`.");
+    }
+    return table.withReplicas(replicas);
   }
 
   /**
@@ -105,6 +154,7 @@ public record PlacementRules(Duration lostAfter, int movesPerNode) {
             .flatMap(dataDir -> table.dataDirNumberOf(dataDir).stream())
             .collect(Collectors.toSet());
     return table.moves().isEmpty()
+        && table.groups().values().stream().allMatch(group -> group.size() >= table.replicas())
         && presentNumbers.size() == presentIds.size()
         && table.dataDirs().entrySet().stream()
             .filter(dataDir -> !table.groupsOn(dataDir.getKey()).isEmpty())

@@ -6,6 +6,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
@@ -28,6 +29,8 @@ import org.apache.pekko.actor.AddressFromURIString;
  * @param id distinguishes tables that were created independently
  * @param version increases with each change; 0 until the group has stored the table
  * @param paused whether moving replicas and leaders is paused
+ * @param replicas the number of replicas that each group should have; 0 leaves the groups at their
+ *     sizes, as in the table of a single JVM
  * @param highestDataDirNumber the highest number of a directory so far
  * @param dataDirs the directories by their numbers
  * @param groups the directories of each group, by the name of the group
@@ -39,6 +42,7 @@ public record PlacementTable(
     String id,
     long version,
     boolean paused,
+    int replicas,
     int highestDataDirNumber,
     SortedMap<Integer, DataDir> dataDirs,
     SortedMap<String, SortedSet<Integer>> groups,
@@ -117,13 +121,35 @@ public record PlacementTable(
     }
   }
 
-  /** A replica that is being moved from one data directory to another. */
-  public record Move(String group, int from, int to) {}
+  /** A replica that is being moved from one data directory to another, or added, or removed. */
+  public record Move(String group, int from, int to) {
+    /**
+     * The source of an added replica, and the target of a removed one. No directory has this
+     * number.
+     */
+    private static final int NONE = 0;
+
+    public static Move adding(String group, int to) {
+      return new Move(group, NONE, to);
+    }
+
+    public static Move removing(String group, int from) {
+      return new Move(group, from, NONE);
+    }
+
+    public boolean hasSource() {
+      return from != NONE;
+    }
+
+    public boolean hasTarget() {
+      return to != NONE;
+    }
+  }
 
   /** An empty table with version 0. */
   public static PlacementTable create(String id) {
     return new PlacementTable(
-        id, 0, false, 0, new TreeMap<>(), new TreeMap<>(), List.of(), Recoveries.NONE);
+        id, 0, false, 0, 0, new TreeMap<>(), new TreeMap<>(), List.of(), Recoveries.NONE);
   }
 
   /** The id of the peers on a data directory, which is the same in all groups. */
@@ -163,7 +189,7 @@ public record PlacementTable(
   public SortedSet<Integer> dataDirsOf(String group) {
     var dataDirNumbers = new TreeSet<>(groups.getOrDefault(group, Collections.emptySortedSet()));
     moves.stream()
-        .filter(move -> move.group().equals(group))
+        .filter(move -> move.group().equals(group) && move.hasTarget())
         .forEach(move -> dataDirNumbers.add(move.to()));
     return dataDirNumbers;
   }
@@ -199,6 +225,13 @@ public record PlacementTable(
     return groupNames;
   }
 
+  /** Whether a majority of a group's replicas is on the given data directories. */
+  public boolean hasQuorumOn(String group, Set<Integer> present) {
+    var voters =
+        groups.get(group).stream().filter(dataDir -> !isPlaceholder(group, dataDir)).toList();
+    return 2 * voters.stream().filter(present::contains).count() > voters.size();
+  }
+
   /** Whether a data directory is draining or lost, and has no replicas left. */
   public boolean isDrained(int dataDir) {
     return dataDirs.get(dataDir).state() != DataDirState.UP && groupsOn(dataDir).isEmpty();
@@ -219,17 +252,30 @@ public record PlacementTable(
       SortedMap<String, SortedSet<Integer>> newGroups,
       List<Move> newMoves) {
     return new PlacementTable(
-        id, version, paused, highestDataDirNumber, newDataDirs, newGroups, newMoves, recoveries);
+        id,
+        version,
+        paused,
+        replicas,
+        highestDataDirNumber,
+        newDataDirs,
+        newGroups,
+        newMoves,
+        recoveries);
   }
 
   public PlacementTable withVersion(long next) {
     return new PlacementTable(
-        id, next, paused, highestDataDirNumber, dataDirs, groups, moves, recoveries);
+        id, next, paused, replicas, highestDataDirNumber, dataDirs, groups, moves, recoveries);
   }
 
   public PlacementTable withPaused(boolean next) {
     return new PlacementTable(
-        id, version, next, highestDataDirNumber, dataDirs, groups, moves, recoveries);
+        id, version, next, replicas, highestDataDirNumber, dataDirs, groups, moves, recoveries);
+  }
+
+  PlacementTable withReplicas(int next) {
+    return new PlacementTable(
+        id, version, paused, next, highestDataDirNumber, dataDirs, groups, moves, recoveries);
   }
 
   /** Adds a data directory under the next number. */
@@ -237,7 +283,7 @@ public record PlacementTable(
     var next = new TreeMap<>(dataDirs);
     next.put(highestDataDirNumber + 1, dataDir);
     return new PlacementTable(
-        id, version, paused, highestDataDirNumber + 1, next, groups, moves, recoveries);
+        id, version, paused, replicas, highestDataDirNumber + 1, next, groups, moves, recoveries);
   }
 
   public PlacementTable withDataDir(int number, UnaryOperator<DataDir> change) {
@@ -275,6 +321,10 @@ public record PlacementTable(
     }
     var members = new TreeSet<>(groups.get(move.group()));
     members.remove(move.from());
+    if (!move.hasTarget()) {
+      // The removal of a placeholder does not show that a recovered group has been founded.
+      return withCancelled(move).withGroup(move.group(), members);
+    }
     members.add(move.to());
     return withCancelled(move)
         .withGroup(move.group(), members)
@@ -290,6 +340,6 @@ public record PlacementTable(
 
   PlacementTable withRecoveries(Recoveries next) {
     return new PlacementTable(
-        id, version, paused, highestDataDirNumber, dataDirs, groups, moves, next);
+        id, version, paused, replicas, highestDataDirNumber, dataDirs, groups, moves, next);
   }
 }

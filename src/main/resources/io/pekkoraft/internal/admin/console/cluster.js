@@ -31,7 +31,7 @@ function verdict(status) {
 }
 
 /** What a further failure would do, or what helps. */
-function outlook({ condition, groups, nodes, toleratedFailures }) {
+function outlook({ condition, groups, nodes, toleratedFailures, toleratedZoneFailures }) {
   if (condition === 'unavailable') {
     return !groups.length ? '' : nodes.some((node) => node.down)
       ? 'Their data is neither read nor written until a quorum is back. Start the nodes that are down.'
@@ -42,8 +42,11 @@ function outlook({ condition, groups, nodes, toleratedFailures }) {
   if (nodes.length === 1) {
     return `${available}All replicas are on this one node.`;
   }
+  const any = (count, noun) => (count === 1 ? `any one ${noun}` : `any ${count} ${noun}s`);
+  const zones = toleratedZoneFailures > 0 ? `, or of ${any(toleratedZoneFailures, 'zone')}`
+    : toleratedZoneFailures === 0 ? ', but the failure of a zone can stop groups' : '';
   return available + (toleratedFailures > 0
-    ? `The cluster survives the failure of any ${toleratedFailures === 1 ? 'one node' : `${toleratedFailures} nodes`}.`
+    ? `The cluster survives the failure of ${any(toleratedFailures, 'node')}${zones}.`
     : 'If another node fails, groups can become unavailable.');
 }
 
@@ -119,6 +122,6 @@ function risks(groups) {
 
 function moveRow(move) {
   return el('tr', {},
-    el('th', { scope: 'row' }, move.group), el('td', {}, move.from), el('td', {}, move.to),
+    el('th', { scope: 'row' }, move.group), el('td', {}, move.from ?? '(added)'), el('td', {}, move.to ?? '(removed)'),
     el('td', { class: 'disk' }, meter(move.progress, `${Math.round(100 * move.progress)} %`)));
 }

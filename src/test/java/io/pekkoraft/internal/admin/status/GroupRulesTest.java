@@ -11,7 +11,9 @@ import io.pekkoraft.VersionedConfiguration;
 import io.pekkoraft.status.ClusterStatus;
 import io.pekkoraft.status.ClusterStatus.Group;
 import io.pekkoraft.status.ClusterStatus.GroupState;
+import io.pekkoraft.sharding.PlacementStatus;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
@@ -20,6 +22,8 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class GroupRulesTest {
   private static final Set<PeerId> VOTERS = PeerId.setOf("p1", "p2", "p3");
@@ -42,16 +46,12 @@ class GroupRulesTest {
   }
 
   private static int toleratedFailures(Group group) {
+    return status(List.of(), group).toleratedFailures();
+  }
+
+  private static ClusterStatus status(List<ClusterStatus.Node> nodes, Group group) {
     return new ClusterStatus(
-            Instant.EPOCH,
-            "p1",
-            List.of(),
-            List.of(group),
-            List.of(),
-            false,
-            List.of(),
-            Optional.empty())
-        .toleratedFailures();
+        Instant.EPOCH, "p1", nodes, List.of(group), List.of(), false, List.of(), Optional.empty());
   }
 
   @Test
@@ -98,5 +98,35 @@ class GroupRulesTest {
     var alone = group(LEADER.withConfiguration(voters(PeerId.setOf("p1"))));
 
     assertThat(alone.state()).isEqualTo(GroupState.UNDER_REPLICATED);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "abc, 1, 1",
+    "aab, 1, 0",
+    "aabb, 1, 0",
+    "aabbc, 2, 1",
+    "abcde, 2, 2",
+    "aabbC, 1, 0",
+    "ab-, 1,"
+  })
+  @DisplayName(
+      "the tolerated failures follow from the zones of the replicas (capital: down, dash: no zone)")
+  void zones(String zones, int nodeFailures, Integer zoneFailures) {
+    var nodes = new ArrayList<ClusterStatus.Node>();
+    var replicas = new ArrayList<ClusterStatus.Replica>();
+    for (var letter : zones.split("")) {
+      var name = "n" + nodes.size();
+      var zone = Optional.of(letter).filter(it -> !it.equals("-"));
+      nodes.add(
+          new ClusterStatus.Node(name, PlacementStatus.State.UP, zone, 1, 0, Optional.empty()));
+      replicas.add(
+          new ClusterStatus.Replica(
+              name, name, false, Optional.of("down").filter(it -> letter.matches("[A-Z]"))));
+    }
+    var status = status(nodes, new Group("g", GroupState.HEALTHY, true, replicas.size(), replicas));
+
+    assertThat(status.toleratedFailures()).isEqualTo(nodeFailures);
+    assertThat(status.toleratedZoneFailures()).isEqualTo(Optional.ofNullable(zoneFailures));
   }
 }

@@ -1,0 +1,105 @@
+package io.pekkoraft.internal.placement.driver;
+
+import static io.pekkoraft.internal.placement.plan.PlacementTable.peerOn;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.pekkoraft.Configuration;
+import io.pekkoraft.LogIndex;
+import io.pekkoraft.PeerId;
+import io.pekkoraft.RaftStatus;
+import io.pekkoraft.RaftStatus.Role;
+import io.pekkoraft.VersionedConfiguration;
+import io.pekkoraft.internal.placement.driver.ReplicaMove.Change;
+import io.pekkoraft.internal.placement.driver.ReplicaMove.Report;
+import io.pekkoraft.internal.placement.driver.ReplicaMove.Step;
+import io.pekkoraft.internal.placement.driver.ReplicaMove.StepResult;
+import io.pekkoraft.internal.placement.plan.PlacementTable.Move;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Test;
+
+/** The steps of moves in a group of s1, s2 and s3, which s1 leads. */
+class ReplicaMoveTest {
+  private static final Step WAIT = new Report(StepResult.WAIT);
+  private static final Configuration THREE = Configuration.of(PeerId.setOf("s1", "s2", "s3"));
+
+  private final Map<PeerId, RaftStatus> statuses = new HashMap<>();
+
+  private VersionedConfiguration given(Configuration configuration) {
+    var committed = VersionedConfiguration.initial(configuration);
+    for (var number = 1; number <= 4; number++) {
+      statuses.put(
+          peerOn(number),
+          RaftStatus.recovering(peerOn(number), "g")
+              .withRole(number == 1 ? Role.LEADER : Role.FOLLOWER)
+              .withConfiguration(committed));
+    }
+    return committed;
+  }
+
+  private VersionedConfiguration givenLearner() {
+    return given(THREE.withLearners(PeerId.setOf("s4")));
+  }
+
+  private Step next(Move move) {
+    return new ReplicaMove(move, false, List.of()).next(statuses);
+  }
+
+  @Test
+  @DisplayName("the target joins as a learner, and becomes a voter only when it has caught up")
+  void catchesUp() {
+    var move = new Move("g", 3, 4);
+    var joining = given(THREE).change().addLearner(peerOn(4));
+    assertThat(next(move)).isEqualTo(new Change(joining, StepResult.CONTINUE));
+
+    var promotion = givenLearner().change().add(peerOn(4));
+    assertThat(next(move)).isEqualTo(new Change(promotion.remove(peerOn(3)), StepResult.COMPLETED));
+    assertThat(next(Move.adding("g", 4))).isEqualTo(new Change(promotion, StepResult.COMPLETED));
+
+    statuses.compute(peerOn(4), (peer, status) -> status.withCatchUpTarget(LogIndex.of(9)));
+    assertThat(next(move)).isEqualTo(WAIT);
+  }
+
+  @Test
+  @DisplayName("a source that leads transfers its leadership first")
+  void leadingSource() {
+    givenLearner();
+    assertThat(List.of(next(new Move("g", 1, 4)), next(Move.removing("g", 1))))
+        .containsOnly(new ReplicaMove.TransferLeadership());
+  }
+
+  @Test
+  @DisplayName("a move to a lost target ends without its learner")
+  void lostTarget() {
+    var removal = givenLearner().change().remove(peerOn(4));
+    assertThat(new ReplicaMove(new Move("g", 3, 4), true, List.of()).next(statuses))
+        .isEqualTo(new Change(removal, StepResult.CANCELLED));
+  }
+
+  @Test
+  @DisplayName("a replica is removed only while a quorum of the others answers and has the data")
+  void removal() {
+    var move = Move.removing("g", 3);
+    var removal = given(THREE).change().remove(peerOn(3));
+    assertThat(next(move)).isEqualTo(new Change(removal, StepResult.COMPLETED));
+
+    statuses.compute(peerOn(2), (peer, status) -> status.withDataLoss(Optional.of("snapshot")));
+    assertThat(next(move)).isEqualTo(WAIT);
+    statuses.remove(peerOn(2));
+    assertThat(next(move)).isEqualTo(WAIT);
+  }
+
+  @Test
+  @DisplayName("the configuration of a leader without a quorum completes no move")
+  void deposedLeader() {
+    given(THREE);
+    assertThat(next(Move.removing("g", 4))).isEqualTo(new Report(StepResult.COMPLETED));
+
+    statuses.keySet().retainAll(Set.of(peerOn(1)));
+    assertThat(next(Move.removing("g", 4))).isEqualTo(WAIT);
+  }
+}
