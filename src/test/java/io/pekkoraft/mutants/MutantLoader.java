@@ -28,6 +28,7 @@ final class MutantLoader extends ClassLoader {
   private static final PackageDependencies PACKAGES =
       PackageDependencies.of(
           Path.of("target/classes"),
+          Path.of("target/test-classes/io/pekkoraft/internal/eventstore"),
           Path.of("target/test-classes/io/pekkoraft/testkit"),
           Path.of("target/test-classes/io/pekkoraft/mutants"));
 

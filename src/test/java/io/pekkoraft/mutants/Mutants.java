@@ -39,6 +39,8 @@ final class Mutants {
             LeadershipMutants.all(),
             SnapshotMutants.all(),
             StoreMutants.all(),
+            JournalMutants.all(),
+            MoveMutants.all(),
             RepairMutants.all(),
             QuiescenceMutants.all(),
             EntityMutants.all())

@@ -6,8 +6,9 @@ import java.util.function.LongConsumer;
 import java.util.function.LongFunction;
 
 /**
- * A test scenario: the events and faults of a simulated cluster. {@link #apply} runs the story with
- * one seed. It returns the message of the violated rule, or null if the story passes.
+ * A test scenario: the events and faults of a simulated cluster, or a class of {@link UnitTests}.
+ * {@link #apply} runs the story with one seed. It returns the message of the violated rule, or null
+ * if the story passes.
  *
  * <p>Each mutant has a class loader that defines its own {@code Story} class. {@link StoryRunner}
  * therefore calls a story through {@link LongFunction}, which all class loaders share.
@@ -59,6 +60,12 @@ enum Story implements LongFunction<String> {
   OUTDATED_WRITERS(5, StoreStories::outdatedWriters),
   CRASHES_AFTER_CHECKPOINTS(20, StoreStories::crashesAfterCheckpoints),
   LOST_STORES(5, StoreStories::lostStores),
+  WRITER(1, new UnitTests("eventstore.writer.EventWriterTest")),
+  FEEDS(1, new UnitTests("eventstore.schema.FeedScanTest")),
+  REQUESTS(1, new UnitTests("eventstore.schema.RequestRulesTest")),
+  BACKUP_CUT(1, new UnitTests("admin.backup.EntityCutTest")),
+  MOVE_STEPS(1, new UnitTests("placement.driver.ReplicaMoveTest")),
+
   REPLACED_PEERS(20, MembershipStories::replacedPeers),
   CHANGE_IN_MINORITY(20, MembershipStories::changeInMinority),
   CHANGE_AFTER_ELECTION(20, MembershipStories::changeAfterElection),

@@ -67,20 +67,30 @@ final class EntityCut implements AutoCloseable {
         forAll(count, group -> locate(data, group), deadline(LOCATE_TIMEOUT), "has no leader");
     var cut = new EntityCut(node, holders);
     try {
-      var deadline = deadline(HeldViews.MAX_PAUSE);
-      var views = forAll(count, cut::hold, deadline, "did not pause");
-      var fences = forAll(count, group -> readFence(data, group), deadline, "did not answer");
-      for (var group = 0; group < count; group++) {
-        if (fences.get(group).lastBatch() != views.get(group)) {
-          throw new IllegalStateException(
-              "Group " + Placement.groupName(group) + " has changed while it should pause.");
-        }
-      }
+      collectTwice(count, cut::hold, group -> readFence(data, group).thenApply(Fence::lastBatch));
       cut.renew();
       return cut;
     } catch (RuntimeException e) {
       cut.close();
       throw e;
+    }
+  }
+
+  /**
+   * @param hold takes the view of a group, and returns its last batch
+   * @param read returns the last batch of a group
+   * @throws IllegalStateException unless the views show one instant
+   */
+  static void collectTwice(
+      int count, IntFunction<CompletionStage<Long>> hold, IntFunction<CompletionStage<Long>> read) {
+    var deadline = deadline(HeldViews.MAX_PAUSE);
+    var views = forAll(count, hold, deadline, "did not pause");
+    var latest = forAll(count, read, deadline, "did not answer");
+    for (var group = 0; group < count; group++) {
+      if (!latest.get(group).equals(views.get(group))) {
+        throw new IllegalStateException(
+            "Group " + Placement.groupName(group) + " has changed while it should pause.");
+      }
     }
   }
 

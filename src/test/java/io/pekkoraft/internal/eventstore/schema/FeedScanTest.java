@@ -3,6 +3,7 @@ package io.pekkoraft.internal.eventstore.schema;
 import static io.pekkoraft.internal.eventstore.TestEvents.append;
 import static io.pekkoraft.internal.eventstore.TestEvents.state;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.pekkoraft.internal.eventstore.EventRequest.DeleteEvents;
 import io.pekkoraft.internal.eventstore.EventRequest.Fetch;
@@ -13,6 +14,7 @@ import io.pekkoraft.internal.eventstore.FeedPage;
 import io.pekkoraft.internal.eventstore.FeedPosition;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.Function;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
@@ -53,5 +55,27 @@ class FeedScanTest {
 
     assertThat(pagesOf(new Feed(Kind.STATES_BY_TAG, "t")))
         .containsExactly(List.of(1L), List.of(2L), List.of(3L));
+  }
+
+  @Test
+  @DisplayName("a position beyond the end, or of another history, is refused")
+  void foreignPosition() {
+    store.execute(append("A|1", 1, 3));
+    store.write(Timelines.begin(2, 7));
+    Function<FeedPosition, FeedPage> after =
+        seen ->
+            store.execute(
+                new Fetch(
+                    0,
+                    new Feed(Kind.EVENTS_BY_TAG, "a"),
+                    seen,
+                    seen.offset() + 1,
+                    Long.MAX_VALUE,
+                    false));
+
+    assertThat(after.apply(new FeedPosition(2, 7)).entries()).hasSize(1);
+    assertThatThrownBy(() -> after.apply(new FeedPosition(2, 8)))
+        .hasMessageContaining("another history");
+    assertThatThrownBy(() -> after.apply(new FeedPosition(4, 7))).hasMessageContaining("ends at 3");
   }
 }

@@ -1,0 +1,135 @@
+package io.pekkoraft.mutants;
+
+import static io.pekkoraft.mutants.Mutant.edit;
+import static io.pekkoraft.mutants.Mutant.mutant;
+
+import java.util.stream.Stream;
+
+/** Mutants (deliberate mistakes) in the event store's writer, feeds, deletions and backups. */
+final class JournalMutants {
+  private static final String ANSWER = "own: the answer to a request is true";
+  private static final String FEED = "own: a feed has each stored event once";
+  private static final String DELETION = "own: a deletion removes its data, and no other";
+  private static final String CUT = "own: a backup shows one instant";
+
+  private JournalMutants() {}
+
+  static Stream<Mutant> all() {
+    return Stream.of(
+        mutant(
+            "the writer confirms a read although it is deposed",
+            ANSWER,
+            Story.WRITER,
+            edit(
+                "internal/eventstore/writer/WriterSession.java",
+                "fence.epoch() != number",
+                "false")),
+        mutant(
+            "the writer repeats a write whose outcome is unknown",
+            ANSWER,
+            Story.WRITER,
+            edit(
+                "internal/eventstore/writer/WriterSession.java",
+                "failure instanceof NotLeader ||",
+                "failure instanceof RaftException ||")),
+        mutant(
+            "the writer begins again at the first offset after an election",
+            FEED,
+            Story.WRITER,
+            edit(
+                "internal/eventstore/writer/WriterSession.java",
+                "this.lastOffset = handover.lastOffset();",
+                "")),
+        mutant(
+            "the writer takes a batch of its successor for its own",
+            ANSWER,
+            Story.WRITER,
+            edit(
+                "internal/eventstore/writer/BatchPipeline.java",
+                "fence.contains(epoch, sent.getFirst().number())",
+                "fence.lastBatch() >= sent.getFirst().number()")),
+        mutant(
+            "the writer acknowledges a large write with its first batch",
+            ANSWER,
+            Story.WRITER,
+            edit(
+                "internal/eventstore/writer/BatchPipeline.java",
+                "unsent.getLast().writes.add(write);",
+                "unsent.getFirst().writes.add(write);")),
+        mutant(
+            "a feed skips the entry that did not fit into a page",
+            FEED,
+            Story.FEEDS,
+            edit(
+                "internal/eventstore/schema/FeedScan.java",
+                "readTo = reference.offset() - 1;",
+                "readTo = reference.offset();")),
+        mutant(
+            "a feed skips the rest of a long index",
+            FEED,
+            Story.FEEDS,
+            edit(
+                "internal/eventstore/schema/FeedScan.java",
+                "references.size() == MAX_INDEX_ENTRIES",
+                "false")),
+        mutant(
+            "a feed shows deleted events until they are swept",
+            DELETION,
+            Story.FEEDS,
+            edit(
+                "internal/eventstore/schema/FeedScan.java",
+                "reference.number() <= id.head().deletedTo()",
+                "false")),
+        mutant(
+            "a feed accepts a position of another history",
+            FEED,
+            Story.FEEDS,
+            edit(
+                "internal/eventstore/schema/FeedScan.java",
+                "!positions.apply(seen.offset()).equals(seen)",
+                "false")),
+        mutant(
+            "a deletion leaves the event at which its batch was full",
+            DELETION,
+            Story.REQUESTS,
+            edit(
+                "internal/eventstore/schema/Deletion.java",
+                "Keys.numberOf(key) - 1",
+                "Keys.numberOf(key)")),
+        mutant(
+            "a deletion ignores the expected sequence number",
+            DELETION,
+            Story.REQUESTS,
+            edit(
+                "internal/eventstore/schema/Deletion.java",
+                "head.requireHighest(id, expectedSequenceNr);",
+                "")),
+        mutant(
+            "a deletion leaves no mark for the next writer",
+            DELETION,
+            Story.WRITER,
+            edit(
+                "internal/eventstore/schema/Deletion.java",
+                "change.put(keys.sweepMark(), new byte[0]);",
+                "")),
+        mutant(
+            "a backup trusts the pause of the writers",
+            CUT,
+            Story.BACKUP_CUT,
+            edit(
+                "internal/admin/backup/EntityCut.java",
+                "!latest.get(group).equals(views.get(group))",
+                "false")),
+        mutant(
+            "a backup checks a view before all views exist",
+            CUT,
+            Story.BACKUP_CUT,
+            edit(
+                "internal/admin/backup/EntityCut.java",
+                "var views = forAll(count, hold, deadline, \"did not pause\"); var latest ="
+                    + " forAll(count, read,",
+                "var views = new ArrayList<Long>(); var latest = forAll(count, g ->"
+                    + " hold.apply(g).thenAccept(views::add).thenCompose(held ->"
+                    + " read.apply(g)),")));
+  }
+}

@@ -1,0 +1,55 @@
+package io.pekkoraft.mutants;
+
+import static io.pekkoraft.mutants.Mutant.edit;
+import static io.pekkoraft.mutants.Mutant.mutant;
+
+import java.util.stream.Stream;
+
+/** Mutants (deliberate mistakes) in the moves of replicas. */
+final class MoveMutants {
+  private static final String AVAILABLE = "own: a group serves while its replicas move";
+  private static final String TABLE = "own: the placement table lists the members of each group";
+
+  private MoveMutants() {}
+
+  static Stream<Mutant> all() {
+    return Stream.of(
+        mutant(
+            "a move promotes a learner that has not caught up",
+            AVAILABLE,
+            Story.MOVE_STEPS,
+            edit("internal/placement/driver/ReplicaMove.java", "|| !target.hasCaughtUp()", "")),
+        mutant(
+            "a move removes the leader",
+            AVAILABLE,
+            Story.MOVE_STEPS,
+            edit(
+                "internal/placement/driver/ReplicaMove.java",
+                "return new TransferLeadership();",
+                "")),
+        mutant(
+            "a move leaves half of the voters without the data",
+            AVAILABLE,
+            Story.MOVE_STEPS,
+            edit(
+                "internal/placement/driver/ReplicaMove.java",
+                "2 * sound > remaining.size()",
+                "2 * sound >= remaining.size()")),
+        mutant(
+            "a move keeps its source in the group",
+            TABLE,
+            Story.MOVE_STEPS,
+            edit(
+                "internal/placement/driver/ReplicaMove.java",
+                "change = change.remove(sourcePeer());",
+                "")),
+        mutant(
+            "a move believes a deposed leader",
+            TABLE,
+            Story.MOVE_STEPS,
+            edit(
+                "internal/placement/driver/ReplicaMove.java",
+                ".filter(committed -> isCurrent(committed, statuses))",
+                "")));
+  }
+}

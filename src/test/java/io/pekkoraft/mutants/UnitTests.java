@@ -1,0 +1,45 @@
+package io.pekkoraft.mutants;
+
+import java.lang.annotation.Annotation;
+import java.lang.reflect.Method;
+import java.util.List;
+import java.util.function.LongConsumer;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Test;
+import org.junit.platform.commons.support.AnnotationSupport;
+import org.junit.platform.commons.support.HierarchyTraversalMode;
+import org.junit.platform.commons.support.ReflectionSupport;
+
+/**
+ * Runs the plain test methods of a deterministic test class as a story. Only a failed assertion
+ * counts as a failure of the story.
+ *
+ * @param className relative to {@code io.pekkoraft.internal}
+ */
+record UnitTests(String className) implements LongConsumer {
+  @Override
+  public void accept(long seed) {
+    var type =
+        ReflectionSupport.tryToLoadClass(
+                "io.pekkoraft.internal." + className,
+                Thread.currentThread().getContextClassLoader())
+            .getOrThrow(IllegalStateException::new);
+    for (var test : methods(type, Test.class)) {
+      var instance = ReflectionSupport.newInstance(type);
+      try {
+        methods(type, BeforeEach.class)
+            .forEach(setUp -> ReflectionSupport.invokeMethod(setUp, instance));
+        ReflectionSupport.invokeMethod(test, instance);
+      } catch (AssertionError e) {
+        throw new AssertionError(
+            "Seed " + seed + " failed: " + test.getAnnotation(DisplayName.class).value(), e);
+      }
+    }
+  }
+
+  private static List<Method> methods(Class<?> type, Class<? extends Annotation> annotation) {
+    return AnnotationSupport.findAnnotatedMethods(
+        type, annotation, HierarchyTraversalMode.TOP_DOWN);
+  }
+}
