@@ -9,6 +9,7 @@ import java.util.Optional;
  * @param version increases with each change of the placement
  * @param paused whether moving replicas and leaders is paused
  * @param replicas the number of replicas that each group should have
+ * @param replicasToChange how many replicas have yet to be added or removed to reach that number
  * @param configuredReplicas {@code pekko-raft.event-store.replicas} on the reporting node, which
  *     has no effect on an existing cluster
  * @param dataDirs the data directories of all nodes, sorted by the names of the nodes
@@ -20,6 +21,7 @@ public record PlacementStatus(
     long version,
     boolean paused,
     int replicas,
+    int replicasToChange,
     int configuredReplicas,
     List<DataDir> dataDirs,
     List<Move> moves,

@@ -95,13 +95,13 @@ public final class Node implements Extension {
     this.groups = placement.start();
 
     // 5. Backups, health and status.
-    BackupNode.get(system).include(new EntityData(placement, groups, writers, settings.replicas()));
+    BackupNode.get(system).include(new EntityData(placement, groups, writers));
     observeStart();
     ClusterMonitor.get(system)
         .include(
             new ClusterMonitor.Placed(
                 Stream.concat(names.stream(), Stream.of(PlacementTable.GROUP)).toList(),
-                settings.replicas(),
+                placement::replicas,
                 () -> placement.operations().flatMap(PlacementOperations::statusIfKnown)));
   }
 

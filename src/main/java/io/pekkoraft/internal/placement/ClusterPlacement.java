@@ -156,6 +156,11 @@ public final class ClusterPlacement implements Placement {
   }
 
   @Override
+  public Optional<RaftNode> node() {
+    return Optional.of(node);
+  }
+
+  @Override
   public Optional<Address> nodeOf(PeerId peer) {
     // Another process at the same address may have another data directory.
     return placementView

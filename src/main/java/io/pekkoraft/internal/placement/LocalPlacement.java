@@ -6,6 +6,7 @@ import io.pekkoraft.health.ReadinessProblem;
 import io.pekkoraft.internal.placement.driver.PlacementStateMachine;
 import io.pekkoraft.internal.placement.plan.PlacementRules;
 import io.pekkoraft.internal.placement.plan.PlacementTable;
+import io.pekkoraft.internal.transport.node.RaftNode;
 import io.pekkoraft.javadsl.RaftGroup;
 import io.pekkoraft.sharding.GroupCountMismatchException;
 import java.util.List;
@@ -101,6 +102,11 @@ public final class LocalPlacement implements Placement {
   @Override
   public List<PeerId> peers(int group) {
     return peers;
+  }
+
+  @Override
+  public Optional<RaftNode> node() {
+    return Optional.empty();
   }
 
   @Override

@@ -5,6 +5,7 @@ import io.pekkoraft.RaftSettings;
 import io.pekkoraft.health.ReadinessProblem;
 import io.pekkoraft.internal.group.MovableStateMachine;
 import io.pekkoraft.internal.placement.plan.PlacementTable;
+import io.pekkoraft.internal.transport.node.RaftNode;
 import io.pekkoraft.javadsl.RaftGroup;
 import java.util.List;
 import java.util.Optional;
@@ -73,6 +74,9 @@ public interface Placement {
 
   /** The peers of a group; empty while they are unknown. */
   List<PeerId> peers(int group);
+
+  /** Connects this node to the others; empty without a cluster. */
+  Optional<RaftNode> node();
 
   /** The node of a peer; empty while it is unknown, and without a cluster. */
   Optional<Address> nodeOf(PeerId peer);

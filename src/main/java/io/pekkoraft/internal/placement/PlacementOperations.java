@@ -128,6 +128,7 @@ public final class PlacementOperations {
         table.version(),
         table.paused(),
         table.replicas(),
+        table.replicasToChange(),
         configuredReplicas,
         dataDirs,
         moves,

@@ -63,6 +63,14 @@ final class ClusterCommands {
       ctl.println("Moves are paused. Continue with `ctl placement resume`.");
     }
     ctl.println(
+        "Nodes that may fail: "
+            + cluster.toleratedFailures()
+            + "."
+            + cluster
+                .toleratedZoneFailures()
+                .map(zones -> " Zones that may fail: " + zones + ".")
+                .orElse(""));
+    ctl.println(
         "Last backup: " + cluster.lastBackup().map(ClusterCommands::backup).orElse("none") + ".");
   }
 

@@ -50,6 +50,7 @@ import picocli.CommandLine.Spec;
       PlacementCommands.Placement.class,
       PlacementCommands.Drain.class,
       PlacementCommands.Undrain.class,
+      ReplicasCommand.class,
       PlacementCommands.DeclareLost.class,
       RecoverCommand.class,
       EntityCommands.Types.class,

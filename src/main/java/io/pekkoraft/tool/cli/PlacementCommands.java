@@ -53,7 +53,7 @@ final class PlacementCommands {
     return valueOf(ctl.endpoints(TIMEOUT).post(PATH + "/" + action, body, result));
   }
 
-  private static void print(CtlCommand ctl, PlacementStatus placement) {
+  static void print(CtlCommand ctl, PlacementStatus placement) {
     var table = new Table("NODE", "STATE", "ZONE", "REPLICAS", "LEADERS");
     for (var dir : placement.dataDirs()) {
       table.row(dir.node(), AdminJson.word(dir.state()), dir.zone(), dir.replicas(), dir.leaders());
@@ -64,6 +64,14 @@ final class PlacementCommands {
       moves(placement.moves()).print(ctl.out());
     }
     ctl.println(summary(placement));
+    if (placement.replicas() != placement.configuredReplicas()) {
+      ctl.println(
+          "Set pekko-raft.event-store.replicas = "
+              + placement.replicas()
+              + " on all nodes, as in the cluster. The node that answered has "
+              + placement.configuredReplicas()
+              + ", which has no effect.");
+    }
   }
 
   static Table moves(List<PlacementStatus.Move> moves) {
@@ -95,7 +103,7 @@ final class PlacementCommands {
    *
    * @param countLeft counts the replicas that are left to move
    */
-  private static PlacementStatus awaitMoves(
+  static PlacementStatus awaitMoves(
       CtlCommand ctl, PlacementStatus initialPlacement, ToIntFunction<PlacementStatus> countLeft)
       throws InterruptedException {
     var bar = new ProgressBar(ctl);

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.pekkoraft.Bytes;
 import io.pekkoraft.internal.common.util.Ask;
 import io.pekkoraft.internal.common.util.Causes;
+import io.pekkoraft.internal.common.util.Slices;
 import io.pekkoraft.internal.eventstore.EventRequest.Append;
 import io.pekkoraft.internal.eventstore.EventRequest.Replay;
 import io.pekkoraft.internal.eventstore.replica.StoreView;
@@ -12,6 +13,7 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 
 /** Values for the tests of the event store. */
@@ -68,5 +70,14 @@ public final class TestEvents {
   public static Throwable failureOf(CompletableFuture<?> future) {
     assertThat(future).isCompletedExceptionally();
     return Causes.unwrapped(future.handle((result, failure) -> failure).join());
+  }
+
+  /** A persistence id that belongs to the given one of {@code groups} groups. */
+  public static String idInGroup(String type, int group, int groups) {
+    return IntStream.iterate(0, i -> i + 1)
+        .mapToObj(i -> type + "|" + i)
+        .filter(id -> Slices.groupOf(id, groups) == group)
+        .findFirst()
+        .orElseThrow();
   }
 }

@@ -63,6 +63,7 @@ class AdminTokenTest {
         "/raft/members",
         "/raft/placement/drain",
         "/raft/placement/undrain",
+        "/raft/placement/replicas",
         "/raft/placement/pause",
         "/raft/placement/resume",
         "/raft/entities/list",

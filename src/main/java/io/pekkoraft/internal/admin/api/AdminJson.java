@@ -97,6 +97,9 @@ public final class AdminJson {
     int toleratedFailures();
 
     @JsonProperty
+    Optional<Integer> toleratedZoneFailures();
+
+    @JsonProperty
     int healthyReplicas();
 
     @JsonProperty

@@ -7,6 +7,8 @@ import java.util.Set;
 public interface ClusterApi {
   record NodeRequest(String node) {}
 
+  record ReplicasRequest(int replicas) {}
+
   /**
    * @param lost the names of the nodes whose data is gone permanently
    */

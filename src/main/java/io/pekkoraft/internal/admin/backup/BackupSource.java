@@ -76,7 +76,7 @@ final class BackupSource implements AutoCloseable {
             UUID.randomUUID().toString(),
             began.toString(),
             entities.map(data -> data.groups().size()).orElse(0),
-            entities.map(EntityData::replicas).orElse(0),
+            entities.map(data -> data.placement().replicas()).orElse(0),
             entities.isPresent() && Placement.isClusterNode(system),
             plainGroups);
   }

@@ -10,7 +10,5 @@ import java.util.List;
  *
  * @param groups by their numbers
  * @param writers the writers on this node, by the numbers of their groups
- * @param replicas the configured number of replicas of each group
  */
-public record EntityData(
-    Placement placement, List<RaftGroup> groups, List<EventWriter> writers, int replicas) {}
+public record EntityData(Placement placement, List<RaftGroup> groups, List<EventWriter> writers) {}

@@ -3,6 +3,7 @@ package io.pekkoraft.internal.admin.http;
 import io.pekkoraft.internal.admin.api.ClusterApi.NodeRequest;
 import io.pekkoraft.internal.admin.api.ClusterApi.PlanRequest;
 import io.pekkoraft.internal.admin.api.ClusterApi.RecoverRequest;
+import io.pekkoraft.internal.admin.api.ClusterApi.ReplicasRequest;
 import io.pekkoraft.internal.common.util.Causes;
 import io.pekkoraft.sharding.PlacementStatus;
 import io.pekkoraft.sharding.RecoveryPlan;
@@ -24,6 +25,7 @@ import org.apache.pekko.http.javadsl.server.Route;
  *   GET  /raft/placement          the replicas and leaders of each node, and the moves
  *   POST /raft/placement/drain    {"node": NAME} moves all replicas of a node to other nodes
  *   POST /raft/placement/undrain  {"node": NAME} lets the node have replicas again
+ *   POST /raft/placement/replicas {"replicas": N} changes the number of replicas of all groups
  *   POST /raft/placement/pause    prevents new moves and leadership transfers
  *   POST /raft/placement/resume   ends the pause
  *   POST /raft/placement/declare-lost   {"node": NAME} recreates the replicas of a dead node
@@ -54,6 +56,7 @@ final class PlacementRoute extends AdminDirectives {
                 nodeRoute("drain", PlacementAdmin::drain),
                 nodeRoute("undrain", PlacementAdmin::undrain),
                 nodeRoute("declare-lost", PlacementAdmin::declareLost),
+                path("replicas", () -> adminPost(answer(ReplicasRequest.class, this::setReplicas))),
                 path("recovery-plan", () -> adminPost(answer(PlanRequest.class, this::plan))),
                 path("recover", () -> adminPost(answer(RecoverRequest.class, this::recover))),
                 clusterRoute("pause", PlacementAdmin::pause),
@@ -69,6 +72,10 @@ final class PlacementRoute extends AdminDirectives {
 
   private Route clusterRoute(String name, Function<PlacementAdmin, CompletionStage<Done>> action) {
     return path(name, () -> adminPost(() -> answer(change(action))));
+  }
+
+  private CompletionStage<PlacementStatus> setReplicas(ReplicasRequest request) {
+    return change(admin -> admin.setReplicas(request.replicas()));
   }
 
   private CompletionStage<RecoveryPlan> plan(PlanRequest request) {

@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.IntSupplier;
 import java.util.function.Supplier;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.Extension;
@@ -40,7 +41,7 @@ public final class ClusterMonitor implements Extension {
   @InternalApi
   public record Placed(
       List<String> groups,
-      int replicas,
+      IntSupplier replicas,
       Supplier<Optional<CompletionStage<PlacementStatus>>> placement) {}
 
   private ClusterMonitor(ActorSystem<?> system) {

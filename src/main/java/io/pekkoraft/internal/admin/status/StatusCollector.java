@@ -172,7 +172,7 @@ final class StatusCollector {
         request.group(),
         request.peers(),
         Map.copyOf(request.answers()),
-        isPlaced ? OptionalInt.of(placed.orElseThrow().replicas()) : OptionalInt.empty(),
+        isPlaced ? OptionalInt.of(placed.orElseThrow().replicas().getAsInt()) : OptionalInt.empty(),
         peer ->
             isPlaced && dataDirs.containsKey(peer.value())
                 ? dataDirs.get(peer.value()).node()

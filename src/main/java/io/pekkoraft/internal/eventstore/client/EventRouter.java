@@ -52,8 +52,7 @@ public final class EventRouter implements EventClient, EventTransport, NodeServi
         IntStream.range(0, writers.size())
             .mapToObj(group -> new GroupRequests(group, this, host, ask::nanoTime))
             .toList();
-    this.node =
-        Placement.isClusterNode(system) ? Optional.of(RaftNode.get(system)) : Optional.empty();
+    this.node = placement.node();
     node.ifPresent(own -> own.serve(SERVICE, this));
     placement.placed().thenRun(() -> isPlaced = true);
     placement.refused().thenAccept(reason -> refusal = reason);

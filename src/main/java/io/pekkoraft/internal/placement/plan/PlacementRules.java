@@ -154,7 +154,7 @@ public record PlacementRules(Duration lostAfter, int movesPerNode) {
             .flatMap(dataDir -> table.dataDirNumberOf(dataDir).stream())
             .collect(Collectors.toSet());
     return table.moves().isEmpty()
-        && table.groups().values().stream().allMatch(group -> group.size() >= table.replicas())
+        && table.replicasToChange() == 0
         && presentNumbers.size() == presentIds.size()
         && table.dataDirs().entrySet().stream()
             .filter(dataDir -> !table.groupsOn(dataDir.getKey()).isEmpty())

@@ -225,6 +225,13 @@ public record PlacementTable(
     return groupNames;
   }
 
+  /** How many replicas have yet to be added or removed until each group has {@link #replicas}. */
+  public int replicasToChange() {
+    return replicas == 0
+        ? 0
+        : groups.values().stream().mapToInt(group -> Math.abs(group.size() - replicas)).sum();
+  }
+
   /** Whether a majority of a group's replicas is on the given data directories. */
   public boolean hasQuorumOn(String group, Set<Integer> present) {
     var voters =
