@@ -3,18 +3,15 @@ package io.pekkoraft.testkit;
 import io.pekkoraft.internal.placement.Placement;
 import io.pekkoraft.internal.placement.plan.PlacementTable;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.BitSet;
 import java.util.List;
-import java.util.Set;
-import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
-import java.util.stream.Stream;
 
 /**
- * Increments the counter of each group through one host after the other. Requires that a group
- * whose majority is up and connected answers within {@link #BOUND}, and that no acknowledged
- * increment is lost.
+ * Appends an event to each group through one host after the other. Requires that a group whose
+ * majority is up and connected answers within {@link #BOUND}.
  */
 final class AvailabilityOracle {
   /**
@@ -27,8 +24,7 @@ final class AvailabilityOracle {
 
   private final Hosts hosts;
   private final long[] waitingSince = new long[Hosts.GROUPS];
-  private final List<TreeSet<Long>> acknowledged =
-      Stream.generate(() -> new TreeSet<>(Set.of(0L))).limit(Hosts.GROUPS).toList();
+
   private int round;
 
   AvailabilityOracle(Hosts hosts) {
@@ -52,24 +48,16 @@ final class AvailabilityOracle {
     for (var group = 0; group < Hosts.GROUPS; group++) {
       check(group);
       if (!running.isEmpty()) {
-        increment(running.get((round + group) % running.size()), group);
+        append(running.get((round + group) % running.size()), group);
       }
     }
   }
 
-  CompletableFuture<Void> increment(Host host, int group) {
-    var values = acknowledged.get(group);
-    long before = values.last();
-    return host.increment(group)
-        .thenAccept(
-            value -> {
-              waitingSince[group] = hosts.world().now();
-              if (value <= before || !values.add(value)) {
-                fail(
-                    group,
-                    "has lost an increment: it answered " + value + " twice, or after " + before);
-              }
-            });
+  CompletableFuture<Void> append(Host host, int group) {
+    return hosts
+        .eventOracle()
+        .append(host, group)
+        .thenRun(() -> waitingSince[group] = hosts.world().now());
   }
 
   private void check(int group) {
@@ -90,17 +78,17 @@ final class AvailabilityOracle {
 
   /** During a move, the old and the new replicas both need a majority. */
   private boolean hasConnectedMajority(String group) {
-    var before = hosts.table();
-    var after = before;
-    for (var move : before.moves()) {
-      after = after.withCompleted(move);
+    var tables = new ArrayList<>(List.of(hosts.table()));
+    for (var move : hosts.table().moves()) {
+      if (move.group().equals(group)) {
+        tables.addAll(tables.stream().map(table -> table.withCompleted(move)).toList());
+      }
     }
     var replicas =
         hosts.running().stream().filter(host -> hosts.groupsOn(host).contains(group)).toList();
     for (var subset = 1L; subset < 1 << replicas.size(); subset++) {
       var chosen = BitSet.valueOf(new long[] {subset}).stream().mapToObj(replicas::get).toList();
-      if (isMajority(chosen, before, group)
-          && isMajority(chosen, after, group)
+      if (tables.stream().allMatch(table -> isMajority(chosen, table, group))
           && chosen.stream()
               .allMatch(one -> chosen.stream().allMatch(other -> areConnected(one, other)))) {
         return true;

@@ -2,18 +2,19 @@ package io.pekkoraft.testkit;
 
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigValueFactory;
-import io.pekkoraft.CborSerializable;
-import io.pekkoraft.Command;
-import io.pekkoraft.CommandHandler;
-import io.pekkoraft.Effect;
-import io.pekkoraft.GroupId;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.RaftEvent;
 import io.pekkoraft.RaftSettings;
 import io.pekkoraft.health.Health;
 import io.pekkoraft.health.HealthReport;
 import io.pekkoraft.internal.common.util.Ask;
-import io.pekkoraft.internal.group.MovableStateMachine;
+import io.pekkoraft.internal.eventstore.EventRequest;
+import io.pekkoraft.internal.eventstore.client.EventClient;
+import io.pekkoraft.internal.eventstore.client.EventRouter;
+import io.pekkoraft.internal.eventstore.replica.NodeStore;
+import io.pekkoraft.internal.eventstore.replica.ReplicaStateMachine;
+import io.pekkoraft.internal.eventstore.replica.StoreView;
+import io.pekkoraft.internal.eventstore.writer.EventWriters;
 import io.pekkoraft.internal.group.SimulatedRuntime;
 import io.pekkoraft.internal.placement.ClusterPlacement;
 import io.pekkoraft.internal.placement.Placement;
@@ -24,11 +25,9 @@ import io.pekkoraft.internal.placement.plan.PlacementRules;
 import io.pekkoraft.internal.placement.plan.PlacementTable;
 import io.pekkoraft.internal.placement.plan.PlacementTable.DataDir;
 import io.pekkoraft.internal.placement.plan.PlacementTable.DataDirState;
-import io.pekkoraft.internal.raft.persistence.DiskState;
 import io.pekkoraft.internal.raft.rules.snapshot.SnapshotStorage;
 import io.pekkoraft.internal.transport.PeerKey;
 import io.pekkoraft.internal.transport.node.RaftNode;
-import io.pekkoraft.javadsl.RaftGroup;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
@@ -40,6 +39,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.stream.IntStream;
 import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.BootstrapSetup;
 import org.apache.pekko.actor.setup.ActorSystemSetup;
@@ -51,12 +51,13 @@ import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.serialization.jackson.JacksonObjectMapperProviderSetup;
 
 /**
- * A simulated machine with a data directory. Its process runs the production placement, node and
- * peers; the groups are counters.
+ * A simulated machine with a data directory. Its process runs the production placement, transport
+ * logic, peers and event store.
  */
 final class Host {
   private static final JacksonObjectMapperProviderSetup MAPPERS =
       JacksonObjectMapperProviderSetup.create(new SharedMappers());
+  private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(5);
 
   private final Hosts hosts;
   private final PeerId name;
@@ -65,44 +66,10 @@ final class Host {
   private Volume volume;
   private Node process;
   private int starts;
+  private int copies;
   private PekkoClusterModel cluster;
   private ClusterPlacement placement;
-  private List<RaftGroup> groups;
-
-  /** Replies with the new value of the counter. */
-  record Increment() implements Command<Long>, CborSerializable {}
-
-  private static final class Counter extends MovableStateMachine<Long> {
-    @Override
-    public void attach(ActorSystem<?> system, String group, PeerId peer) {}
-
-    @Override
-    public Optional<DiskState> diskState() {
-      return Optional.empty();
-    }
-
-    @Override
-    public void erase(ActorSystem<?> system, String group, PeerId peer) {}
-
-    @Override
-    public Long reassignTo(GroupId group) {
-      throw new UnsupportedOperationException("A counter has no data on disk.");
-    }
-
-    @Override
-    public Long emptyState() {
-      return 0L;
-    }
-
-    @Override
-    public CommandHandler<Long> commandHandler() {
-      return newCommandHandlerBuilder()
-          .onCommand(
-              Increment.class,
-              (count, increment) -> Effect().persist(count + 1).thenReply(count + 1))
-          .build();
-    }
-  }
+  private EventClient client;
 
   private final class Volume implements PlacementStorage {
     private final String id = Integer.toHexString(hosts.random().nextInt());
@@ -149,6 +116,7 @@ final class Host {
             BootstrapSetup.create(config).withClassloader(new NodeClassLoader()),
             MAPPERS,
             new RaftNode.TransportSetup(unused -> hosts.network().bind(process, address)),
+            new NodeStore.Provided(() -> volume.disk.eventStore(process)),
             new SimulatedRuntime(
                 hosts.world().random(),
                 volume.snapshots,
@@ -168,19 +136,28 @@ final class Host {
                 RaftEvent.class,
                 system.systemActorOf(
                     Behaviors.receiveMessage(this::onEvent), "events", Props.empty())));
+    var raft = RaftSettings.create(system);
     placement =
         new ClusterPlacement(
             system,
-            new Placement.Setup(Hosts.GROUPS, 3, Counter::new, RaftSettings.create(system)),
+            new Placement.Setup(Hosts.GROUPS, 3, ReplicaStateMachine::new, raft),
             cluster,
             Optional.of(volume));
-    groups = placement.start();
+    NodeStore.get(system).open();
+    var names = IntStream.range(0, Hosts.GROUPS).mapToObj(Placement::groupName).toList();
+    var writers = EventWriters.start(system, names, raft, () -> hosts.time().toMillis());
+    client = new EventRouter(system, placement, List.copyOf(writers));
+    placement.start();
     placement.refused().thenAccept(hosts.world()::fail);
   }
 
   private Behavior<RaftEvent> onEvent(RaftEvent event) {
     var text = this + " " + event.group() + "/" + event.peer() + " " + event.description();
     hosts.record(text);
+    if (event instanceof RaftEvent.SnapshotInstalled
+        && !event.group().equals(PlacementTable.GROUP)) {
+      copies++;
+    }
     if (event instanceof RaftEvent.PeerFailed || event instanceof RaftEvent.StateDiverged) {
       hosts.world().fail(new AssertionError(text));
     }
@@ -244,8 +221,20 @@ final class Host {
     return CompletableFuture.supplyAsync(send, process::execute).thenCompose(reply -> reply);
   }
 
-  CompletableFuture<Long> increment(int group) {
-    return request(() -> groups.get(group).propose(new Increment()));
+  <R> CompletableFuture<R> ask(EventRequest<R> request) {
+    return request(() -> client.ask(request, REQUEST_TIMEOUT));
+  }
+
+  /** Reads this host's own replica of a group. */
+  <R> CompletableFuture<R> readReplica(String group, Function<StoreView, R> reader) {
+    var peer = PlacementTable.peerOn(hosts.table().dataDirNumberOf(dataDirId()).orElseThrow());
+    return request(
+        () -> NodeStore.get(process.system()).replica(group, peer).read(0, reader::apply));
+  }
+
+  /** How often this host has received a copy of a group's events, instead of its log. */
+  int copies() {
+    return copies;
   }
 
   <R> CompletableFuture<R> operate(Function<PlacementOperations, CompletionStage<R>> operation) {

@@ -36,6 +36,7 @@ final class Hosts {
   private final SplittableRandom random;
   private final HostNetwork network;
   private final AvailabilityOracle oracle = new AvailabilityOracle(this);
+  private final EventOracle eventOracle = new EventOracle(this);
   private final List<Host> all = new ArrayList<>();
   private PlacementTable table = PlacementTable.create("");
 
@@ -58,7 +59,7 @@ final class Hosts {
       throw new AssertionError(
           "Seed "
               + seed
-              + ": "
+              + " failed: "
               + e.getMessage()
               + hosts.trace.lastStepTimeLine()
               + "\n"
@@ -91,6 +92,8 @@ final class Hosts {
       runFor(Duration.ofSeconds(1));
     }
     all.forEach(this::requireAnswersThrough);
+    eventOracle.requireAllInEachReplica();
+    assertThat(table.groups().values()).allMatch(group -> group.size() == table.replicas());
   }
 
   private Optional<String> problem() {
@@ -117,7 +120,7 @@ final class Hosts {
   void requireAnswersThrough(Host host) {
     var deadline = time().plus(AvailabilityOracle.BOUND);
     for (var group = 0; group < GROUPS; group++) {
-      while (resultOf(oracle.increment(host, group).thenApply(done -> true)).isEmpty()) {
+      while (resultOf(oracle.append(host, group).thenApply(done -> true)).isEmpty()) {
         assertThat(time()).as("group %d answers through %s", group, host).isLessThan(deadline);
       }
     }
@@ -200,6 +203,10 @@ final class Hosts {
 
   List<Address> seeds() {
     return all.stream().limit(3).map(Host::address).toList();
+  }
+
+  EventOracle eventOracle() {
+    return eventOracle;
   }
 
   World world() {

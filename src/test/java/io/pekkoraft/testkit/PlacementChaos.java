@@ -6,7 +6,8 @@ import java.util.SplittableRandom;
 import org.apache.pekko.actor.Address;
 
 /**
- * Injects random faults into a cluster of hosts, while hosts are added and drained. Faults overlap.
+ * Injects random faults into a cluster of hosts, while hosts are added and drained, and the number
+ * of replicas changes. Faults overlap.
  */
 final class PlacementChaos {
   private static final int FAULTS = 20;
@@ -17,6 +18,7 @@ final class PlacementChaos {
   private int lastPort = 1;
   private boolean hasLostDisk;
   private boolean hasDrained;
+  private int mostReplicas;
 
   private PlacementChaos(Hosts hosts) {
     this.hosts = hosts;
@@ -31,6 +33,7 @@ final class PlacementChaos {
     restartAllInAnyOrder();
     anyHost().kill();
     hosts.found();
+    changeReplicas();
     List<Runnable> faults =
         List.of(
             () -> anyHost().kill(),
@@ -50,10 +53,15 @@ final class PlacementChaos {
             this::swapAddresses,
             this::addHost,
             this::drain,
+            this::changeReplicas,
+            this::changeReplicas,
             this::loseDisk);
     for (var i = 0; i < FAULTS; i++) {
       hosts.anyOf(faults).run();
       hosts.runFor(random.nextBoolean() ? upTo(2) : AvailabilityOracle.BOUND.plus(upTo(10)));
+    }
+    while (hasDrained && hosts.all().size() <= mostReplicas) {
+      hosts.add();
     }
     hosts.settle();
   }
@@ -148,6 +156,19 @@ final class PlacementChaos {
       var name = anyHost().toString();
       hosts.record(name + " is drained");
       hosts.anyOf(hosts.running()).operate(operations -> operations.setDraining(name, true));
+    }
+  }
+
+  /**
+   * With fewer than three replicas, the lost disk could destroy a quorum. The request may be
+   * refused.
+   */
+  private void changeReplicas() {
+    if (!hosts.running().isEmpty()) {
+      var replicas = random.nextInt(3, Math.min(5, hosts.all().size()) + 1);
+      mostReplicas = Math.max(mostReplicas, replicas);
+      hosts.record(replicas + " replicas are requested");
+      hosts.anyOf(hosts.running()).operate(operations -> operations.setReplicas(replicas));
     }
   }
 

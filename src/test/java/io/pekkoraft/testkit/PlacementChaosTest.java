@@ -176,6 +176,58 @@ class PlacementChaosTest {
         });
   }
 
+  private static void setReplicas(Hosts hosts, int replicas) {
+    assertThat(
+            hosts.resultOf(
+                hosts.running().get(0).operate(operations -> operations.setReplicas(replicas))))
+        .isPresent();
+  }
+
+  @Test
+  @DisplayName(
+      "under load, three replicas become five, two nodes die, all groups serve, and shrink to the"
+          + " survivors")
+  void threeBecomeFive() {
+    Hosts.run(
+        1,
+        5,
+        hosts -> {
+          hosts.found();
+          hosts.runFor(Duration.ofMinutes(1)); // The groups compact their logs.
+          setReplicas(hosts, 5);
+          hosts.settle();
+          assertThat(hosts.all().stream().mapToInt(Host::copies).sum())
+              .isGreaterThanOrEqualTo(2 * Hosts.GROUPS);
+
+          hosts.host(1).loseDisk();
+          hosts.host(2).loseDisk();
+          hosts.running().forEach(hosts::requireAnswersThrough);
+
+          hosts.runFor(AvailabilityOracle.BOUND);
+          setReplicas(hosts, 3);
+          hosts.runFor(AvailabilityOracle.BOUND);
+          assertThat(hosts.table().groups().values()).allMatch(group -> group.size() == 3);
+          hosts.host(3).kill();
+          hosts.running().forEach(hosts::requireAnswersThrough);
+          hosts.eventOracle().requireAllInEachReplica();
+        });
+  }
+
+  @Test
+  @DisplayName("under load, three replicas become one, and three again")
+  void downToOne() {
+    Hosts.run(
+        1,
+        3,
+        hosts -> {
+          hosts.found();
+          for (var replicas : List.of(1, 3)) {
+            setReplicas(hosts, replicas);
+            hosts.settle();
+          }
+        });
+  }
+
   @Test
   @DisplayName("a run with random faults passes, and its seed replays it")
   void replays() {

@@ -1,0 +1,143 @@
+package io.pekkoraft.testkit;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.pekkoraft.Bytes;
+import io.pekkoraft.internal.eventstore.EventRecord;
+import io.pekkoraft.internal.eventstore.EventRequest.Append;
+import io.pekkoraft.internal.eventstore.EventRequest.Describe;
+import io.pekkoraft.internal.eventstore.EventRequest.Fetch;
+import io.pekkoraft.internal.eventstore.Feed;
+import io.pekkoraft.internal.eventstore.FeedPage;
+import io.pekkoraft.internal.eventstore.FeedPosition;
+import io.pekkoraft.internal.eventstore.Payload;
+import io.pekkoraft.internal.eventstore.TestEvents;
+import io.pekkoraft.internal.eventstore.replica.StoreView;
+import io.pekkoraft.internal.eventstore.schema.MutationBuilder;
+import io.pekkoraft.internal.eventstore.schema.RequestRules;
+import io.pekkoraft.internal.placement.Placement;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+/**
+ * Appends events to one entity in each group, and requires that no acknowledged event is lost or
+ * doubled.
+ */
+final class EventOracle {
+  private static final String TYPE = "Account";
+
+  private final Hosts hosts;
+  private final List<String> ids =
+      IntStream.range(0, Hosts.GROUPS)
+          .mapToObj(group -> TestEvents.idInGroup(TYPE, group, Hosts.GROUPS))
+          .toList();
+
+  /** For each group, the payloads by sequence number. Each append has another payload. */
+  private final List<TreeMap<Long, Payload>> acknowledged =
+      Stream.generate(() -> new TreeMap<Long, Payload>()).limit(Hosts.GROUPS).toList();
+
+  private int appends;
+
+  EventOracle(Hosts hosts) {
+    this.hosts = hosts;
+  }
+
+  /**
+   * Recovers and persists like a persistent actor. Fails if another append takes the sequence
+   * number first.
+   */
+  CompletableFuture<Void> append(Host host, int group) {
+    var known = acknowledged.get(group);
+    var before = known.isEmpty() ? 0 : known.lastKey();
+    return host.ask(new Describe(ids.get(group)))
+        .thenCompose(
+            summary -> {
+              if (summary.highestSequenceNr() < before) {
+                fail(group, "has lost event " + before);
+              }
+              return append(host, group, summary.highestSequenceNr() + 1);
+            });
+  }
+
+  private CompletableFuture<Void> append(Host host, int group, long sequenceNr) {
+    var payload = new Payload(1, "append " + ++appends, Bytes.wrap(new byte[1]));
+    var event =
+        new EventRecord(sequenceNr, 0, host.toString(), payload, "", Optional.empty(), Set.of());
+    return host.ask(new Append(ids.get(group), Append.ANY, List.of(event)))
+        .thenRun(
+            () -> {
+              if (acknowledged.get(group).put(sequenceNr, payload) != null) {
+                fail(group, "has acknowledged two events with the number " + sequenceNr);
+              }
+            });
+  }
+
+  private void fail(int group, String problem) {
+    hosts.world().fail(new AssertionError(Placement.groupName(group) + " " + problem + "."));
+  }
+
+  /**
+   * Requires that each running replica has all acknowledged events once, in order. No replica may
+   * be moving.
+   */
+  void requireAllInEachReplica() {
+    var expected = acknowledged.stream().map(Map::copyOf).toList();
+    hosts.runFor(Duration.ofSeconds(1)); // The followers apply the last events.
+    for (var group = 0; group < Hosts.GROUPS; group++) {
+      for (var host : hosts.running()) {
+        if (hosts.groupsOn(host).contains(Placement.groupName(group))) {
+          requireAll(expected.get(group), host, Placement.groupName(group));
+        }
+      }
+    }
+  }
+
+  private void requireAll(Map<Long, Payload> expected, Host host, String group) {
+    var stored = new HashMap<Long, Payload>();
+    for (var entry :
+        hosts
+            .resultOf(host.readReplica(group, EventOracle::feed))
+            .orElseThrow(() -> new AssertionError(host + " can't read " + group))) {
+      assertThat(entry.number())
+          .as("the next event of %s on %s", group, host)
+          .isEqualTo(stored.size() + 1);
+      stored.put(entry.number(), entry.payload().orElseThrow());
+    }
+    assertThat(stored).as("the events of %s on %s", group, host).containsAllEntriesOf(expected);
+  }
+
+  /** Reads through an index, in which an event that was stored twice has two entries. */
+  private static List<FeedPage.Entry> feed(StoreView view) {
+    Function<Fetch, FeedPage> read =
+        fetch ->
+            (FeedPage)
+                RequestRules.decideSome(List.of(fetch), view)
+                    .get(0)
+                    .decision()
+                    .applyTo(new MutationBuilder(0, 0, TestEvents.MAX_BATCH_BYTES));
+    var first =
+        new Fetch(
+            0,
+            new Feed(Feed.Kind.EVENTS_BY_TYPE, TYPE),
+            FeedPosition.START,
+            1,
+            Long.MAX_VALUE,
+            false);
+    return Stream.iterate(
+            read.apply(first),
+            Objects::nonNull,
+            page -> page.isAtEnd() ? null : read.apply(first.after(page)))
+        .flatMap(page -> page.entries().stream())
+        .toList();
+  }
+}
