@@ -36,6 +36,7 @@ class PlacementSerializerTest {
           "id",
           7,
           true,
+          1,
           2,
           new TreeMap<>(Map.of(1, SamplePlacement.dataDir(1), 2, SamplePlacement.dataDir(2))),
           new TreeMap<>(Map.of("entities-0", new TreeSet<>(Set.of(1)))),
