@@ -39,8 +39,8 @@ final class EntityMutants {
             COMMAND_ORDER,
             Story.ENTITIES,
             edit(
-                "internal/entity/region/RemoteSender.java",
-                "if (!inFlightCommands.allows(delivery.persistenceId(), stream.id())) {",
+                "internal/eventstore/routing/LeaderChannel.java",
+                "if (earlier != null && earlier.streamId() != stream.id()) {",
                 "if (false) {")),
         mutant(
             "a command to an entity overtakes earlier ones that a former leader is still"
@@ -48,8 +48,8 @@ final class EntityMutants {
             COMMAND_ORDER,
             Story.ENTITIES,
             edit(
-                "internal/entity/region/EntityRegion.java",
-                "if (group.isBusy(id)) {",
+                "internal/entity/region/CommandChannel.java",
+                "if (local.isBusy(id)) {",
                 "if (false) {")),
         mutant(
             "a command to an entity is sent to the new leader before the former leader has returned"
@@ -57,8 +57,8 @@ final class EntityMutants {
             COMMAND_ORDER,
             Story.ENTITIES,
             edit(
-                "internal/entity/region/EntityRegion.java",
-                "if (started.isEmpty() || group.isChangingLeader()) {",
-                "if (started.isEmpty()) {")));
+                "internal/entity/region/CommandChannel.java",
+                "if (!shared.isStarted || local.isChangingLeader()) {",
+                "if (!shared.isStarted) {")));
   }
 }

@@ -2,15 +2,14 @@ package io.pekkoraft.internal.entity.region;
 
 import io.pekkoraft.PeerId;
 import io.pekkoraft.RaftException.CommandRefused;
+import io.pekkoraft.internal.eventstore.routing.LeaderService;
+import io.pekkoraft.internal.eventstore.routing.RequestStream;
 import io.pekkoraft.internal.placement.Placement;
-import io.pekkoraft.internal.transport.node.RaftNode;
 import io.pekkoraft.internal.transport.request.NodeService;
 import java.time.Duration;
-import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.pattern.StatusReply;
@@ -19,11 +18,9 @@ import org.apache.pekko.pattern.StatusReply;
  * Routes commands between the nodes of a cluster, as requests to a {@link NodeService}. The
  * service's reply has the outcome of the command, with the entity's reply to an ask.
  */
-final class ClusterCommandRouter implements CommandRouter, NodeService {
+final class ClusterCommandRouter extends LeaderService implements CommandRouter {
   private static final String SERVICE = "raft-region";
 
-  private final RaftNode node;
-  private final Placement placement;
   private final ActorSystem<?> system;
   private final Runnable onStart;
   private volatile ActorRef<EntityRegion.Message> region;
@@ -32,8 +29,7 @@ final class ClusterCommandRouter implements CommandRouter, NodeService {
    * @param onStart called by {@link #start}
    */
   ClusterCommandRouter(ActorSystem<?> system, Placement placement, Runnable onStart) {
-    this.node = RaftNode.get(system);
-    this.placement = placement;
+    super(placement, SERVICE);
     this.system = system;
     this.onStart = onStart;
   }
@@ -41,20 +37,15 @@ final class ClusterCommandRouter implements CommandRouter, NodeService {
   @Override
   public void start(ActorRef<EntityRegion.Message> region) {
     this.region = region;
-    node.serve(SERVICE, this);
+    startServing();
     onStart.run();
   }
 
   @Override
-  public List<PeerId> peers(int group) {
-    return placement.peers(group);
-  }
-
-  @Override
   public Optional<CompletionStage<StatusReply<byte[]>>> send(
-      PeerId leader, CommandStream stream, CommandDelivery delivery) {
+      PeerId leader, RequestStream stream, CommandDelivery delivery) {
     var timeout = delivery.remaining();
-    var leaderNode = reachableNodeOf(leader);
+    var leaderNode = remoteNodeOf(leader);
     if (leaderNode.isEmpty() || timeout.isNegative() || timeout.isZero()) {
       return Optional.empty();
     }
@@ -74,29 +65,17 @@ final class ClusterCommandRouter implements CommandRouter, NodeService {
               e);
       return Optional.of(CompletableFuture.completedStage(StatusReply.error(refusal)));
     }
-    return Optional.of(node.call(leaderNode.get(), SERVICE, content, timeout));
-  }
-
-  private Optional<Address> reachableNodeOf(PeerId peer) {
-    return placement
-        .nodeOf(peer)
-        .filter(address -> !address.equals(node.address()))
-        .filter(address -> node.uidOf(address).isPresent());
+    return Optional.of(callOn(leaderNode.get(), content, timeout));
   }
 
   @Override
   public boolean isReachable(PeerId peer) {
-    return reachableNodeOf(peer).isPresent();
-  }
-
-  @Override
-  public boolean hasCapacity(PeerId peer) {
-    return placement.nodeOf(peer).filter(node::hasCapacity).isPresent();
+    return remoteNodeOf(peer).isPresent();
   }
 
   @Override
   public Optional<CompletionStage<StatusReply<byte[]>>> call(byte[] content, Duration timeout) {
-    var envelope = CommandEnvelope.read(content, node.address());
+    var envelope = CommandEnvelope.read(content, system.address());
     var command = new InboundCommand(system, envelope);
     region.tell(new EntityRegion.FromOtherNode(command.delivery(timeout), envelope.stream()));
     return Optional.of(command.outcome());

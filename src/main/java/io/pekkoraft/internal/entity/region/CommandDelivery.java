@@ -3,6 +3,7 @@ package io.pekkoraft.internal.entity.region;
 import io.pekkoraft.RaftException;
 import io.pekkoraft.RaftException.NotLeader;
 import io.pekkoraft.RaftException.Overloaded;
+import io.pekkoraft.internal.eventstore.routing.LeaderChannel;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReference;
@@ -25,7 +26,8 @@ public record CommandDelivery(
     LongSupplier clock,
     long deadline,
     long arrivalNumber,
-    AtomicReference<DeliveryState> state) {
+    AtomicReference<DeliveryState> state)
+    implements LeaderChannel.Request {
 
   /** The progress of a command. It shows whether a command that timed out may have taken effect. */
   enum DeliveryState {
@@ -92,6 +94,11 @@ public record CommandDelivery(
         new AtomicReference<>(DeliveryState.WAITS_FOR_LEADER));
   }
 
+  @Override
+  public String orderKey() {
+    return persistenceId;
+  }
+
   CommandDelivery withArrivalNumber(long number) {
     return new CommandDelivery(persistenceId, command, listener, clock, deadline, number, state);
   }
@@ -99,6 +106,10 @@ public record CommandDelivery(
   /** The time until the deadline; negative after it. */
   public Duration remaining() {
     return Duration.ofNanos(deadline - clock.getAsLong());
+  }
+
+  boolean isCancelled() {
+    return state.get().isCancelled();
   }
 
   boolean isExpired() {

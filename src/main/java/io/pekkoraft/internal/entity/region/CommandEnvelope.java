@@ -1,6 +1,7 @@
 package io.pekkoraft.internal.entity.region;
 
 import io.pekkoraft.Bytes;
+import io.pekkoraft.internal.eventstore.routing.RequestStream;
 import io.pekkoraft.internal.raft.serialization.PekkoCommandCodec;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
@@ -21,7 +22,7 @@ import org.apache.pekko.serialization.SerializationExtension;
  * @param command as {@link PekkoCommandCodec} writes it
  */
 record CommandEnvelope(
-    CommandStream stream, String persistenceId, Optional<Asker> asker, Bytes command) {
+    RequestStream stream, String persistenceId, Optional<Asker> asker, Bytes command) {
   private static final int USUAL_HEADER_BYTES = 128;
 
   /** The node and the name of a {@code ReplyRef}. */
@@ -33,7 +34,7 @@ record CommandEnvelope(
    * @throws RuntimeException when the command can't be serialized
    */
   static CommandEnvelope of(
-      ActorSystem<?> system, Address receiver, CommandStream stream, CommandDelivery delivery) {
+      ActorSystem<?> system, Address receiver, RequestStream stream, CommandDelivery delivery) {
     Supplier<Bytes> serializer =
         () -> new PekkoCommandCodec(SerializationExtension.get(system)).encode(delivery.command());
     var id = delivery.persistenceId();
@@ -49,7 +50,7 @@ record CommandEnvelope(
     var bytes = new ByteArrayOutputStream(USUAL_HEADER_BYTES + command.size());
     try (var out = new DataOutputStream(bytes)) {
       out.writeLong(stream.id());
-      out.writeBoolean(stream.isFirstCommand());
+      out.writeBoolean(stream.isFirst());
       out.writeUTF(persistenceId);
       out.writeBoolean(asker.isPresent());
       if (asker.isPresent()) {
@@ -71,7 +72,7 @@ record CommandEnvelope(
   static CommandEnvelope read(byte[] bytes, Address self) {
     try (var in = new DataInputStream(new ByteArrayInputStream(bytes))) {
       return new CommandEnvelope(
-          new CommandStream(in.readLong(), in.readBoolean()),
+          new RequestStream(in.readLong(), in.readBoolean()),
           in.readUTF(),
           in.readBoolean() ? Optional.of(readAsker(in, self)) : Optional.empty(),
           new Bytes(bytes, bytes.length - in.available(), in.available()));

@@ -1,14 +1,18 @@
 package io.pekkoraft.internal.entity.region;
 
 import io.pekkoraft.PeerId;
-import java.util.List;
+import io.pekkoraft.internal.eventstore.routing.PeerLinks;
+import io.pekkoraft.internal.eventstore.routing.RequestStream;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.pattern.StatusReply;
 
-/** Sends commands from this node to the nodes that lead their groups. */
-public interface CommandRouter {
+/**
+ * Sends commands from this node to the nodes that lead their groups. Peers on this node count as
+ * unreachable.
+ */
+public interface CommandRouter extends PeerLinks {
   /** The outcome of a command that was handled, without a reply to an ask. */
   StatusReply<byte[]> HANDLED = StatusReply.success(new byte[0]);
 
@@ -17,12 +21,6 @@ public interface CommandRouter {
    * receives the commands that other nodes send to this node.
    */
   void start(ActorRef<EntityRegion.Message> region);
-
-  /** The peers of a group on all nodes, as far as they are known. */
-  List<PeerId> peers(int group);
-
-  /** Whether the peer runs on another node, and that node is known and reachable. */
-  boolean isReachable(PeerId peer);
 
   /** Whether the send queue to the node of a reachable peer has capacity for one more command. */
   boolean hasCapacity(PeerId peer);
@@ -33,5 +31,5 @@ public interface CommandRouter {
    * @return empty if the command was not sent. Otherwise a stage that completes with the outcome
    */
   Optional<CompletionStage<StatusReply<byte[]>>> send(
-      PeerId leader, CommandStream stream, CommandDelivery delivery);
+      PeerId leader, RequestStream stream, CommandDelivery delivery);
 }

@@ -101,11 +101,8 @@ public final class EntityRuntime {
   private ActorRef<EntityRegion.Message> spawnRegion(
       List<ActorRef<GroupProcessor.Message>> processors) {
     var subscribed = new CompletableFuture<Done>();
-    Runnable onStart = () -> subscribed.complete(Done.done());
     var router =
-        Placement.isClusterNode(system)
-            ? new ClusterCommandRouter(system, placement, onStart)
-            : new LocalCommandRouter(onStart);
+        new ClusterCommandRouter(system, placement, () -> subscribed.complete(Done.done()));
     var spawned =
         system.systemActorOf(
             EntityRegion.create(

@@ -24,7 +24,7 @@ final class UnknownTypeBuffer {
    * @param reserve the command is refused when only this time remains, so that the refusal reaches
    *     the sender before its timeout
    */
-  private record Held(GroupRoute group, CommandDelivery delivery, Duration reserve) {}
+  private record Held(LocalLeader group, CommandDelivery delivery, Duration reserve) {}
 
   UnknownTypeBuffer(Predicate<CommandDelivery> isTypeStarted) {
     this.isTypeStarted = isTypeStarted;
@@ -35,7 +35,7 @@ final class UnknownTypeBuffer {
   }
 
   /** Passes a command to the group's processor, or holds it. */
-  void deliver(GroupRoute group, CommandDelivery delivery) {
+  void deliver(LocalLeader group, CommandDelivery delivery) {
     if (isTypeStarted.test(delivery) && !entities.containsKey(delivery.persistenceId())) {
       group.deliver(delivery);
     } else {
@@ -74,7 +74,7 @@ final class UnknownTypeBuffer {
   }
 
   /** Returns the commands of a group that this node no longer leads to their senders. */
-  void leadershipLost(GroupRoute group) {
+  void leadershipLost(LocalLeader group) {
     for (var queue : entities.values()) {
       if (queue.getFirst().group() == group) {
         queue.forEach(held -> held.delivery().fail(new NotLeader(Optional.empty())));

@@ -9,10 +9,9 @@ import io.pekkoraft.internal.common.util.Slices;
 import io.pekkoraft.internal.eventstore.EventGroup;
 import io.pekkoraft.internal.eventstore.EventRequest;
 import io.pekkoraft.internal.eventstore.SequenceConflict;
+import io.pekkoraft.internal.eventstore.routing.LeaderService;
 import io.pekkoraft.internal.eventstore.writer.ActorHost;
 import io.pekkoraft.internal.placement.Placement;
-import io.pekkoraft.internal.transport.node.RaftNode;
-import io.pekkoraft.internal.transport.request.NodeService;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -29,32 +28,27 @@ import org.jspecify.annotations.Nullable;
  * Connects the clients of the event store to its writers. A request for a peer on this node goes
  * straight to the local writer; any other travels as a request to this service on the peer's node.
  */
-public final class EventRouter implements EventClient, EventTransport, NodeService {
+public final class EventRouter extends LeaderService implements EventClient, EventTransport {
   private static final String SERVICE = "raft-events";
 
   /** {@link GroupRequests} ends each request in time, unless the actor system terminates. */
   private static final Duration TIMEOUT_MARGIN = Duration.ofSeconds(5);
 
   private final Ask ask;
-  private final Placement placement;
   private final List<EventGroup> writers;
   private final List<GroupRequests> groups;
-  private final Optional<RaftNode> node;
-  private volatile boolean isPlaced;
   private volatile @Nullable Throwable refusal;
 
   public EventRouter(ActorSystem<?> system, Placement placement, List<EventGroup> writers) {
+    super(placement, SERVICE);
     this.ask = Ask.in(system);
-    this.placement = placement;
     this.writers = writers;
     var host = new ActorHost(system, "raft-event-client", System::currentTimeMillis);
     this.groups =
         IntStream.range(0, writers.size())
             .mapToObj(group -> new GroupRequests(group, this, host, ask::nanoTime))
             .toList();
-    this.node = placement.node();
-    node.ifPresent(own -> own.serve(SERVICE, this));
-    placement.placed().thenRun(() -> isPlaced = true);
+    startServing();
     placement.refused().thenAccept(reason -> refusal = reason);
   }
 
@@ -76,8 +70,8 @@ public final class EventRouter implements EventClient, EventTransport, NodeServi
   }
 
   @Override
-  public List<PeerId> peers(int group) {
-    return isPlaced ? placement.peers(group) : List.of();
+  public boolean isReachable(PeerId peer) {
+    return isLocal(peer) || remoteNodeOf(peer).isPresent();
   }
 
   @Override
@@ -86,17 +80,16 @@ public final class EventRouter implements EventClient, EventTransport, NodeServi
       EventRequest<R> request,
       Duration timeout,
       BiConsumer<@Nullable R, @Nullable Throwable> callback) {
-    var address = placement.nodeOf(peer);
-    if (address.equals(node.map(RaftNode::address))) {
+    var address = remoteNodeOf(peer);
+    if (address.isEmpty() && isLocal(peer)) {
       writers.get(groupOf(request)).submit(request, within(timeout, callback));
-    } else if (address.flatMap(node.orElseThrow()::uidOf).isEmpty()) {
+    } else if (address.isEmpty()) {
       callback.accept(
           null, new NotLeader("The node of peer " + peer + " is not reachable.", Optional.empty()));
     } else {
       CompletableFuture.completedStage(request)
           .thenApply(RequestFormat::writeRequest)
-          .thenCompose(
-              content -> node.orElseThrow().call(address.orElseThrow(), SERVICE, content, timeout))
+          .thenCompose(content -> callOn(address.get(), content, timeout))
           .thenApply(reply -> RequestFormat.readResult(request, reply.getValue()))
           .whenComplete(unknownAtTimeout(callback));
     }
@@ -104,8 +97,7 @@ public final class EventRouter implements EventClient, EventTransport, NodeServi
 
   @Override
   public Optional<CompletionStage<StatusReply<byte[]>>> call(byte[] content, Duration timeout) {
-    // Until then, this node may be configured for another number of groups than the cluster has.
-    return isPlaced ? Optional.of(serve(RequestFormat.readRequest(content))) : Optional.empty();
+    return isPlaced() ? Optional.of(serve(RequestFormat.readRequest(content))) : Optional.empty();
   }
 
   private <R> CompletionStage<StatusReply<byte[]>> serve(EventRequest<R> request) {

@@ -4,15 +4,13 @@ import io.pekkoraft.PeerId;
 import io.pekkoraft.RaftException.OutcomeUnknown;
 import io.pekkoraft.internal.eventstore.EventGroup;
 import io.pekkoraft.internal.eventstore.EventRequest;
+import io.pekkoraft.internal.eventstore.routing.PeerLinks;
 import java.time.Duration;
-import java.util.List;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /** Reaches the writers of the groups. Thread-safe. */
-public interface EventTransport {
-  /** The peers of a group; empty while they are unknown. */
-  List<PeerId> peers(int group);
+public interface EventTransport extends PeerLinks {
 
   /**
    * Submits a request to the writer on the node of a peer, once.

@@ -10,45 +10,43 @@ import io.pekkoraft.internal.eventstore.EventRequest.Insertion;
 import io.pekkoraft.internal.eventstore.EventRequest.LoadSnapshot;
 import io.pekkoraft.internal.eventstore.EventRequest.LoadState;
 import io.pekkoraft.internal.eventstore.EventRequest.Replay;
+import io.pekkoraft.internal.eventstore.routing.LeaderChannel;
 import io.pekkoraft.internal.eventstore.writer.WriterHost;
-import io.pekkoraft.internal.group.client.LeaderCache;
 import java.time.Duration;
-import java.util.ArrayDeque;
-import java.util.Deque;
 import java.util.Optional;
 import java.util.function.BiConsumer;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
-/** Finds the leader of one group, and sends requests to it until they succeed or time out. */
-public final class GroupRequests {
+/**
+ * The channel for requests to the writer of one group. They have no order, and are repeated until
+ * they succeed or time out.
+ */
+public final class GroupRequests extends LeaderChannel<GroupRequests.Call<?>> {
   /** Charged for the reply to a load. This throttles entities that recover at the same time. */
   private static final int ASSUMED_LOAD_BYTES = 64 << 10;
 
   private static final int MAX_IN_FLIGHT = 512;
   private static final int MAX_BYTES_IN_FLIGHT = 1 << 20;
-  private static final Duration BACKOFF = Duration.ofMillis(20);
-  private static final Duration PROBE_TIMEOUT = Duration.ofMillis(500);
   private static final Duration ATTEMPT_TIMEOUT = Duration.ofSeconds(5);
 
   private final int group;
   private final EventTransport transport;
   private final WriterHost host;
   private final LongSupplier nanoTime;
-  private final LeaderCache leader;
-  private final Deque<Call<?>> waiting = new ArrayDeque<>();
+  private long arrivals;
   private int inFlight;
   private long bytesInFlight;
-  private boolean isTickScheduled;
 
   /** Set by an overloaded leader; the next tick ends the pause. */
   private boolean isPaused;
 
-  private final class Call<R> {
+  final class Call<R> implements LeaderChannel.Request {
     final EventRequest<R> request;
     final Duration timeout;
     final BiConsumer<@Nullable R, @Nullable Throwable> callback;
     final long start = nanoTime.getAsLong();
+    long arrivalNumber;
     boolean mayHaveTakenEffect;
     @Nullable Throwable lastFailure;
 
@@ -59,6 +57,16 @@ public final class GroupRequests {
       this.request = request;
       this.timeout = timeout;
       this.callback = callback;
+    }
+
+    @Override
+    public long arrivalNumber() {
+      return arrivalNumber;
+    }
+
+    @Override
+    public @Nullable String orderKey() {
+      return null;
     }
 
     long nanosLeft(long now) {
@@ -98,11 +106,11 @@ public final class GroupRequests {
 
   public GroupRequests(
       int group, EventTransport transport, WriterHost host, LongSupplier nanoTime) {
+    super(group, transport, nanoTime, host::schedule);
     this.group = group;
     this.transport = transport;
     this.host = host;
     this.nanoTime = nanoTime;
-    this.leader = new LeaderCache(() -> transport.peers(group), BACKOFF.toNanos());
   }
 
   /** See {@link EventClient#ask}. Thread-safe. */
@@ -113,77 +121,62 @@ public final class GroupRequests {
     var call = new Call<>(request, timeout, callback);
     host.execute(
         () -> {
-          waiting.add(call);
-          sendWaiting();
+          call.arrivalNumber = ++arrivals;
+          submit(call);
         });
   }
 
-  private void sendWaiting() {
-    var now = nanoTime.getAsLong();
-    while (!waiting.isEmpty()
-        && !isPaused
-        && inFlight < MAX_IN_FLIGHT
-        && bytesInFlight < MAX_BYTES_IN_FLIGHT) {
-      var peer = leader.peerToAsk(now);
-      if (peer.isEmpty()) {
-        break;
-      }
-      var call = waiting.remove();
-      if (!call.failIfExpired(now)) {
-        send(call, peer.get(), now);
-      }
-    }
-    if (!waiting.isEmpty() && !isTickScheduled) {
-      isTickScheduled = true;
-      host.schedule(BACKOFF, this::tick);
-    }
+  @Override
+  protected boolean hasCapacity(PeerId peer) {
+    return !isPaused && inFlight < MAX_IN_FLIGHT && bytesInFlight < MAX_BYTES_IN_FLIGHT;
   }
 
-  private void tick() {
-    isTickScheduled = false;
+  @Override
+  protected boolean failIfExpired(Call<?> call) {
+    return call.failIfExpired(nanoTime.getAsLong());
+  }
+
+  @Override
+  protected void tick() {
     isPaused = false;
-    var now = nanoTime.getAsLong();
-    waiting.removeIf(call -> call.failIfExpired(now));
-    sendWaiting();
+    super.tick();
   }
 
-  private <R> void send(Call<R> call, PeerId peer, long now) {
-    leader.requestSent(now, PROBE_TIMEOUT);
+  @Override
+  protected boolean transmit(Attempt<Call<?>> attempt) {
+    return transmit(attempt, attempt.request());
+  }
+
+  private <R> boolean transmit(Attempt<Call<?>> attempt, Call<R> call) {
+    var nanosLeft = call.nanosLeft(nanoTime.getAsLong());
+    if (nanosLeft <= 0) {
+      return false;
+    }
     // A probe must be answered at once, and idle readers must not fill the window.
-    var request = leader.known().isEmpty() ? call.request.withoutWaiting() : call.request;
+    var request = attempt.stream().isFirst() ? call.request.withoutWaiting() : call.request;
     var slots = request.waits() ? 0 : 1;
     inFlight += slots;
     bytesInFlight += call.bytes();
-    var timeout = Duration.ofNanos(Math.min(call.nanosLeft(now), ATTEMPT_TIMEOUT.toNanos()));
     transport.send(
-        peer,
+        attempt.peer(),
         request,
-        timeout,
+        Duration.ofNanos(Math.min(nanosLeft, ATTEMPT_TIMEOUT.toNanos())),
         host.<R>asTask(
             (result, failure) -> {
               inFlight -= slots;
               bytesInFlight -= call.bytes();
-              onReply(call, peer, result, failure);
-              sendWaiting();
+              isPaused |= failure instanceof Overloaded && hasLeader();
+              call.mayHaveTakenEffect |= failure instanceof OutcomeUnknown;
+              call.lastFailure = failure;
+              var repeats =
+                  failure instanceof NotLeader
+                      || failure instanceof Overloaded
+                      || failure instanceof OutcomeUnknown;
+              if (!repeats) {
+                call.callback.accept(result, failure);
+              }
+              finished(attempt, failure, repeats);
             }));
-  }
-
-  private <R> void onReply(
-      Call<R> call, PeerId peer, @Nullable R result, @Nullable Throwable failure) {
-    var now = nanoTime.getAsLong();
-    if (failure instanceof NotLeader notLeader) {
-      leader.doesNotLead(peer, notLeader.leader(), now);
-    } else if (failure instanceof Overloaded) {
-      isPaused = !leader.markOverloaded(peer, now);
-    } else if (failure instanceof OutcomeUnknown) {
-      call.mayHaveTakenEffect = true;
-      leader.markSilent(peer, now);
-    } else {
-      leader.markLeader(peer);
-      call.callback.accept(result, failure);
-      return;
-    }
-    call.lastFailure = failure;
-    waiting.addFirst(call);
+    return true;
   }
 }

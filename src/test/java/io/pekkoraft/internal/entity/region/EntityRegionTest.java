@@ -11,6 +11,7 @@ import io.pekkoraft.RaftException.OutcomeUnknown;
 import io.pekkoraft.RaftException.Overloaded;
 import io.pekkoraft.RaftStatus.Role;
 import io.pekkoraft.Term;
+import io.pekkoraft.internal.eventstore.routing.RequestStream;
 import io.pekkoraft.sharding.GroupCountMismatchException;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -43,8 +44,8 @@ class EntityRegionTest {
   private static final PeerId R1 = PeerId.of("r1");
   private static final PeerId R2 = PeerId.of("r2");
   private static final PeerId R3 = PeerId.of("r3");
-  private static final CommandStream STREAM_OPENING = new CommandStream(7, true);
-  private static final CommandStream STREAM_CONTINUATION = new CommandStream(7, false);
+  private static final RequestStream STREAM_OPENING = new RequestStream(7, true);
+  private static final RequestStream STREAM_CONTINUATION = new RequestStream(7, false);
 
   private final ActorTestKit kit = ActorTestKit.create(ConfigFactory.load("in-memory.conf"));
   private final BlockingQueue<Throwable> failures = new LinkedBlockingQueue<>();
@@ -121,7 +122,7 @@ class EntityRegionTest {
     assertThat(reported).contains(leader);
   }
 
-  private void arriveFromOtherNode(String command, CommandStream stream) {
+  private void arriveFromOtherNode(String command, RequestStream stream) {
     var delivery = CommandDelivery.of("a", command, failures::add, Duration.ofSeconds(10));
     region.tell(new EntityRegion.FromOtherNode(delivery, stream));
   }
@@ -286,7 +287,7 @@ class EntityRegionTest {
       route("c" + i, Duration.ofSeconds(20));
     }
     var old = List.of(router.next(), router.next(), router.next(), router.next());
-    assertThat(old).allMatch(one -> one.to().equals(R2) && !one.stream().isFirstCommand());
+    assertThat(old).allMatch(one -> one.to().equals(R2) && !one.stream().isFirst());
 
     learnLeader(2, R3);
     route("c5", Duration.ofSeconds(20));
@@ -298,7 +299,7 @@ class EntityRegionTest {
     old.get(3).refused(R3);
     var first = router.next();
     assertThat(first.command()).isEqualTo("c2");
-    assertThat(first.stream().isFirstCommand()).isTrue();
+    assertThat(first.stream().isFirst()).isTrue();
     requireNothingSent();
 
     first.handled();
@@ -357,7 +358,7 @@ class EntityRegionTest {
 
     var later = router.next();
     assertThat(later.to()).isEqualTo(R2);
-    assertThat(later.stream()).isEqualTo(new CommandStream(slow.stream().id(), false));
+    assertThat(later.stream()).isEqualTo(new RequestStream(slow.stream().id(), false));
   }
 
   @Test
@@ -482,7 +483,7 @@ class EntityRegionTest {
 
     arriveFromOtherNode("c3", STREAM_CONTINUATION);
     assertThat(nextFailure()).isInstanceOf(NotLeader.class);
-    arriveFromOtherNode("c3", new CommandStream(8, true));
+    arriveFromOtherNode("c3", new RequestStream(8, true));
     requireDecidedHere("c3");
   }
 

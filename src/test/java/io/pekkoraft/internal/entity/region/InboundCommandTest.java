@@ -10,6 +10,7 @@ import io.pekkoraft.RaftException.NotLeader;
 import io.pekkoraft.RaftException.ResultLost;
 import io.pekkoraft.internal.common.pekko.ReplyRef;
 import io.pekkoraft.internal.common.util.Ask;
+import io.pekkoraft.internal.eventstore.routing.RequestStream;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -53,7 +54,7 @@ class InboundCommandTest {
       var delivery =
           CommandDelivery.of("A|1", new Question(List.of(ref.replyTo())), listener, TIMEOUT);
       var bytes =
-          CommandEnvelope.of(asker, leader.address(), new CommandStream(1, true), delivery)
+          CommandEnvelope.of(asker, leader.address(), new RequestStream(1, true), delivery)
               .toBytes();
       inbound = new InboundCommand(leader, CommandEnvelope.read(bytes, leader.address()));
     }

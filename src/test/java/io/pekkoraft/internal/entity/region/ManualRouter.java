@@ -2,6 +2,7 @@ package io.pekkoraft.internal.entity.region;
 
 import io.pekkoraft.PeerId;
 import io.pekkoraft.RaftException.NotLeader;
+import io.pekkoraft.internal.eventstore.routing.RequestStream;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -28,7 +29,7 @@ final class ManualRouter implements CommandRouter {
   /** A command that the region has sent to the node of the peer {@code to}. */
   record Sent(
       PeerId to,
-      CommandStream stream,
+      RequestStream stream,
       CommandDelivery delivery,
       CompletableFuture<StatusReply<byte[]>> reply) {
     Object command() {
@@ -115,7 +116,7 @@ final class ManualRouter implements CommandRouter {
 
   @Override
   public Optional<CompletionStage<StatusReply<byte[]>>> send(
-      PeerId leader, CommandStream stream, CommandDelivery delivery) {
+      PeerId leader, RequestStream stream, CommandDelivery delivery) {
     if (unreachable.contains(leader) || failsNext.getAndSet(false)) {
       return Optional.empty();
     }

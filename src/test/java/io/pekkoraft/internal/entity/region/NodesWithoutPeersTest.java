@@ -158,7 +158,7 @@ class NodesWithoutPeersTest {
       var started = nodes.init("n1"); // init waits for two other nodes.
       nodes.kill("n1");
       assertThatThrownBy(() -> await(started))
-          .hasMessageContaining("terminated before the entities");
+          .hasMessageContaining("terminated before the event store");
     }
   }
 }

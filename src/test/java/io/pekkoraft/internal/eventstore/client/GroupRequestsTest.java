@@ -50,12 +50,18 @@ class GroupRequestsTest implements EventTransport {
   private final GroupRequests requests =
       new GroupRequests(3, this, host, () -> host.currentTimeMillis() * 1_000_000);
   private final List<PeerId> asked = new ArrayList<>();
+  private final List<PeerId> unreachable = new ArrayList<>();
   private Optional<PeerId> leader = Optional.of(PEERS.get(2));
   private Optional<RaftException> nextReply = Optional.empty();
 
   @Override
   public List<PeerId> peers(int group) {
     return PEERS;
+  }
+
+  @Override
+  public boolean isReachable(PeerId peer) {
+    return !unreachable.contains(peer);
   }
 
   @Override
@@ -140,5 +146,34 @@ class GroupRequestsTest implements EventTransport {
 
     assertThat(failureOf(sent)).isInstanceOf(OutcomeUnknown.class);
     assertThat(failureOf(refused)).isInstanceOf(NotLeader.class).hasMessageContaining("quorum");
+  }
+
+  @Test
+  @DisplayName("the search for the leader skips an unreachable node without a pause")
+  void skipsUnreachable() {
+    unreachable.add(PEERS.get(0));
+
+    var write = ask(append("A|1", 1, 1));
+    host.runTasks();
+
+    assertThat(write).isCompleted();
+    assertThat(asked).containsExactly(PEERS.get(1), PEERS.get(2));
+  }
+
+  @Test
+  @DisplayName("an overloaded leader gets a pause, and then the refused request again")
+  void pausesForOverload() {
+    ask(new Describe("A|1"));
+    host.runTasks();
+    asked.clear();
+    nextReply = Optional.of(new RaftException.Overloaded("busy"));
+
+    var refused = ask(new Describe("A|1"));
+    host.runTasks();
+    assertThat(asked).hasSize(1);
+    host.pass(Duration.ofMillis(20));
+
+    assertThat(refused).isCompleted();
+    assertThat(asked).containsExactly(PEERS.get(2), PEERS.get(2));
   }
 }

@@ -4,7 +4,7 @@ import io.pekkoraft.PeerId;
 import io.pekkoraft.RaftEvent.RoleChanged;
 import io.pekkoraft.RaftStatus;
 import io.pekkoraft.internal.common.util.MessageBatcher;
-import io.pekkoraft.internal.group.client.LeaderCache;
+import io.pekkoraft.internal.eventstore.routing.RequestStream;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.Optional;
@@ -12,33 +12,23 @@ import java.util.Set;
 import org.apache.pekko.actor.typed.ActorRef;
 
 /**
- * The routing state that an {@link EntityRegion} keeps for one group: the group's leader, the open
- * {@link CommandStream}s, and the entities whose new commands must wait so that they don't overtake
- * earlier ones. Not thread-safe.
+ * Whether this node leads a group, and what follows from that: the {@link RequestStream}s that it
+ * accepts, and the entities whose new commands must wait for those from before an election. Not
+ * thread-safe.
  */
-final class GroupRoute {
+final class LocalLeader {
   private static final int MAX_ACCEPTED_STREAMS = 1000;
-
-  private final int number;
 
   /** The actor that handles the group's commands while this node leads the group. */
   private final ActorRef<GroupProcessor.Message> processor;
 
   private final MessageBatcher<CommandDelivery> deliveries;
 
-  /** Tracks which peer leads the group. */
-  private final LeaderCache leaderCache;
-
   /** The last change of role or leader that this node's peer has reported. */
   private Optional<RoleChanged> lastRoleChange = Optional.empty();
 
-  /** The stream of commands to the leader, if it is open or being opened. */
-  private Optional<Long> streamId = Optional.empty();
-
   /** The latest streams that other nodes have opened since this node began to lead the group. */
   private final Set<Long> acceptedStreams = new LinkedHashSet<>();
-
-  private boolean isWaitingForCapacity;
 
   /**
    * The number of {@code LeadershipLost} messages that the processor has not answered with {@code
@@ -49,19 +39,10 @@ final class GroupRoute {
   /** The entities whose commands from before the leader change are not all answered. */
   private final Set<String> busyEntities = new HashSet<>();
 
-  /**
-   * @param number the number of the group, starting with 0
-   */
-  GroupRoute(int number, ActorRef<GroupProcessor.Message> processor, LeaderCache leaderCache) {
-    this.number = number;
+  LocalLeader(ActorRef<GroupProcessor.Message> processor) {
     this.processor = processor;
     this.deliveries =
         new MessageBatcher<>(batch -> processor.tell(new GroupProcessor.Deliver(batch)));
-    this.leaderCache = leaderCache;
-  }
-
-  int number() {
-    return number;
   }
 
   // Messages to the processor.
@@ -84,10 +65,8 @@ final class GroupRoute {
    * @param roleChange the role and leader that this node's peer reports; empty if the peer has
    *     failed
    */
-  void leaderChanged(Optional<RoleChanged> roleChange, long nowNanos) {
+  void leaderChanged(Optional<RoleChanged> roleChange) {
     lastRoleChange = roleChange;
-    streamId = Optional.empty(); // The stream led to the previous leader.
-    leaderCache().leaderChanged(reportedLeader(), nowNanos);
   }
 
   boolean isLedHere() {
@@ -110,51 +89,8 @@ final class GroupRoute {
         .isEmpty();
   }
 
-  boolean hasLeader() {
-    return isLedHere() || leaderCache().known().isPresent();
-  }
-
   Optional<PeerId> reportedLeader() {
     return lastRoleChange.flatMap(RoleChanged::leader);
-  }
-
-  LeaderCache leaderCache() {
-    return leaderCache;
-  }
-
-  // Commands to another node.
-
-  /**
-   * The stream for the next command.
-   *
-   * @param newId the id of the stream if the command has to open one
-   */
-  CommandStream streamFor(long newId) {
-    return leaderCache().known().isPresent()
-        ? new CommandStream(streamId.orElseThrow(), false)
-        : new CommandStream(newId, true);
-  }
-
-  void streamOpened(long id) {
-    streamId = Optional.of(id);
-  }
-
-  void streamRefused() {
-    streamId = Optional.empty();
-  }
-
-  /** Whether commands to the current leader use this stream. */
-  boolean isCurrent(long id) {
-    return streamId.equals(Optional.of(id));
-  }
-
-  /** Whether commands wait for capacity in the send queue to the leader. */
-  boolean isWaitingForCapacity() {
-    return isWaitingForCapacity;
-  }
-
-  void setWaitingForCapacity(boolean isWaiting) {
-    isWaitingForCapacity = isWaiting;
   }
 
   // Commands from other nodes.
@@ -163,8 +99,8 @@ final class GroupRoute {
    * Returns whether a command from another node belongs to an open stream. If the command is the
    * first of its stream, the stream is opened.
    */
-  boolean admit(CommandStream stream) {
-    if (stream.isFirstCommand()
+  boolean admit(RequestStream stream) {
+    if (stream.isFirst()
         && acceptedStreams.add(stream.id())
         && acceptedStreams.size() > MAX_ACCEPTED_STREAMS) {
       // The next command of the oldest stream is refused, and its sender opens another stream.
