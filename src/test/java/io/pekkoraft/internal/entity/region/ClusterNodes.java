@@ -124,7 +124,7 @@ final class ClusterNodes implements AutoCloseable {
   }
 
   /** Starts a node that only sends commands. */
-  ActorSystem<Void> startWithoutStore(String id) {
+  ActorSystem<Void> startWithoutDisk(String id) {
     return start(id, List.of(), directory.resolve(id));
   }
 

@@ -573,9 +573,9 @@ class EntityRegionTest {
   }
 
   @Test
-  @DisplayName("if the node's store is refused after the start, later commands fail")
+  @DisplayName("if the node's data directory is refused after the start, later commands fail")
   void failureAfterStart() throws Exception {
-    var refusal = new IllegalStateException("The store is a copy.");
+    var refusal = new IllegalStateException("The directory is a copy.");
 
     region.tell(new EntityRegion.Started(Optional.of(refusal)));
     region.tell(new EntityRegion.Started(Optional.empty())); // A late report changes nothing.
@@ -587,9 +587,10 @@ class EntityRegionTest {
 
   @Test
   @DisplayName(
-      "if the node's store is refused after the start, commands that wait for a leader fail")
+      "if the node's data directory is refused after the start, commands that wait for a leader"
+          + " fail")
   void failureWhileCommandsWait() throws Exception {
-    var refusal = new IllegalStateException("The store is a copy.");
+    var refusal = new IllegalStateException("The directory is a copy.");
     router.disconnect(R2, R3);
     route("waiting", Duration.ofSeconds(20));
 

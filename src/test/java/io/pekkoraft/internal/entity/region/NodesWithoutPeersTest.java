@@ -49,15 +49,15 @@ class NodesWithoutPeersTest {
 
   @Test
   @DisplayName(
-      "a node without a store sends commands without using a disk, and is ready only while the"
+      "a node without a disk sends commands without using a disk, and is ready only while the"
           + " groups are available")
   void servesWhileGroupsAreAvailable() throws Exception {
     try (var nodes = new ClusterNodes(directory, FOUR_GROUPS)) {
       nodes.startThree();
-      nodes.startWithoutStore("web");
+      nodes.startWithoutDisk("web");
       var started = nodes.init("web");
       awaitReadinessProblems(
-          nodes, "web", problems -> problems.contains("nodes with a store are present"));
+          nodes, "web", problems -> problems.contains("nodes with a data directory are present"));
       assertThat(started.toCompletableFuture()).as("there is no placement yet").isNotDone();
 
       nodes.initAll();
@@ -79,20 +79,20 @@ class NodesWithoutPeersTest {
 
   @Test
   @DisplayName(
-      "a node without a store still reaches entities after all other nodes have restarted with"
+      "a node without a disk still reaches entities after all other nodes have restarted with"
           + " empty disks")
   void reachesEntitiesAfterAllDisksAreEmptied() throws Exception {
     try (var nodes = new ClusterNodes(directory, FOUR_GROUPS)) {
       nodes.startThree();
-      nodes.startWithoutStore("web");
+      nodes.startWithoutDisk("web");
       nodes.initAll();
       depositInEachGroup(nodes, "web", 1);
-      var withStores = List.of("n1", "n2", "n3");
-      for (var id : withStores) {
+      var storing = List.of("n1", "n2", "n3");
+      for (var id : storing) {
         nodes.kill(id);
       }
-      withStores.forEach(id -> nodes.start(id, directory.resolve("empty-" + id)));
-      for (var started : withStores.stream().map(nodes::init).toList()) {
+      storing.forEach(id -> nodes.start(id, directory.resolve("empty-" + id)));
+      for (var started : storing.stream().map(nodes::init).toList()) {
         await(started);
       }
       depositInEachGroup(nodes, "web", 1);
@@ -100,15 +100,14 @@ class NodesWithoutPeersTest {
   }
 
   @Test
-  @DisplayName(
-      "a node without a store can join and send commands while another node is unreachable")
+  @DisplayName("a node without a disk can join and send commands while another node is unreachable")
   void joinsWhileOneIsUnreachable() throws Exception {
 
     try (var nodes = new ClusterNodes(directory, FOUR_GROUPS)) {
       nodes.startThree();
       nodes.initAll();
       nodes.kill("n3");
-      nodes.startWithoutStore("web");
+      nodes.startWithoutDisk("web");
       await(nodes.init("web"));
       depositInEachGroup(nodes, "web", 1);
       awaitReadinessProblems(nodes, "web", "[]"::equals);
@@ -116,14 +115,17 @@ class NodesWithoutPeersTest {
   }
 
   @Test
-  @DisplayName("a node with a new store sends commands before it is up")
-  void newStoreSendsBeforeItIsUp() throws Exception {
+  @DisplayName("a node with a new data directory sends commands before it is up")
+  void newNodeSendsBeforeItIsUp() throws Exception {
 
     try (var nodes = new ClusterNodes(directory, FOUR_GROUPS)) {
       nodes.startThree();
       nodes.initAll();
       nodes.kill("n3"); // No node becomes up while a member is unreachable.
       var added = nodes.start("n4");
+      assertThat(added.settings().config().getString(FourEventLoops.SETTING))
+          .as("the fixture passes the number of event loops on")
+          .isEqualTo("4");
       await(nodes.init("n4"));
 
       depositInEachGroup(nodes, "n4", 1);
@@ -134,14 +136,14 @@ class NodesWithoutPeersTest {
 
   @Test
   @DisplayName(
-      "a node without a store and with another number of groups is refused, because it"
+      "a node without a disk and with another number of groups is refused, because it"
           + " would look for entities in the wrong groups")
   void groupCountMismatch() throws Exception {
     try (var nodes = new ClusterNodes(directory, FOUR_GROUPS)) {
       nodes.startThree();
       nodes.initAll();
       nodes.configure("pekko-raft.event-store.groups = 5");
-      nodes.startWithoutStore("web");
+      nodes.startWithoutDisk("web");
       var started = nodes.init("web");
       assertThatThrownBy(() -> await(started))
           .hasMessageContaining("pekko-raft.event-store.groups = 4");
