@@ -29,6 +29,7 @@
     <pekko.version>1.7.0</pekko.version>
     <netty.version>4.2.21.Final</netty.version>
     <netty-4.1.version>4.1.135.Final</netty-4.1.version>
+    <bouncycastle.version>1.87</bouncycastle.version>
     <pekko-http.version>1.3.0</pekko-http.version>
     <pekko-persistence-jdbc.version>1.1.1</pekko-persistence-jdbc.version>
     <pekko-projection.version>1.0.0</pekko-projection.version>
@@ -125,9 +126,10 @@
       <optional>true</optional>
     </dependency>
     <dependency>
-      <!-- Reads the PEM files of certificates and keys. -->
-      <groupId>org.apache.pekko</groupId>
-      <artifactId>pekko-pki_${scala.binary.version}</artifactId>
+      <!-- Reads the private keys of pekko-raft.tls. -->
+      <groupId>org.bouncycastle</groupId>
+      <artifactId>bcpkix-jdk18on</artifactId>
+      <version>${bouncycastle.version}</version>
       <optional>true</optional>
     </dependency>
     <dependency>

@@ -198,3 +198,18 @@ tests:
         eval_time: 26m
         exp_samples:
           - {labels: '{alertname="RaftPeerNeedsOperator", instance="n1", event="ApplyFailed"}', value: 1}
+
+  - name: certificates that expire in six and in eight days, and a node without one
+    interval: 1m
+    input_series:
+      - series: 'pekko_raft_certificate_expiry_seconds{job="shop", instance="n1"}'
+        values: 518400+0x1
+      - series: 'pekko_raft_certificate_expiry_seconds{job="shop", instance="n2"}'
+        values: 691200+0x1
+      - series: 'pekko_raft_certificate_expiry_seconds{job="shop", instance="n3"}'
+        values: NaN NaN
+    promql_expr_test:
+      - expr: count by (alertname, instance, type, event) (ALERTS{alertstate="firing"})
+        eval_time: 1m
+        exp_samples:
+          - {labels: '{alertname="RaftCertificateExpiring", instance="n1"}', value: 1}

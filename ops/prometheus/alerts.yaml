@@ -84,6 +84,12 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "A write to the disk of {{ $labels.instance }} has failed."
+      - alert: RaftCertificateExpiring
+        # Shorten the week if your certificates are renewed later than that.
+        expr: pekko_raft_certificate_expiry_seconds - time() < 7 * 86400
+        labels: {severity: warning}
+        annotations:
+          summary: "A certificate of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}."
       - alert: RaftPeerNotRepaired
         expr: pekko_raft_damaged > 0
         for: 5m

@@ -344,7 +344,7 @@ class ArchitectureTest {
               "io.pekkoraft.internal.raft.snapshotfile",
               "io.pekkoraft.internal.eventstore.replica",
               "io.pekkoraft.internal.eventstore.rocksdb",
-              "io.pekkoraft.tls")
+              "io.pekkoraft.internal.transport.tls")
           .should()
           .dependOnClassesThat()
           .resideInAnyPackage("java.nio.file..", "java.nio.channels..");

@@ -24,6 +24,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
+@FullTier
 @FourEventLoops
 class RaftGroupOverNodesTest {
   private static final PeerId P1 = PeerId.of("p1");

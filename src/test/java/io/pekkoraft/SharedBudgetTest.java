@@ -17,7 +17,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 @FullTier
-@FourEventLoops
 class SharedBudgetTest {
   private static final int GROUPS = 4;
   private static final int ROUNDS = 15;

@@ -23,6 +23,8 @@ import java.util.stream.Collectors;
  * @param paused whether moving replicas and leaders is paused
  * @param traffic of the nodes that answer, sorted by type
  * @param lastBackup as returned by {@code Backups.last}
+ * @param warnings risks that do not affect the {@link #condition}, such as a port without TLS, as
+ *     sentences
  */
 public record ClusterStatus(
     Instant time,
@@ -32,13 +34,15 @@ public record ClusterStatus(
     List<PlacementStatus.Move> moves,
     boolean paused,
     List<Traffic> traffic,
-    Optional<BackupInfo> lastBackup) {
+    Optional<BackupInfo> lastBackup,
+    List<String> warnings) {
 
   public ClusterStatus {
     nodes = List.copyOf(nodes);
     groups = List.copyOf(groups);
     moves = List.copyOf(moves);
     traffic = List.copyOf(traffic);
+    warnings = List.copyOf(warnings);
   }
 
   /** Whether the cluster serves all its data, and keeps all copies of it. */

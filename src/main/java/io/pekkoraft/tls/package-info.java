@@ -1,10 +1,4 @@
-/**
- * TLS for HTTP and for the connections between nodes, from PEM files. Certificates are reloaded
- * while a node runs.
- *
- * <p>May depend on the JDK, SLF4J, Typesafe Config, Pekko's annotations and PEM decoder, and {@code
- * internal.common.util}.
- */
+/** Mutual TLS between nodes from PEM files, for applications that have no TLS for Artery yet. */
 @NullMarked
 package io.pekkoraft.tls;
 

@@ -3,6 +3,7 @@ package io.pekkoraft.tls;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.Programs;
+import io.pekkoraft.internal.transport.tls.TlsFiles;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -33,8 +34,20 @@ public final class Certificates {
     Programs.require("openssl", "openssl");
     var command = new ArrayList<>(List.of("tools/make-certificates", directory.toString()));
     command.addAll(List.of(options));
+    return run(new ProcessBuilder(command));
+  }
+
+  /** Runs openssl in the directory of the certificates. Spaces separate the arguments. */
+  public void openssl(String arguments) {
+    var result =
+        run(new ProcessBuilder(("openssl " + arguments).split(" ")).directory(directory.toFile()));
+    assertThat(result.exitCode()).describedAs(result.output()).isZero();
+  }
+
+  private static Run run(ProcessBuilder builder) {
+    var command = builder.command();
     try {
-      var process = new ProcessBuilder(command).redirectErrorStream(true).start();
+      var process = builder.redirectErrorStream(true).start();
       assertThat(process.waitFor(30, TimeUnit.SECONDS)).as("%s ends in 30 s", command).isTrue();
       var output = new String(process.getInputStream().readAllBytes());
       return new Run(process.exitValue(), output);

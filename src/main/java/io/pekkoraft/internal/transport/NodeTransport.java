@@ -5,6 +5,7 @@ import io.pekkoraft.RaftException.CommandRefused;
 import io.pekkoraft.internal.raft.protocol.PeerMessage;
 import io.pekkoraft.internal.raft.protocol.PeerMessage.AppendEntries;
 import io.pekkoraft.internal.raft.protocol.PeerMessage.InstallSnapshot;
+import java.time.Instant;
 import java.util.Optional;
 import org.apache.pekko.actor.Address;
 
@@ -89,6 +90,16 @@ public interface NodeTransport {
    * killed. Demos and tests use this method to simulate a crash.
    */
   default void disconnect() {}
+
+  /** Whether processes of other machines can connect without a certificate. */
+  default boolean isOpenToAnyone() {
+    return false;
+  }
+
+  /** When this node's certificate expires; empty without TLS, or if unknown. May block. */
+  default Optional<Instant> certificateExpiry() {
+    return Optional.empty();
+  }
 
   /** The maximum size of the content of a message. */
   default int maxContentBytes() {

@@ -27,12 +27,18 @@ final class ClusterCommands {
 
   private ClusterCommands() {}
 
-  /** The status of the cluster; empty if the endpoint serves only one group. */
-  static Optional<ClusterStatus> fetchIfSeveralGroups(Endpoints endpoints) {
+  /**
+   * The status of the cluster; empty if the endpoint serves only one group. Prints its warnings in
+   * both cases.
+   */
+  static Optional<ClusterStatus> fetchIfSeveralGroups(CtlCommand ctl, Endpoints endpoints) {
     var response = endpoints.get(PATH, ClusterStatus.class);
-    return response.status() == NOT_FOUND
-        ? Optional.empty()
-        : Optional.of(response.value()).filter(cluster -> cluster.groups().size() > 1);
+    if (response.status() == NOT_FOUND) {
+      return Optional.empty();
+    }
+    var cluster = response.value();
+    cluster.warnings().forEach(warning -> ctl.warn("Warning: " + warning));
+    return cluster.groups().size() > 1 ? Optional.of(cluster) : Optional.empty();
   }
 
   static void printStatus(CtlCommand ctl, ClusterStatus cluster) {

@@ -3,8 +3,8 @@ package io.pekkoraft.tool.cli;
 import io.pekkoraft.internal.admin.api.AdminJson;
 import io.pekkoraft.internal.admin.api.GroupApi.GroupMembers;
 import io.pekkoraft.internal.common.util.PrintableText;
+import io.pekkoraft.internal.transport.tls.TlsFiles;
 import io.pekkoraft.status.ClusterStatus;
-import io.pekkoraft.tls.TlsFiles;
 import java.io.PrintWriter;
 import java.net.URI;
 import java.net.URLEncoder;
@@ -152,7 +152,9 @@ final class CtlCommand implements Runnable {
 
     /** The status of the cluster, if the command concerns several groups. */
     final Optional<ClusterStatus> cluster(Endpoints endpoints) {
-      return group == null ? ClusterCommands.fetchIfSeveralGroups(endpoints) : Optional.empty();
+      return group == null
+          ? ClusterCommands.fetchIfSeveralGroups(ctl, endpoints)
+          : Optional.empty();
     }
   }
 

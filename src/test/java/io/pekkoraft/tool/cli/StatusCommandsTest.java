@@ -41,7 +41,8 @@ class StatusCommandsTest {
             List.of(),
             false,
             List.of(),
-            Optional.empty());
+            Optional.empty(),
+            List.of());
     var status = AdminJson.tree(cluster).toString();
     try (var server = StubServer.start(() -> 200, status)) {
       var watch =

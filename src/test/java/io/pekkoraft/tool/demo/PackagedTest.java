@@ -186,7 +186,7 @@ class PackagedTest {
     var optional =
         Pattern.compile(
             "pekko-(cluster|coordination|distributed-data|http|management|parsing|pki|remote)"
-                + "|pekko-(persistence-|stream-typed|.*testkit)|agrona|asn-one|pcollections"
+                + "|pekko-(persistence-|stream-typed|.*testkit)|agrona|asn-one|jdk18on|pcollections"
                 + "|micrometer|netty|prometheus|picocli|rocksdb|slick|h2-");
     var classPath =
         Arrays.stream(System.getProperty("java.class.path").split(File.pathSeparator))

@@ -2,8 +2,8 @@ package io.pekkoraft.internal.admin.http;
 
 import com.typesafe.config.Config;
 import io.pekkoraft.internal.admin.http.AdminGuard.AdminToken;
-import io.pekkoraft.tls.TlsContexts;
-import io.pekkoraft.tls.TlsSettings;
+import io.pekkoraft.internal.transport.tls.TlsContexts;
+import io.pekkoraft.internal.transport.tls.TlsSettings;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.UnknownHostException;

@@ -3,7 +3,7 @@ package io.pekkoraft.internal.admin.http;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.internal.common.util.Causes;
-import io.pekkoraft.tls.TlsSettings;
+import io.pekkoraft.internal.transport.tls.TlsSettings;
 import java.net.BindException;
 import java.time.Duration;
 import java.util.Locale;

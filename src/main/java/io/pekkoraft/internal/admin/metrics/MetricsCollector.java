@@ -11,6 +11,7 @@ import io.pekkoraft.RaftEvent.SnapshotTaken;
 import io.pekkoraft.RaftStatus;
 import io.pekkoraft.RaftStatus.Role;
 import io.pekkoraft.internal.admin.status.ClusterMonitor;
+import io.pekkoraft.internal.common.util.RaftDispatchers;
 import io.pekkoraft.internal.group.LocalPeerStatus;
 import io.pekkoraft.internal.group.PeerRegistry;
 import io.pekkoraft.status.ClusterStatus;
@@ -20,6 +21,7 @@ import java.util.EnumMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
 import java.util.function.ToLongFunction;
 import java.util.stream.Stream;
@@ -43,6 +45,8 @@ final class MetricsCollector {
   private final ClusterGauges clusterGauges;
   private final LeaderChanges leaderChanges = new LeaderChanges();
   private final MultiGauge maxLeaderChanges;
+  private final CertificateExpiry certificateExpiry;
+  private final MultiGauge expiryGauge;
 
   sealed interface Message {}
 
@@ -56,6 +60,10 @@ final class MetricsCollector {
 
   private record ClusterPolled(@Nullable ClusterStatus status) implements Message {}
 
+  private record PollExpiry() implements Message {}
+
+  private record ExpiryPolled(double epochSeconds) implements Message {}
+
   private MetricsCollector(
       ActorContext<Message> context,
       TimerScheduler<Message> timers,
@@ -67,6 +75,8 @@ final class MetricsCollector {
     this.interval = interval;
     this.gauges = new PeerStatusGauges(meterRegistration.registry(), meterRegistration::admit);
     this.clusterGauges = new ClusterGauges(meterRegistration.registry());
+    this.certificateExpiry = new CertificateExpiry(context.getSystem());
+    this.expiryGauge = RaftMeter.CERTIFICATE_EXPIRY.gauges(meterRegistration.registry());
     this.maxLeaderChanges = RaftMeter.LEADER_CHANGES_MAX.gauges(meterRegistration.registry());
   }
 
@@ -88,12 +98,15 @@ final class MetricsCollector {
                 RaftEvent.class, context.messageAdapter(RaftEvent.class, EventPublished::new)));
     context.getSelf().tell(new Poll());
     context.getSelf().tell(new PollCluster());
+    context.getSelf().tell(new PollExpiry());
     return Behaviors.receive(Message.class)
         .onMessage(EventPublished.class, eventPublished -> count(eventPublished.event()))
         .onMessage(Poll.class, poll -> poll())
         .onMessage(Polled.class, polled -> update(polled.reports()))
         .onMessage(PollCluster.class, poll -> pollCluster())
         .onMessage(ClusterPolled.class, polled -> updateCluster(polled.status()))
+        .onMessage(PollExpiry.class, poll -> pollExpiry())
+        .onMessage(ExpiryPolled.class, polled -> updateExpiry(polled.epochSeconds()))
         .build();
   }
 
@@ -158,6 +171,20 @@ final class MetricsCollector {
       clusterGauges.update(status);
     }
     timers.startSingleTimer(new PollCluster(), interval);
+    return Behaviors.same();
+  }
+
+  private Behavior<Message> pollExpiry() {
+    context.pipeToSelf(
+        CompletableFuture.supplyAsync(
+            certificateExpiry::epochSeconds, RaftDispatchers.blocking(context.getSystem())),
+        (seconds, failure) -> new ExpiryPolled(failure == null ? seconds : Double.NaN));
+    return Behaviors.same();
+  }
+
+  private Behavior<Message> updateExpiry(double epochSeconds) {
+    expiryGauge.register(List.of(Row.of(Tags.empty(), epochSeconds)), true);
+    timers.startSingleTimer(new PollExpiry(), interval);
     return Behaviors.same();
   }
 

@@ -78,6 +78,11 @@ public enum RaftMeter {
       Kind.NODE_GAUGE,
       Unit.SECONDS,
       "Time of the last complete backup, in seconds since 1970."),
+  CERTIFICATE_EXPIRY(
+      "certificate.expiry",
+      Kind.NODE_GAUGE,
+      Unit.SECONDS,
+      "Time at which the first certificate of this node expires, in seconds since 1970."),
   DATA_SIZE("data.size", Kind.NODE_GAUGE, Unit.BYTES, "Size of this node's data directory."),
   LEADER_CHANGES_MAX(
       "leader.changes.max",

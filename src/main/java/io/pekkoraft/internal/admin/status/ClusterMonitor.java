@@ -115,7 +115,8 @@ public final class ClusterMonitor implements Extension {
 
   private CompletionStage<NodeUsage> usage() {
     var recent = traffic.recent(System.nanoTime(), EntityTraffic.get(system).snapshot());
-    return disk.get().thenApply(own -> new NodeUsage(own, recent));
+    var isOpen = RaftNode.find(system).filter(RaftNode::isOpenToAnyone).isPresent();
+    return disk.get().thenApply(own -> new NodeUsage(own, recent, isOpen));
   }
 
   private void sampleTraffic() {

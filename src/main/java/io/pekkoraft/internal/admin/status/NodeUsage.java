@@ -9,7 +9,7 @@ import java.util.Optional;
  * changes all the time, so it is not gossiped. Unknown fields are ignored, so that nodes of
  * different versions can read it.
  */
-record NodeUsage(Optional<Disk> disk, TrafficWindow.Recent traffic) {
+record NodeUsage(Optional<Disk> disk, TrafficWindow.Recent traffic, boolean openToAnyone) {
   byte[] encode() {
     return AdminJson.write(this);
   }

@@ -22,6 +22,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
@@ -157,7 +158,25 @@ final class StatusCollector {
         placement.map(PlacementStatus::moves).orElse(List.of()),
         placement.filter(PlacementStatus::paused).isPresent(),
         TrafficWindow.sum(usages.values().stream().map(NodeUsage::traffic).toList()),
-        Backups.get(system).last());
+        Backups.get(system).last(),
+        warnings());
+  }
+
+  private List<String> warnings() {
+    var open =
+        usages.keySet().stream()
+            .filter(node -> usages.get(node).openToAnyone())
+            .map(node -> names.getOrDefault(node, node.hostPort()))
+            .sorted()
+            .toList();
+    return open.isEmpty()
+        ? List.of()
+        : List.of(
+            String.format(
+                Locale.ROOT,
+                "No mutual TLS on %s: any process that reaches the port of Pekko Raft can read and"
+                    + " delete all data. Turn on mutual TLS for Artery.",
+                String.join(", ", open)));
   }
 
   private void locate(DataDir dataDir) {

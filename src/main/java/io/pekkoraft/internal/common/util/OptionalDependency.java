@@ -7,12 +7,13 @@ import java.util.List;
  * the dependency itself.
  */
 public enum OptionalDependency {
+  BOUNCY_CASTLE("org.bouncycastle:bcpkix-jdk18on", "org.bouncycastle.openssl.PEMParser"),
   CLUSTER_TYPED(
       "org.apache.pekko:pekko-cluster-typed_2.13", "org.apache.pekko.cluster.typed.Cluster"),
   MICROMETER("io.micrometer:micrometer-core", "io.micrometer.core.instrument.MeterRegistry"),
   NETTY("io.netty:netty-handler 4.1 or 4.2", "io.netty.handler.ssl.SslHandler"),
   PEKKO_HTTP("org.apache.pekko:pekko-http_2.13", "org.apache.pekko.http.javadsl.Http"),
-  PEKKO_PKI("org.apache.pekko:pekko-pki_2.13", "org.apache.pekko.pki.pem.PEMDecoder"),
+
   PERSISTENCE_TYPED(
       "org.apache.pekko:pekko-persistence-typed_2.13",
       "org.apache.pekko.persistence.typed.javadsl.Effect"),

@@ -31,8 +31,9 @@ import io.pekkoraft.internal.transport.request.NodeService;
 import io.pekkoraft.internal.transport.request.OutboundRequests;
 import io.pekkoraft.internal.transport.tcp.TcpSettings;
 import io.pekkoraft.internal.transport.tcp.TcpTransport;
-import io.pekkoraft.tls.ArteryTls;
 import java.time.Duration;
+import java.time.Instant;
+import java.util.Locale;
 import java.util.Optional;
 import java.util.SortedSet;
 import java.util.SplittableRandom;
@@ -78,6 +79,7 @@ public final class RaftNode implements Extension {
   private final ExecutionContextExecutor dispatcher;
   private final Address address;
   private final NodeSettings settings;
+  private final NodeTransport directTransport;
   private final NodeTransport nodeTransport;
   private final Optional<HeartbeatCoalescer> heartbeatCoalescer;
   private final UnansweredHeartbeats unansweredHeartbeats = new UnansweredHeartbeats();
@@ -94,7 +96,7 @@ public final class RaftNode implements Extension {
     this.dispatcher = system.dispatchers().lookup(RaftDispatchers.PEERS);
     this.settings = NodeSettings.of(system.settings().config());
     var classic = (ExtendedActorSystem) system.classicSystem();
-    var directTransport =
+    this.directTransport =
         system
             .settings()
             .setup()
@@ -151,7 +153,7 @@ public final class RaftNode implements Extension {
   static NodeTransport newTransport(ExtendedActorSystem system) {
     var address = reachableAddress(system);
     var config = system.settings().config();
-    ArteryTls.requireConfigured(config);
+
     if (!config.getBoolean("pekko-raft.node.enabled")) {
       throw new IllegalArgumentException(
           "The settings for peers on several nodes are missing. Add include \"pekko-raft-node\" (or"
@@ -447,6 +449,16 @@ public final class RaftNode implements Extension {
     nodeFailureDetector.subscribe(listener);
   }
 
+  /** See {@link NodeTransport#isOpenToAnyone}. */
+  public boolean isOpenToAnyone() {
+    return directTransport.isOpenToAnyone();
+  }
+
+  /** See {@link NodeTransport#certificateExpiry}. */
+  public Optional<Instant> certificateExpiry() {
+    return directTransport.certificateExpiry();
+  }
+
   /** The numbers of messages from other nodes that were dropped or not handled. */
   public NodeCounters counters() {
     return dropCounters.counters();
@@ -463,9 +475,13 @@ public final class RaftNode implements Extension {
     var maxBytes = nodeTransport.maxContentBytes() - DiskState.COMMAND_ALLOWANCE;
     if (group.proposals().maxCommandBytes() > maxBytes) {
       throw new IllegalArgumentException(
-          "pekko-raft.proposals.max-command-size = %d bytes exceeds the maximum for messages between nodes, %d bytes. Lower it, or raise %s."
-              .formatted(
-                  group.proposals().maxCommandBytes(), maxBytes, NodeTransport.MAX_FRAME_SIZE));
+          String.format(
+              Locale.ROOT,
+              "pekko-raft.proposals.max-command-size = %d bytes exceeds the maximum for messages"
+                  + " between nodes, %d bytes. Lower it, or raise %s.",
+              group.proposals().maxCommandBytes(),
+              maxBytes,
+              NodeTransport.MAX_FRAME_SIZE));
     }
   }
 }

@@ -114,7 +114,7 @@ final class InboundConnection extends SimpleChannelInboundHandler<ByteBuf> {
               + PrintableText.line(message.from())
               + ". Check which programs can connect to "
               + context.channel().localAddress()
-              + ", or set pekko-raft.tls.");
+              + ", or turn TLS on.");
     }
     listener.received(message);
   }

@@ -17,6 +17,7 @@ import io.netty.channel.socket.nio.NioSocketChannel;
 import io.netty.handler.timeout.IdleState;
 import io.netty.util.AttributeKey;
 import io.netty.util.concurrent.DefaultThreadFactory;
+import java.util.Locale;
 import java.util.Objects;
 import java.util.stream.Stream;
 
@@ -53,8 +54,12 @@ record Sockets(Class<? extends ServerChannel> server, Class<? extends Channel> c
             .toList();
     if (versions.stream().map(version -> version.startsWith("4.1.")).distinct().count() > 1) {
       throw new IllegalStateException(
-          "The application mixes modules of Netty %s. Pekko Raft runs on 4.1 and on 4.2, but the modules must match. Declare netty-handler without a version, under the BOM of Spring Boot or io.netty:netty-bom."
-              .formatted(versions));
+          String.format(
+              Locale.ROOT,
+              "The application mixes modules of Netty %s. Pekko Raft runs on 4.1 and on 4.2, but"
+                  + " the modules must match. Declare netty-handler without a version, under the"
+                  + " BOM of Spring Boot or io.netty:netty-bom.",
+              versions));
     }
   }
 

@@ -61,11 +61,18 @@ public record TcpSettings(int portOffset, int maxFrameBytes) {
    *     name is needed and can't be resolved
    */
   InetSocketAddress bindAddress(Config config, Address self) {
+    var artery = arteryBindAddress(config, self);
+    return new InetSocketAddress(artery.host().get(), port(artery));
+  }
+
+  Address arteryBindAddress(Config config, Address self) {
     var port = config.getString(ARTERY + "bind.port");
     var isDefaultPort = port.isEmpty() || port.equals("0");
-    return new InetSocketAddress(
+    return new Address(
+        self.protocol(),
+        self.system(),
         bindHost(config.getString(ARTERY + "bind.hostname"), self),
-        isDefaultPort ? port(self) : port(self, Integer.parseInt(port)));
+        isDefaultPort ? self.getPort().orElseThrow() : Integer.parseInt(port));
   }
 
   /** Resolves the special values of Artery's {@code bind.hostname} in the same way as Artery. */

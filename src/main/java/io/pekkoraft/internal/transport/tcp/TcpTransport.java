@@ -20,10 +20,11 @@ import io.pekkoraft.internal.common.util.RaftDispatchers;
 import io.pekkoraft.internal.transport.NodeMessage;
 import io.pekkoraft.internal.transport.NodeMessageSerializer;
 import io.pekkoraft.internal.transport.NodeTransport;
-import io.pekkoraft.tls.NodeTls;
+import io.pekkoraft.internal.transport.tls.NodeTls;
 import java.net.ConnectException;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
+import java.time.Instant;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -31,6 +32,7 @@ import java.util.concurrent.ConcurrentMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
 import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.ExtendedActorSystem;
 import org.apache.pekko.actor.typed.javadsl.Adapter;
@@ -97,7 +99,7 @@ public final class TcpTransport implements NodeTransport {
     this.localAddress = TcpSettings.localAddress(system.settings().config());
     this.format = new FrameFormat(new NodeMessageSerializer(system));
     this.blockingExecutor = RaftDispatchers.blocking(Adapter.toTyped(system));
-    this.tls = NodeTls.of(system.settings().config(), blockingExecutor);
+    this.tls = NodeTls.of(system, settings.arteryBindAddress(system.settings().config(), self));
     this.loops = EventLoops.acquire(system.settings());
     this.acceptLoop = sockets.newLoops("raft-accept-" + system.name(), 1);
     system.registerOnTermination(this::disconnect);
@@ -106,8 +108,10 @@ public final class TcpTransport implements NodeTransport {
   @Override
   public void start(Listener listener) {
     this.listener = listener;
+    var bootstrap = new ServerBootstrap();
+    tls.map(SessionCheckHandler::acceptor).ifPresent(bootstrap::handler);
     var bindFuture =
-        new ServerBootstrap()
+        bootstrap
             .group(acceptLoop, loops.group())
             .channel(sockets.server())
             .option(ChannelOption.SO_REUSEADDR, true)
@@ -129,6 +133,23 @@ public final class TcpTransport implements NodeTransport {
           bindFuture.cause());
     }
     channels.add(bindFuture.channel());
+    if (isOpenToAnyone()) {
+      LOG.warn(
+          "The port {} of Pekko Raft has no mutual TLS, so any process that reaches it can read and"
+              + " delete all data. Turn on mutual TLS for Artery, which this port then uses too:"
+              + " see docs/operations/security.md",
+          bindAddress);
+    }
+  }
+
+  @Override
+  public boolean isOpenToAnyone() {
+    return tls.filter(NodeTls::isMutual).isEmpty() && !bindAddress.getAddress().isLoopbackAddress();
+  }
+
+  @Override
+  public Optional<Instant> certificateExpiry() {
+    return tls.flatMap(NodeTls::expiry);
   }
 
   @Override
@@ -142,15 +163,11 @@ public final class TcpTransport implements NodeTransport {
     loops.release();
   }
 
-  private interface PipelineSetup {
-    void addTo(ChannelPipeline pipeline);
-  }
-
-  private static ChannelInitializer<Channel> initializer(PipelineSetup setup) {
+  private static ChannelInitializer<Channel> initializer(Consumer<ChannelPipeline> setup) {
     return new ChannelInitializer<>() {
       @Override
       protected void initChannel(Channel channel) {
-        setup.addTo(channel.pipeline());
+        setup.accept(channel.pipeline());
       }
     };
   }
@@ -164,10 +181,10 @@ public final class TcpTransport implements NodeTransport {
         new ReadTimeoutHandler(READ_TIMEOUT_SECONDS),
         new FrameDecoder(settings.maxFrameBytes(), connection::hasReceivedHello),
         connection);
-    tls.ifPresent(
-        nodeTls ->
-            ClusterCheckHandler.addTo(pipeline.channel(), nodeTls.serverEngine())
-                .exceptionally(failure -> rejectInbound(pipeline.channel(), failure)));
+    if (tls.isPresent()) {
+      SessionCheckHandler.addToAccepted(pipeline.channel())
+          .exceptionally(failure -> rejectInbound(pipeline.channel(), Causes.unwrapped(failure)));
+    }
   }
 
   private Void rejectInbound(Channel channel, Throwable failure) {
@@ -225,9 +242,7 @@ public final class TcpTransport implements NodeTransport {
    * restarted node may have a different IP address.
    */
   private void connect(Address node, OutboundConnection connection) {
-    CompletableFuture.supplyAsync(
-            () -> new InetSocketAddress(node.host().get(), settings.port(node)), blockingExecutor)
-        .thenAccept(socketAddress -> connect(node, socketAddress, connection))
+    CompletableFuture.runAsync(() -> resolveAndConnect(node, connection), blockingExecutor)
         .exceptionally(
             failure -> {
               onConnectFailed(node, connection, Causes.unwrapped(failure));
@@ -235,8 +250,9 @@ public final class TcpTransport implements NodeTransport {
             });
   }
 
-  private void connect(
-      Address node, InetSocketAddress socketAddress, OutboundConnection connection) {
+  private void resolveAndConnect(Address node, OutboundConnection connection) {
+    var socketAddress = new InetSocketAddress(node.host().get(), settings.port(node));
+    var handshake = tls.map(it -> it.outbound(node));
     var bootstrap = new Bootstrap();
     sockets.limitUnsentBytes(bootstrap);
     sockets.setTcpUserTimeout(bootstrap, TCP_USER_TIMEOUT_MILLIS);
@@ -254,10 +270,13 @@ public final class TcpTransport implements NodeTransport {
                 onConnectFailed(node, connection, connectFuture.cause());
                 return;
               }
+              var channel = connectFuture.channel();
               try {
-                handshake(node, connectFuture.channel(), connection);
+                handshake.ifPresentOrElse(
+                    it -> secure(node, channel, it, connection),
+                    () -> sendHello(node, channel, connection));
               } catch (RuntimeException | LinkageError e) {
-                connectFuture.channel().close();
+                channel.close();
                 onConnectFailed(node, connection, e);
               }
             });
@@ -279,13 +298,10 @@ public final class TcpTransport implements NodeTransport {
         });
   }
 
-  /** Completes the TLS handshake, if TLS is enabled, and then sends the hello. */
-  private void handshake(Address node, Channel channel, OutboundConnection connection) {
-    if (tls.isEmpty()) {
-      sendHello(node, channel, connection);
-      return;
-    }
-    ClusterCheckHandler.addTo(channel, tls.get().clientEngine())
+  /** Completes the TLS handshake, and then sends the hello. */
+  private void secure(
+      Address node, Channel channel, NodeTls.Handshake handshake, OutboundConnection connection) {
+    SessionCheckHandler.addTo(channel, handshake)
         .whenComplete(
             (done, failure) -> {
               if (failure == null) {
@@ -326,7 +342,7 @@ public final class TcpTransport implements NodeTransport {
         "Can't reach the peers on {} at port {}: {}. This node keeps trying. If the other node is"
             + " running, check that no firewall blocks this port (its Artery port plus the port"
             + " offset), and that"
-            + " pekko-raft.node.tcp.port-offset and pekko-raft.tls match on both nodes.",
+            + " pekko-raft.node.tcp.port-offset and the TLS settings match on both nodes.",
         node,
         settings.uncheckedPort(node),
         reason);

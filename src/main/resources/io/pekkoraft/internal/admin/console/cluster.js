@@ -27,6 +27,8 @@ function verdict(status) {
   text($('mark'), MARKS[status.condition]);
   text($('headline'), first.replace(/\.$/, ''));
   text($('subline'), [...others, outlook(status)].join(' '));
+  text($('warnings'), status.warnings.join(' '));
+  $('warnings').hidden = !status.warnings.length;
   document.title = `${$('headline').textContent} \u2013 Pekko Raft`;
 }
 

@@ -51,7 +51,15 @@ class GroupRulesTest {
 
   private static ClusterStatus status(List<ClusterStatus.Node> nodes, Group group) {
     return new ClusterStatus(
-        Instant.EPOCH, "p1", nodes, List.of(group), List.of(), false, List.of(), Optional.empty());
+        Instant.EPOCH,
+        "p1",
+        nodes,
+        List.of(group),
+        List.of(),
+        false,
+        List.of(),
+        Optional.empty(),
+        List.of());
   }
 
   @Test

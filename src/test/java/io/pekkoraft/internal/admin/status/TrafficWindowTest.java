@@ -39,7 +39,8 @@ class TrafficWindowTest {
   @DisplayName("the rates of the nodes are added, and the quantiles are those of all commands")
   void sumsNodes() {
     var fast = new TrafficWindow.Recent(10, counters(900, 0));
-    var slow = new NodeUsage(Optional.empty(), new TrafficWindow.Recent(5, counters(100, 14)));
+    var slow =
+        new NodeUsage(Optional.empty(), new TrafficWindow.Recent(5, counters(100, 14)), false);
 
     var sum = TrafficWindow.sum(List.of(fast, NodeUsage.decode(slow.encode()).traffic())).get(0);
 

@@ -15,6 +15,13 @@ public final class NodeTraffic {
   private final Map<String, NodeTransport.Listener> listeners = new ConcurrentHashMap<>();
   private final Map<Class<?>, Long> sent = new ConcurrentHashMap<>();
 
+  private volatile boolean isOpenToAnyone;
+
+  /** Makes the nodes report an unprotected port, although they listen on loopback. */
+  public void pretendOpenPorts() {
+    isOpenToAnyone = true;
+  }
+
   /** The setup for the actor systems of the nodes. */
   public ActorSystemSetup setup() {
     return ActorSystemSetup.create(
@@ -32,6 +39,8 @@ public final class NodeTraffic {
                 listeners.put(tcp.self(), (NodeTransport.Listener) arguments[0]);
               } else if (method.getName().equals("send")) {
                 sent.merge(arguments[1].getClass(), 1L, Long::sum);
+              } else if (method.getName().equals("isOpenToAnyone")) {
+                return isOpenToAnyone;
               }
               return method.invoke(tcp, arguments);
             });

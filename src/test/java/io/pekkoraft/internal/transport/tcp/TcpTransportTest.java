@@ -28,6 +28,7 @@ import io.pekkoraft.internal.transport.NodeMessage.Ping;
 import io.pekkoraft.internal.transport.NodeMessage.RequestId;
 import io.pekkoraft.internal.transport.NodeMessageSerializer;
 import io.pekkoraft.internal.transport.NodeTransport;
+import io.pekkoraft.tls.ArteryTls;
 import io.pekkoraft.tls.Certificates;
 import java.io.DataInputStream;
 import java.io.IOException;
@@ -84,7 +85,8 @@ class TcpTransportTest {
     private Node(int port, String settings) {
       kit =
           ActorTestKit.create(
-              ConfigFactory.parseString(settings).withFallback(ConfigFactory.load()));
+              ArteryTls.configure(
+                  ConfigFactory.parseString(settings).withFallback(ConfigFactory.load())));
       nodes.add(this);
       address = new Address("pekko", "nodes", "127.0.0.1", port);
       transport =

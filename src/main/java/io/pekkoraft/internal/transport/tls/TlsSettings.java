@@ -1,4 +1,4 @@
-package io.pekkoraft.tls;
+package io.pekkoraft.internal.transport.tls;
 
 import com.typesafe.config.Config;
 import io.pekkoraft.internal.common.util.OptionalDependency;
@@ -7,21 +7,25 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
-import org.apache.pekko.annotation.InternalApi;
 
 /**
  * The TLS settings of a node: the section {@code pekko-raft.tls} of {@code reference.conf}.
  *
  * @param files this node's certificate, its private key and the trusted authorities
  * @param http whether HTTP uses TLS and requires client certificates
- * @param betweenNodes whether nodes communicate over TLS
+ * @param betweenNodes whether nodes communicate over TLS with these files
+ * @param reloadInterval the time after which the files are read again
  */
-@InternalApi
-public record TlsSettings(TlsFiles files, boolean http, boolean betweenNodes) {
-  /** The time after which the files are read again. */
-  static final Duration RELOAD_AFTER = Duration.ofMinutes(5);
+public record TlsSettings(
+    TlsFiles files, boolean http, boolean betweenNodes, Duration reloadInterval) {
 
   private static final String SECTION = "pekko-raft.tls";
+
+  public TlsSettings {
+    if (reloadInterval.isNegative()) {
+      throw new IllegalArgumentException(SECTION + ".reload-interval must not be negative.");
+    }
+  }
 
   /**
    * Reads the settings. Returns empty if none of the three files is configured.
@@ -29,8 +33,8 @@ public record TlsSettings(TlsFiles files, boolean http, boolean betweenNodes) {
    * @param config the configuration of the actor system
    * @throws IllegalArgumentException when only some of the files are configured, a file can't be
    *     read
-   * @throws IllegalStateException when the optional dependency {@code pekko-pki} is not on the
-   *     class path
+   * @throws IllegalStateException when the optional dependency {@code bcpkix} is not on the class
+   *     path
    */
   public static Optional<TlsSettings> of(Config config) {
     var tls = config.getConfig(SECTION);
@@ -46,7 +50,7 @@ public record TlsSettings(TlsFiles files, boolean http, boolean betweenNodes) {
               + missing
               + ". Set all of certificate, private-key and authority, or none of them.");
     }
-    OptionalDependency.PEKKO_PKI.requireFor("Certificates");
+    OptionalDependency.BOUNCY_CASTLE.requireFor("Certificates");
     return Optional.of(
         new TlsSettings(
             new TlsFiles(
@@ -54,7 +58,8 @@ public record TlsSettings(TlsFiles files, boolean http, boolean betweenNodes) {
                 readableFile(tls, "private-key"),
                 readableFile(tls, "authority")),
             tls.getBoolean("http"),
-            tls.getBoolean("between-nodes")));
+            tls.getBoolean("between-nodes"),
+            tls.getDuration("reload-interval")));
   }
 
   private static Path readableFile(Config tls, String key) {

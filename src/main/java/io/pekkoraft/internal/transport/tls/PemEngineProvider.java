@@ -1,69 +1,75 @@
-package io.pekkoraft.tls;
+package io.pekkoraft.internal.transport.tls;
 
-import com.typesafe.config.Config;
 import java.security.cert.Certificate;
 import java.security.cert.CertificateParsingException;
 import java.security.cert.X509Certificate;
+import java.time.Instant;
 import java.util.Collections;
 import java.util.HashSet;
-import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.Executor;
 import javax.naming.InvalidNameException;
 import javax.naming.ldap.LdapName;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLPeerUnverifiedException;
 import javax.net.ssl.SSLSession;
-import org.apache.pekko.annotation.InternalApi;
+import org.apache.pekko.actor.ActorSystem;
+import org.apache.pekko.remote.artery.tcp.SSLEngineProvider;
+import scala.Option;
 
 /**
- * Mutual TLS for the library's own TCP connections between nodes. As with {@link ArteryTls}, the
- * certificates of two nodes must have a subject name in common: the name of the cluster. Addresses
- * are not checked, because the address of a node can change.
+ * Mutual TLS from the files of {@code pekko-raft.tls}. The certificates of two nodes must have a
+ * subject name in common: the name of the cluster. Addresses are not checked, because they can
+ * change.
  */
-@InternalApi
-public final class NodeTls {
+public final class PemEngineProvider implements SSLEngineProvider {
   /** The type of a DNS name among the subject alternative names (RFC 5280 §4.2.1.6). */
   private static final Integer DNS_NAME = 2;
 
   private final TlsContexts contexts;
 
-  private NodeTls(TlsContexts contexts) {
-    this.contexts = contexts;
+  /** Called through reflection. */
+  public PemEngineProvider(ActorSystem system) {
+    this.contexts =
+        TlsSettings.of(system.settings().config())
+            .map(TlsContexts::of)
+            .orElseThrow(
+                () ->
+                    new IllegalArgumentException(
+                        "TLS needs files. Set certificate, private-key and authority in"
+                            + " pekko-raft.tls."));
   }
 
-  /**
-   * Reads the certificate files that {@code pekko-raft.tls} names. Returns empty if it names none,
-   * or if {@code between-nodes} is off.
-   *
-   * @param blocking an executor for blocking I/O, on which the files are reloaded
-   * @throws IllegalArgumentException when a file is invalid
-   */
-  public static Optional<NodeTls> of(Config config, Executor blocking) {
-    return TlsSettings.of(config)
-        .filter(TlsSettings::betweenNodes)
-        .map(settings -> new NodeTls(TlsContexts.of(settings, blocking)));
+  Instant expiry() {
+    return contexts.expiry();
   }
 
-  /** An engine for a connection from another node. */
-  public SSLEngine serverEngine() {
+  @Override
+  public SSLEngine createServerSSLEngine(String host, int port) {
     return contexts.serverEngine();
   }
 
-  /** An engine for a connection to another node. */
-  public SSLEngine clientEngine() {
-    var engine = contexts.current().createSSLEngine();
-    engine.setUseClientMode(true);
-    return engine;
+  @Override
+  public SSLEngine createClientSSLEngine(String host, int port) {
+    return contexts.clientEngine();
   }
 
-  /**
-   * Checks, after the handshake, that the other node belongs to the same cluster.
-   *
-   * @throws SSLException when the certificates of the two nodes have no subject name in common
-   */
-  public static void requireSameCluster(SSLSession session) throws SSLException {
+  @Override
+  public Option<Throwable> verifyClientSession(String host, SSLSession session) {
+    return verifyServerSession(host, session);
+  }
+
+  @Override
+  public Option<Throwable> verifyServerSession(String host, SSLSession session) {
+    try {
+      requireSameCluster(session);
+      return Option.empty();
+    } catch (SSLException e) {
+      return Option.apply(e);
+    }
+  }
+
+  private static void requireSameCluster(SSLSession session) throws SSLException {
     var otherNames = names(session.getPeerCertificates());
     var ownNames = names(session.getLocalCertificates());
     if (Collections.disjoint(otherNames, ownNames)) {

@@ -1,16 +1,19 @@
-package io.pekkoraft.tls;
+package io.pekkoraft.internal.transport.tls;
 
+import static java.nio.file.StandardCopyOption.REPLACE_EXISTING;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
+import io.pekkoraft.tls.ArteryTls;
+import io.pekkoraft.tls.Certificates;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.concurrent.atomic.AtomicInteger;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.concurrent.atomic.AtomicLong;
-import javax.net.ssl.SSLContext;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -57,8 +60,7 @@ class TlsSettingsTest {
     var certificates = Certificates.in(directory, "--node", "n1=127.0.0.1");
     var on = ArteryTls.configure(configWith(certificates.settings("n1")));
     assertThat(on.getString("pekko.remote.artery.transport")).isEqualTo("tls-tcp");
-    assertThat(on.getDuration("pekko.remote.artery.ssl.rotating-keys-engine.ssl-context-cache-ttl"))
-        .hasMinutes(5);
+
     var off = configWith(certificates.settings("n1") + ", pekko-raft.tls.between-nodes = off");
     assertThat(ArteryTls.configure(off)).isSameAs(off);
   }
@@ -68,31 +70,29 @@ class TlsSettingsTest {
       "certificates are read again periodically; the previous ones stay in use if they can't"
           + " be read")
   void reloads() throws Exception {
-    var reloadAfterNanos = 100L;
+    var old = Certificates.in(directory, "--days", "10", "--node", "old=127.0.0.1").of("old");
+    var renewed = Certificates.in(directory, "--days", "20", "--node", "new=127.0.0.1").of("new");
     var now = new AtomicLong();
-    var reads = new AtomicInteger();
-    var first = SSLContext.getInstance("TLS");
-    var second = SSLContext.getInstance("TLS");
     var contexts =
-        new TlsContexts(
-            () ->
-                switch (reads.incrementAndGet()) {
-                  case 1 -> first;
-                  case 2 -> throw new IllegalArgumentException("half written");
-                  default -> second;
-                },
-            reloadAfterNanos,
-            now::get,
-            Runnable::run);
-    now.set(reloadAfterNanos - 1);
-    assertThat(contexts.current()).isSameAs(first);
+        new TlsContexts(new TlsSettings(old, true, true, Duration.ofNanos(100)), now::get);
+    var oldExpiry = contexts.expiry();
 
-    now.set(reloadAfterNanos);
-    assertThat(contexts.current()).isSameAs(first);
-    assertThat(reads.get()).isEqualTo(2);
+    Files.copy(renewed.certificate(), old.certificate(), REPLACE_EXISTING);
+    now.set(100);
+    assertThat(contexts.expiry()).as("with only one file replaced").isEqualTo(oldExpiry);
 
-    now.set(2 * reloadAfterNanos);
-    assertThat(contexts.current()).isSameAs(second);
+    Files.copy(renewed.privateKey(), old.privateKey(), REPLACE_EXISTING);
+    now.set(199);
+    assertThat(contexts.expiry()).isEqualTo(oldExpiry);
+    now.set(200);
+    assertThat(Duration.between(oldExpiry, contexts.expiry()).toDays()).isEqualTo(10);
+  }
+
+  @Test
+  @DisplayName("a certificate that outlives its authority expires with the authority")
+  void expiresWithAuthority() {
+    var files = Certificates.in(directory, "--days", "9000", "--node", "n1=127.0.0.1").of("n1");
+    assertThat(Duration.between(Instant.now(), files.load().expiry()).toDays()).isEqualTo(3649);
   }
 
   @Test
@@ -125,13 +125,12 @@ class TlsSettingsTest {
   }
 
   @Test
-  @DisplayName("a PKCS#1 key is rejected, and the error has the command that converts it")
-  void pkcs1() throws Exception {
-    var n1 = Certificates.in(directory, "--node", "n1=127.0.0.1").of("n1");
-    var key =
-        Files.writeString(
-            directory.resolve("old.key"),
-            "-----BEGIN RSA PRIVATE KEY-----\nMAA=\n-----END RSA PRIVATE KEY-----\n");
+  @DisplayName("a key with a password is rejected, and the error has the command that converts it")
+  void keyWithPassword() {
+    var certificates = Certificates.in(directory, "--node", "n1=127.0.0.1");
+    certificates.openssl("pkcs8 -topk8 -in n1.key -out locked.key -passout pass:secret");
+    var n1 = certificates.of("n1");
+    var key = directory.resolve("locked.key");
     assertThatThrownBy(new TlsFiles(n1.certificate(), key, n1.authority())::context)
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageContaining(key + " contains no PEM private key")

@@ -1,0 +1,81 @@
+package io.pekkoraft.tls;
+
+import static io.pekkoraft.Futures.await;
+import static io.pekkoraft.Futures.awaitUntil;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.pekkoraft.ConnectedNodes;
+import io.pekkoraft.FullTier;
+import io.pekkoraft.PeerId;
+import io.pekkoraft.RaftSettings;
+import io.pekkoraft.SumMachine;
+import io.pekkoraft.internal.transport.node.NodeTraffic;
+import io.pekkoraft.javadsl.RaftGroup;
+import io.pekkoraft.management.RaftManagement;
+import io.pekkoraft.tool.cli.Shell;
+import java.net.URI;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import org.apache.pekko.http.javadsl.server.Directives;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+@FullTier
+class TlsMonitoringTest {
+  @Test
+  @DisplayName(
+      "the expiry of the certificate is a metric, and ctl names each node with an open port")
+  void reportsExpiryAndOpenPorts(@TempDir Path directory) throws Exception {
+    var certificates = Certificates.in(directory, "--days", "3", "--node", "n1=127.0.0.1");
+    var settings =
+        """
+        include classpath("pekko-raft-tls.conf")
+        pekko-raft { tls.http = off, monitoring.metrics = micrometer, node.unreachable-after = 10s }
+        """;
+    var traffic = new NodeTraffic();
+    try (var nodes =
+        new ConnectedNodes(traffic.setup(), settings + certificates.settings("n1"), "p1", "p2")) {
+      for (var id : List.of("p1", "p2")) {
+        var system = nodes.system(id);
+        RaftGroup.spawn(
+            system,
+            "sum",
+            PeerId.of(id),
+            nodes.addresses(),
+            SumMachine::new,
+            RaftSettings.create(system));
+        assertThat(await(RaftManagement.status(system)).warnings()).isEmpty();
+      }
+      var binding =
+          await(RaftManagement.bind(nodes.system("p1"), "127.0.0.1", 0, Directives.reject(), 1024));
+      var endpoint = "http://127.0.0.1:" + binding.localAddress().getPort();
+
+      awaitUntil(() -> expiryAt(endpoint) > 0);
+      assertThat(
+              Duration.between(Instant.now(), Instant.ofEpochSecond(expiryAt(endpoint))).toHours())
+          .isEqualTo(71);
+
+      traffic.pretendOpenPorts();
+      awaitUntil(
+          () ->
+              Shell.run("ctl", "-e", endpoint, "status")
+                  .err()
+                  .contains("Warning: No mutual TLS on p1, p2"));
+    }
+  }
+
+  /** 0 while the metric has no value. */
+  private static long expiryAt(String endpoint) throws Exception {
+    try (var in = URI.create(endpoint + "/metrics").toURL().openStream()) {
+      return new String(in.readAllBytes(), StandardCharsets.UTF_8)
+          .lines()
+          .filter(line -> line.startsWith("pekko_raft_certificate_expiry_seconds"))
+          .mapToLong(line -> (long) Double.parseDouble(line.substring(line.lastIndexOf(' '))))
+          .sum();
+    }
+  }
+}
