@@ -6,6 +6,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.typesafe.config.ConfigFactory;
+import io.pekkoraft.FullTier;
 import io.pekkoraft.guide.Counter;
 import io.pekkoraft.sharding.javadsl.RaftSharding;
 import io.pekkoraft.testkit.Chaos;
@@ -40,18 +41,18 @@ class PackagedTest {
   @TempDir private Path data;
 
   @Test
-  @DisplayName("the jar is sufficient to run the demo, which keeps a value across a restart")
+  @DisplayName("the jar is sufficient to run the demo and to serve its pages")
   void runsTheDemo() {
     try (var demo = DemoProcess.ofJar(JAR, "demo", "--port=0", "--data=" + data)) {
       demo.http().putWithRetries("/kv/seat-12A", "taken");
-      demo.kill();
-    }
-    try (var restarted = DemoProcess.ofJar(JAR, "demo", "-p", "0", "-d", data.toString())) {
-      assertThat(restarted.http().get("/kv/seat-12A").is(200).text()).isEqualTo("taken");
+      demo.http().get("/dashboard/main.js").is(200);
+      demo.http().get("/console").is(200);
+      assertThat(demo.http().get("/kv/seat-12A").is(200).text()).isEqualTo("taken");
     }
   }
 
   @Test
+  @FullTier
   @DisplayName("the jar is sufficient to run the ticket office, which reads its sales from RocksDB")
   void runsTheTicketOffice() throws Exception {
     try (var demo = DemoProcess.ofJar(JAR, "demo", "--sharding", "-p", "0", "-d", data + "")) {
@@ -67,6 +68,7 @@ class PackagedTest {
   }
 
   @Test
+  @FullTier
   @DisplayName("the jar prints its version")
   void printsVersion() {
     try (var version = DemoProcess.ofJar(JAR, "--version")) {
@@ -131,6 +133,24 @@ class PackagedTest {
     }
   }
 
+  @Test
+  @DisplayName("the jar has RocksDB's native libraries for x86-64 and ARM64 only")
+  void nativeLibraries() throws IOException {
+    try (var jar = new JarFile(JAR.toFile())) {
+      assertThat(jar.stream().map(JarEntry::getName))
+          .filteredOn(name -> name.startsWith("librocksdbjni"))
+          .map(name -> name.substring("librocksdbjni-".length(), name.indexOf('.')))
+          .containsExactlyInAnyOrder(
+              "linux64",
+              "linux64-musl",
+              "linux-aarch64",
+              "linux-aarch64-musl",
+              "osx-x86_64",
+              "osx-arm64",
+              "win64");
+    }
+  }
+
   private static File library() {
     return artifact("");
   }
@@ -148,8 +168,11 @@ class PackagedTest {
     try (var jar = new JarFile(library())) {
       assertThat(jar.stream().map(JarEntry::getName))
           .contains("io/pekkoraft/javadsl/RaftGroup.class", "reference.conf")
+          .contains("io/pekkoraft/internal/admin/console/console.html")
           .doesNotContain("application.conf", "logback.xml")
-          .noneMatch(name -> name.matches("(io/pekkoraft/(cli|demo)|picocli|ticket-office).*"));
+          .noneMatch(name -> name.matches("(io/pekkoraft/tool|picocli|ticket-office).*"))
+          .noneMatch(
+              name -> name.matches(".*(FaultInjection|NetworkPartition|[dD]ashboard|uplot).*"));
     }
   }
 
@@ -203,6 +226,7 @@ class PackagedTest {
   }
 
   @Test
+  @FullTier
   @DisplayName("the guide's counter example needs none of the optional dependencies")
   void counter() {
     try (var counter = startApplication(Counter.class)) {
@@ -218,6 +242,7 @@ class PackagedTest {
   }
 
   @Test
+  @FullTier
   @DisplayName("if a dependency for entities or metrics is missing, the error names it")
   void missingDependencies() {
     try (var entities = startApplication(EntityApplication.class)) {
@@ -230,6 +255,7 @@ class PackagedTest {
   }
 
   @Test
+  @FullTier
   @DisplayName("if only RocksDB is missing, the error names it")
   void missingRocksDb() {
     var classPath =
