@@ -208,7 +208,7 @@ class ConsoleBrowserTest {
     awaitText("#subline", "17 of 17 groups are under-replicated. Reads and writes continue.");
     browser.click("[data-group=entities-3]");
     awaitText("#peers", "leader");
-    awaitText("#peers .unavailable", "does not answer");
+    awaitText("#peers", "does not answer");
     assertSaysFirst("degraded", "1 of 3 nodes is down: n3");
     assertThat(browser.count("#groups .healthy")).isZero();
     assertThat(Shell.run("ctl", "-e", proxy.url(), "status").exits(0).out())

@@ -47,7 +47,7 @@ function row({ peer, node, problem, role, term, diagnostics }) {
     el('td', {}, node),
     el('td', {}, role ? el('span', { class: role === 'LEADER' ? 'state healthy' : 'state' }, role.toLowerCase().replace('_', '-')) : UNKNOWN),
     el('td', { class: 'n' }, role ? number(term) : UNKNOWN),
-    el('td', { class: problem ? 'unavailable' : 'muted' }, diagnosis || problem || (role ? 'no problems found' : UNKNOWN)));
+    el('td', { class: problem ? 'unavailable' : 'muted' }, role ? diagnosis || problem || 'no problems found' : problem ?? diagnosis ?? UNKNOWN));
 }
 
 window.addEventListener('hashchange', () => {
