@@ -16,7 +16,7 @@ class MainTest {
         "node",
         "ctl",
         "ctl add",
-        "ctl put",
+        "ctl status",
         "journal",
         "journal verify",
         "journal dump",

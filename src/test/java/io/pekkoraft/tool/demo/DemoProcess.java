@@ -1,17 +1,20 @@
 package io.pekkoraft.tool.demo;
 
-import io.pekkoraft.FreePorts;
+import io.pekkoraft.tool.cli.Main;
 import java.io.BufferedReader;
+import java.io.File;
 import java.io.IOException;
 import java.io.InputStreamReader;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 
 /** Runs the demo, a node or another program in a separate JVM, and collects its output. */
 final class DemoProcess implements AutoCloseable {
@@ -29,7 +32,7 @@ final class DemoProcess implements AutoCloseable {
   };
 
   private static final int TIMEOUT_SECONDS = 120;
-  private static final Pattern URL = Pattern.compile("http://127\\.0\\.0\\.1:(\\d+)/kv/greeting");
+  private static final Pattern URL = Pattern.compile("http://127\\.0\\.0\\.1:(\\d+)/kv/");
 
   private final Process process;
 
@@ -58,7 +61,7 @@ final class DemoProcess implements AutoCloseable {
     command.add("-Dpekko-raft.data-dir=" + data);
     command.add("-Dpekko-raft.demo.port=" + port);
     command.addAll(List.of(options));
-    command.addAll(DemoClasses.arguments());
+    command.addAll(mainClass());
     return run(command);
   }
 
@@ -82,12 +85,6 @@ final class DemoProcess implements AutoCloseable {
     return run(command);
   }
 
-  static DemoProcess ofNode(List<String> options, List<String> arguments) {
-    var all = new ArrayList<>(List.of("node"));
-    all.addAll(arguments);
-    return of(options, all);
-  }
-
   /**
    * Runs the {@code pekko-raft} command with the given arguments.
    *
@@ -96,27 +93,18 @@ final class DemoProcess implements AutoCloseable {
   static DemoProcess of(List<String> options, List<String> arguments) {
     var command = javaCommand();
     command.addAll(options);
-    command.addAll(DemoClasses.arguments());
+    command.addAll(mainClass());
     command.addAll(arguments);
     return run(command);
   }
 
-  /**
-   * Starts a node, waits until it serves requests, and stops it with SIGTERM. {@link DemoClasses}
-   * uses this run to create its class data sharing archive, which the JVM writes when it exits.
-   */
-  static void startAndStopNode(List<String> arguments, Path data) {
-    var command = javaCommand();
-    command.addAll(arguments);
-    var cluster = "n1=127.0.0.1:" + FreePorts.next();
-    var http = "127.0.0.1:" + FreePorts.next();
-    command.addAll(List.of("node", "--id", "n1", "--cluster", cluster, "--http", http));
-    command.addAll(List.of("--data", data.toString()));
-    try (var node = run(command)) {
-      node.awaitLine(Pattern.compile("/kv/"));
-      node.terminate();
-      node.awaitExit();
-    }
+  /** The arguments of {@code java} that select the main class, without the tests' settings. */
+  static List<String> mainClass() {
+    var classPath =
+        Arrays.stream(System.getProperty("java.class.path").split(File.pathSeparator))
+            .filter(element -> !element.endsWith("test-classes"))
+            .collect(Collectors.joining(File.pathSeparator));
+    return List.of("-cp", classPath, Main.class.getName());
   }
 
   private static List<String> javaCommand() {
@@ -199,28 +187,9 @@ final class DemoProcess implements AutoCloseable {
     awaitExit();
   }
 
-  /**
-   * Pauses or continues the process.
-   *
-   * @param signal STOP or CONT
-   */
-  void signal(String signal) {
-    try {
-      new ProcessBuilder("sh", "-c", "kill -" + signal + " " + process.pid()).start().waitFor();
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    } catch (InterruptedException e) {
-      throw new IllegalStateException("Interrupted while sending " + signal + " to the process", e);
-    }
-  }
-
   /** Sends SIGTERM to the process. */
   void terminate() {
     process.destroy();
-  }
-
-  boolean hasExited() {
-    return !process.isAlive();
   }
 
   /** Waits until the process has ended, and returns its exit code. */

@@ -2,12 +2,14 @@ package io.pekkoraft.tool.demo;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.pekkoraft.FreePorts;
 import io.pekkoraft.FullTier;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
@@ -76,5 +78,28 @@ class DemoProcessTest {
           .startsWith("The demo can't start: it can't listen on 127.0.0.1:" + taken.getLocalPort())
           .contains("already in use", "--port ", "PEKKO_RAFT_PORT");
     }
+  }
+
+  @Test
+  @DisplayName("two processes of the command node replicate a value")
+  void nodes() {
+    var cluster = "n1=127.0.0.1:%d,n2=127.0.0.1:%d".formatted(FreePorts.next(), FreePorts.next());
+    try (var n1 = node("n1", cluster);
+        var n2 = node("n2", cluster)) {
+      n2.http().get("/").is(200);
+      n1.http().putWithRetries("/kv/greeting", "hello");
+      assertThat(n2.http().get("/kv/greeting").is(200).text()).isEqualTo("hello");
+    }
+  }
+
+  private DemoProcess node(String id, String cluster) {
+    return DemoProcess.of(
+        List.of(DemoProcess.LONG_TIMEOUTS),
+        List.of(
+            "node",
+            "--id=" + id,
+            "--cluster=" + cluster,
+            "--http=127.0.0.1:0",
+            "--data=" + data.resolve(id)));
   }
 }

@@ -102,7 +102,7 @@ class GuideCommandsTest {
    */
   private static String shellFunctions() {
     var java =
-        DemoClasses.arguments().stream()
+        DemoProcess.mainClass().stream()
             .map(argument -> "'" + argument + "'")
             .collect(Collectors.joining(" "));
     return """

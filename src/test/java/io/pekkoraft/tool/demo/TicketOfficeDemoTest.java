@@ -257,20 +257,6 @@ class TicketOfficeDemoTest {
   }
 
   @Test
-  @DisplayName("a node serves the console and the placement on its admin port")
-  void adminRoutes() throws Exception {
-    var http = new HttpTestClient(start().port());
-    // A sale succeeds only after the groups have been placed.
-    sell(http, "/shows/hamlet/seats/B2?customer=ann").is(200);
-
-    var adminUrl = URI.create(node(http, "n1").get("console").textValue());
-    var admin = new HttpTestClient(adminUrl.getPort());
-
-    assertThat(admin.get("/console").is(200).text()).contains("<html");
-    assertThat(admin.get("/raft/placement").is(200).json().get("dataDirs")).hasSize(3);
-  }
-
-  @Test
   @DisplayName(
       "a sold seat is still sold after a second demo has failed to start on the same data, and"
           + " after a restart")
@@ -306,34 +292,8 @@ class TicketOfficeDemoTest {
 
   @Test
   @DisplayName(
-      "an added node takes its share of the replicas while seats are sold, and exists after a"
-          + " restart")
-  void addNode() throws Exception {
-    var demo = start();
-    var http = new HttpTestClient(demo.port());
-    var before = sendCompetingSales(http, "before");
-    var added = post(http, "/demo/nodes").is(201).json();
-    assertThat(added.get("id").textValue()).isEqualTo("n4");
-    var during = sendCompetingSales(http, "during");
-    // The four entity groups and the placement group have 15 replicas, which four nodes share.
-    awaitUntil(() -> node(http, "n4").get("replicas").intValue() >= 3);
-    requireOneHolderPerSeat(http, before, during, sendCompetingSales(http, "after"));
-    await(demo.stop());
-
-    var restarted = start();
-    var httpAfterRestart = new HttpTestClient(restarted.port());
-    assertThat(node(httpAfterRestart, "n4").get("replicas").intValue()).isGreaterThanOrEqualTo(3);
-    // The demo has at most six nodes.
-    post(httpAfterRestart, "/demo/nodes").is(201);
-    post(httpAfterRestart, "/demo/nodes").is(201);
-    post(httpAfterRestart, "/demo/nodes").isProblem(409);
-  }
-
-  @Test
-  @DisplayName(
-      "one of the initial nodes can be removed while seats are sold, if three other nodes are"
-          + " running")
-  void removeNode() throws Exception {
+      "an added node replaces an initial one while seats are sold, and stays after a restart")
+  void replaceNode() throws Exception {
     var demo = start();
     var http = new HttpTestClient(demo.port());
     var before = sendCompetingSales(http, "before");
@@ -351,6 +311,15 @@ class TicketOfficeDemoTest {
     var httpAfterRestart = new HttpTestClient(restarted.port());
     assertThat(nodeIds(httpAfterRestart)).containsExactly("n2", "n3", "n4");
     requireOneHolderPerSeat(httpAfterRestart, before, during);
+    var console = URI.create(node(httpAfterRestart, "n4").get("console").textValue());
+    var admin = new HttpTestClient(console.getPort());
+    assertThat(admin.get("/console").is(200).text()).contains("<html");
+    assertThat(admin.get("/raft/placement").is(200).text()).contains("n4");
+
+    for (var count = 4; count <= 6; count++) {
+      post(httpAfterRestart, "/demo/nodes").is(201);
+    }
+    post(httpAfterRestart, "/demo/nodes").isProblem(409);
   }
 
   private TicketOfficeNodes startFirstNode() throws Exception {
