@@ -51,6 +51,14 @@ record ClusterAdapter(ActorSystem<?> system, String role) implements PekkoCluste
     return !system.settings().config().getString("pekko.cluster.downing-provider-class").isEmpty();
   }
 
+  /** The setting exists only with Bootstrap on the class path. Seed nodes switch Bootstrap off. */
+  @Override
+  public boolean isFormedByBootstrap() {
+    var config = system.settings().config();
+    var mayForm = "pekko.management.cluster.bootstrap.new-cluster-enabled";
+    return seedNodes().isEmpty() && config.hasPath(mayForm) && config.getBoolean(mayForm);
+  }
+
   @Override
   public boolean isStopping() {
     return cluster().isTerminated()

@@ -113,8 +113,9 @@ public final class ClusterJoiner {
                     + " data directories are present; restart them.");
   }
 
-  private static Optional<Step> nextStep(ClusterRules rules) {
-    if (rules.isFounder()) {
+  private Optional<Step> nextStep(ClusterRules rules) {
+    // Bootstrap may choose another node at the same moment, which would make two clusters.
+    if (rules.isFounder() && !cluster.isFormedByBootstrap()) {
       return Optional.of(
           rules.directory().areAllPresent(rules.table())
               ? Step.FORM_WITH_ALL

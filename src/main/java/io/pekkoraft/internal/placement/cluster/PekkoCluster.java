@@ -34,6 +34,11 @@ public interface PekkoCluster {
   /** Whether the application has configured a downing provider. */
   boolean hasDowningProvider();
 
+  /** Whether Cluster Bootstrap runs on this node, and may form a new cluster. */
+  default boolean isFormedByBootstrap() {
+    return false;
+  }
+
   /** Whether this node is shutting down, or has left the cluster. */
   boolean isStopping();
 

@@ -75,6 +75,16 @@ class ClusterJoinerTest {
   }
 
   @Test
+  @DisplayName("restarted nodes leave it to Cluster Bootstrap to form the cluster")
+  void bootstrap() {
+    cluster.isFormedByBootstrap = true;
+
+    runForAMinute(node(2).reaching(2, 3).seeing(node(3).reaching(2, 3)));
+
+    assertThat(cluster.joins).doesNotContain(nodes(2));
+  }
+
+  @Test
   @DisplayName("of two nodes that reach a majority but not each other, only one forms the cluster")
   void partialPartition() {
     var third = node(3).reaching(1, 2, 3);
@@ -180,6 +190,7 @@ class ClusterJoinerTest {
     private final List<Address> downed = new ArrayList<>();
     private List<Address> unreachable = List.of();
     private boolean hasDowningProvider;
+    boolean isFormedByBootstrap;
     private boolean isStopping;
 
     @Override
@@ -202,6 +213,11 @@ class ClusterJoinerTest {
     @Override
     public boolean hasDowningProvider() {
       return hasDowningProvider;
+    }
+
+    @Override
+    public boolean isFormedByBootstrap() {
+      return isFormedByBootstrap;
     }
 
     @Override
