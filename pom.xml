@@ -403,6 +403,18 @@
             <arg>-Werror</arg>
           </compilerArgs>
         </configuration>
+        <executions>
+          <execution>
+            <id>default-testCompile</id>
+            <configuration>
+              <!-- The process tests run the reference application. -->
+              <compileSourceRoots>
+                <root>${project.basedir}/src/test/java</root>
+                <root>${project.basedir}/samples/src/main/java</root>
+              </compileSourceRoots>
+            </configuration>
+          </execution>
+        </executions>
       </plugin>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
@@ -433,7 +445,7 @@
           <execution>
             <id>default-test</id>
             <configuration>
-              <excludedGroups>simulated,packaged,${tests.excluded}</excludedGroups>
+              <excludedGroups>simulated,processes,packaged,${tests.excluded}</excludedGroups>
               <!-- More forks than cores, because these tests also wait for timeouts and other processes. -->
               <forkCount>4</forkCount>
             </configuration>
@@ -445,6 +457,17 @@
             <goals><goal>test</goal></goals>
             <configuration>
               <groups>simulated</groups>
+            </configuration>
+          </execution>
+          <execution>
+            <!-- Each of these tests runs a cluster of processes, which keeps two cores busy. -->
+            <id>processes</id>
+            <phase>test</phase>
+            <goals><goal>test</goal></goals>
+            <configuration>
+              <groups>processes</groups>
+              <forkCount>1</forkCount>
+              <includes><include>io/pekkoraft/process/*Test.java</include></includes>
             </configuration>
           </execution>
           <execution>
@@ -481,6 +504,27 @@
                 <artifactItem><groupId>io.netty</groupId><artifactId>netty-transport-classes-epoll</artifactId><version>${netty-4.1.version}</version></artifactItem>
                 <artifactItem><groupId>io.netty</groupId><artifactId>netty-transport-native-epoll</artifactId><version>${netty-4.1.version}</version><classifier>linux-x86_64</classifier></artifactItem>
                 <artifactItem><groupId>io.netty</groupId><artifactId>netty-transport-native-unix-common</artifactId><version>${netty-4.1.version}</version></artifactItem>
+              </artifactItems>
+            </configuration>
+          </execution>
+          <execution>
+            <!-- For the processes of the reference application only: these jars would change the actor systems of all other tests. -->
+            <id>sample-lib</id>
+            <phase>process-test-resources</phase>
+            <goals><goal>copy</goal></goals>
+            <configuration>
+              <outputDirectory>${project.build.directory}/sample-lib</outputDirectory>
+              <artifactItems>
+                <artifactItem>
+                  <groupId>org.apache.pekko</groupId>
+                  <artifactId>pekko-management-cluster-bootstrap_${scala.binary.version}</artifactId>
+                  <version>${pekko-management.version}</version>
+                </artifactItem>
+                <artifactItem>
+                  <groupId>org.apache.pekko</groupId>
+                  <artifactId>pekko-discovery_${scala.binary.version}</artifactId>
+                  <version>1.1.3</version>
+                </artifactItem>
               </artifactItems>
             </configuration>
           </execution>

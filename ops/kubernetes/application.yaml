@@ -1,4 +1,4 @@
-# Three or more nodes of your own application with replicated entities, here called shop. Its image
+# Three or more nodes of your own application on the replicated journal, here called shop. Its image
 # contains /app/shop.jar, sh and curl. Requires the secret shop-admin with the admin token: see
 # docs/operations/kubernetes.md.
 apiVersion: v1
@@ -8,6 +8,7 @@ metadata:
 data:
   application.conf: |
     include "pekko-raft-cluster"
+    include "pekko-raft-persistence"
     pekko {
       remote.artery {
         # The pod's name in the headless Service: its IP address changes with each start.
@@ -25,7 +26,7 @@ data:
       coordinated-shutdown.exit-jvm = on
     }
     pekko-raft {
-      # On the volume of the pod: journal, snapshots and the id of the store.
+      # On the volume of the pod: journal, snapshots and the id of the data directory.
       data-dir = "/data/journal"
       event-store.node-name = ${POD_NAME}
       # Pods share machines and networks with others, so timeouts are longer than the defaults.
@@ -33,6 +34,8 @@ data:
       heartbeat-interval = 100ms
       node.unreachable-after = 500ms
       http {
+        host = "0.0.0.0"
+        port = 8400
         admin-token-file = "/secrets/admin/token"
         probes-port = 9400
       }

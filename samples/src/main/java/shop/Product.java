@@ -1,22 +1,24 @@
 package shop;
 
-import io.pekkoraft.CborSerializable;
-import io.pekkoraft.sharding.EntityTypeKey;
-import io.pekkoraft.sharding.RaftEntity;
 import org.apache.pekko.actor.typed.ActorRef;
+import org.apache.pekko.cluster.sharding.typed.javadsl.EntityTypeKey;
 import org.apache.pekko.pattern.StatusReply;
+import org.apache.pekko.persistence.typed.PersistenceId;
 import org.apache.pekko.persistence.typed.javadsl.CommandHandlerWithReply;
 import org.apache.pekko.persistence.typed.javadsl.EventHandler;
+import org.apache.pekko.persistence.typed.javadsl.EventSourcedBehaviorWithEnforcedReplies;
 import org.apache.pekko.persistence.typed.javadsl.ReplyEffect;
 import org.apache.pekko.persistence.typed.javadsl.RetentionCriteria;
 
 /** The stock of one product. It never sells more units than it has received. */
-public final class Product extends RaftEntity<Product.Command, Product.Event, Product.Stock> {
+public final class Product
+    extends EventSourcedBehaviorWithEnforcedReplies<Product.Command, Product.Event, Product.Stock> {
   public static final EntityTypeKey<Command> KEY = EntityTypeKey.create(Command.class, "Product");
 
   public sealed interface Command extends CborSerializable {}
 
-  public record Receive(int units, ActorRef<StatusReply<Stock>> replyTo) implements Command {}
+  public record Receive(int units, String note, ActorRef<StatusReply<Stock>> replyTo)
+      implements Command {}
 
   public record Sell(int units, ActorRef<StatusReply<Stock>> replyTo) implements Command {}
 
@@ -24,11 +26,15 @@ public final class Product extends RaftEntity<Product.Command, Product.Event, Pr
 
   public sealed interface Event extends CborSerializable {}
 
-  public record Received(int units) implements Event {}
+  public record Received(int units, String note) implements Event {}
 
   public record Sold(int units) implements Event {}
 
   public record Stock(long units) implements CborSerializable {}
+
+  public Product(String id) {
+    super(PersistenceId.of(KEY.name(), id));
+  }
 
   @Override
   public Stock emptyState() {
@@ -48,7 +54,7 @@ public final class Product extends RaftEntity<Product.Command, Product.Event, Pr
 
   private ReplyEffect<Event, Stock> receive(Stock stock, Receive receive) {
     return Effect()
-        .persist(new Received(receive.units()))
+        .persist(new Received(receive.units(), receive.note()))
         .thenReply(receive.replyTo(), StatusReply::success);
   }
 

@@ -4,9 +4,6 @@ import static org.apache.pekko.http.javadsl.server.PathMatchers.integerSegment;
 import static org.apache.pekko.http.javadsl.server.PathMatchers.segment;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
-import io.pekkoraft.RaftException;
-import io.pekkoraft.sharding.javadsl.RaftSharding;
-import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeoutException;
@@ -19,18 +16,25 @@ import org.apache.pekko.http.javadsl.model.StatusCodes;
 import org.apache.pekko.http.javadsl.server.AllDirectives;
 import org.apache.pekko.http.javadsl.server.ExceptionHandler;
 import org.apache.pekko.http.javadsl.server.Route;
+import org.apache.pekko.http.javadsl.unmarshalling.Unmarshaller;
 import org.apache.pekko.pattern.StatusReply;
 
 /** The shop's HTTP API. Each node serves all products. */
 final class Routes extends AllDirectives {
-  private static final Duration TIMEOUT = Duration.ofSeconds(10);
+  private static final int MAX_NOTE_BYTES = 50_000;
   private static final ObjectMapper JSON = new ObjectMapper();
 
-  private final RaftSharding sharding;
+  /** Sends a command to a product, wherever it runs. */
+  interface Products {
+    CompletionStage<Product.Stock> ask(
+        String id, Function<ActorRef<StatusReply<Product.Stock>>, Product.Command> command);
+  }
+
+  private final Products products;
   private final Sales sales;
 
-  Routes(RaftSharding sharding, Sales sales) {
-    this.sharding = sharding;
+  Routes(Products products, Sales sales) {
+    this.products = products;
     this.sales = sales;
   }
 
@@ -44,10 +48,23 @@ final class Routes extends AllDirectives {
   }
 
   private Route product(String id) {
+    if (!id.matches("[\\w-]{1,100}")) {
+      throw new IllegalArgumentException("A product's id has 1 to 100 letters, digits, _ or -");
+    }
     return concat(
         pathEnd(() -> get(() -> ask(id, Product.Get::new))),
-        change("receive", units -> ask(id, replyTo -> new Product.Receive(units, replyTo))),
+        change("receive", units -> receive(id, units)),
         change("sell", units -> ask(id, replyTo -> new Product.Sell(units, replyTo))));
+  }
+
+  /** The request's body is the delivery note. */
+  private Route receive(String id, int units) {
+    return withSizeLimit(
+        MAX_NOTE_BYTES,
+        () ->
+            entity(
+                Unmarshaller.entityToString(),
+                note -> ask(id, replyTo -> new Product.Receive(units, note, replyTo))));
   }
 
   private Route change(String action, Function<Integer, Route> route) {
@@ -56,21 +73,18 @@ final class Routes extends AllDirectives {
 
   private Route ask(
       String id, Function<ActorRef<StatusReply<Product.Stock>>, Product.Command> command) {
-    return respond(sharding.entityRefFor(Product.KEY, id).askWithStatus(command, TIMEOUT));
+    return respond(products.ask(id, command));
   }
 
   private Route respond(CompletionStage<?> result) {
     return onSuccess(result, value -> json(StatusCodes.OK, value));
   }
 
-  /** After status 503, a request had no effect. After 504, it may have had one. */
+  /** After status 504, a request may still take effect. */
   private ExceptionHandler errors() {
     return ExceptionHandler.newBuilder()
         .match(IllegalArgumentException.class, e -> error(StatusCodes.BAD_REQUEST, e))
         .match(StatusReply.ErrorMessage.class, e -> error(StatusCodes.CONFLICT, e))
-        .match(RaftException.NotLeader.class, e -> error(StatusCodes.SERVICE_UNAVAILABLE, e))
-        .match(RaftException.Overloaded.class, e -> error(StatusCodes.SERVICE_UNAVAILABLE, e))
-        .match(RaftException.OutcomeUnknown.class, e -> error(StatusCodes.GATEWAY_TIMEOUT, e))
         .match(TimeoutException.class, e -> error(StatusCodes.GATEWAY_TIMEOUT, e))
         .build();
   }

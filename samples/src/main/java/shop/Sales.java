@@ -1,97 +1,76 @@
 package shop;
 
-import io.pekkoraft.CborSerializable;
-import io.pekkoraft.persistence.RaftOffset;
-import io.pekkoraft.persistence.javadsl.RaftReadJournal;
+import java.sql.SQLException;
 import java.time.Duration;
-import java.util.List;
 import java.util.Map;
-import java.util.Optional;
-import java.util.TreeMap;
 import java.util.concurrent.CompletionStage;
-import org.apache.pekko.NotUsed;
+import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.Behavior;
+import org.apache.pekko.actor.typed.DispatcherSelector;
+import org.apache.pekko.actor.typed.SupervisorStrategy;
+import org.apache.pekko.actor.typed.javadsl.ActorContext;
+import org.apache.pekko.actor.typed.javadsl.AskPattern;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
-import org.apache.pekko.persistence.query.Offset;
-import org.apache.pekko.persistence.query.PersistenceQuery;
-import org.apache.pekko.persistence.query.typed.EventEnvelope;
-import org.apache.pekko.persistence.state.DurableStateStoreRegistry;
-import org.apache.pekko.persistence.state.javadsl.DurableStateUpdateStore;
-import org.apache.pekko.persistence.state.javadsl.GetObjectResult;
-import org.apache.pekko.persistence.typed.PersistenceId;
-import org.apache.pekko.stream.Materializer;
-import org.apache.pekko.stream.RestartSettings;
-import org.apache.pekko.stream.javadsl.RestartSource;
-import org.apache.pekko.stream.javadsl.Source;
+import org.apache.pekko.cluster.typed.ClusterSingleton;
+import org.apache.pekko.cluster.typed.SingletonActor;
+import org.apache.pekko.projection.ProjectionBehavior;
+import org.apache.pekko.projection.ProjectionId;
+import org.apache.pekko.projection.eventsourced.javadsl.EventSourcedProvider;
+import org.apache.pekko.projection.jdbc.javadsl.JdbcProjection;
 
 /**
- * A projection: the units sold of each product. The report and its offset are one durable state, so
- * each event counts once, also after a crash or a restore.
+ * The units sold of each product. A cluster singleton runs the projection, and answers from its
+ * table. The table and the offset change in one transaction, so the view is exact on any node: with
+ * an empty database, the projection begins at the first event.
  */
 final class Sales {
-  private static final String ID = "Sales|all";
-  private static final RestartSettings RESTARTS =
-      RestartSettings.create(Duration.ofSeconds(1), Duration.ofSeconds(30), 0.2);
+  record Get(ActorRef<Report> replyTo) implements CborSerializable {}
 
-  private final RaftReadJournal journal;
-  private final DurableStateUpdateStore<Report> store;
+  record Report(Map<String, Long> sold) implements CborSerializable {}
 
-  record Report(Map<String, Long> sold, RaftOffset offset) implements CborSerializable {}
+  private final ActorSystem<?> system;
+  private final ActorRef<Get> singleton;
 
-  @SuppressWarnings("unchecked")
   Sales(ActorSystem<?> system) {
-    journal =
-        PersistenceQuery.get(system)
-            .getReadJournalFor(RaftReadJournal.class, RaftReadJournal.Identifier());
-    store =
-        DurableStateStoreRegistry.get(system)
-            .getDurableStateStoreFor(DurableStateUpdateStore.class, "pekko-raft.persistence.state");
+    this.system = system;
+    var restart =
+        SupervisorStrategy.restartWithBackoff(Duration.ofSeconds(1), Duration.ofSeconds(30), 0.2);
+    var view = Behaviors.supervise(Behaviors.setup(Sales::view)).onFailure(restart);
+    singleton =
+        ClusterSingleton.get(system)
+            .init(SingletonActor.of(view, "sales").withProps(DispatcherSelector.blocking()));
   }
 
-  /** Reads the report, on any node. It may lack the latest sales. */
+  /** Reads the view, from any node. It lacks the sales that the projection has not reached. */
   CompletionStage<Map<String, Long>> sold() {
-    return store.getObject(ID).thenApply(Sales::soldIn);
+    return AskPattern.ask(singleton, Get::new, Shop.TIMEOUT, system.scheduler())
+        .thenApply(Report::sold);
   }
 
-  /** An actor that keeps the report up to date until it stops. */
-  Behavior<NotUsed> projection() {
-    return Behaviors.setup(
-        context -> {
-          RestartSource.withBackoff(
-                  RESTARTS,
-                  () -> Source.completionStage(store.getObject(ID)).flatMapConcat(this::follow))
-              .run(Materializer.createMaterializer(context));
-          return Behaviors.ignore();
+  private static Behavior<Get> view(ActorContext<Get> context) throws SQLException {
+    var system = context.getSystem();
+    var url = system.settings().config().getString("shop.database");
+    var readJournal = system.settings().config().getString("shop.read-journal");
+    SalesTable.create(url);
+    JdbcProjection.createTablesIfNotExists(() -> Transaction.begin(url), system)
+        .toCompletableFuture()
+        .join();
+
+    var projection =
+        JdbcProjection.exactlyOnce(
+            ProjectionId.of("sales", "0-1023"),
+            EventSourcedProvider.<Product.Event>eventsBySlices(
+                system, readJournal, Product.KEY.name(), 0, 1023),
+            () -> Transaction.begin(url),
+            SalesTable::new,
+            system);
+    context.spawn(ProjectionBehavior.create(projection), "projection");
+
+    return Behaviors.receiveMessage(
+        get -> {
+          get.replyTo().tell(new Report(SalesTable.read(url)));
+          return Behaviors.same();
         });
-  }
-
-  private Source<GetObjectResult<Report>, NotUsed> follow(GetObjectResult<Report> stored) {
-    var offset = stored.value().<Offset>map(Report::offset).orElse(Offset.noOffset());
-    return journal
-        .<Product.Event>eventsBySlices(Product.KEY.name(), 0, 1023, offset)
-        .groupedWithin(1000, Duration.ofMillis(100))
-        .scanAsync(stored, this::add);
-  }
-
-  private CompletionStage<GetObjectResult<Report>> add(
-      GetObjectResult<Report> stored, List<EventEnvelope<Product.Event>> batch) {
-    var sold = soldIn(stored);
-    for (var envelope : batch) {
-      if (envelope.event() instanceof Product.Sold sale) {
-        var product = PersistenceId.extractEntityId(envelope.persistenceId());
-        sold.merge(product, (long) sale.units(), Long::sum);
-      }
-    }
-    var report = new Report(sold, (RaftOffset) batch.get(batch.size() - 1).offset());
-    // The store refuses a revision that does not follow the last, so a second writer does no harm.
-    var revision = stored.revision() + 1;
-    return store
-        .upsertObject(ID, revision, report, "")
-        .thenApply(done -> new GetObjectResult<>(Optional.of(report), revision));
-  }
-
-  private static Map<String, Long> soldIn(GetObjectResult<Report> stored) {
-    return new TreeMap<>(stored.value().map(Report::sold).orElse(Map.of()));
   }
 }

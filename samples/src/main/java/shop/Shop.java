@@ -1,17 +1,18 @@
 package shop;
 
-import io.pekkoraft.sharding.Entity;
-import io.pekkoraft.sharding.javadsl.RaftSharding;
+import java.time.Duration;
 import java.util.concurrent.CompletionStage;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
-import org.apache.pekko.cluster.typed.ClusterSingleton;
-import org.apache.pekko.cluster.typed.SingletonActor;
+import org.apache.pekko.cluster.sharding.typed.javadsl.ClusterSharding;
+import org.apache.pekko.cluster.sharding.typed.javadsl.Entity;
 import org.apache.pekko.http.javadsl.Http;
 import org.apache.pekko.http.javadsl.ServerBinding;
 
 /** A node of the shop. All nodes run this program. */
 public final class Shop {
+  static final Duration TIMEOUT = Duration.ofSeconds(5);
+
   private Shop() {}
 
   public static void main(String[] args) {
@@ -25,18 +26,21 @@ public final class Shop {
     }
   }
 
-  /** Completes when the node serves requests. */
+  /** Completes when the node listens. Requests wait until it has joined the cluster. */
   static CompletionStage<ServerBinding> start(ActorSystem<?> system) {
-    var sharding = RaftSharding.get(system);
-    return sharding
-        .init(Entity.of(Product.KEY, context -> new Product()))
-        .thenCompose(
-            started -> {
-              var sales = new Sales(system);
-              ClusterSingleton.get(system).init(SingletonActor.of(sales.projection(), "sales"));
-              return Http.get(system)
-                  .newServerAt("127.0.0.1", system.settings().config().getInt("shop.port"))
-                  .bind(new Routes(sharding, sales).all());
-            });
+    var sharding = ClusterSharding.get(system);
+    sharding.init(Entity.of(Product.KEY, context -> new Product(context.getEntityId())));
+    return serve(
+        system,
+        (id, command) ->
+            sharding.entityRefFor(Product.KEY, id).askWithStatus(command::apply, TIMEOUT));
+  }
+
+  static CompletionStage<ServerBinding> serve(ActorSystem<?> system, Routes.Products products) {
+    var config = system.settings().config();
+    return Http.get(system)
+        .newServerAt(config.getString("shop.host"), config.getInt("shop.port"))
+        .bind(new Routes(products, new Sales(system)).all())
+        .thenApply(binding -> binding.addToCoordinatedShutdown(TIMEOUT, system));
   }
 }

@@ -96,14 +96,21 @@ class GuideTest {
 
   @ParameterizedTest
   @MethodSource("pages")
-  @DisplayName("every Java block of a page is an excerpt from an example in this package")
+  @DisplayName(
+      "every Java block of a page is an excerpt from the sample or an example in this package")
   void javaCode(Path page) throws IOException {
-    var examples = new StringBuilder();
+    var examples =
+        new StringBuilder(
+            withoutWhitespace(
+                Files.readString(Path.of("samples/src/main/java/shop/Product.java"))));
     for (var file : files(SOURCES)) {
       examples.append(withoutWhitespace(Files.readString(file)));
     }
     assertThat(codeBlocks(page, "java"))
-        .allSatisfy(block -> assertThat(examples).contains(withoutWhitespace(block)));
+        .allSatisfy(
+            block ->
+                assertThat(examples)
+                    .containsSubsequence(withoutWhitespace(block).split("//\\.{3}")));
   }
 
   /** Runs a program with an in-memory journal until it has printed these texts. */

@@ -32,6 +32,7 @@ import org.apache.pekko.projection.jdbc.javadsl.JdbcProjection;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import shop.Transaction;
 
 /**
  * Runs the examples of projections.md, with the default of 16 groups and the stock offset table.

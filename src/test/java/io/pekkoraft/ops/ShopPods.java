@@ -11,11 +11,8 @@ import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.FreePorts;
 import io.pekkoraft.health.Health;
-import io.pekkoraft.management.RaftManagement;
-import io.pekkoraft.sharding.Entity;
 import io.pekkoraft.sharding.PlacementStatus;
 import io.pekkoraft.sharding.javadsl.RaftSharding;
-import io.pekkoraft.tool.demo.TicketOffice;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -89,7 +86,7 @@ final class ShopPods implements AutoCloseable {
   void scale(int newSize) throws Exception {
     size = newSize;
     while (pods.size() < newSize) {
-      pods.add(start(pods.size()));
+      pods.add(ActorSystem.create(Behaviors.empty(), "shop", config(pods.size())));
     }
     while (pods.size() > newSize) {
       var last = pods.size() - 1;
@@ -113,6 +110,7 @@ final class ShopPods implements AutoCloseable {
     return text.replace("${POD_NAME}\".shop\"", "\"" + host(pod) + "\"")
         .replace("0.0.0.0", host(pod))
         .replace("7400", Integer.toString(nodePort))
+        .replace("port = 8400", "port = " + httpPort)
         .replace("probes-port = 9400", "probes-port = 0")
         .replace("/data/", directory.resolve("data-" + pod) + "/")
         .replace("/secrets/admin/", directory + "/")
@@ -136,15 +134,6 @@ final class ShopPods implements AutoCloseable {
         .withFallback(ConfigFactory.parseMap(Map.of("POD_NAME", "shop-" + pod)))
         .withFallback(ConfigFactory.defaultReferenceUnresolved())
         .resolve();
-  }
-
-  /** Starts a pod with the application code that docs/operations/kubernetes.md shows. */
-  private ActorSystem<Void> start(int pod) throws Exception {
-    ActorSystem<Void> system = ActorSystem.create(Behaviors.empty(), "shop", config(pod));
-    var sharding = RaftSharding.get(system);
-    sharding.init(Entity.of(TicketOffice.KEY, context -> new TicketOffice()));
-    await(RaftManagement.bind(system, host(pod), httpPort));
-    return system;
   }
 
   void awaitReady() throws Exception {

@@ -1,4 +1,4 @@
-package io.pekkoraft.guide;
+package shop;
 
 import java.sql.Connection;
 import java.sql.DriverManager;
@@ -6,9 +6,7 @@ import java.sql.SQLException;
 import org.apache.pekko.japi.function.Function;
 import org.apache.pekko.projection.jdbc.JdbcSession;
 
-/**
- * The session that Pekko Projection asks of an application. A real one would use a connection pool.
- */
+/** The session that Pekko Projection needs. With a database server, use a connection pool. */
 public record Transaction(Connection connection) implements JdbcSession {
   public static Transaction begin(String url) {
     try {

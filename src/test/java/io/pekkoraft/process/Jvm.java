@@ -1,0 +1,98 @@
+package io.pekkoraft.process;
+
+import static java.nio.file.StandardOpenOption.CREATE;
+import static java.nio.file.StandardOpenOption.WRITE;
+
+import io.pekkoraft.FourEventLoops;
+import java.io.File;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Collectors;
+import shop.Shop;
+
+/** Commands for JVMs that start cheaply: with C1, the serial collector and class data sharing. */
+final class Jvm {
+  static final Path DIRECTORY = Path.of("target", "processes").toAbsolutePath();
+  private static final String JAVA =
+      Path.of(System.getProperty("java.home"), "bin", "java").toString();
+  private static final List<String> CLASS_PATH =
+      List.of(System.getProperty("java.class.path").split(File.pathSeparator));
+
+  /** Only the dependencies are archived, so the archive outlasts changes of our code. */
+  private static final String JARS =
+      CLASS_PATH.stream()
+          .filter(entry -> entry.endsWith(".jar"))
+          .collect(Collectors.joining(File.pathSeparator));
+
+  private static final Path ARCHIVE =
+      DIRECTORY.resolve("%x.jsa".formatted((Runtime.version() + JARS).hashCode()));
+
+  private Jvm() {}
+
+  /**
+   * @param classPath entries that take precedence over the project's classes
+   */
+  static List<String> command(List<String> options, List<String> classPath, Class<?> main) {
+    var entries = new ArrayList<>(List.of(JARS));
+    entries.addAll(classPath);
+    CLASS_PATH.stream().filter(entry -> !entry.endsWith(".jar")).forEach(entries::add);
+    var command =
+        new ArrayList<>(
+            List.of(
+                JAVA,
+                "-Xmx256m",
+                "-Xmn64m",
+                "-XX:MetaspaceSize=128m",
+                "-XX:+ExitOnOutOfMemoryError",
+                "-XX:+UseSerialGC",
+                "-XX:TieredStopAtLevel=1",
+                "-XX:+UnlockDiagnosticVMOptions",
+                "-XX:-BytecodeVerificationRemote",
+                "-XX:-UsePerfData",
+                "-XX:SharedArchiveFile=" + ARCHIVE));
+    var eventLoops = System.getProperty(FourEventLoops.SETTING);
+    if (eventLoops != null) {
+      command.add("-D" + FourEventLoops.SETTING + "=" + eventLoops);
+    }
+    command.addAll(options);
+    command.addAll(List.of("-cp", String.join(File.pathSeparator, entries), main.getName()));
+    return command;
+  }
+
+  /** Archives the classes that a shop of one node loads, unless an earlier test has done so. */
+  static void archiveClasses() throws Exception {
+    try (var lock =
+        FileChannel.open(Files.createDirectories(DIRECTORY).resolve("lock"), CREATE, WRITE)) {
+      lock.lock();
+      if (Files.exists(ARCHIVE)) {
+        return;
+      }
+      var classes = DIRECTORY.resolve("classes.txt");
+      try (var cluster = new ShopCluster("archive", Shop.class, 1, number -> Host.LOOPBACK)) {
+        var node = cluster.node(1);
+        node.set("pekko-raft.event-store.replicas = 1");
+        node.set("pekko.cluster.seed-nodes = [" + node.seedNode() + "]");
+        node.addJvmOption("-XX:DumpLoadedClassList=" + classes);
+        cluster.start(1);
+        node.post("/products/tea/receive/1", "");
+        node.post("/products/tea/sell/1", "");
+        node.get("/sales");
+        node.stop();
+      }
+      Host.run(
+          JAVA,
+          "-Xshare:dump",
+          "-Xlog:disable",
+          "-XX:+UnlockDiagnosticVMOptions",
+          "-XX:-BytecodeVerificationRemote",
+          "-XX:+UseSerialGC",
+          "-XX:SharedClassListFile=" + classes,
+          "-XX:SharedArchiveFile=" + ARCHIVE,
+          "-cp",
+          JARS);
+    }
+  }
+}

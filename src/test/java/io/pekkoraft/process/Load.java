@@ -1,0 +1,211 @@
+package io.pekkoraft.process;
+
+import static io.pekkoraft.Futures.awaitUntil;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.pekkoraft.internal.common.util.Slices;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+/**
+ * One client for each Raft group, which sells its own product unit by unit through random nodes.
+ * Each reply tells how many units are sold, so it shows a lost or repeated write at once.
+ */
+final class Load implements AutoCloseable {
+  /** Sales are counted modulo this number, so a delivery may be repeated after a timeout. */
+  private static final int DELIVERY = 1_000_000_000;
+
+  /** Leaves most of a small machine to the nodes that start. */
+  private static final int PAUSE_MILLIS = 500;
+
+  private final ShopCluster cluster;
+  private final List<Client> clients;
+  private final ExecutorService threads = Executors.newCachedThreadPool();
+  private final List<Future<?>> running = new ArrayList<>();
+  private volatile CountDownLatch stopped = new CountDownLatch(0);
+  private volatile boolean isAtFullSpeed;
+
+  Load(ShopCluster cluster) {
+    this.cluster = cluster;
+    this.clients = IntStream.range(0, cluster.groups()).mapToObj(Client::new).toList();
+  }
+
+  /**
+   * Starts the clients unless they run, and waits until each has sold a unit that it ordered after
+   * this call.
+   */
+  void awaitSales() throws Exception {
+    var before =
+        clients.stream().collect(Collectors.toMap(client -> client, client -> client.sent));
+    if (running.isEmpty()) {
+      stopped = new CountDownLatch(1);
+      clients.forEach(client -> running.add(threads.submit(client)));
+    }
+    cluster.poll(
+        () -> {
+          if (running.stream().anyMatch(Future::isDone)) {
+            stop(); // Throws the client's failure.
+          }
+          return clients.stream()
+              .filter(client -> client.lastAcknowledged <= before.get(client))
+              .map(client -> client.product)
+              .toList();
+        },
+        List::isEmpty);
+    cluster.report("all groups sell through %s", cluster.serving());
+  }
+
+  /** Causes a fault while all clients have a request in flight. */
+  void atFullSpeed(Runnable fault) throws Exception {
+    isAtFullSpeed = true;
+    try {
+      awaitSales();
+      fault.run();
+    } finally {
+      isAtFullSpeed = false;
+    }
+  }
+
+  /** The number of sales so far whose outcome is unknown. */
+  long unanswered() {
+    return clients.stream().mapToLong(client -> client.unanswered).sum();
+  }
+
+  /** The units of each product that are known to be sold. */
+  Map<String, Long> sold() {
+    return clients.stream()
+        .collect(Collectors.toMap(client -> client.product, client -> client.sold));
+  }
+
+  /** Stops the clients, and allows the loss of the sales after {@code sold}, as by a restore. */
+  void rewindTo(Map<String, Long> sold) throws Exception {
+    stop();
+    clients.forEach(client -> client.sold = sold.get(client.product));
+  }
+
+  /** Requires that all groups sell, stops the clients, and checks the stock of each product. */
+  void auditProducts() throws Exception {
+    awaitSales();
+    stop();
+    readProducts();
+    cluster.report(
+        "audited %d sales; %d had no answer",
+        clients.stream().mapToLong(client -> client.sent).sum(), unanswered());
+  }
+
+  /** Like {@link #auditProducts}, and requires that the projection's view becomes exact. */
+  void audit() throws Exception {
+    auditProducts();
+    cluster.poll(
+        () -> {
+          readProducts(); // A sale that has timed out may still take effect.
+          var view =
+              cluster.poll(() -> cluster.anyNode().get("/sales"), ShopNode.Response::isOk).json();
+          return clients.stream()
+              .filter(client -> view.path(client.product).asLong() != client.sold)
+              .map(
+                  client ->
+                      "%s: %d sold, %s in the view"
+                          .formatted(client.product, client.sold, view.get(client.product)))
+              .toList();
+        },
+        List::isEmpty);
+    cluster.report("the view is exact");
+  }
+
+  private void readProducts() throws Exception {
+    for (var client : clients) {
+      awaitUntil(client::read);
+    }
+  }
+
+  private void stop() throws Exception {
+    stopped.countDown();
+    for (var client : running) {
+      client.get(1, TimeUnit.MINUTES);
+    }
+    running.clear();
+  }
+
+  @Override
+  public void close() {
+    threads.shutdownNow();
+  }
+
+  /** Only one thread at a time writes the fields. */
+  private final class Client implements Callable<Void> {
+    private final String product;
+    private volatile boolean hasStock;
+    private volatile long sent;
+    private volatile long lastAcknowledged;
+    private volatile long unanswered;
+    private volatile long sold;
+
+    Client(int group) {
+      product =
+          Stream.iterate(0, i -> i + 1)
+              .map(i -> i + "-in-group-" + group)
+              .filter(id -> Slices.groupOf("Product|" + id, cluster.groups()) == group)
+              .findFirst()
+              .orElseThrow();
+    }
+
+    @Override
+    public Void call() throws Exception {
+      do {
+        hasStock = hasStock || post("/receive/" + DELIVERY).isOk();
+        // Unlike a RaftEntity, a persistent actor on a node that is cut off may answer from an old
+        // state.
+        if (hasStock && sell() && cluster.hasRaftEntities()) {
+          read();
+        }
+      } while (!stopped.await(isAtFullSpeed ? 0 : PAUSE_MILLIS, TimeUnit.MILLISECONDS));
+      return null;
+    }
+
+    private ShopNode.Response post(String action) throws InterruptedException {
+      return cluster.anyNode().post("/products/" + product + action, "");
+    }
+
+    private boolean sell() throws Exception {
+      if (cluster.serving().isEmpty()) {
+        return false;
+      }
+      sent++;
+      var response = post("/sell/1");
+      assertThat(response.status()).as("%s has stock: %s", product, response).isNotEqualTo(409);
+      if (response.isOk()) {
+        observe(response, sold + 1);
+        lastAcknowledged = sent;
+      } else {
+        unanswered++;
+      }
+      return response.isOk();
+    }
+
+    private boolean read() throws Exception {
+      var response = cluster.anyNode().get("/products/" + product);
+      if (response.isOk()) {
+        observe(response, sold);
+      }
+      return response.isOk();
+    }
+
+    private void observe(ShopNode.Response response, long atLeast) throws IOException {
+      long now = Math.floorMod(-response.json().get("units").asLong(), DELIVERY);
+      assertThat(now).as("the units sold of %s", product).isBetween(atLeast, sent);
+      sold = now;
+    }
+  }
+}

@@ -1,0 +1,52 @@
+package io.pekkoraft.process;
+
+import io.pekkoraft.FourEventLoops;
+import java.time.Duration;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Test;
+import shop.RaftEntityShop;
+
+/** Five processes whose products are {@code RaftEntity}s. */
+@Processes
+@FourEventLoops
+class RaftEntityKillTest {
+  @Test
+  @DisplayName(
+      "no sale is lost when all seed nodes are killed, two disks are lost, and a dead node is"
+          + " replaced")
+  void fiveNodes() throws Exception {
+    try (var cluster = ShopCluster.create("raft-entities", RaftEntityShop.class, 8);
+        var load = new Load(cluster)) {
+      cluster.start(1, 2, 3, 4, 5);
+      cluster.awaitBalanced();
+      for (var round = 0; round < Integer.getInteger("process.rounds", 1); round++) {
+        load.atFullSpeed(() -> cluster.kill(1, 2, 3));
+        cluster.start(1, 2, 3);
+        load.auditProducts();
+      }
+
+      // All replicas have the last sale by then, so the recovery must lose none.
+      cluster.awaitBalanced();
+      cluster.runFor(Duration.ofSeconds(2));
+      cluster.nodes(1, 2).forEach(ShopNode::wipe);
+      cluster.poll(
+          () -> cluster.node(3).admin("/raft/placement").json(),
+          placement -> !placement.path("withoutQuorum").isEmpty());
+      ctlOnceAccepted(cluster, "recover", "n1", "n2", "--yes");
+      load.auditProducts();
+      cluster.awaitBalanced();
+
+      load.atFullSpeed(() -> cluster.kill(5));
+      cluster.start(6);
+      ctlOnceAccepted(cluster, "declare-lost", "n5");
+      cluster.awaitBalanced();
+      load.atFullSpeed(() -> cluster.kill(4));
+      load.auditProducts();
+    }
+  }
+
+  /** These commands are refused until n3 has noticed that the nodes are gone. */
+  private static void ctlOnceAccepted(ShopCluster cluster, String... arguments) throws Exception {
+    cluster.poll(() -> cluster.node(3).ctl(arguments), outcome -> outcome.exitCode() == 0);
+  }
+}

@@ -1,0 +1,140 @@
+package io.pekkoraft.process;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Random;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Test;
+import shop.RaftEntityShop;
+
+/**
+ * Network faults that a downing provider would answer by ending nodes. {@code RaftEntity} needs
+ * none.
+ */
+@Processes
+class RaftEntityNetworkTest {
+  @Test
+  @DisplayName("three nodes serve whenever two of them can talk, and none ends by itself")
+  void faults() throws Exception {
+    Network.runIsolated(Story.class);
+  }
+
+  record Story(Network network, ShopCluster cluster, Load load) {
+    /** 60 s outlast the wait of the first seed node, and make TCP's retransmissions rare. */
+    private static final Duration FAULT =
+        Duration.ofSeconds(Long.getLong("process.fault-seconds", 1));
+
+    private enum Fault {
+      KILL,
+      PAUSE,
+      SILENT_HOST,
+      BROKEN_LINK,
+      BLOCKED_REMOTING,
+      NO_OUTBOUND_CONNECTIONS
+    }
+
+    public static void main(String[] args) throws Exception {
+      var network = new Network();
+      try (var cluster = new ShopCluster("network", RaftEntityShop.class, 4, network::addHost);
+          var load = new Load(cluster)) {
+        cluster.start(1, 2, 3);
+        var story = new Story(network, cluster, load);
+        story.randomFaults(Long.getLong("process.seed", 1));
+        story.slowLink();
+        story.firstSeedRestartsAloneWithNewcomer();
+        story.firstSeedIsDead();
+      }
+    }
+
+    private void randomFaults(long seed) throws Exception {
+      var random = new Random(seed);
+      var faults = new ArrayList<>(List.of(Fault.values()));
+      for (var round = 0; round < Integer.getInteger("process.rounds", 1); round++) {
+        Collections.shuffle(faults, random);
+        for (var fault : faults) {
+          var victim = 1 + random.nextInt(3);
+          load.atFullSpeed(() -> inject(fault, victim));
+          cluster.runFor(FAULT);
+          load.awaitSales();
+          network.heal();
+          if (fault == Fault.PAUSE) {
+            cluster.signal("CONT", victim);
+          }
+          cluster.start(1, 2, 3);
+        }
+      }
+      load.auditProducts();
+    }
+
+    private void inject(Fault fault, int number) {
+      cluster.report("%s of n%d", fault, number);
+      var victim = cluster.node(number);
+      var others = cluster.nodes(1 + number % 3, 1 + (number + 1) % 3);
+      switch (fault) {
+        case KILL -> victim.kill();
+        case PAUSE -> cluster.signal("STOP", number);
+        case SILENT_HOST -> network.cut(List.of(victim), others);
+        case BROKEN_LINK -> network.cut(List.of(victim), others.subList(0, 1));
+        case BLOCKED_REMOTING ->
+            network.drop(others, List.of(victim), "tcp dport " + victim.arteryPort());
+        case NO_OUTBOUND_CONNECTIONS -> network.drop(List.of(victim), others, "tcp dport < 32768");
+      }
+      if (fault == Fault.BROKEN_LINK || fault == Fault.BLOCKED_REMOTING) {
+        others.forEach(ShopNode::withdraw); // The victim itself must still reach all groups.
+      } else {
+        victim.withdraw();
+      }
+    }
+
+    /** A follower catches up over a slow link, and is sent little more than it lacks. */
+    private void slowLink() throws Exception {
+      var follower = cluster.node(3);
+      follower.withdraw();
+      network.cut(List.of(follower), cluster.nodes(1, 2));
+      load.auditProducts();
+      var catalog = Catalog.write(cluster);
+      network.limitInbound(follower, 16);
+      var before = network.receivedBytes(follower);
+
+      network.heal();
+      cluster.poll(
+          () -> network.receivedBytes(follower) - before, bytes -> bytes > catalog.bytes());
+      cluster.start(3);
+      cluster.node(1).withdraw();
+      network.cut(cluster.nodes(1), cluster.nodes(2, 3)); // Now each quorum needs the follower.
+      load.auditProducts();
+
+      var received = network.receivedBytes(follower) - before;
+      cluster.report("n3 has received %d bytes for %d", received, catalog.bytes());
+      assertThat(received).isLessThan(2 * catalog.bytes());
+    }
+
+    private void firstSeedRestartsAloneWithNewcomer() throws Exception {
+      cluster.node(2).ctl("placement", "pause").exits(0); // The replicas stay on n1 to n3.
+      network.cut(cluster.nodes(1, 4), cluster.nodes(2, 3));
+      cluster.kill(1);
+      for (var node : cluster.nodes(1, 4)) {
+        node.launch();
+      }
+      for (var node : cluster.nodes(1, 4)) {
+        cluster.poll(() -> node.admin("/health/alive"), ShopNode.Response::isOk);
+      }
+      cluster.runFor(FAULT);
+      assertThat(cluster.node(1).get("/products/probe").isOk()).isFalse();
+
+      network.heal();
+      cluster.start(1, 4);
+      load.auditProducts();
+    }
+
+    private void firstSeedIsDead() throws Exception {
+      load.atFullSpeed(() -> cluster.kill(1, 2, 3, 4));
+      cluster.start(2, 3);
+      load.auditProducts();
+    }
+  }
+}

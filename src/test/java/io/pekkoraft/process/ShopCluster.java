@@ -1,0 +1,204 @@
+package io.pekkoraft.process;
+
+import static io.pekkoraft.Futures.awaitUntil;
+import static io.pekkoraft.Futures.awaitValue;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.LocalTime;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.function.IntFunction;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import shop.RaftEntityShop;
+import shop.Shop;
+
+/**
+ * The reference application of {@code samples/} in real processes, with the library's default
+ * timeouts. Nodes are numbered from 1, and find each other through the first three. Their settings
+ * and logs stay in {@code target/processes/NAME}.
+ */
+final class ShopCluster implements AutoCloseable {
+  /**
+   * With Pekko's defaults, each crash would cost a test 45 s, and each product the start of a
+   * shard.
+   */
+  private static final String SHORTER_WAITS =
+      """
+      pekko.cluster {
+        split-brain-resolver { stable-after = 5s, down-all-when-unstable = off }
+        down-removal-margin = 1s
+        sharding.number-of-shards = 12
+        gossip-interval = 500ms
+        leader-actions-interval = 300ms
+      }
+      pekko.management.cluster.bootstrap.contact-point-discovery {
+        stable-margin = 1s
+        exponential-backoff-max = 2s
+      }
+      """;
+
+  private final Path directory;
+  private final Class<?> main;
+  private final int groups;
+  private final IntFunction<Host> hosts;
+  private final Map<Integer, ShopNode> nodes = new ConcurrentSkipListMap<>();
+  private final StringBuilder settings = new StringBuilder(SHORTER_WAITS);
+  private final Thread killAtExit = new Thread(() -> nodes.values().forEach(ShopNode::kill));
+
+  /** A cluster on the loopback address. No node runs yet. */
+  static ShopCluster create(String name, Class<?> main, int groups) throws Exception {
+    Jvm.archiveClasses();
+    return new ShopCluster(name, main, groups, number -> Host.LOOPBACK);
+  }
+
+  /**
+   * @param main {@link Shop}, or {@link RaftEntityShop}, which gets seed nodes and no downing
+   *     provider
+   * @param groups the number of Raft groups; fewer than the default of 16 save processor time
+   */
+  ShopCluster(String name, Class<?> main, int groups, IntFunction<Host> hosts) throws IOException {
+    this.directory = Jvm.DIRECTORY.resolve(name);
+    this.main = main;
+    this.groups = groups;
+    this.hosts = hosts;
+    Host.run("rm", "-rf", directory.toString());
+    Files.createDirectories(directory);
+    Runtime.getRuntime().addShutdownHook(killAtExit);
+    set("pekko-raft.event-store.groups = " + groups);
+    var first = nodes(1, 2, 3).stream();
+    if (hasRaftEntities()) {
+      set("pekko { extensions = [], cluster.downing-provider-class = \"\" }");
+      set("pekko.cluster.seed-nodes = " + first.map(ShopNode::seedNode).toList());
+    } else {
+      set(
+          "pekko.discovery.config.services.shop.endpoints = "
+              + first.map(ShopNode::contactPoint).toList());
+    }
+  }
+
+  Path directory() {
+    return directory;
+  }
+
+  Class<?> main() {
+    return main;
+  }
+
+  int groups() {
+    return groups;
+  }
+
+  boolean hasRaftEntities() {
+    return main == RaftEntityShop.class;
+  }
+
+  /** Overrides settings of the sample on each node, from its next start. */
+  void set(String hocon) {
+    settings.append(hocon).append('\n');
+  }
+
+  String settings() {
+    return settings.toString();
+  }
+
+  ShopNode node(int number) {
+    return nodes.computeIfAbsent(number, key -> new ShopNode(this, number, hosts.apply(number)));
+  }
+
+  List<ShopNode> nodes(int... numbers) {
+    return IntStream.of(numbers).mapToObj(this::node).toList();
+  }
+
+  List<ShopNode> serving() {
+    return nodes.values().stream().filter(ShopNode::takesLoad).toList();
+  }
+
+  /** A random node that serves, or n1 while there is none. */
+  ShopNode anyNode() {
+    var serving = serving();
+    return serving.isEmpty()
+        ? node(1)
+        : serving.get(ThreadLocalRandom.current().nextInt(serving.size()));
+  }
+
+  /** Starts those of the nodes that do not run, and waits until all of them serve. */
+  void start(int... numbers) throws Exception {
+    for (var node : nodes(numbers)) {
+      node.launch();
+    }
+    for (var node : nodes(numbers)) {
+      node.awaitServing();
+    }
+    report("%s serve", serving());
+  }
+
+  /** Kills running nodes at the same moment. */
+  void kill(int... numbers) {
+    signal("KILL", numbers);
+    nodes(numbers).forEach(ShopNode::awaitExit);
+  }
+
+  void signal(String name, int... numbers) {
+    Host.shell(
+        "kill -%s %s",
+        name,
+        nodes(numbers).stream()
+            .map(node -> Long.toString(node.pid()))
+            .collect(Collectors.joining(" ")));
+  }
+
+  /** Waits until replicas and leaders are spread over the serving nodes. */
+  void awaitBalanced() throws Exception {
+    poll(
+        () -> poll(() -> anyNode().admin("/raft/placement"), ShopNode.Response::isOk).json(),
+        placement ->
+            placement.path("balanced").asBoolean()
+                && placement.path("dataDirs").findValues("replicas").stream()
+                        .filter(count -> count.asInt() > 0)
+                        .count()
+                    == serving().size());
+    report("%s are balanced", serving());
+  }
+
+  /**
+   * Waits for a condition at a pace that does not load the nodes. Fails if a node ends by itself.
+   */
+  <T> T poll(Callable<T> value, Predicate<? super T> condition) throws Exception {
+    return awaitValue(
+        () -> {
+          runFor(Duration.ofMillis(300));
+          return value.call();
+        },
+        condition);
+  }
+
+  /** Lets the present situation last, and requires that no node ends by itself meanwhile. */
+  void runFor(Duration duration) throws Exception {
+    var began = System.nanoTime();
+    awaitUntil(
+        () -> {
+          nodes.values().forEach(ShopNode::requireNoExit);
+          return System.nanoTime() - began >= duration.toNanos();
+        });
+  }
+
+  void report(String format, Object... arguments) {
+    System.out.printf(
+        "%tT %s: %s%n", LocalTime.now(), directory.getFileName(), format.formatted(arguments));
+  }
+
+  @Override
+  public void close() {
+    nodes.values().forEach(ShopNode::kill);
+    Runtime.getRuntime().removeShutdownHook(killAtExit);
+    Host.run("rm", "-rf", directory.resolve("data").toString());
+  }
+}

@@ -1,0 +1,133 @@
+package io.pekkoraft.process;
+
+import static io.pekkoraft.Futures.await;
+import static io.pekkoraft.Futures.awaitUntil;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.pekkoraft.FourEventLoops;
+import io.pekkoraft.tool.cli.Shell;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import shop.Shop;
+
+/** Operations on one cluster of the reference application under load, with its embedded view. */
+@Processes
+@FourEventLoops
+class ShopOperationsTest {
+  private ShopCluster cluster;
+  private Load load;
+  private Catalog catalog;
+
+  @BeforeAll
+  void start() throws Exception {
+    cluster = ShopCluster.create("operations", Shop.class, 4);
+    load = new Load(cluster);
+    cluster.start(1, 2, 3);
+    catalog = Catalog.write(cluster);
+  }
+
+  @BeforeEach
+  void serve() throws Exception {
+    cluster.start(1, 2, 3);
+    load.awaitSales();
+  }
+
+  @AfterAll
+  void stop() {
+    load.close();
+    cluster.close();
+  }
+
+  /**
+   * Cluster Bootstrap lets the lowest address form the cluster, so n1 has the singletons at first.
+   */
+  @Order(1)
+  @ParameterizedTest(name = "n{0} is killed, n2 serves the backup")
+  @ValueSource(ints = {1, 2})
+  @DisplayName(
+      "kill -9 during a backup loses no sale, keeps the view exact, and leaves a complete backup or"
+          + " none")
+  void killDuringBackup(int victim, @TempDir Path directory) throws Exception {
+    var first = directory.resolve("first");
+    var backup =
+        CompletableFuture.supplyAsync(
+            () -> cluster.node(2).ctl("backup", first.toString(), "--rate=1"));
+    awaitUntil(() -> backup.isDone() || Files.exists(first.resolve("entities-0.data")));
+    assertThat(backup).isNotDone();
+
+    cluster.kill(victim);
+
+    if (await(backup).exitCode() == 0) {
+      Shell.run("backup", "verify", first.toString()).exits(0);
+    } else {
+      assertThat(await(backup).err()).contains("The backup has failed");
+      assertThat(first).doesNotExist();
+    }
+    load.audit();
+    var second = directory.resolve("second").toString();
+    cluster.node(3).ctl("backup", second).exits(0);
+    Shell.run("backup", "verify", second).exits(0);
+  }
+
+  @Test
+  @Order(2)
+  @DisplayName(
+      "a rolling restart loses no sale, keeps the view exact, and ends with balanced leaders")
+  void rollingRestart() throws Exception {
+    for (var number = 1; number <= 3; number++) {
+      cluster.node(number).stop();
+      cluster.start(number);
+      load.awaitSales();
+    }
+    cluster.awaitBalanced();
+    load.audit();
+  }
+
+  @Test
+  @Order(3)
+  @DisplayName(
+      "sales go on during a backup, which restores all earlier sales after the loss of all disks")
+  void backupAndRestore(@TempDir Path backup) throws Exception {
+    var before = load.sold();
+    cluster.node(1).ctl("backup", backup.toString(), "--rate=1").exits(0);
+    assertThat(load.sold()).isNotEqualTo(before);
+    load.auditProducts();
+
+    var restore = new ArrayList<>(List.of("backup", "restore", backup.toString()));
+    for (var node : cluster.nodes(1, 2, 3)) {
+      node.wipe();
+      restore.add(node.dataDir().toString());
+    }
+    Shell.run(restore.toArray(String[]::new)).exits(0);
+    load.rewindTo(before);
+    cluster.start(1, 2, 3);
+
+    load.audit();
+    catalog.audit();
+  }
+
+  @Test
+  @Order(4)
+  @DisplayName("a new node takes over the replicas of a node that is drained")
+  void replaceNode() throws Exception {
+    cluster.start(4);
+    cluster.node(2).ctl("drain", "n1").exits(0);
+    cluster.node(1).stop();
+    cluster.node(2).stop(); // Now each quorum needs n4.
+
+    load.audit();
+    catalog.audit();
+  }
+}
