@@ -131,8 +131,8 @@ class RecoveryOverNodesTest {
 
   @Test
   @DisplayName(
-      "when all journals have lost their ends, the groups continue with the newer data of a state"
-          + " data directory")
+      "when all journals have lost their ends, the groups continue with the newer data of the event"
+          + " store")
   void allJournalsCut() throws Exception {
     var all = List.of("n1", "n2", "n3");
     try (var nodes = new ClusterNodes(directory, "pekko-raft.event-store.groups = 2")) {
