@@ -51,7 +51,7 @@
       <version>4.2.21.Final</version>
     </dependency>
 
-    <!-- Cluster Bootstrap. -->
+    <!-- Cluster Bootstrap, with the shop's version of Pekko HTTP instead of its older one. -->
     <dependency>
       <groupId>org.apache.pekko</groupId>
       <artifactId>pekko-management-cluster-bootstrap_2.13</artifactId>
@@ -61,6 +61,11 @@
       <groupId>org.apache.pekko</groupId>
       <artifactId>pekko-discovery_2.13</artifactId>
       <version>1.1.3</version>
+    </dependency>
+    <dependency>
+      <groupId>org.apache.pekko</groupId>
+      <artifactId>pekko-http-core_2.13</artifactId>
+      <version>1.3.0</version>
     </dependency>
     <dependency>
       <groupId>org.apache.pekko</groupId>
