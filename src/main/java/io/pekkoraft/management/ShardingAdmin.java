@@ -1,6 +1,8 @@
 package io.pekkoraft.management;
 
 import io.pekkoraft.internal.admin.http.EventStoreAdmin;
+import io.pekkoraft.internal.node.Node;
+import io.pekkoraft.internal.placement.Upgrade;
 import io.pekkoraft.sharding.javadsl.PlacementAdmin;
 import io.pekkoraft.sharding.javadsl.RaftSharding;
 import io.pekkoraft.sharding.javadsl.StoredEntities;
@@ -23,5 +25,10 @@ record ShardingAdmin(ActorSystem<?> system) implements EventStoreAdmin {
   @Override
   public CompletionStage<SortedSet<String>> storedTypes() {
     return RaftSharding.get(system).storedTypes();
+  }
+
+  @Override
+  public Upgrade upgrade() {
+    return Node.get(system).placement().upgrade();
   }
 }

@@ -4,6 +4,7 @@ import io.pekkoraft.Command;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.RaftException;
 import io.pekkoraft.RaftException.OutcomeUnknown;
+import io.pekkoraft.internal.common.util.FormatVersions;
 import io.pekkoraft.internal.common.util.PersistenceIds;
 import io.pekkoraft.internal.common.util.Slices;
 import io.pekkoraft.internal.entity.EntityEnvironment;
@@ -102,7 +103,11 @@ public final class SimulatedEntities {
     var processors = new ArrayList<ActorRef<GroupProcessor.Message>>();
     for (var writer :
         EventWriters.start(
-            system, groups, cluster.settings(), () -> 1 + cluster.time().toMillis())) {
+            system,
+            groups,
+            cluster.settings(),
+            () -> 1 + cluster.time().toMillis(),
+            FormatVersions.SUPPORTED::newest)) {
       var environment =
           new EntityEnvironment(system, writer, task -> execute(process, task), process::nanoTime);
       processors.add(

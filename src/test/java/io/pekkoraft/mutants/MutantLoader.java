@@ -77,7 +77,7 @@ final class MutantLoader extends ClassLoader {
   }
 
   /** Returns the compiled classes by name. */
-  private static Map<String, byte[]> compile(String mutant, Map<String, String> patched) {
+  static Map<String, byte[]> compile(String mutant, Map<String, String> patched) {
     var errors = new StringWriter();
     var classes = new HashMap<String, ByteArrayOutputStream>();
     var sources =

@@ -145,7 +145,9 @@ final class Host {
             Optional.of(volume));
     NodeStore.get(system).open();
     var names = IntStream.range(0, Hosts.GROUPS).mapToObj(Placement::groupName).toList();
-    var writers = EventWriters.start(system, names, raft, () -> hosts.time().toMillis());
+    var writers =
+        EventWriters.start(
+            system, names, raft, () -> hosts.time().toMillis(), placement::formatVersion);
     client = new EventRouter(system, placement, List.copyOf(writers));
     placement.start();
     placement.refused().thenAccept(hosts.world()::fail);

@@ -86,7 +86,9 @@ public final class Node implements Extension {
 
     // 3. The parts that follow the leaders. They precede the peers, which report an election once.
     var names = IntStream.range(0, settings.groups()).mapToObj(Placement::groupName).toList();
-    var writers = EventWriters.start(system, names, raft, System::currentTimeMillis);
+    var writers =
+        EventWriters.start(
+            system, names, raft, System::currentTimeMillis, placement::formatVersion);
     this.client = new EventRouter(system, placement, List.copyOf(writers));
     this.entities = new EntityRuntime(system, settings, placement, writers);
     system.systemActorOf(LeadershipLog.create(names), "raft-leadership-log", RaftDispatchers.PEERS);

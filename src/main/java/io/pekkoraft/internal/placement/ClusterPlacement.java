@@ -3,6 +3,7 @@ package io.pekkoraft.internal.placement;
 import com.typesafe.config.Config;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.health.ReadinessProblem;
+import io.pekkoraft.internal.common.util.FormatVersions;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
 import io.pekkoraft.internal.group.PeerFactory;
 import io.pekkoraft.internal.placement.cluster.PekkoCluster;
@@ -172,6 +173,19 @@ public final class ClusterPlacement implements Placement {
   @Override
   public Optional<PlacementOperations> operations() {
     return operations;
+  }
+
+  @Override
+  public int formatVersion() {
+    return placementView
+        .table()
+        .map(PlacementTable::formatVersion)
+        .orElse(FormatVersions.SUPPORTED.oldest());
+  }
+
+  @Override
+  public Upgrade upgrade() {
+    return operations.orElseThrow().upgrade();
   }
 
   @Override

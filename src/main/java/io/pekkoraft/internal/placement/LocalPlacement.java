@@ -3,6 +3,11 @@ package io.pekkoraft.internal.placement;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.StateMachine;
 import io.pekkoraft.health.ReadinessProblem;
+import io.pekkoraft.internal.common.files.FormatMarker;
+import io.pekkoraft.internal.common.util.Causes;
+import io.pekkoraft.internal.common.util.FormatVersions;
+import io.pekkoraft.internal.common.util.RaftDispatchers;
+import io.pekkoraft.internal.placement.driver.PlacementGroup;
 import io.pekkoraft.internal.placement.driver.PlacementStateMachine;
 import io.pekkoraft.internal.placement.plan.PlacementRules;
 import io.pekkoraft.internal.placement.plan.PlacementTable;
@@ -22,7 +27,7 @@ import org.apache.pekko.actor.typed.ActorSystem;
 
 /**
  * Runs all peers of the entity groups in this actor system. The placement group only stores the
- * number of groups.
+ * number of groups and the format version.
  */
 public final class LocalPlacement implements Placement {
   private final ActorSystem<?> system;
@@ -30,6 +35,8 @@ public final class LocalPlacement implements Placement {
   private final List<PeerId> peers;
   private final CompletableFuture<Done> placed = new CompletableFuture<>();
   private final CompletableFuture<Throwable> refused = new CompletableFuture<>();
+  private volatile int formatVersion = FormatVersions.SUPPORTED.oldest();
+  private volatile PlacementGroup placementGroup;
 
   public LocalPlacement(ActorSystem<?> system, Placement.Setup setup) {
     this.system = system;
@@ -47,18 +54,37 @@ public final class LocalPlacement implements Placement {
 
   @Override
   public List<RaftGroup> start() {
-    var placementGroup = spawn(PlacementTable.GROUP, PlacementStateMachine::new);
+    placementGroup = new PlacementGroup(spawn(PlacementTable.GROUP, PlacementStateMachine::new));
     var groups =
         IntStream.range(0, setup.groups())
             .mapToObj(number -> spawn(Placement.groupName(number), setup.machine()))
             .toList();
-    StartupRequest.untilAnswered(
-            system,
-            () ->
-                placementGroup.propose(
-                    new PlacementStateMachine.Replace(firstTable(setup.groups()))))
+    StartupRequest.untilAnswered(system, this::readOrStoreTable)
+        .thenCompose(this::activate)
         .whenComplete(this::checkGroupCount);
     return groups;
+  }
+
+  /** Reads first: even a rejected table stays in the log, where it would prevent a rollback. */
+  private CompletionStage<PlacementTable> readOrStoreTable() {
+    return placementGroup
+        .read()
+        .thenCompose(
+            stored ->
+                stored
+                    .map(CompletableFuture::completedStage)
+                    .orElseGet(() -> placementGroup.store(firstTable(setup.groups()))));
+  }
+
+  private CompletionStage<PlacementTable> activate(PlacementTable table) {
+    return CompletableFuture.supplyAsync(
+        () -> {
+          FormatMarker.raiseIfMarked(
+              system.settings().config().getString("pekko-raft.data-dir"), table.formatVersion());
+          formatVersion = table.formatVersion();
+          return table;
+        },
+        RaftDispatchers.blocking(system));
   }
 
   private RaftGroup spawn(String name, Supplier<? extends StateMachine<?>> machine) {
@@ -71,7 +97,7 @@ public final class LocalPlacement implements Placement {
 
   private void checkGroupCount(PlacementTable stored, Throwable failure) {
     if (failure != null) {
-      refused.complete(failure);
+      refused.complete(Causes.unwrapped(failure));
     } else if (stored.entityGroupCount() != setup.groups()) {
       refused.complete(new GroupCountMismatchException(stored.entityGroupCount(), setup.groups()));
     } else {
@@ -125,5 +151,19 @@ public final class LocalPlacement implements Placement {
   @Override
   public Optional<PlacementOperations> operations() {
     return Optional.empty();
+  }
+
+  @Override
+  public int formatVersion() {
+    return formatVersion;
+  }
+
+  @Override
+  public Upgrade upgrade() {
+    var self = new UpgradeStatus.Node(system.name(), Optional.of(FormatVersions.SUPPORTED));
+    return new Upgrade(
+        placementGroup,
+        table -> new UpgradeStatus(table.formatVersion(), List.of(self)),
+        this::activate);
   }
 }

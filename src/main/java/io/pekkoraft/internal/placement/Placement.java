@@ -89,4 +89,10 @@ public interface Placement {
    * cluster.
    */
   Optional<PlacementOperations> operations();
+
+  /** The active format version; the oldest supported one until the groups are placed. */
+  int formatVersion();
+
+  /** Call it after {@link #start}. */
+  Upgrade upgrade();
 }

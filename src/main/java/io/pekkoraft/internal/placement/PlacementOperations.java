@@ -269,4 +269,21 @@ public final class PlacementOperations {
   public RecoveryOperations recovery() {
     return new RecoveryOperations(placementView, groups, this::applyLocally);
   }
+
+  Upgrade upgrade() {
+    return new Upgrade(placementGroup, this::upgradeStatus, this::applyLocally);
+  }
+
+  private UpgradeStatus upgradeStatus(PlacementTable table) {
+    var directory =
+        placementView
+            .directory()
+            .filter(known -> known.self().open())
+            .orElseThrow(
+                () ->
+                    new IllegalStateException(
+                        "Only a node with an open data directory knows the versions of all nodes."
+                            + " Ask such a node."));
+    return UpgradeStatus.of(table, directory);
+  }
 }

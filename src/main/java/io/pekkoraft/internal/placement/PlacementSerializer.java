@@ -7,6 +7,7 @@ import com.fasterxml.jackson.databind.module.SimpleModule;
 import com.fasterxml.jackson.databind.ser.std.ToStringSerializer;
 import com.fasterxml.jackson.databind.util.StdConverter;
 import com.fasterxml.jackson.datatype.jdk8.Jdk8Module;
+import io.pekkoraft.internal.common.util.FormatVersions;
 import io.pekkoraft.internal.placement.driver.PlacementStateMachine.Read;
 import io.pekkoraft.internal.placement.driver.PlacementStateMachine.Replace;
 import io.pekkoraft.internal.placement.driver.PlacementStateMachine.State;
@@ -20,7 +21,11 @@ import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.AddressFromURIString;
 import org.apache.pekko.actor.ExtendedActorSystem;
 
-/** Serializes the commands and the state of the placement group, and gossip, as JSON. */
+/**
+ * Serializes the commands and the state of the placement group, and gossip, as JSON. A table of a
+ * newer format version is refused, because a driver or a snapshot would erase its unknown fields.
+ * Only gossip may carry one: it tells an older node to stop.
+ */
 public final class PlacementSerializer extends ManifestSerializer {
   private static final Map<String, Class<?>> TYPES =
       Map.of(
@@ -68,6 +73,12 @@ public final class PlacementSerializer extends ManifestSerializer {
     if (!TYPES.containsKey(manifest)) {
       throw new IOException("unknown manifest");
     }
-    return JSON.readValue(bytes, TYPES.get(manifest));
+    var json = JSON.readTree(bytes);
+    var type = TYPES.get(manifest);
+    if (type != Gossip.class) {
+      FormatVersions.SUPPORTED.requireNotNewer(
+          "The placement table", json.findPath("formatVersion").asInt());
+    }
+    return JSON.treeToValue(json, type);
   }
 }

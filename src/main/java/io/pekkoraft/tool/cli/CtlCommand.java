@@ -53,6 +53,7 @@ import picocli.CommandLine.Spec;
       ReplicasCommand.class,
       PlacementCommands.DeclareLost.class,
       RecoverCommand.class,
+      UpgradeCommand.class,
       EntityCommands.Types.class,
       BackupCommand.Create.class,
       EntityCommands.Entities.class,

@@ -49,6 +49,10 @@ final class PlacementCommands {
     return valueOf(ctl.endpoints().get(PATH, PlacementStatus.class));
   }
 
+  static <T> T get(CtlCommand ctl, String part, Class<T> result) {
+    return valueOf(ctl.endpoints().get(PATH + "/" + part, result));
+  }
+
   static <T> T post(CtlCommand ctl, String action, Object body, Class<T> result) {
     return valueOf(ctl.endpoints(TIMEOUT).post(PATH + "/" + action, body, result));
   }

@@ -2,6 +2,7 @@ package io.pekkoraft.internal.placement;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.pekkoraft.GoldenFile;
 import io.pekkoraft.internal.placement.driver.PlacementStateMachine.Read;
@@ -26,6 +27,7 @@ import org.apache.pekko.serialization.SerializationExtension;
 import org.apache.pekko.serialization.Serializers;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
@@ -35,6 +37,7 @@ class PlacementSerializerTest {
       new PlacementTable(
           "id",
           7,
+          2,
           true,
           1,
           2,
@@ -73,5 +76,17 @@ class PlacementSerializerTest {
     assertThat(new String(bytes.array(), ISO_8859_1)).doesNotContain("pekkoraft");
     GoldenFile.matching("placement/" + manifest, bytes.array());
     assertThat(codec.decode(bytes)).isEqualTo(message);
+  }
+
+  @Test
+  @DisplayName("neither a driver nor a replica reads a newer table, but gossip tells its version")
+  void newerTable() {
+    var newer = TABLE.withFormatVersion(99);
+    for (var message : List.of(newer, new State(Optional.of(newer)), new Replace(newer))) {
+      var bytes = codec.encode(message);
+      assertThatThrownBy(() -> codec.decode(bytes)).hasMessageContaining("has format version 99");
+    }
+    var gossip = new Gossip(SampleNode.node(1).report(), 1, Optional.of(newer));
+    assertThat(codec.decode(codec.encode(gossip))).isEqualTo(gossip);
   }
 }

@@ -66,6 +66,7 @@ class AdminTokenTest {
         "/raft/placement/replicas",
         "/raft/placement/pause",
         "/raft/placement/resume",
+        "/raft/placement/finalize",
         "/raft/entities/list",
         "/raft/entities/events",
         "/raft/entities/delete",

@@ -34,7 +34,7 @@ public final class BackupNode implements Extension {
   public static final String MEDIA_TYPE = "application/vnd.pekko-raft.backup";
 
   private static final ExtensionKey<BackupNode> ID = new ExtensionKey<>(BackupNode::new);
-  private static final String SERVICE = "raft-backup";
+  private static final String SERVICE = "raft-backup/1";
   private static final byte[] NOTHING = new byte[0];
   private static final Duration EXCHANGE_TIMEOUT = Duration.ofSeconds(2);
 

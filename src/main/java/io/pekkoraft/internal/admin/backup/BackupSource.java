@@ -72,7 +72,9 @@ final class BackupSource implements AutoCloseable {
     }
     this.manifest =
         new BackupManifest(
-            FormatVersions.SUPPORTED.oldest(),
+            entities
+                .map(data -> data.placement().formatVersion())
+                .orElse(FormatVersions.SUPPORTED.oldest()),
             UUID.randomUUID().toString(),
             began.toString(),
             entities.map(data -> data.groups().size()).orElse(0),

@@ -99,7 +99,7 @@ public final class Restore {
     var entities =
         plan.groups() == 0
             ? Optional.<RestoredEntities>empty()
-            : Optional.of(new RestoredEntities(plan, directories));
+            : Optional.of(new RestoredEntities(plan, backup.manifest().format(), directories));
     entities.ifPresent(present -> present.fillStores(backup, progress));
     var plainGroups = new LinkedHashMap<BackupManifest.PlainGroup, NewGroup>();
     for (var group : backup.manifest().plainGroups()) {

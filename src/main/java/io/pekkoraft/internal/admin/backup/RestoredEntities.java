@@ -48,13 +48,13 @@ final class RestoredEntities {
   private final List<NewGroup> groups = new ArrayList<>();
 
   /** Without a cluster there is one directory, which has all peers. */
-  RestoredEntities(RestoreResult plan, List<Path> directories) {
+  RestoredEntities(RestoreResult plan, int formatVersion, List<Path> directories) {
     this.plan = plan;
     this.directories = directories;
     if (plan.cluster()) {
-      this.table = placeOnDataDirs();
+      this.table = placeOnDataDirs(formatVersion);
     } else {
-      this.table = LocalPlacement.firstTable(plan.groups());
+      this.table = LocalPlacement.firstTable(plan.groups()).withFormatVersion(formatVersion);
       peersOfNode.add(LocalPlacement.peersOfEachGroup(plan.replicas()));
     }
     table
@@ -70,7 +70,7 @@ final class RestoredEntities {
   }
 
   /** A data directory gets its name, zone, capacity and address when its node starts. */
-  private PlacementTable placeOnDataDirs() {
+  private PlacementTable placeOnDataDirs(int formatVersion) {
     var files =
         directories.stream()
             .map(path -> PlacementFiles.in(PlacementSettings.directoryIn(path.toString())))
@@ -84,7 +84,8 @@ final class RestoredEntities {
     var placed =
         PlacementRules.firstTable(
                 UUID.randomUUID().toString(), dataDirs, plan.groups(), plan.replicas())
-            .withVersion(1);
+            .withVersion(1)
+            .withFormatVersion(formatVersion);
     for (var store : files) {
       store.save(new PlacementStorage.Saved(placed, new TreeSet<>()));
       peersOfNode.add(

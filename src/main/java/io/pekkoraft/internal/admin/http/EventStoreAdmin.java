@@ -1,13 +1,16 @@
 package io.pekkoraft.internal.admin.http;
 
+import io.pekkoraft.internal.placement.Upgrade;
 import io.pekkoraft.sharding.javadsl.PlacementAdmin;
 import io.pekkoraft.sharding.javadsl.StoredEntities;
 import java.util.SortedSet;
 import java.util.concurrent.CompletionStage;
 
-/** The methods of {@code RaftSharding} that routes call once the event store has started. */
+/** The operations that routes call once the event store has started. */
 public interface EventStoreAdmin {
   PlacementAdmin placement();
+
+  Upgrade upgrade();
 
   StoredEntities storedEntities(String typeName);
 

@@ -12,6 +12,7 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BiFunction;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.apache.pekko.Done;
 import org.apache.pekko.http.javadsl.model.StatusCodes;
 import org.apache.pekko.http.javadsl.server.PathMatchers;
@@ -31,6 +32,8 @@ import org.apache.pekko.http.javadsl.server.Route;
  *   POST /raft/placement/declare-lost   {"node": NAME} recreates the replicas of a dead node
  *   POST /raft/placement/recovery-plan  {"lost": [NAME]} returns a plan, and changes nothing
  *   POST /raft/placement/recover        {"lost": [NAME], "plan": ID} carries the plan out
+ *   GET  /raft/placement/upgrade        returns the format versions of the cluster and its nodes
+ *   POST /raft/placement/finalize       finalizes an upgrade, and returns the format versions
  * </pre>
  *
  * <p>Every other successful response contains the placement. The requested change may not be
@@ -59,6 +62,10 @@ final class PlacementRoute extends AdminDirectives {
                 path("replicas", () -> adminPost(answer(ReplicasRequest.class, this::setReplicas))),
                 path("recovery-plan", () -> adminPost(answer(PlanRequest.class, this::plan))),
                 path("recover", () -> adminPost(answer(RecoverRequest.class, this::recover))),
+                path("upgrade", () -> get(() -> answer(withProblems(store.upgrade()::status)))),
+                path(
+                    "finalize",
+                    () -> adminPost(() -> answer(withProblems(store.upgrade()::finalizeUpgrade)))),
                 clusterRoute("pause", PlacementAdmin::pause),
                 clusterRoute("resume", PlacementAdmin::resume)));
   }
@@ -92,9 +99,13 @@ final class PlacementRoute extends AdminDirectives {
   }
 
   private <T> CompletionStage<T> run(Function<PlacementAdmin, CompletionStage<T>> action) {
+    return withProblems(() -> action.apply(store.placement()));
+  }
+
+  private static <T> CompletionStage<T> withProblems(Supplier<CompletionStage<T>> action) {
     try {
       return action
-          .apply(store.placement())
+          .get()
           .handle(
               (result, failure) -> {
                 var cause = Causes.unwrapped(failure);

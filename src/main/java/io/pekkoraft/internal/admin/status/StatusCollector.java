@@ -39,7 +39,7 @@ import org.apache.pekko.actor.typed.ActorSystem;
 
 /** Asks the placement, all peers and all nodes once, and combines their answers. */
 final class StatusCollector {
-  static final String SERVICE = "raft-usage";
+  static final String SERVICE = "raft-usage/1";
   private static final Duration TIMEOUT = Duration.ofSeconds(2);
 
   private final ActorSystem<?> system;

@@ -78,6 +78,13 @@ public record FormatMarker(int version) {
     }
   }
 
+  /** Like {@link #raise}, but does nothing for a node that keeps its data in memory. */
+  public static void raiseIfMarked(String directory, int version) {
+    if (Files.exists(Path.of(directory, FILE))) {
+      raise(Path.of(directory), version);
+    }
+  }
+
   private static boolean hasData(Path directory) throws IOException {
     try (var data = Files.newDirectoryStream(directory, DATA)) {
       return data.iterator().hasNext();

@@ -42,6 +42,15 @@ public record FormatVersions(int oldest, int newest) {
     }
   }
 
+  public boolean overlaps(FormatVersions other) {
+    return oldest <= other.newest && other.oldest <= newest;
+  }
+
+  /** Like {@link #require}, for data that keeps its version when the cluster is upgraded. */
+  public void requireNotNewer(String data, int version) {
+    require(data, Math.max(version, oldest));
+  }
+
   @Override
   public String toString() {
     return oldest == newest ? String.valueOf(oldest) : oldest + " to " + newest;

@@ -19,7 +19,7 @@ import org.apache.pekko.pattern.StatusReply;
  * service's reply has the outcome of the command, with the entity's reply to an ask.
  */
 final class ClusterCommandRouter extends LeaderService implements CommandRouter {
-  private static final String SERVICE = "raft-region";
+  private static final String SERVICE = "raft-region/1";
 
   private final ActorSystem<?> system;
   private final Runnable onStart;

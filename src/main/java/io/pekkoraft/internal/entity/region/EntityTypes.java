@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  * reply is empty unless the type is started. Thread-safe.
  */
 final class EntityTypes implements NodeService {
-  private static final String SERVICE = "raft-entity-types";
+  private static final String SERVICE = "raft-entity-types/1";
 
   private final Map<String, Entity<?>> types = new ConcurrentHashMap<>();
   private final Optional<RaftNode> node;

@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  * straight to the local writer; any other travels as a request to this service on the peer's node.
  */
 public final class EventRouter extends LeaderService implements EventClient, EventTransport {
-  private static final String SERVICE = "raft-events";
+  private static final String SERVICE = "raft-events/1";
 
   /** {@link GroupRequests} ends each request in time, unless the actor system terminates. */
   private static final Duration TIMEOUT_MARGIN = Duration.ofSeconds(5);

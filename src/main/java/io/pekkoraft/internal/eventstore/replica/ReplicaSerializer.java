@@ -15,10 +15,10 @@ public final class ReplicaSerializer extends ManifestSerializer {
   /** The identifier in {@code reference.conf}. */
   public static final int IDENTIFIER = 47004;
 
-  private static final String CLAIM = "claim";
-  private static final String BATCH = "batch";
-  private static final String READ_FENCE = "read-fence";
-  private static final String FENCE = "fence";
+  private static final String CLAIM = "claim/1";
+  private static final String BATCH = "batch/1";
+  private static final String READ_FENCE = "read-fence/1";
+  private static final String FENCE = "fence/1";
   private static final int BATCH_HEADER = 2 * Long.BYTES;
 
   public ReplicaSerializer(ExtendedActorSystem system) {

@@ -16,6 +16,8 @@ import java.util.TreeMap;
  * @param fence the fence after the last stored batch
  */
 public record StoredReplica(int range, GroupId group, Fence fence) {
+  private static final byte VERSION = 1;
+
   /** The range that maps the name of each replica to its record. */
   static final int CATALOG = 0;
 
@@ -52,7 +54,8 @@ public record StoredReplica(int range, GroupId group, Fence fence) {
 
   byte[] encode() {
     var rest = fence.encode();
-    return ByteBuffer.allocate(Integer.BYTES + Long.BYTES + rest.length)
+    return ByteBuffer.allocate(1 + Integer.BYTES + Long.BYTES + rest.length)
+        .put(VERSION)
         .putInt(range)
         .putLong(group.value())
         .put(rest)
@@ -61,6 +64,10 @@ public record StoredReplica(int range, GroupId group, Fence fence) {
 
   static StoredReplica decode(byte[] bytes) {
     var buffer = ByteBuffer.wrap(bytes);
+    if (buffer.get() != VERSION) {
+      throw new IllegalArgumentException(
+          "The record of a replica has the unknown version " + bytes[0] + ". Upgrade this node.");
+    }
     return new StoredReplica(buffer.getInt(), GroupId.of(buffer.getLong()), Fence.decode(buffer));
   }
 }

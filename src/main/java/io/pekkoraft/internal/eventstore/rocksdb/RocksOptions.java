@@ -5,6 +5,7 @@ import java.util.Deque;
 import org.rocksdb.AbstractNativeReference;
 import org.rocksdb.BlockBasedTableConfig;
 import org.rocksdb.BloomFilter;
+import org.rocksdb.ChecksumType;
 import org.rocksdb.CompactRangeOptions;
 import org.rocksdb.CompressionType;
 import org.rocksdb.Env;
@@ -43,6 +44,9 @@ final class RocksOptions implements AutoCloseable {
     var bufferBytes = Math.min(memoryBytes / 4, 64 * MIB);
     var tables =
         new BlockBasedTableConfig()
+            // A newer RocksDB may have defaults that the previous release can't read.
+            .setFormatVersion(7)
+            .setChecksumType(ChecksumType.kXXH3)
             .setBlockCache(cache)
             .setBlockSize(8 * 1024)
             .setFilterPolicy(own(new BloomFilter(10)))

@@ -23,6 +23,7 @@ import java.util.Arrays;
  * l ~offset               the timeline that begins at the offset: see {@link Timelines}
  * n                       the last offset that the group has assigned
  * u                       the blob whose pieces are being written
+ * v                       the newest format version in which keys and values were written
  * </pre>
  *
  * <p>{@link Regrouping} must know each kind of key, and each value that has an offset.
@@ -31,6 +32,7 @@ final class Keys {
   static final int MAX_NAME_BYTES = 4096;
   static final byte[] LAST_OFFSET = {'n'};
   static final byte[] UNFINISHED_BLOB = {'u'};
+  static final byte[] FORMAT_VERSION = {'v'};
   static final byte[] SWEEP_MARKS = {'g'};
   private static final int ID_START = 3;
 

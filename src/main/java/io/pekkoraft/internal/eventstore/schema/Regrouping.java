@@ -23,6 +23,7 @@ public final class Regrouping {
   private long base;
 
   private long lastOffset;
+  private int formatVersion;
 
   /**
    * @param target gets the number of a new group, and the next changes of that group
@@ -51,6 +52,9 @@ public final class Regrouping {
     for (var group = 0; group < groups; group++) {
       var changes = Mutations.builder().addAll(Timelines.begin(1, now));
       WriterHandover.putLastOffset(changes, base);
+      if (formatVersion > 0) {
+        changes.addAll(WriterHandover.beginFormat(formatVersion));
+      }
       target.accept(group, changes.build());
     }
   }
@@ -70,6 +74,7 @@ public final class Regrouping {
         unfinished.pieceKeys().forEach(changesOf(unfinished.slice())::delete);
       }
       case 'n' -> lastOffset = new RecordInput(value).number();
+      case 'v' -> formatVersion = Math.max(formatVersion, WriterHandover.supportedVersion(value));
       case 'l' -> {}
       default -> moveIndexEntry(key, value);
     }

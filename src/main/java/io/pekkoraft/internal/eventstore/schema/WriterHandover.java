@@ -1,5 +1,6 @@
 package io.pekkoraft.internal.eventstore.schema;
 
+import io.pekkoraft.internal.common.util.FormatVersions;
 import io.pekkoraft.internal.eventstore.EventRequest.Sweep;
 import io.pekkoraft.internal.eventstore.RecordInput;
 import io.pekkoraft.internal.eventstore.RecordOutput;
@@ -12,26 +13,48 @@ import java.util.Optional;
 /**
  * What a writer takes over from the writers before it.
  *
+ * @param formatVersion the newest that they have written; 0 in an empty group
  * @param cleanup deletes the pieces of an unfinished blob; it must be the writer's first step
  * @param unswept the ids that need a {@link Sweep}
  */
-public record WriterHandover(long lastOffset, Optional<Mutations> cleanup, List<String> unswept) {
+public record WriterHandover(
+    int formatVersion, long lastOffset, Optional<Mutations> cleanup, List<String> unswept) {
   /** The most that {@link #putLastOffset} adds to a batch. */
   public static final int LAST_OFFSET_BYTES = Mutations.OVERHEAD + 11;
 
+  /**
+   * @throws IllegalStateException if the group has a newer format version. This build would erase
+   *     the fields, and miss the indexes, that it does not know
+   */
   public static WriterHandover read(StoreView view) {
+    int formatVersion =
+        view.get(Keys.FORMAT_VERSION).map(WriterHandover::supportedVersion).orElse(0);
     var unswept = new ArrayList<String>();
     view.scan(
         Keys.SWEEP_MARKS,
         Keys.endOf(Keys.SWEEP_MARKS),
         (key, value) -> unswept.add(Keys.idOf(key)));
     return new WriterHandover(
+        formatVersion,
         lastOffset(view),
         view.get(Keys.UNFINISHED_BLOB).map(WriterHandover::deletionOfBlob),
         unswept);
   }
 
-  /** Every change that the view lacks has higher offsets. */
+  static int supportedVersion(byte[] value) {
+    var version = new RecordInput(value).integer();
+    FormatVersions.SUPPORTED.requireNotNewer("The group", version);
+    return version;
+  }
+
+  /** The step that must precede the first write in a format version. */
+  public static Mutations beginFormat(int version) {
+    return Mutations.builder()
+        .put(Keys.FORMAT_VERSION, new RecordOutput().number(version).toArray())
+        .build();
+  }
+
+  /** Returns the highest offset in the view. Later changes have higher ones. */
   static long lastOffset(StoreView view) {
     return view.get(Keys.LAST_OFFSET).map(value -> new RecordInput(value).number()).orElse(0L);
   }

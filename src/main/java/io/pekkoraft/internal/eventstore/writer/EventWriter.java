@@ -12,12 +12,13 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
+import java.util.function.IntSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The writer of one group on one node. It claims the group through the local peer, which succeeds
- * only if that peer leads, and then executes requests in an {@link WriterSession}. After any
- * failure it claims again.
+ * only if that peer leads, and then executes requests in a {@link WriterSession}. After any failure
+ * it claims again.
  *
  * <p>A claim also settles the batches that were in flight, because it fixes the last batch of the
  * previous epoch. A deposed writer reads the fence until its successor has claimed. So an outcome
@@ -29,6 +30,7 @@ public final class EventWriter implements EventGroup {
   private final WriterHost host;
   private final int maxBatchBytes;
   private final Duration doubtTimeout;
+  private final IntSupplier activeFormat;
   private final JobQueue jobs = new JobQueue();
 
   /** The local peer that was last seen leading. */
@@ -58,11 +60,14 @@ public final class EventWriter implements EventGroup {
   /**
    * @param maxBatchBytes the maximum size of the mutations of a batch, at least 63 KiB
    * @param doubtTimeout how long the writer tries to learn the outcome of a batch that has failed
+   * @param activeFormat returns the cluster's active format version
    */
-  public EventWriter(WriterHost host, int maxBatchBytes, Duration doubtTimeout) {
+  public EventWriter(
+      WriterHost host, int maxBatchBytes, Duration doubtTimeout, IntSupplier activeFormat) {
     this.host = new AdvancingHost(host);
     this.maxBatchBytes = maxBatchBytes;
     this.doubtTimeout = doubtTimeout;
+    this.activeFormat = activeFormat;
   }
 
   @Override
@@ -177,7 +182,9 @@ public final class EventWriter implements EventGroup {
         stepOfClaim(
             handover -> {
               claim = null;
-              epoch = new WriterSession(fence, handover, replica, host, jobs, maxBatchBytes);
+              epoch =
+                  new WriterSession(
+                      fence, handover, replica, host, jobs, maxBatchBytes, activeFormat);
             }));
   }
 

@@ -8,6 +8,7 @@ import io.pekkoraft.internal.common.util.RaftDispatchers;
 import io.pekkoraft.internal.eventstore.replica.ReplicaStateMachine;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.function.IntSupplier;
 import java.util.function.LongSupplier;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.Behavior;
@@ -27,12 +28,18 @@ public final class EventWriters {
    * @return the writers, in the order of {@code groups}
    */
   public static List<EventWriter> start(
-      ActorSystem<?> system, List<String> groups, RaftSettings raft, LongSupplier wallClock) {
+      ActorSystem<?> system,
+      List<String> groups,
+      RaftSettings raft,
+      LongSupplier wallClock,
+      IntSupplier activeFormat) {
     var timeout = raft.client().timeout();
     var writers = new LinkedHashMap<String, EventWriter>();
     for (var group : groups) {
       var host = new ActorHost(system, "raft-writer-" + group, wallClock);
-      writers.put(group, new EventWriter(host, ReplicaStateMachine.maxBatchBytes(raft), timeout));
+      writers.put(
+          group,
+          new EventWriter(host, ReplicaStateMachine.maxBatchBytes(raft), timeout, activeFormat));
     }
     var leaders = new LinkedHashMap<String, PeerId>(); // One JVM may run several peers of a group.
     Behavior<RoleChanged> listener =

@@ -27,6 +27,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
+import java.util.function.IntSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -56,6 +57,8 @@ final class WriterSession {
   private final Stage<Answer> confirmations = new Stage<>();
   private final HeldFetches fetches;
   private final long inheritedOffset;
+  private final IntSupplier activeFormat;
+  private int storedFormat;
   private long lastOffset;
   private @Nullable RaftException endReason;
 
@@ -100,7 +103,8 @@ final class WriterSession {
       LocalReplica replica,
       WriterHost host,
       JobQueue jobs,
-      int maxBatchBytes) {
+      int maxBatchBytes,
+      IntSupplier activeFormat) {
     this.number = claimed.epoch();
     this.replica = replica;
     this.host = host;
@@ -109,6 +113,8 @@ final class WriterSession {
     this.fetches = new HeldFetches(host, jobs);
     this.inheritedOffset = handover.lastOffset();
     this.lastOffset = handover.lastOffset();
+    this.activeFormat = activeFormat;
+    this.storedFormat = handover.formatVersion();
     handover.cleanup().ifPresent(pipeline::addStep);
     handover.unswept().forEach(jobs::sweep);
   }
@@ -172,6 +178,8 @@ final class WriterSession {
 
   private void apply(WriterRequest job, Decision<?> decision) {
     var isUnchanged = job.request.waits() && fetches.unwatch(job);
+    // An earlier writer may have learned of an upgrade before this node.
+    var format = Math.max(storedFormat, activeFormat.getAsInt());
     var change = new MutationBuilder(lastOffset, host.currentTimeMillis(), pipeline.maxStepBytes());
     Object result;
     List<Mutations> steps;
@@ -196,6 +204,10 @@ final class WriterSession {
     } else if (steps.isEmpty()) {
       confirmations.waiting.add(new Answer(job, result, null));
     } else {
+      if (format > storedFormat) {
+        pipeline.addStep(WriterHandover.beginFormat(format));
+        storedFormat = format;
+      }
       if (lastOffset == inheritedOffset && change.lastOffset() > lastOffset) {
         pipeline.addStep(Timelines.begin(lastOffset + 1, host.currentTimeMillis()));
       }

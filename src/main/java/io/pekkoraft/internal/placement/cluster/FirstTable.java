@@ -45,6 +45,13 @@ public record FirstTable(NodeDirectory directory, List<ClusterMember> members, i
             .allMatch(node -> node.dataDir().isEmpty() || node.table().equals(TableSummary.NONE));
   }
 
+  /** The newest format version that all nodes support. */
+  public int formatVersion() {
+    return directory.others().stream()
+        .mapToInt(node -> node.formats().newest())
+        .reduce(directory.self().formats().newest(), Math::min);
+  }
+
   /** Describes what the first table waits for. */
   public String describeWait() {
     var silent = silentMembers();

@@ -17,7 +17,11 @@ public final class PlacementGroup {
   private final RaftGroup group;
 
   public PlacementGroup(GroupClients groups) {
-    this.group = groups.of(PlacementTable.GROUP);
+    this(groups.of(PlacementTable.GROUP));
+  }
+
+  public PlacementGroup(RaftGroup group) {
+    this.group = group;
   }
 
   /** The current table; empty before the first one is stored. */

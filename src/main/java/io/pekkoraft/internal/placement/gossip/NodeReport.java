@@ -1,5 +1,6 @@
 package io.pekkoraft.internal.placement.gossip;
 
+import io.pekkoraft.internal.common.util.FormatVersions;
 import io.pekkoraft.internal.placement.plan.PlacementTable;
 import io.pekkoraft.internal.placement.plan.PlacementTable.DataDir;
 import java.util.Optional;
@@ -11,6 +12,7 @@ import org.apache.pekko.actor.Address;
  * What a node tells the other nodes about itself.
  *
  * @param uid identifies the node's process, as in the transport
+ * @param formats the format versions that the node supports
  * @param dataDir the node's data directory; empty if the node has none, or must not use it
  * @param open whether the directory has passed the {@link DataDirCheck}, so that its replicas run
  * @param table the node's placement table
@@ -22,6 +24,7 @@ import org.apache.pekko.actor.Address;
 public record NodeReport(
     Address address,
     long uid,
+    FormatVersions formats,
     Optional<DataDir> dataDir,
     boolean open,
     TableSummary table,

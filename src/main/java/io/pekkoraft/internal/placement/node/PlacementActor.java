@@ -5,6 +5,7 @@ import io.pekkoraft.RaftEvent.RoleChanged;
 import io.pekkoraft.RaftStatus;
 import io.pekkoraft.health.ReadinessProblem;
 import io.pekkoraft.internal.common.util.Ask;
+import io.pekkoraft.internal.common.util.FormatVersions;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
 import io.pekkoraft.internal.placement.cluster.ClusterJoiner;
 import io.pekkoraft.internal.placement.cluster.FirstTable;
@@ -227,6 +228,7 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
       updateDirectory(members);
     }
     gossip.update(directory.self(), table);
+    view.setDirectory(directory);
     updateContacts(members);
     configured.addAll(contacts);
     view.update(table, owners.update(directory, gossip.known()), gossip.known(), configured);
@@ -262,6 +264,7 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
             new NodeReport(
                 node.address(),
                 node.uid(),
+                FormatVersions.SUPPORTED,
                 dataDir,
                 isOpen,
                 summary(),
@@ -328,7 +331,9 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
   private void createFirstTable(FirstTable first) {
     if (first.isDue()) {
       var id = setup.ownDataDir().orElseThrow().id() + "-" + Long.toHexString(node.uid());
-      adopt(PlacementRules.firstTable(id, first.dataDirs(), setup.groupCount(), setup.replicas()));
+      adopt(
+          PlacementRules.firstTable(id, first.dataDirs(), setup.groupCount(), setup.replicas())
+              .withFormatVersion(first.formatVersion()));
     } else {
       reportWaiting(first.describeWait());
     }
@@ -337,6 +342,11 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
   /** Saves and uses a table, unless this node has a better one. Returns whether it has done so. */
   private boolean adopt(PlacementTable next) {
     if (isRefused() || !isBetter(TableSummary.of(next))) {
+      return false;
+    }
+    var refusal = FormatVersions.SUPPORTED.refusal("The cluster", next.formatVersion());
+    if (refusal.isPresent()) {
+      refuse(new IllegalStateException(refusal.get()));
       return false;
     }
     try {

@@ -88,12 +88,13 @@ public final class PlacementFiles implements PlacementStorage {
   }
 
   /**
-   * Replaces the saved placement.
+   * Replaces the saved placement, after raising the data directory to the table's format version.
    *
    * @throws UncheckedIOException when the file can't be written
    */
   @Override
   public void save(Saved next) {
+    FormatMarker.raise(directory.getParent(), next.table().formatVersion());
     try {
       writeAtomically(directory.resolve(PLACEMENT_FILE), JSON.writeValueAsString(next));
     } catch (JsonProcessingException e) {

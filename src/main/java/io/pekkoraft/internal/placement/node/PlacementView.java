@@ -2,6 +2,7 @@ package io.pekkoraft.internal.placement.node;
 
 import io.pekkoraft.PeerId;
 import io.pekkoraft.health.ReadinessProblem;
+import io.pekkoraft.internal.placement.gossip.NodeDirectory;
 import io.pekkoraft.internal.placement.gossip.NodeReport;
 import io.pekkoraft.internal.placement.plan.PlacementRules.Observation;
 import io.pekkoraft.internal.placement.plan.PlacementTable;
@@ -27,6 +28,7 @@ public final class PlacementView implements PeerLocator {
   private volatile State state = new State(Optional.empty(), Map.of(), Set.of(), Set.of());
   private volatile Observation observation =
       new Observation(List.of(), Map.of(), Set.of(), Map.of());
+  private volatile Optional<NodeDirectory> directory = Optional.empty();
   private volatile Optional<Integer> ownDataDir = Optional.empty();
   private volatile Optional<ReadinessProblem> problem =
       Optional.of(
@@ -78,6 +80,14 @@ public final class PlacementView implements PeerLocator {
     return Stream.concat(
         Stream.of(node.address()),
         sharesTable ? node.presentDataDirs().values().stream() : Stream.empty());
+  }
+
+  void setDirectory(NodeDirectory latest) {
+    directory = Optional.of(latest);
+  }
+
+  public Optional<NodeDirectory> directory() {
+    return directory;
   }
 
   void setObservation(Observation latest) {

@@ -1,6 +1,7 @@
 package io.pekkoraft.internal.placement.plan;
 
 import io.pekkoraft.PeerId;
+import io.pekkoraft.internal.common.util.FormatVersions;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -28,6 +29,7 @@ import org.apache.pekko.actor.AddressFromURIString;
  *
  * @param id distinguishes tables that were created independently
  * @param version increases with each change; 0 until the group has stored the table
+ * @param formatVersion the active format version: no node writes or sends a newer format
  * @param paused whether moving replicas and leaders is paused
  * @param replicas the number of replicas that each group should have; 0 leaves the groups at their
  *     sizes, as in the table of a single JVM
@@ -41,6 +43,7 @@ import org.apache.pekko.actor.AddressFromURIString;
 public record PlacementTable(
     String id,
     long version,
+    int formatVersion,
     boolean paused,
     int replicas,
     int highestDataDirNumber,
@@ -149,7 +152,16 @@ public record PlacementTable(
   /** An empty table with version 0. */
   public static PlacementTable create(String id) {
     return new PlacementTable(
-        id, 0, false, 0, 0, new TreeMap<>(), new TreeMap<>(), List.of(), Recoveries.NONE);
+        id,
+        0,
+        FormatVersions.SUPPORTED.newest(),
+        false,
+        0,
+        0,
+        new TreeMap<>(),
+        new TreeMap<>(),
+        List.of(),
+        Recoveries.NONE);
   }
 
   /** The id of the peers on a data directory, which is the same in all groups. */
@@ -261,6 +273,7 @@ public record PlacementTable(
     return new PlacementTable(
         id,
         version,
+        formatVersion,
         paused,
         replicas,
         highestDataDirNumber,
@@ -272,17 +285,58 @@ public record PlacementTable(
 
   public PlacementTable withVersion(long next) {
     return new PlacementTable(
-        id, next, paused, replicas, highestDataDirNumber, dataDirs, groups, moves, recoveries);
+        id,
+        next,
+        formatVersion,
+        paused,
+        replicas,
+        highestDataDirNumber,
+        dataDirs,
+        groups,
+        moves,
+        recoveries);
+  }
+
+  public PlacementTable withFormatVersion(int next) {
+    return new PlacementTable(
+        id,
+        version,
+        next,
+        paused,
+        replicas,
+        highestDataDirNumber,
+        dataDirs,
+        groups,
+        moves,
+        recoveries);
   }
 
   public PlacementTable withPaused(boolean next) {
     return new PlacementTable(
-        id, version, next, replicas, highestDataDirNumber, dataDirs, groups, moves, recoveries);
+        id,
+        version,
+        formatVersion,
+        next,
+        replicas,
+        highestDataDirNumber,
+        dataDirs,
+        groups,
+        moves,
+        recoveries);
   }
 
   PlacementTable withReplicas(int next) {
     return new PlacementTable(
-        id, version, paused, next, highestDataDirNumber, dataDirs, groups, moves, recoveries);
+        id,
+        version,
+        formatVersion,
+        paused,
+        next,
+        highestDataDirNumber,
+        dataDirs,
+        groups,
+        moves,
+        recoveries);
   }
 
   /** Adds a data directory under the next number. */
@@ -290,7 +344,16 @@ public record PlacementTable(
     var next = new TreeMap<>(dataDirs);
     next.put(highestDataDirNumber + 1, dataDir);
     return new PlacementTable(
-        id, version, paused, replicas, highestDataDirNumber + 1, next, groups, moves, recoveries);
+        id,
+        version,
+        formatVersion,
+        paused,
+        replicas,
+        highestDataDirNumber + 1,
+        next,
+        groups,
+        moves,
+        recoveries);
   }
 
   public PlacementTable withDataDir(int number, UnaryOperator<DataDir> change) {
@@ -347,6 +410,15 @@ public record PlacementTable(
 
   PlacementTable withRecoveries(Recoveries next) {
     return new PlacementTable(
-        id, version, paused, replicas, highestDataDirNumber, dataDirs, groups, moves, next);
+        id,
+        version,
+        formatVersion,
+        paused,
+        replicas,
+        highestDataDirNumber,
+        dataDirs,
+        groups,
+        moves,
+        next);
   }
 }

@@ -1,5 +1,6 @@
 package io.pekkoraft.internal.transport.tcp;
 
+import io.pekkoraft.internal.common.util.FormatVersions;
 import io.pekkoraft.internal.common.util.PrintableText;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
@@ -8,6 +9,7 @@ import java.io.DataOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.ProtocolException;
+import java.util.Locale;
 
 /**
  * The first frame of a TCP connection between nodes. It identifies the sender and the receiver of
@@ -15,12 +17,18 @@ import java.net.ProtocolException;
  *
  * @param from the address of the node that has opened the connection
  * @param to the address under which that node knows the receiver
+ * @param formats the format versions that the sender supports
  */
-record Hello(String from, String to) {
+record Hello(String from, String to, FormatVersions formats) {
   /** The frame type of a hello. The frame types of messages start at 1. */
   static final int TYPE = 0;
 
-  private static final String PROTOCOL = "pekko-raft/1";
+  /** Names the layout of this frame. A later release may append fields. */
+  private static final String PROTOCOL = "pekko-raft/2";
+
+  Hello(String from, String to) {
+    this(from, to, FormatVersions.SUPPORTED);
+  }
 
   byte[] toBytes() {
     var bytes = new ByteArrayOutputStream();
@@ -29,6 +37,8 @@ record Hello(String from, String to) {
       out.writeUTF(PROTOCOL);
       out.writeUTF(from);
       out.writeUTF(to);
+      out.writeInt(formats.oldest());
+      out.writeInt(formats.newest());
     } catch (IOException e) { // Impossible, because the bytes are written to memory.
       throw new UncheckedIOException(e);
     }
@@ -36,7 +46,8 @@ record Hello(String from, String to) {
   }
 
   /**
-   * @throws IOException when the sender uses another protocol
+   * @throws IOException when the sender uses another protocol, or shares no format version with
+   *     this node
    */
   static Hello read(byte[] bytes) throws IOException {
     var in = new DataInputStream(new ByteArrayInputStream(bytes));
@@ -49,6 +60,17 @@ record Hello(String from, String to) {
               + PROTOCOL
               + ". Run compatible versions on all nodes.");
     }
-    return new Hello(in.readUTF(), in.readUTF());
+    var hello =
+        new Hello(in.readUTF(), in.readUTF(), new FormatVersions(in.readInt(), in.readInt()));
+    if (!hello.formats.overlaps(FormatVersions.SUPPORTED)) {
+      throw new ProtocolException(
+          String.format(
+              Locale.ROOT,
+              "The other node supports format version %s, but this node supports %s. Upgrade"
+                  + " through a release between the two.",
+              hello.formats,
+              FormatVersions.SUPPORTED));
+    }
+    return hello;
   }
 }

@@ -7,6 +7,8 @@ import static io.pekkoraft.internal.eventstore.TestEvents.keyKinds;
 import static io.pekkoraft.internal.eventstore.TestEvents.snapshot;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.pekkoraft.Bytes;
+import io.pekkoraft.GoldenFile;
 import io.pekkoraft.RaftException.CommandRefused;
 import io.pekkoraft.RaftException.NotLeader;
 import io.pekkoraft.RaftException.OutcomeUnknown;
@@ -18,6 +20,8 @@ import io.pekkoraft.internal.eventstore.EventRequest.Describe;
 import io.pekkoraft.internal.eventstore.EventRequest.Load;
 import io.pekkoraft.internal.eventstore.EventRequest.Replay;
 import io.pekkoraft.internal.eventstore.EventRequest.SaveSnapshot;
+import io.pekkoraft.internal.eventstore.EventRequest.SaveState;
+import io.pekkoraft.internal.eventstore.RecordOutput;
 import io.pekkoraft.internal.eventstore.SequenceConflict;
 import io.pekkoraft.internal.eventstore.TestEvents;
 import java.time.Duration;
@@ -195,11 +199,11 @@ class EventWriterTest {
     one.submit(new SaveSnapshot("A|1", snapshot(0, 500_000)));
     group.decide();
     group.elect(two, 3);
-    assertThat(keyKinds(group.data)).isEqualTo("lpppu");
+    assertThat(keyKinds(group.data)).isEqualTo("lpppuv");
 
     group.settleWithTimers();
 
-    assertThat(keyKinds(group.data)).isEqualTo("l");
+    assertThat(keyKinds(group.data)).isEqualTo("lv");
   }
 
   @Test
@@ -220,7 +224,7 @@ class EventWriterTest {
 
     assertThat(loaded.snapshot()).isEmpty();
     assertThat(loaded.page().events()).hasSize(1);
-    assertThat(keyKinds(group.data)).isEqualTo("EITTehlln");
+    assertThat(keyKinds(group.data)).isEqualTo("EITTehllnv");
   }
 
   @Test
@@ -289,5 +293,39 @@ class EventWriterTest {
     assertThat(keyKinds(group.data).chars().filter(kind -> kind == 'E'))
         .as("distinct offsets")
         .hasSize(storedCount);
+  }
+
+  @Test
+  @DisplayName("a writer neither reads nor changes a group that has a write in a newer format")
+  void newerFormat() {
+    one.run(append("A|1", 1, 1)).join();
+    one.activeFormat = 99;
+    one.run(append("A|1", 2, 2)).join();
+    var lastBatch = group.fence.lastBatch();
+
+    group.elect(two, 0);
+
+    assertThat(failureOf(two.run(append("A|1", 3, 3))))
+        .hasMessageContaining("has format version 99");
+    assertThat(failureOf(two.run(new Describe("A|1")))).isInstanceOf(NotLeader.class);
+    assertThat(group.fence.lastBatch()).isEqualTo(lastBatch);
+  }
+
+  @Test
+  @DisplayName("the stored keys and values match their golden file")
+  void goldenFile() {
+    one.run(append("A|1", 1, 2)).join();
+    one.run(new SaveSnapshot("A|1", TestEvents.snapshot(2, 3))).join();
+    one.run(new SaveState("B|1", TestEvents.state(1, 5, 3))).join();
+
+    var stored = new RecordOutput();
+    group.data.scan(
+        new byte[0],
+        new byte[] {-1},
+        (key, value) -> {
+          stored.bytes(Bytes.wrap(key)).bytes(Bytes.wrap(value));
+          return true;
+        });
+    GoldenFile.matching("store/keys/" + one.activeFormat, stored.toArray());
   }
 }

@@ -6,6 +6,7 @@ import io.pekkoraft.Command;
 import io.pekkoraft.RaftException.NotLeader;
 import io.pekkoraft.RaftException.OutcomeUnknown;
 import io.pekkoraft.RaftException.Overloaded;
+import io.pekkoraft.internal.common.util.FormatVersions;
 import io.pekkoraft.internal.eventstore.EventRequest;
 import io.pekkoraft.internal.eventstore.ManualHost;
 import io.pekkoraft.internal.eventstore.TestEvents;
@@ -41,7 +42,9 @@ final class ScriptedGroup {
   record Proposal(Command<Fence> command, BiConsumer<Fence, Throwable> callback) {}
 
   final class Node implements LocalReplica {
-    final EventWriter writer = new EventWriter(host, TestEvents.MAX_BATCH_BYTES, DOUBT_TIMEOUT);
+    int activeFormat = FormatVersions.SUPPORTED.newest();
+    final EventWriter writer =
+        new EventWriter(host, TestEvents.MAX_BATCH_BYTES, DOUBT_TIMEOUT, () -> activeFormat);
     boolean isCutOff;
     boolean isStopped;
 
@@ -85,8 +88,12 @@ final class ScriptedGroup {
     @Override
     public <T> void read(
         long minBatch, Function<StoreView, T> reader, BiConsumer<T, Throwable> callback) {
-      var result = reader.apply(data);
-      reads.add(() -> callback.accept(result, null));
+      try {
+        var result = reader.apply(data);
+        reads.add(() -> callback.accept(result, null));
+      } catch (RuntimeException e) {
+        reads.add(() -> callback.accept(null, e));
+      }
     }
 
     @Override

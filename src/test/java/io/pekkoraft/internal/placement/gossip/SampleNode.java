@@ -3,6 +3,7 @@ package io.pekkoraft.internal.placement.gossip;
 import static io.pekkoraft.internal.placement.plan.SamplePlacement.address;
 import static io.pekkoraft.internal.placement.plan.SamplePlacement.dataDir;
 
+import io.pekkoraft.internal.common.util.FormatVersions;
 import io.pekkoraft.internal.placement.gossip.NodeReport.ClusterMembership;
 import io.pekkoraft.internal.placement.gossip.NodeReport.TableSummary;
 import io.pekkoraft.internal.placement.plan.PlacementTable.DataDir;
@@ -24,6 +25,7 @@ import org.apache.pekko.actor.Address;
 public final class SampleNode {
   private final int number;
   private int dataDirNumber;
+  private FormatVersions formats = new FormatVersions(2, 2);
   private boolean isOpen = true;
   private TableSummary table = new TableSummary(SamplePlacement.TABLE_ID, 1, 3);
   private final SortedSet<String> ledGroups = new TreeSet<>();
@@ -41,6 +43,11 @@ public final class SampleNode {
 
   public SampleNode withDataDir(int other) {
     dataDirNumber = other;
+    return this;
+  }
+
+  public SampleNode supporting(int newest) {
+    formats = new FormatVersions(2, newest);
     return this;
   }
 
@@ -81,6 +88,7 @@ public final class SampleNode {
     return new NodeReport(
         address(number),
         number,
+        formats,
         Optional.of(dataDir),
         isOpen,
         table,

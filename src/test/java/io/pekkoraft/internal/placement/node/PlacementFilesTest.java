@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.pekkoraft.internal.common.files.ChecksummedFile;
+import io.pekkoraft.internal.common.files.FormatMarker;
 import io.pekkoraft.internal.placement.node.PlacementStorage.Saved;
 import io.pekkoraft.internal.placement.plan.PlacementTable;
 import io.pekkoraft.internal.placement.plan.PlacementTable.DataDir;
@@ -93,5 +94,21 @@ class PlacementFilesTest {
         assertThatThrownBy(() -> files().saved()).hasMessageContaining("is damaged");
       }
     }
+  }
+
+  @Test
+  @DisplayName("a directory that has saved a table of a newer format version is refused")
+  void newerFormat() {
+    files().save(new Saved(PlacementTable.create(TABLE_ID).withFormatVersion(99), new TreeSet<>()));
+    assertThatThrownBy(this::files).hasMessageContaining("has format version 99");
+  }
+
+  @Test
+  @DisplayName("a directory whose format version is damaged is refused, and not marked anew")
+  void damagedMarker() throws Exception {
+    files();
+    var marker = Files.writeString(directory.resolve(FormatMarker.FILE), "{}");
+    assertThatThrownBy(this::files).hasMessageContaining("has a damaged file `format`");
+    assertThat(marker).hasContent("{}");
   }
 }

@@ -3,6 +3,7 @@ package io.pekkoraft.internal.placement.plan;
 import static io.pekkoraft.internal.placement.plan.SamplePlacement.TABLE_ID;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.pekkoraft.FullTier;
 import io.pekkoraft.internal.placement.plan.PlacementRules.Observation;
 import io.pekkoraft.internal.placement.plan.PlacementTable.DataDir;
 import io.pekkoraft.internal.placement.plan.PlacementTable.DataDirState;
@@ -24,6 +25,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Simulates the placement driver. Each step represents one second. */
+@FullTier
 class PlacementSimulationTest {
 
   private static final int GROUPS = 500;

@@ -1,0 +1,58 @@
+package io.pekkoraft.tool.cli;
+
+import io.pekkoraft.internal.placement.UpgradeStatus;
+import java.util.Map;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.ParentCommand;
+
+/** Shows and finalizes a rolling upgrade of the library. */
+@Command(
+    name = "upgrade",
+    description = "Prints the active format version, and the versions that each node supports.",
+    subcommands = UpgradeCommand.Finalize.class)
+final class UpgradeCommand extends CtlCommand.Subcommand {
+  @Override
+  public Integer call() {
+    return show(PlacementCommands.get(ctl, "upgrade", UpgradeStatus.class));
+  }
+
+  private int show(UpgradeStatus status) {
+    return ctl.show(status, () -> print(status));
+  }
+
+  private void print(UpgradeStatus status) {
+    var table = new Table("NODE", "FORMAT VERSIONS");
+    status
+        .nodes()
+        .forEach(
+            node ->
+                table.row(node.name(), node.supported().map(Object::toString).orElse("no answer")));
+    table.print(ctl.out());
+    ctl.println("Format version " + status.active() + " is active.");
+    ctl.println(
+        status
+            .obstacle()
+            .orElse(
+                status.target() == status.active()
+                    ? "There is nothing to finalize."
+                    : "`ctl upgrade finalize` activates version "
+                        + status.target()
+                        + ". You can roll back only until then."));
+  }
+
+  @Command(
+      name = "finalize",
+      description =
+          "Activates the newest format version, if all nodes support it. Releases without that"
+              + " version can never run again.")
+  static final class Finalize implements Callable<Integer> {
+    @ParentCommand private UpgradeCommand parent;
+
+    @Override
+    public Integer call() {
+      return parent.show(
+          PlacementCommands.post(parent.ctl, "finalize", Map.of(), UpgradeStatus.class));
+    }
+  }
+}
