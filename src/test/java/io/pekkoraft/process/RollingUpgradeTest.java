@@ -1,0 +1,63 @@
+package io.pekkoraft.process;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.pekkoraft.mutants.NextRelease;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Test;
+import shop.Shop;
+
+/** Nodes of this build and of the {@link NextRelease} in one cluster. */
+@Processes
+class RollingUpgradeTest {
+  private static final String REFUSAL = "has format version " + NextRelease.VERSION;
+
+  @Test
+  @DisplayName("under load, a release rolls forward and back until its upgrade is finalized")
+  void forwardAndBack() throws Exception {
+    try (var cluster = ShopCluster.create("upgrade", Shop.class, 3);
+        var load = new Load(cluster)) {
+      var next = NextRelease.compileTo(cluster.directory().resolve("next"));
+      var upgraded = cluster.node(1);
+      var rolling = cluster.node(3);
+      cluster.nodes(1, 2).forEach(node -> node.classPath(next));
+      cluster.start(1, 2, 3);
+      load.awaitSales();
+
+      restart(rolling, next);
+      load.awaitSales();
+      assertThat(upgraded.ctl("upgrade").exits(0).out())
+          .contains("activates version " + NextRelease.VERSION);
+
+      restart(rolling);
+      cluster.awaitBalanced(); // The old build leads a group that the new one has written.
+      load.awaitSales();
+      assertThat(upgraded.ctl("upgrade", "finalize").err()).contains("Nothing was changed", "[n3]");
+
+      restart(rolling, next);
+      assertThat(NextRelease.hasNewEvent(rolling.dataDir())).isFalse();
+      upgraded.ctl("upgrade", "finalize").exits(0);
+      cluster.poll(() -> NextRelease.hasNewEvent(rolling.dataDir()), found -> found);
+
+      // The old build runs neither as a new node nor on its former directory.
+      cluster.node(4).launch();
+      cluster.poll(
+          () -> cluster.node(4).admin("/health/ready").body(),
+          body -> body.contains("The cluster " + REFUSAL));
+      cluster.node(4).stop();
+      rolling.stop();
+      rolling.classPath();
+      rolling.launch();
+      assertThat(rolling.awaitExit()).isNotZero();
+      assertThat(rolling.log()).content().contains(rolling.dataDir() + "] " + REFUSAL);
+      load.audit();
+    }
+  }
+
+  private static void restart(ShopNode node, String... build) throws Exception {
+    node.stop();
+    node.classPath(build);
+    node.launch();
+    node.awaitServing();
+  }
+}
