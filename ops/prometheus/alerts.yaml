@@ -90,6 +90,11 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "A certificate of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}."
+      - alert: RaftDataDamaged
+        expr: pekko_raft_scrub_unrepaired > 0 or increase(pekko_raft_scrub_findings_total[1h]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has found damaged data. Check its disk; `ctl status` says whether it is repaired."
       - alert: RaftPeerNotRepaired
         expr: pekko_raft_damaged > 0
         for: 5m

@@ -48,7 +48,9 @@ public record ClusterStatus(
   /** Whether the cluster serves all its data, and keeps all copies of it. */
   public enum Condition {
     HEALTHY,
-    /** All groups have a leader, but a node or a replica is missing, or a disk is full. */
+    /**
+     * All groups have a leader, but a node or a replica is missing, or a disk is full or damaged.
+     */
     DEGRADED,
     /** A group serves no requests, or no group has started. */
     UNAVAILABLE
@@ -92,8 +94,14 @@ public record ClusterStatus(
    *
    * @param dataBytes the size of the files in the data directory
    * @param full whether the groups with a voter on this node refuse writes for lack of space
+   * @param damage the damage of the node's data that is not repaired yet, as sentences
    */
-  public record Disk(long dataBytes, long freeBytes, long totalBytes, boolean full) {}
+  public record Disk(
+      long dataBytes, long freeBytes, long totalBytes, boolean full, List<String> damage) {
+    public Disk {
+      damage = List.copyOf(damage);
+    }
+  }
 
   /**
    * A Raft group.
@@ -174,6 +182,15 @@ public record ClusterStatus(
     var down = downNodes();
     if (!down.isEmpty()) {
       problems.add(share(down.size(), nodes.size(), "node") + " down: " + names(down) + ".");
+    }
+    for (var node : nodes) {
+      node.disk()
+          .map(Disk::damage)
+          .filter(damage -> !damage.isEmpty())
+          .ifPresent(
+              damage ->
+                  problems.add(
+                      "Node " + node.name() + " has damaged data. " + String.join(" ", damage)));
     }
     if (!unavailableGroups().isEmpty()) {
       problems.add(share(unavailableGroups().size(), groups.size(), "group") + " unavailable.");

@@ -11,6 +11,7 @@ import java.util.TreeMap;
 import java.util.function.BiPredicate;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.IntConsumer;
 import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 import org.apache.pekko.annotation.InternalApi;
@@ -199,6 +200,16 @@ public final class SimulatedEngine {
             lastWrite++;
             keys(range).values().forEach(versions -> versions.put(lastWrite, Optional.empty()));
           });
+    }
+
+    @Override
+    public void verify(IntConsumer throttle) {
+      // There are no files.
+    }
+
+    @Override
+    public void markDamaged(String reason) {
+      throw new UnsupportedOperationException("The simulator runs no scrub.");
     }
 
     @Override

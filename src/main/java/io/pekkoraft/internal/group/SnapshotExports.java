@@ -7,6 +7,7 @@ import io.pekkoraft.PeerId;
 import io.pekkoraft.RaftSettings;
 import io.pekkoraft.RaftStatus;
 import io.pekkoraft.internal.common.util.ExtensionKey;
+import io.pekkoraft.internal.raft.protocol.SelfMessage;
 import io.pekkoraft.internal.raft.rules.snapshot.SnapshotException;
 import io.pekkoraft.internal.raft.rules.snapshot.SnapshotId;
 import io.pekkoraft.internal.raft.rules.snapshot.SnapshotMeta;
@@ -15,25 +16,33 @@ import io.pekkoraft.internal.raft.snapshotfile.SnapshotDirectory;
 import io.pekkoraft.internal.transport.PeerKey;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.IntConsumer;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.Extension;
 
-/** Takes snapshots of the peers in this actor system and opens them, for backups. Thread-safe. */
+/**
+ * Takes snapshots of the peers in this actor system and opens them, for backups; also checks their
+ * files. Thread-safe.
+ */
 public final class SnapshotExports implements Extension {
   private static final ExtensionKey<SnapshotExports> ID = new ExtensionKey<>(SnapshotExports::new);
   private static final Duration STATUS_TIMEOUT = Duration.ofSeconds(2);
   private static final Duration SNAPSHOT_TIMEOUT = Duration.ofHours(1);
+
+  private static final int SCRUB_BYTES = 256 * 1024;
 
   private final ActorSystem<?> system;
   private final Map<PeerKey, Path> directories = new ConcurrentHashMap<>();
@@ -148,6 +157,40 @@ public final class SnapshotExports implements Extension {
           .orElseThrow(() -> new SnapshotException("[" + directory + "] has no current snapshot."));
     } catch (IOException e) {
       throw new UncheckedIOException(e);
+    }
+  }
+
+  /**
+   * Reads the snapshot files of all running peers, and returns damage. Its peer takes a new
+   * snapshot. Blocks.
+   *
+   * @param throttle gets the size of each read, and may pause or throw
+   */
+  public Optional<String> scrub(IntConsumer throttle) throws IOException {
+    Optional<String> found = Optional.empty();
+    for (var entry : directories.entrySet()) {
+      var peer = PeerRegistry.get(system).find(entry.getKey().group(), entry.getKey().peer());
+      for (var item : SnapshotDirectory.list(entry.getValue())) {
+        var damage =
+            peer.filter(running -> item.isCommitted()).flatMap(running -> damageOf(item, throttle));
+        if (damage.isPresent()) {
+          peer.get().tell(new SelfMessage.SnapshotDamaged());
+          found = damage;
+        }
+      }
+    }
+    return found;
+  }
+
+  private static Optional<String> damageOf(SnapshotDirectory.Item item, IntConsumer throttle) {
+    try (var file = SnapshotDirectory.open(item.file().getParent(), item.id().orElseThrow())) {
+      for (var offset = 0L; offset < item.bytes(); offset += SCRUB_BYTES) {
+        throttle.accept(file.read(offset, SCRUB_BYTES).size());
+      }
+      return Optional.empty();
+    } catch (SnapshotException e) {
+      // A newer snapshot may have replaced the file.
+      return Files.exists(item.file()) ? Optional.of(e.getMessage()) : Optional.empty();
     }
   }
 }

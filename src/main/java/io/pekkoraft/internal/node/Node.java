@@ -18,6 +18,7 @@ import io.pekkoraft.internal.eventstore.client.EventClient;
 import io.pekkoraft.internal.eventstore.client.EventRouter;
 import io.pekkoraft.internal.eventstore.replica.NodeStore;
 import io.pekkoraft.internal.eventstore.replica.ReplicaStateMachine;
+import io.pekkoraft.internal.eventstore.scrub.Scrub;
 import io.pekkoraft.internal.eventstore.writer.EventWriters;
 import io.pekkoraft.internal.placement.ClusterPlacement;
 import io.pekkoraft.internal.placement.LocalPlacement;
@@ -60,6 +61,7 @@ public final class Node implements Extension {
   private final EventClient client;
   private final EntityRuntime entities;
   private final List<RaftGroup> groups;
+  private final Optional<Scrub> scrub;
   private final CompletableFuture<Done> ready = new CompletableFuture<>();
 
   private Node(ActorSystem<?> system) {
@@ -70,6 +72,7 @@ public final class Node implements Extension {
     OptionalDependency.PERSISTENCE_TYPED.requireFor("The replicated journal and entities");
     var raft = raftSettings(system);
     var settings = ShardingSettings.create(system);
+    var scrubSettings = Scrub.Settings.of(system);
     DataDirectory.requireNoRestore(
         system.settings().config().getString("pekko-raft.data-dir"), IllegalStateException::new);
 
@@ -81,6 +84,7 @@ public final class Node implements Extension {
             ? new ClusterPlacement(system, setup)
             : new LocalPlacement(system, setup);
     if (Placement.hasDataDir(system)) {
+      NodeStore.get(system).quarantine().ifPresent(it -> it.enableIf(this::hasOtherReplicas));
       NodeStore.get(system).open();
     }
 
@@ -96,7 +100,11 @@ public final class Node implements Extension {
     // 4. The peers.
     this.groups = placement.start();
 
-    // 5. Backups, health and status.
+    // 5. The scrub, backups, health and status.
+    this.scrub =
+        Placement.hasDataDir(system)
+            ? Optional.of(new Scrub(system, scrubSettings, placement, settings.groups()))
+            : Optional.empty();
     BackupNode.get(system).include(new EntityData(placement, groups, writers));
     observeStart();
     ClusterMonitor.get(system)
@@ -134,6 +142,10 @@ public final class Node implements Extension {
     return RaftSettings.create(
         config.withValue(
             "quiescence.after", ConfigValueFactory.fromAnyRef(SettingsReader.text(after))));
+  }
+
+  private boolean hasOtherReplicas() {
+    return Placement.isClusterNode(system) && placement.replicas() > 1;
   }
 
   private void observeStart() {
@@ -214,5 +226,10 @@ public final class Node implements Extension {
 
   public EntityRuntime entities() {
     return entities;
+  }
+
+  /** Empty on a node without a data directory. */
+  public Optional<Scrub> scrub() {
+    return scrub;
   }
 }

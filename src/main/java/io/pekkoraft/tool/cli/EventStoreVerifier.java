@@ -4,6 +4,7 @@ import io.pekkoraft.internal.eventstore.replica.CheckpointFormat;
 import io.pekkoraft.internal.eventstore.replica.Fence;
 import io.pekkoraft.internal.eventstore.replica.StoredReplica;
 import io.pekkoraft.internal.eventstore.rocksdb.RocksEngine;
+import io.pekkoraft.internal.eventstore.rocksdb.RocksFiles;
 import io.pekkoraft.internal.eventstore.rocksdb.StorageEngine;
 import io.pekkoraft.internal.raft.persistence.SnapshotContent;
 import io.pekkoraft.internal.raft.rules.membership.PeerIdentity;
@@ -22,9 +23,9 @@ final class EventStoreVerifier {
   /** Reads all files of the store, if there is one, and returns their damage. */
   Optional<String> read(Path dataDirectory) {
     var directory = dataDirectory.resolve(StorageEngine.DIRECTORY);
-    if (RocksEngine.hasTables(directory)) {
+    if (RocksFiles.hasTables(directory)) {
       try (var store = RocksEngine.openReadOnly(directory)) {
-        store.verify();
+        store.verify(bytes -> {});
         replicas = Optional.of(StoredReplica.listAll(store));
       } catch (StorageEngine.Failure e) {
         replicas = Optional.empty();

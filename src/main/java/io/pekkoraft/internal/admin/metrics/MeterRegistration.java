@@ -15,6 +15,7 @@ import io.pekkoraft.PeerId;
 import io.pekkoraft.internal.common.util.ExtensionKey;
 import io.pekkoraft.internal.common.util.OptionalDependency;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
+import io.pekkoraft.internal.eventstore.scrub.ScrubStatus;
 import io.pekkoraft.internal.raft.persistence.MemoryBudget;
 import io.pekkoraft.internal.transport.NodeCounters;
 import io.pekkoraft.internal.transport.node.RaftNode;
@@ -49,6 +50,9 @@ final class MeterRegistration implements Extension {
    */
   private final Map<String, DoubleSupplier> droppedCounts;
 
+  /** Kept for the same reason. */
+  private final Map<RaftMeter, DoubleSupplier> scrubCounts;
+
   private MeterRegistration(ActorSystem<?> system) {
     var settings = MetricsSettings.of(system.settings().config());
     groupLimit = new GroupLimit(settings.maxGroups());
@@ -72,6 +76,17 @@ final class MeterRegistration implements Extension {
     droppedCounts.forEach(
         (reason, count) ->
             RaftMeter.DROPPED.functionCounter(registry, Tags.of("reason", reason), count));
+    var scrub = ScrubStatus.get(system);
+    scrubCounts =
+        Map.of(
+            RaftMeter.SCRUB_SIZE,
+            scrub::bytes,
+            RaftMeter.SCRUB_PASSES,
+            scrub::passes,
+            RaftMeter.SCRUB_FINDINGS,
+            scrub::findings);
+    scrubCounts.forEach((meter, count) -> meter.functionCounter(registry, Tags.empty(), count));
+    RaftMeter.SCRUB_UNREPAIRED.gauge(registry, () -> scrub.damage().size());
     var memory = MemoryBudget.get(system);
     RaftMeter.MEMORY.gauge(registry, memory::used);
     RaftMeter.MEMORY_MAX.gauge(registry, memory::max);

@@ -139,6 +139,19 @@ public enum RaftMeter {
       "dead.letters",
       Kind.NODE_COUNTER,
       "Commands to entities that were sent with tell, and were refused or have failed."),
+  SCRUB_SIZE(
+      "scrub.size",
+      Kind.NODE_COUNTER,
+      Unit.BYTES,
+      "Bytes that have counted against the scrub's rate."),
+  SCRUB_PASSES(
+      "scrub.passes", Kind.NODE_COUNTER, "Passes of the scrub that have checked everything."),
+  SCRUB_FINDINGS(
+      "scrub.findings",
+      Kind.NODE_COUNTER,
+      "How often the scrub, a read or a start has found damaged data."),
+  SCRUB_UNREPAIRED("scrub.unrepaired", Kind.NODE_GAUGE, "Findings that are not repaired yet."),
+
   JOURNAL_SYNC("journal.sync", Kind.JOURNAL_TIMER, "Time for a write to disk, including its sync."),
   JOURNAL_WRITES("journal.writes", Kind.JOURNAL_COUNTER, "Writes that were synced."),
   JOURNAL_SIZE("journal.size", Kind.JOURNAL_COUNTER, Unit.BYTES, "Bytes that were synced."),
@@ -245,6 +258,7 @@ public enum RaftMeter {
     removeEarlier(registry, registry.find(meterName).tags(tags).functionCounter());
     FunctionCounter.builder(meterName, count, DoubleSupplier::getAsDouble)
         .description(description)
+        .baseUnit(unit.baseUnit)
         .tags(tags)
         .register(registry);
   }

@@ -1,6 +1,7 @@
 package io.pekkoraft.internal.admin.status;
 
 import io.pekkoraft.internal.eventstore.replica.NodeStore;
+import io.pekkoraft.internal.eventstore.scrub.ScrubStatus;
 import io.pekkoraft.status.ClusterStatus.Disk;
 import java.io.File;
 import java.util.Arrays;
@@ -23,7 +24,8 @@ final class DiskUsage {
                 sizeOf(directory, 0),
                 directory.getUsableSpace(),
                 directory.getTotalSpace(),
-                NodeStore.ifUsed(system).filter(NodeStore::isDiskFull).isPresent()))
+                NodeStore.ifUsed(system).filter(NodeStore::isDiskFull).isPresent(),
+                ScrubStatus.get(system).damage()))
         : Optional.empty();
   }
 

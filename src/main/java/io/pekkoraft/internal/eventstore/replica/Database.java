@@ -5,6 +5,7 @@ import static io.pekkoraft.internal.eventstore.replica.StoredReplica.CATALOG;
 import io.pekkoraft.GroupId;
 import io.pekkoraft.internal.eventstore.rocksdb.StorageEngine;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -14,6 +15,7 @@ import java.util.concurrent.Executor;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.IntConsumer;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
@@ -34,6 +36,7 @@ final class Database {
   private final Object flushLock = new Object();
   private final Object copyLock = new Object();
   private final Map<String, StoredReplica> catalog = new TreeMap<>();
+  private final List<PinnedView> pinned = new ArrayList<>();
   private int lastRange = StoredReplica.NONE.range();
   private volatile StorageEngine opened;
   private volatile Optional<StoreException> failure = Optional.empty();
@@ -71,14 +74,19 @@ final class Database {
     try {
       return operation.apply(opened == null ? open() : opened);
     } catch (RuntimeException | Error e) {
-      var cause =
-          new StoreException(
-              e instanceof StorageEngine.Failure ? e.getMessage() : "The event store failed: " + e,
-              e);
-      failure = Optional.of(cause);
-      onFailure.accept(this, cause);
-      throw cause;
+      throw fail(e);
     }
+  }
+
+  /** Stops all peers. */
+  StoreException fail(Throwable e) {
+    var cause =
+        new StoreException(
+            e instanceof StorageEngine.Failure ? e.getMessage() : "The event store failed: " + e,
+            e);
+    failure = Optional.of(cause);
+    onFailure.accept(this, cause);
+    return cause;
   }
 
   private void run(Consumer<StorageEngine> operation) {
@@ -160,6 +168,9 @@ final class Database {
                 });
         catalog.put(name, new StoredReplica(range, batch.source().group(), batch.fence()));
         changed.add(name);
+        for (var view : pinned) {
+          view.record(batch);
+        }
       }
     }
     changed.forEach(name -> changes.put(CATALOG, StoredReplica.key(name), stored(name).encode()));
@@ -257,5 +268,31 @@ final class Database {
     if (opened != null && !hasFailed()) {
       run(store -> reclaimer.compactDue(store::compact, nanoTime));
     }
+  }
+
+  // The scrub.
+
+  /** Only damage fails this database: other errors of a check lose no write. */
+  void verify(IntConsumer throttle) {
+    try {
+      call(store -> store).verify(throttle);
+    } catch (StorageEngine.Damaged e) {
+      throw fail(e);
+    }
+  }
+
+  void markDamaged(String reason) {
+    run(store -> store.markDamaged(reason));
+    fail(new StorageEngine.Damaged("The event store is damaged: " + reason + "."));
+  }
+
+  synchronized PinnedView pin(ReplicaBinding source) {
+    var view = new PinnedView(source, source.view(true));
+    pinned.add(view);
+    return view;
+  }
+
+  synchronized void unpin(PinnedView view) {
+    pinned.remove(view);
   }
 }

@@ -29,6 +29,7 @@ public final class NodeStore implements Extension, AutoCloseable {
                   .orElseGet(() -> StoreRuntime.start(system)));
 
   private final Supplier<StorageEngine> opener;
+  private final Optional<Quarantine> quarantine;
   private final Environment environment;
   private final Map<String, Replica> replicas = new TreeMap<>();
   private Database database;
@@ -73,7 +74,13 @@ public final class NodeStore implements Extension, AutoCloseable {
    * @param opener opens the key-value store at its first use, and again after a failure
    */
   public NodeStore(Supplier<StorageEngine> opener, Environment environment) {
+    this(opener, Optional.empty(), environment);
+  }
+
+  NodeStore(
+      Supplier<StorageEngine> opener, Optional<Quarantine> quarantine, Environment environment) {
     this.opener = opener;
+    this.quarantine = quarantine;
     this.environment = environment;
   }
 
@@ -98,7 +105,37 @@ public final class NodeStore implements Extension, AutoCloseable {
    * @throws StoreException if the store cannot be opened
    */
   public void open() {
-    database().writeQueued();
+    try {
+      database().writeQueued();
+    } catch (StoreException e) {
+      if (!e.isDamage()) {
+        throw e;
+      }
+      database().writeQueued(); // The first reads have left a mark, which the quarantine now sees.
+    }
+  }
+
+  /** Empty for a store without files. */
+  public Optional<Quarantine> quarantine() {
+    return quarantine;
+  }
+
+  /**
+   * Reads all files. Damage stops all peers, as it does when a read finds it. Blocks.
+   *
+   * @param throttle gets the size of each read, and may pause or throw
+   */
+  public void verify(IntConsumer throttle) {
+    database().verify(throttle);
+  }
+
+  /**
+   * Pins the data of a replica for a comparison. Blocks.
+   *
+   * @throws StoreException if the replica does not run on this node, or the disk fails
+   */
+  public PinnedView pin(String group, PeerId peer) {
+    return find(group, peer).pin();
   }
 
   /** Whether the disk has less free space than its reserve, so that writes are refused. */

@@ -72,6 +72,11 @@ final class Replica implements ReplicaStore {
     return new ReplicaExport(attachment.orElseThrow(this::absent).view(true));
   }
 
+  PinnedView pin() {
+    var binding = attachment.orElseThrow(this::absent);
+    return binding.database().pin(binding);
+  }
+
   private StoreException absent() {
     return new StoreException("Replica " + name + " does not run on this node.");
   }

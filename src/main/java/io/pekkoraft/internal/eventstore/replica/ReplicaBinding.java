@@ -21,6 +21,7 @@ final class ReplicaBinding implements DiskState {
   private volatile Optional<StoreException> failure = Optional.empty();
   private volatile Optional<PeerId> fullFollower = Optional.empty();
   private volatile boolean stopped;
+  private volatile boolean hasMissedData;
 
   ReplicaBinding(Replica replica, Database database, NodeStore.Environment environment) {
     this.replica = replica;
@@ -130,13 +131,20 @@ final class ReplicaBinding implements DiskState {
     if (withQueued) {
       database.writeQueued();
     }
-    var view = new ReplicaView(database.view(), replica.name(), this::fail);
+    var view = new ReplicaView(database.view(), replica.name(), this::readFailed);
     checkGroup(view.stored());
     if (failure.isPresent()) {
       view.close();
       requireWorking();
     }
     return view;
+  }
+
+  private void readFailed(StoreException cause) {
+    fail(cause);
+    if (cause.isDamage()) {
+      database.fail(cause.getCause());
+    }
   }
 
   private long lastStoredBatch() {
@@ -153,10 +161,16 @@ final class ReplicaBinding implements DiskState {
     requireWorking();
   }
 
+  /** Whether this run has found less data than its checkpoint promises. */
+  boolean hasMissedData() {
+    return hasMissedData;
+  }
+
   /** Checks the promise of a checkpoint. */
   void requireStored(Fence checkpoint) throws IOException {
     var stored = lastStoredBatch();
     if (stored < checkpoint.lastBatch()) {
+      hasMissedData = true;
       throw new IOException(
           "The event store has lost data: "
               + replica.name()

@@ -1,5 +1,7 @@
 package io.pekkoraft.internal.eventstore.replica;
 
+import io.pekkoraft.internal.common.util.Causes;
+import io.pekkoraft.internal.eventstore.rocksdb.StorageEngine;
 import io.pekkoraft.internal.raft.persistence.DiskState;
 
 /** The event store of this node cannot serve a request. Another replica may be able to. */
@@ -12,5 +14,9 @@ public final class StoreException extends DiskState.Unavailable {
 
   StoreException(String message, Throwable cause) {
     super(message, cause);
+  }
+
+  boolean isDamage() {
+    return Causes.of(this).stream().anyMatch(StorageEngine.Damaged.class::isInstance);
   }
 }

@@ -76,9 +76,11 @@ final class StoreRuntime {
     }
     var budget = Math.max(16 * MIB, MemoryBudget.get(system).max());
     var readers = Math.min(16, 2 * Runtime.getRuntime().availableProcessors());
+    var quarantine = directory.map(path -> new Quarantine(path, () -> spareBytes));
     var store =
         new NodeStore(
-            () -> open(budget),
+            () -> open(quarantine, budget),
+            quarantine,
             new NodeStore.Environment(
                 lingering(pool("writer", 1)),
                 pool("reader", readers),
@@ -98,11 +100,11 @@ final class StoreRuntime {
     return store;
   }
 
-  private StorageEngine open(long memoryBytes) {
+  private StorageEngine open(Optional<Quarantine> quarantine, long memoryBytes) {
     directory.ifPresent(path -> FormatMarker.checkOrCreate(path.toAbsolutePath().getParent()));
     var store =
-        directory
-            .map(path -> RocksEngine.open(path, memoryBytes))
+        quarantine
+            .map(it -> it.open(path -> RocksEngine.open(path, memoryBytes)))
             .orElseGet(() -> RocksEngine.inMemory(memoryBytes));
     measureSpace();
     return store;

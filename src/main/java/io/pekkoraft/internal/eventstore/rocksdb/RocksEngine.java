@@ -16,13 +16,13 @@ import java.util.concurrent.locks.ReadWriteLock;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
 import java.util.function.BiPredicate;
 import java.util.function.Consumer;
+import java.util.function.IntConsumer;
 import org.rocksdb.ReadOptions;
 import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.Slice;
 import org.rocksdb.Snapshot;
 import org.rocksdb.SstFileWriter;
-import org.rocksdb.Status;
 import org.rocksdb.WriteBatch;
 
 /**
@@ -32,11 +32,13 @@ import org.rocksdb.WriteBatch;
 public final class RocksEngine implements StorageEngine {
   private static final byte[] FIRST = new byte[0];
   private static final String LOADING = "loading-";
+  private static final Path NO_DIRECTORY = Path.of("/in-memory");
 
   private final Path directory;
   private final Optional<DirectoryLock> directoryLock;
   private final RocksOptions options;
   private final RocksDB db;
+  private final RocksFiles files;
 
   /** Each call holds the read lock, because a call after {@link #close} would crash the JVM. */
   private final ReadWriteLock usage = new ReentrantReadWriteLock();
@@ -54,6 +56,7 @@ public final class RocksEngine implements StorageEngine {
 
   private RocksEngine(Path directory, long memoryBytes, Mode mode) {
     this.directory = directory;
+    this.files = new RocksFiles(directory, mode == Mode.READ_WRITE);
     Optional<DirectoryLock> lock = Optional.empty();
     RocksOptions created = null;
     try {
@@ -69,17 +72,18 @@ public final class RocksEngine implements StorageEngine {
       } else {
         NativeLibrary.load();
       }
+      files.checkBeforeOpening();
       created = new RocksOptions(memoryBytes, mode == Mode.IN_MEMORY);
-      // A new database would delete the tables of one that has lost its list of files.
-      created.database.setCreateIfMissing(mode != Mode.READ_ONLY && !hasTables(directory));
+      created.database.setCreateIfMissing(mode != Mode.READ_ONLY);
       this.db =
           mode == Mode.READ_ONLY
               ? RocksDB.openReadOnly(created.database, directory.toString())
               : RocksDB.open(created.database, directory.toString());
-    } catch (IOException | RocksDBException e) {
+    } catch (IOException | RocksDBException | Damaged e) {
+      var failure = files.failure(e);
       Optional.ofNullable(created).ifPresent(RocksOptions::close);
       lock.ifPresent(DirectoryLock::close);
-      throw failure(e);
+      throw failure;
     }
     this.options = created;
     this.directoryLock = lock;
@@ -101,13 +105,7 @@ public final class RocksEngine implements StorageEngine {
 
   /** Creates a store whose files are in native memory, until it is closed. */
   public static RocksEngine inMemory(long memoryBytes) {
-    return new RocksEngine(Path.of("/in-memory"), memoryBytes, Mode.IN_MEMORY);
-  }
-
-  /** Whether a directory holds flushed data. */
-  public static boolean hasTables(Path directory) {
-    var tables = directory.toFile().list((parent, name) -> name.endsWith(".sst"));
-    return tables != null && tables.length > 0;
+    return new RocksEngine(NO_DIRECTORY, memoryBytes, Mode.IN_MEMORY);
   }
 
   private Failure inUse() {
@@ -116,24 +114,6 @@ public final class RocksEngine implements StorageEngine {
             + directory
             + "] is in use by another actor system. Give each node its own pekko-raft.data-dir.",
         null);
-  }
-
-  private Failure failure(Exception cause) {
-    var isDamaged =
-        cause instanceof RocksDBException rocks
-            && rocks.getStatus() != null
-            && (rocks.getStatus().getCode() == Status.Code.Corruption
-                || hasTables(directory) && Files.notExists(directory.resolve("CURRENT")));
-    return new Failure(
-        "The event store in ["
-            + directory
-            + (isDamaged
-                ? "] is damaged: "
-                    + cause.getMessage()
-                    + ". If the other replicas are intact, stop this node, move that directory away"
-                    + " and start the node: it gets copies from them."
-                : "] failed: " + cause + ". Check the disk, its free space and the permissions."),
-        cause);
   }
 
   private interface Call<T> {
@@ -150,9 +130,10 @@ public final class RocksEngine implements StorageEngine {
       if (closed) {
         throw new Failure("The event store in [" + directory + "] is closed.", null);
       }
+      files.requireSound();
       return call.run();
     } catch (RocksDBException e) {
-      throw failure(e);
+      throw files.failure(e);
     } finally {
       usage.readLock().unlock();
     }
@@ -238,9 +219,23 @@ public final class RocksEngine implements StorageEngine {
                 options.compact));
   }
 
-  /** Reads all files and compares their checksums. */
-  public void verify() {
-    run(db::verifyChecksum);
+  @Override
+  public void verify(IntConsumer throttle) {
+    if (!directory.equals(NO_DIRECTORY)) {
+      files.verify(() -> call(this::liveFiles), throttle);
+    }
+  }
+
+  private RocksFiles.Live liveFiles() throws RocksDBException {
+    var live = db.getLiveFiles(false);
+    var manifest = live.files.stream().filter(name -> name.startsWith("/MANIFEST")).findFirst();
+    return new RocksFiles.Live(
+        manifest.orElseThrow().substring(1), live.manifestFileSize, db.getLiveFilesMetaData());
+  }
+
+  @Override
+  public void markDamaged(String reason) {
+    run(() -> files.damaged(reason));
   }
 
   @Override

@@ -2,12 +2,15 @@ package io.pekkoraft.internal.eventstore.rocksdb;
 
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.Properties;
 import org.rocksdb.AbstractNativeReference;
 import org.rocksdb.BlockBasedTableConfig;
 import org.rocksdb.BloomFilter;
 import org.rocksdb.ChecksumType;
+import org.rocksdb.ColumnFamilyOptions;
 import org.rocksdb.CompactRangeOptions;
 import org.rocksdb.CompressionType;
+import org.rocksdb.DBOptions;
 import org.rocksdb.Env;
 import org.rocksdb.EnvOptions;
 import org.rocksdb.FlushOptions;
@@ -57,8 +60,12 @@ final class RocksOptions implements AutoCloseable {
             .setPinTopLevelIndexAndFilter(true);
     var env = isInMemory ? own(new RocksMemEnv(Env.getDefault())) : Env.getDefault();
     var buffers = own(new WriteBufferManager(3 * bufferBytes, cache));
+    // Block checksums leave parts of a table out. Java has no setter for checksums of whole files.
+    var checksums = new Properties();
+    checksums.setProperty("file_checksum_gen_factory", "FileChecksumGenCrc32cFactory");
     database =
-        own(new Options())
+        own(new Options(
+                own(DBOptions.getDBOptionsFromProps(checksums)), own(new ColumnFamilyOptions())))
             .setEnv(env)
             .setTableFormatConfig(tables)
             .setCompressionType(CompressionType.LZ4_COMPRESSION)

@@ -4,6 +4,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.BiPredicate;
 import java.util.function.Consumer;
+import java.util.function.IntConsumer;
 
 /**
  * Numbered ranges, each a map of bytes that is sorted as unsigned bytes. The store has no
@@ -37,6 +38,16 @@ public interface StorageEngine extends AutoCloseable {
 
   /** Frees the disk space of the deleted keys of a range that no view needs. */
   void compact(int range);
+
+  /**
+   * Reads all files, past the engine's cache, and compares their checksums.
+   *
+   * @param throttle gets the size of each read, and may pause or throw
+   */
+  void verify(IntConsumer throttle);
+
+  /** Records damage that checksums can't show. All later calls fail with {@link Damaged}. */
+  void markDamaged(String reason);
 
   /** Waits for running calls and ends all views. Unflushed writes may be lost. Idempotent. */
   @Override
@@ -77,11 +88,20 @@ public interface StorageEngine extends AutoCloseable {
   }
 
   /** An operation has failed. The message tells an operator what to do. */
-  final class Failure extends RuntimeException {
+  class Failure extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
     public Failure(String message, Throwable cause) {
       super(message, cause);
+    }
+  }
+
+  /** The stored data is wrong. The engine stays unusable, also after a restart. */
+  final class Damaged extends Failure {
+    private static final long serialVersionUID = 1L;
+
+    public Damaged(String message) {
+      super(message, null);
     }
   }
 }

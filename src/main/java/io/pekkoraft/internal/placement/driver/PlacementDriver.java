@@ -329,7 +329,13 @@ public final class PlacementDriver extends AbstractBehavior<PlacementDriver.Mess
                   .status(successor)
                   .thenCompose(
                       status ->
-                          status.filter(known -> known.isVoter() && known.hasCaughtUp()).isPresent()
+                          status
+                                  .filter(
+                                      known ->
+                                          known.isVoter()
+                                              && known.hasCaughtUp()
+                                              && known.dataLoss().isEmpty())
+                                  .isPresent()
                               ? admin.transferLeadership(successor).thenApply(leader -> true)
                               : CompletableFuture.completedStage(false)),
               (hasTransferred, failure) ->

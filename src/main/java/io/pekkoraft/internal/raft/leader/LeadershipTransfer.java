@@ -103,6 +103,10 @@ public final class LeadershipTransfer {
                 + ". The voters are "
                 + state.configuration().voters()
                 + ".");
+      } else if (replicator.isRefilling(to)) {
+        throw new ChangeRefused(
+            ChangeRefused.Reason.NOT_READY,
+            to + " has lost its state, so it cannot lead. Try again when it is repaired.");
       } else {
         begin(to, Cause.REQUESTED).whenEnded(result -> reply(request, result));
         transferIfReady();

@@ -480,6 +480,11 @@ public final class Replicator {
     retention.update();
   }
 
+  /** Whether a follower gets a snapshot because it has lost its state, and so cannot lead. */
+  boolean isRefilling(PeerId follower) {
+    return snapshots.isSendingTo(follower) && !followers.get(follower).isAwaitingSnapshot();
+  }
+
   void sendSnapshot(PeerId follower) {
     if (!snapshots.isSendingTo(follower)) {
       snapshots.begin(follower);

@@ -173,6 +173,13 @@ public final class PeerSnapshots {
     return mayTake;
   }
 
+  /** Takes a snapshot even if no entry was applied since the last one. */
+  public void replaceDamaged() {
+    if (inEffect.isPresent() && !state.dataLoss().isSnapshotLost()) {
+      takeIfApplied(lastIncludedIndex());
+    }
+  }
+
   /** Whether the snapshot in effect includes the entry at {@code index}. */
   public boolean includes(LogIndex index) {
     return inEffect.isPresent() && lastIncludedIndex().isAtLeast(index);

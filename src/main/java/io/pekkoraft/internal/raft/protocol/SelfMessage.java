@@ -17,6 +17,7 @@ public sealed interface SelfMessage extends RaftMessage
         SelfMessage.CheckDisk,
         SelfMessage.ContinueApplying,
         SelfMessage.RetryApply,
+        SelfMessage.SnapshotDamaged,
         SelfMessage.RetryDiscovery,
         SelfMessage.PeerDown,
         SelfMessage.Recovered,
@@ -61,6 +62,9 @@ public sealed interface SelfMessage extends RaftMessage
 
   /** Tells the peer to retry an entry that it has failed to apply. */
   record RetryApply() implements SelfMessage {}
+
+  /** The scrub could not read a snapshot file of the peer. */
+  record SnapshotDamaged() implements SelfMessage {}
 
   /**
    * The state that the peer has recovered from its journal. The peer's persistence actor sends it

@@ -122,6 +122,7 @@ public abstract class Role extends AbstractBehavior<RaftMessage> {
         // Timers and child actors.
         .onMessage(ContinueApplying.class, next -> onContinueApplying())
         .onMessage(RetryApply.class, retry -> onRetryApply())
+        .onMessage(SelfMessage.SnapshotDamaged.class, damaged -> onSnapshotDamaged())
         .onMessage(CheckDisk.class, check -> onCheckDisk())
         .onMessage(SnapshotProgress.Digested.class, this::onDigested)
         .onMessage(SnapshotProgress.TakeResult.class, this::onSnapshotTakeResult)
@@ -502,6 +503,11 @@ public abstract class Role extends AbstractBehavior<RaftMessage> {
   Role onRetryApply() {
     peer.applyRetry().backoffOver();
     return onContinueApplying();
+  }
+
+  private Role onSnapshotDamaged() {
+    peer.snapshots().replaceDamaged();
+    return this;
   }
 
   private void afterApplying(boolean failed) {

@@ -73,7 +73,7 @@ final class BatchFormat {
   }
 
   /** The size of the records of the batch at {@code offset}. */
-  private static int recordBytes(ByteBuffer content, int offset) {
+  static int recordBytes(ByteBuffer content, int offset) {
     return content.getInt(offset + SIZE_OFFSET);
   }
 

@@ -69,6 +69,26 @@ final class LogScan {
         });
   }
 
+  /** The first damage in a sealed segment that would keep the log from being opened. */
+  static Optional<String> damageOf(Segment sealed) throws IOException {
+    var content = ByteBuffer.allocate(Math.toIntExact(sealed.end() - sealed.start()));
+    try (var channel = FileChannel.open(sealed.file())) {
+      RecordReader.fill(content, channel, 0);
+    } catch (NoSuchFileException e) {
+      return Optional.of("the file [" + sealed + "] is missing");
+    }
+    int end = 0;
+    if (Segment.Header.decode(content).equals(Optional.of(sealed.header()))) {
+      end = Segment.HEADER_BYTES;
+      while (BatchFormat.isBatch(sealed, content, end)) {
+        end += BatchFormat.size(BatchFormat.recordBytes(content, end));
+      }
+    }
+    return end < content.capacity()
+        ? Optional.of(damaged(sealed.file(), end, content.capacity()))
+        : Optional.empty();
+  }
+
   /** Whether the directory has a journal, or a part of one. */
   static boolean isJournal(Path directory) throws IOException {
     return Files.isDirectory(directory)

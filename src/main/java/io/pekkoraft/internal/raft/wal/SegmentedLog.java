@@ -145,9 +145,33 @@ final class SegmentedLog implements AutoCloseable {
   void startSegment() throws IOException {
     roll(manifest);
     List<Segment> chosen = cleaning.choose(segments.sealed());
-    if (chosen.isEmpty()) {
+    if (!chosen.isEmpty()) {
+      write(readNeeded(chosen));
+    }
+  }
+
+  List<Segment> sealed() {
+    return List.copyOf(segments.sealed());
+  }
+
+  /**
+   * Copies the needed records of a sealed segment and removes it, unless one of them is unreadable.
+   */
+  void evacuate(Segment segment) throws IOException {
+    List<LogRecord> copies;
+    try {
+      copies = readNeeded(List.of(segment));
+    } catch (IOException | JournalException.Damaged e) {
       return;
     }
+    if (!copies.isEmpty()) {
+      roll(manifest);
+      write(copies);
+    }
+    roll(manifest);
+  }
+
+  private List<LogRecord> readNeeded(List<Segment> chosen) throws IOException {
     List<RecordLocation> needed = index.neededIn(chosen);
     List<LogRecord> copies = new ArrayList<>();
     try (var reader = new RecordReader()) {
@@ -155,7 +179,7 @@ final class SegmentedLog implements AutoCloseable {
         copies.add(reader.read(needed, i));
       }
     }
-    write(copies);
+    return copies;
   }
 
   /** Starts an empty segment, and saves {@code next} with that segment and the needed ones. */

@@ -311,6 +311,10 @@ final class Wal implements AutoCloseable {
     }
   }
 
+  SegmentScrub scrub() {
+    return new SegmentScrub(log, commits);
+  }
+
   private void checkOpen() {
     if (closed) {
       throw new JournalException.Closed(directory.toString());

@@ -5,6 +5,7 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import com.typesafe.config.Config;
 import io.pekkoraft.journal.JournalException;
 import io.pekkoraft.journal.JournalMetrics;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -14,7 +15,9 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.IntConsumer;
 import org.apache.pekko.actor.AbstractExtensionId;
 import org.apache.pekko.actor.ActorSystem;
 import org.apache.pekko.actor.ClassicActorSystemProvider;
@@ -196,6 +199,26 @@ public final class WalExtension implements Extension {
   public static void acceptLoss(ClassicActorSystemProvider system) {
     open(system);
     ID.get(system).wal.use(Wal::acceptLoss).join();
+  }
+
+  /**
+   * Reads the sealed segments, if the actor system uses the WAL, and returns damage that it could
+   * not repair. Blocks.
+   *
+   * @param throttle gets the size of each read, and may pause or throw
+   */
+  public static Optional<String> scrub(
+      ClassicActorSystemProvider system, IntConsumer throttle, Consumer<String> onRepaired)
+      throws IOException {
+    if (!system.classicSystem().hasExtension(ID)) {
+      return Optional.empty();
+    }
+    open(system);
+    return ID.get(system)
+        .wal
+        .use(wal -> completedFuture(wal.scrub()))
+        .join()
+        .run(throttle, onRepaired);
   }
 
   /** Why the journal is unavailable; empty if it works, or if the actor system does not use it. */

@@ -7,20 +7,28 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.pekkoraft.Bytes;
 import io.pekkoraft.GroupId;
 import io.pekkoraft.PeerId;
+import io.pekkoraft.internal.eventstore.BitFlips;
 import io.pekkoraft.internal.eventstore.replica.ReplicaCommand.Batch;
+import io.pekkoraft.internal.eventstore.rocksdb.RocksEngine;
+import io.pekkoraft.internal.eventstore.rocksdb.RocksFiles;
 import io.pekkoraft.internal.raft.persistence.DiskState;
 import io.pekkoraft.internal.raft.rules.snapshot.Checksum;
 import io.pekkoraft.testkit.SimulatedEngine;
 import java.io.ByteArrayInputStream;
 import java.io.EOFException;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.Queue;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class NodeStoreTest {
   private static final GroupId GROUP = GroupId.of(7);
@@ -263,6 +271,65 @@ class NodeStoreTest {
         assertThat(copy.read(offset, 500_000))
             .isEqualTo(new Bytes(expected, offset, Math.min(500_000, expected.length - offset)));
       }
+    }
+  }
+
+  @Test
+  @DisplayName("views that are pinned at different batches have equal digests at the same batch")
+  void pinnedViews() {
+    var run = new Run("p1").put("b", 1).put("c", 1).put("d", 1);
+    try (var early = store.pin("g", PeerId.of("p1"))) {
+      var deletion = Mutations.builder().delete("c".getBytes(UTF_8)).build();
+      run.fence = run.fence.after(new Batch(0, 4, deletion));
+      run.disk.enqueue(run.fence, deletion);
+      new Run("p2").put("x", 1);
+      run.put("a", 1).put("d", 2).put("e", 1);
+      try (var late = store.pin("g", PeerId.of("p1"))) {
+        run.put("d", 3).content();
+        for (var from : List.of(new byte[0], "c".getBytes(UTF_8))) {
+          for (var cost : List.of(1, 300, 600, 10_000)) {
+            assertThat(early.digest(7, from, cost)).isEqualTo(late.digest(7, from, cost));
+          }
+          assertThat(early.digest(8, from, 10_000)).isNotEqualTo(late.digest(7, from, 10_000));
+          assertThatThrownBy(() -> late.digest(9, from, 1)).hasMessageContaining("not recorded");
+        }
+      }
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"read", "compaction"})
+  @DisplayName(
+      "damage stops all peers and backups, and the files stay, in place if they are the only copy")
+  void damage(String finder, @TempDir Path directory) throws IOException {
+    var quarantine = new Quarantine(directory.resolve("state"), () -> 0);
+    try (var real =
+        new NodeStore(
+            () -> quarantine.open(path -> RocksEngine.open(path, 16 << 20)),
+            Optional.of(quarantine),
+            NodeStore.Environment.on(Runnable::run))) {
+      store = real;
+      var p1 = new Run("p1").put("a", 10_000).put("b", 5_000_000);
+      var p2 = new Run("p2").put("a", 1);
+      new Run("p3").put("a", 1).disk.flush();
+      var backup = store.export("g", PeerId.of("p2"));
+      BitFlips.flipMiddle(BitFlips.files(directory, ".*sst").get(0));
+      store.erase("g", PeerId.of("p3"));
+
+      assertThatThrownBy(finder.equals("read") ? p1::content : () -> store.reclaimSpace(() -> 0))
+          .hasMessageContaining("is damaged");
+      assertThat(p2.notifications).singleElement().asString().contains("is damaged");
+      assertThatThrownBy(backup::nextPage).hasMessageContaining("is damaged");
+      assertThatThrownBy(store::open).hasMessageContainingAll("No other node", "Restore a backup");
+      assertThat(quarantine.names()).isEmpty();
+
+      quarantine.enableIf(() -> true);
+      var machine = new ReplicaStateMachine();
+      var restarted = (ReplicaBinding) machine.attach(store, "g", PeerId.of("p1"));
+      assertThatThrownBy(() -> restarted.requireStored(p1.fence))
+          .hasMessageContaining("has lost data");
+      assertThat(RocksFiles.hasTables(directory.resolve(quarantine.names().get(0)))).isTrue();
+      assertThatThrownBy(() -> machine.reassignTo(GroupId.of(8))).hasMessageContaining("last copy");
     }
   }
 }

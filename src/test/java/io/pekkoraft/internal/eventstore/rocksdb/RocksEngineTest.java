@@ -3,15 +3,20 @@ package io.pekkoraft.internal.eventstore.rocksdb;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.pekkoraft.internal.eventstore.BitFlips;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.Collections;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class RocksEngineTest extends StorageEngineContract {
   private static final int MIB = 1 << 20;
@@ -86,18 +91,64 @@ class RocksEngineTest extends StorageEngineContract {
     Files.write(file, bytes);
 
     try (var readOnly = RocksEngine.openReadOnly(directory)) {
-      assertThatThrownBy(readOnly::verify).hasMessageContaining("is damaged");
+      assertThatThrownBy(() -> readOnly.verify(size -> {})).hasMessageContaining("is damaged");
     }
     store = open();
-    assertThatThrownBy(() -> keys(2)).hasMessageContainingAll("is damaged", "gets copies");
+    assertThatThrownBy(() -> keys(2)).isInstanceOf(StorageEngine.Damaged.class);
+    assertThatThrownBy(store::view).isInstanceOf(StorageEngine.Damaged.class);
+    store.close();
+    assertThatThrownBy(this::open)
+        .hasMessageContainingAll("is damaged", file.getFileName().toString());
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {".sst", "MANIFEST", "CURRENT"})
+  @DisplayName("the scrub finds a bit near the end of any file, also of a cached table from a copy")
+  void scrub(String name) throws IOException {
+    try (var loader = store.load(3)) {
+      loader.put(hex("03"), hex(""));
+      loader.finish();
+    }
+    assertThat(keys(3)).containsExactly("03");
+    store.verify(size -> {});
+    var file = Collections.max(files(directory, name));
+    BitFlips.flip(file, 8 * (Files.size(file) - 14));
+    assertThatThrownBy(() -> store.verify(size -> {})).hasMessageContainingAll("is damaged", name);
   }
 
   @Test
-  @DisplayName("a store that has lost its list of files is refused, and keeps its tables")
-  void lostCurrent() throws IOException {
+  @DisplayName(
+      "a MANIFEST of several blocks passes, as do tables that are replaced during the scrub")
+  void noFalseAlarm() {
+    for (var range : List.of(2, 2, 3)) {
+      store.write(changes -> changes.put(range, new byte[20_000], hex("")));
+      store.flush();
+    }
+    store.verify(size -> store.compact(2));
+  }
+
+  @Test
+  @DisplayName("a MANIFEST record with a wrong length is refused, but an interrupted write is not")
+  void wrongLength() throws IOException {
+    var manifest = Collections.max(files(directory, "MANIFEST"));
+    var nextRecord = (int) Files.size(manifest);
     putOneMib(2);
     store.close();
-    Files.delete(directory.resolve("CURRENT"));
+    var bytes = Files.readAllBytes(manifest);
+    assertThat(IntStream.range(0, bytes.length))
+        .noneMatch(size -> new ManifestCheck(Arrays.copyOf(bytes, size)).hasWrongLength());
+    BitFlips.flip(manifest, 8 * (nextRecord + 5) + 4);
+    assertThatThrownBy(this::open).hasMessageContaining("wrong length");
+    assertThat(bytesOnDisk()).isGreaterThan(MIB);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"CURRENT", "MANIFEST"})
+  @DisplayName("a store that has lost its list of files is refused, and keeps its tables")
+  void lostList(String name) throws IOException {
+    putOneMib(2);
+    store.close();
+    Files.delete(Collections.max(files(directory, name)));
 
     assertThatThrownBy(this::open).hasMessageContaining("is damaged");
     assertThat(bytesOnDisk()).isGreaterThan(MIB);

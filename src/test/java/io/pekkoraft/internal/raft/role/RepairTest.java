@@ -210,4 +210,14 @@ class RepairTest {
             () -> given().inTerm(1).withLostSnapshot(snapshot(FIRST, "abc", alone)).follower())
         .hasMessageContaining("a bad checksum");
   }
+
+  @Test
+  @DisplayName("a leader does not hand its leadership to a follower that it refills")
+  void noTransferDuringRefill() {
+    var leader =
+        given().inTerm(1).withSnapshot(LOST, SnapshotDsl.state("abc"), LOST.position()).leader();
+    leader.receives(new SnapshotRequest(P2, leader.status().term(), index(5), incarnationOf(P2)));
+    assertThat(leader.receivesTransferTo(P2).receiveMessage().getError())
+        .hasMessageContaining("has lost its state");
+  }
 }

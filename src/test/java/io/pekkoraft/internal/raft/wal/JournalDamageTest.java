@@ -34,6 +34,27 @@ class JournalDamageTest {
 
   @Test
   @DisplayName(
+      "the scrub reports a damaged segment, and replaces it once the damaged record is unneeded")
+  void scrub() throws IOException {
+    var repaired = new ArrayList<String>();
+    try (Wal wal = open(directory)) {
+      appendLarge(wal, "a", 1, 20);
+      assertThat(wal.scrub().run(size -> {}, repaired::add)).isEmpty();
+      Path file = SegmentFiles.list(directory).get(0);
+      Files.write(file, flipped(Files.readAllBytes(file), OFFSET_IN_FIRST_EVENT));
+      assertThat(wal.scrub().run(size -> {}, repaired::add).orElseThrow())
+          .contains(file.toString());
+      await(wal.deleteThrough("a", 1));
+      assertThat(wal.scrub().run(size -> {}, repaired::add)).isEmpty();
+    }
+    assertThat(repaired).hasSize(1);
+    try (Wal wal = open(directory)) {
+      assertThat(replayed(wal, "a")).hasSize(19);
+    }
+  }
+
+  @Test
+  @DisplayName(
       "a journal with a damaged acknowledged write is refused, and the damaged file is unchanged")
   void flippedBits() throws IOException {
     try (Wal wal = open(directory)) {

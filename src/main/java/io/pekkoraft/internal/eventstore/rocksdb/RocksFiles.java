@@ -1,0 +1,184 @@
+package io.pekkoraft.internal.eventstore.rocksdb;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.pekkoraft.internal.common.files.ChecksummedFile;
+import io.pekkoraft.internal.eventstore.rocksdb.StorageEngine.Damaged;
+import io.pekkoraft.internal.eventstore.rocksdb.StorageEngine.Failure;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.IntConsumer;
+import java.util.function.Supplier;
+import java.util.zip.CRC32C;
+import org.rocksdb.LiveFileMetaData;
+import org.rocksdb.RocksDBException;
+import org.rocksdb.Status;
+
+/** Checks the files of a RocksDB, and keeps the mark of their damage. Thread-safe. */
+public final class RocksFiles {
+  private static final String MARK = "DAMAGED";
+  private static final String CURRENT = "CURRENT";
+  private static final int READ_BYTES = 256 * 1024;
+
+  private final Path directory;
+  private final boolean isWritable;
+  private volatile Optional<String> damage = Optional.empty();
+
+  /** The files that an open RocksDB relies on at one moment. */
+  record Live(String manifest, long manifestBytes, List<LiveFileMetaData> tables) {}
+
+  RocksFiles(Path directory, boolean isWritable) {
+    this.directory = directory;
+    this.isWritable = isWritable;
+  }
+
+  /** Whether a directory holds flushed data. */
+  public static boolean hasTables(Path directory) {
+    var tables = directory.toFile().list((parent, name) -> name.endsWith(".sst"));
+    return tables != null && tables.length > 0;
+  }
+
+  /** Why a directory is marked as damaged; empty if it is not. */
+  public static Optional<String> mark(Path directory) {
+    var file = directory.resolve(MARK);
+    try {
+      return Files.exists(file) ? new ChecksummedFile(file).read() : Optional.empty();
+    } catch (IOException e) {
+      return Optional.of("it has the file " + MARK);
+    }
+  }
+
+  /** Marks the directory. The first reason stays. */
+  synchronized Damaged damaged(String reason) {
+    var isFirst = damage.isEmpty();
+    damage = damage.or(() -> Optional.of(reason));
+    var failure =
+        new Damaged("The event store in [" + directory + "] is damaged: " + damage.get() + ".");
+    if (isFirst && isWritable && mark(directory).isEmpty()) {
+      try {
+        new ChecksummedFile(directory.resolve(MARK)).write(reason);
+      } catch (IOException e) {
+        failure.addSuppressed(e);
+      }
+    }
+    return failure;
+  }
+
+  void requireSound() {
+    if (damage.isPresent()) {
+      throw damaged(damage.get());
+    }
+  }
+
+  Failure failure(Exception cause) {
+    if (cause instanceof Failure known) {
+      return known;
+    }
+    return cause instanceof RocksDBException rocks
+            && rocks.getStatus() != null
+            && rocks.getStatus().getCode() == Status.Code.Corruption
+        ? damaged(cause.getMessage())
+        : new Failure(
+            "The event store in ["
+                + directory
+                + "] failed: "
+                + cause
+                + ". Check the disk, its free space and the permissions.",
+            cause);
+  }
+
+  /** Finds the damage with which RocksDB would delete sound tables, or blame the disk. */
+  void checkBeforeOpening() throws IOException {
+    damage = mark(directory);
+    requireSound();
+    if (hasTables(directory) || Files.exists(directory.resolve(CURRENT))) {
+      var manifest = currentManifest().orElseThrow(this::noManifest);
+      if (new ManifestCheck(read(manifest)).hasWrongLength()) {
+        throw damaged("a record of " + manifest + " has a wrong length");
+      }
+    }
+  }
+
+  private Damaged noManifest() {
+    return damaged("the file CURRENT is missing, or names no existing MANIFEST");
+  }
+
+  private Optional<String> currentManifest() throws IOException {
+    return Optional.of(new String(read(CURRENT), UTF_8))
+        .filter(text -> text.matches("MANIFEST-\\d+\n"))
+        .map(String::strip)
+        .filter(name -> !Files.notExists(directory.resolve(name)));
+  }
+
+  /** A missing file counts as empty. */
+  private byte[] read(String name) throws IOException {
+    try {
+      return Files.readAllBytes(directory.resolve(name));
+    } catch (NoSuchFileException e) {
+      return new byte[0];
+    }
+  }
+
+  /** RocksDB replaces files meanwhile, so a finding counts only if its file is still live. */
+  void verify(Supplier<Live> live, IntConsumer throttle) {
+    var before = live.get();
+    try {
+      var isValid =
+          new ManifestCheck(read(before.manifest())).validBytes() >= before.manifestBytes();
+      var isNamed = currentManifest().isPresent();
+      if (!(isValid && isNamed) && isMounted() && live.get().manifest().equals(before.manifest())) {
+        throw isNamed ? damaged(before.manifest() + " has a wrong checksum or size") : noManifest();
+      }
+      throttle.accept(Math.toIntExact(before.manifestBytes()));
+      var tables = new ArrayList<>(before.tables());
+      Collections.shuffle(tables); // A node that restarts often must not read only the first ones.
+      for (var table : tables) {
+        var name = Path.of(table.fileName()).getFileName();
+        var problem = problemOf(directory.resolve(name), table.fileChecksum(), throttle);
+        if (problem.isPresent()
+            && isMounted()
+            && live.get().tables().stream()
+                .anyMatch(it -> it.fileName().equals(table.fileName()))) {
+          throw damaged(name + " " + problem.get());
+        }
+      }
+    } catch (IOException e) {
+      throw failure(e);
+    }
+  }
+
+  private boolean isMounted() {
+    return Files.isDirectory(directory);
+  }
+
+  /**
+   * @param checksum empty for a table that was written without one
+   */
+  private static Optional<String> problemOf(Path table, byte[] checksum, IntConsumer throttle)
+      throws IOException {
+    var crc = new CRC32C();
+    var buffer = new byte[READ_BYTES];
+    try (var in = Files.newInputStream(table)) {
+      try {
+        for (var size = in.read(buffer); size >= 0; size = in.read(buffer)) {
+          crc.update(buffer, 0, size);
+          throttle.accept(size);
+        }
+      } catch (IOException badSector) {
+        return Optional.of("can't be read: " + badSector);
+      }
+    } catch (NoSuchFileException e) {
+      return Optional.of("is missing");
+    }
+    return checksum.length == 0 || ByteBuffer.wrap(checksum).getInt() == (int) crc.getValue()
+        ? Optional.empty()
+        : Optional.of("has a wrong checksum");
+  }
+}

@@ -1,0 +1,234 @@
+package io.pekkoraft.internal.eventstore.scrub;
+
+import io.pekkoraft.internal.common.util.SettingsReader;
+import io.pekkoraft.internal.eventstore.replica.CopyThrottle;
+import io.pekkoraft.internal.eventstore.replica.NodeStore;
+import io.pekkoraft.internal.group.SnapshotExports;
+import io.pekkoraft.internal.placement.Placement;
+import io.pekkoraft.internal.raft.wal.WalExtension;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CancellationException;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.function.IntConsumer;
+import java.util.stream.IntStream;
+import org.apache.pekko.actor.typed.ActorSystem;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Reads all data of a node in throttled passes, to find damage while other replicas are sound. */
+public final class Scrub {
+  private static final Logger LOG = LoggerFactory.getLogger(Scrub.class);
+  private static final String INTERVAL = "pekko-raft.event-store.scrub.interval";
+  private static final String RATE = "pekko-raft.event-store.scrub.rate";
+
+  /** The longest wait before the first pass, and before checks without a result are repeated. */
+  private static final Duration SOON = Duration.ofMinutes(5);
+
+  private static final Duration WATCH_INTERVAL = Duration.ofMillis(500);
+
+  /** For the pass, the quarantine and the digests. */
+  private static final int THREADS = 3;
+
+  private final ActorSystem<?> system;
+  private final ScrubStatus status;
+  private final ScheduledExecutorService threads;
+  private final CountDownLatch stopped = new CountDownLatch(1);
+  private final IntConsumer throttle;
+  private final List<Check> checks = new ArrayList<>();
+
+  /** A part of a pass. */
+  private interface Check {
+    /** Returns whether the check has come to a result. */
+    boolean run(IntConsumer throttle) throws IOException;
+  }
+
+  /**
+   * @param interval the pause between two passes; empty for no passes
+   * @param rate in bytes per second
+   */
+  public record Settings(Optional<Duration> interval, long rate) {
+    public Settings {
+      if (interval.filter(it -> it.toMillis() < 1).isPresent()) {
+        throw new IllegalArgumentException(INTERVAL + " must be at least 1 ms, or off.");
+      }
+      if (rate < 64 * 1024) {
+        throw new IllegalArgumentException(
+            RATE + " = " + rate + " bytes: it must be at least 64 KiB.");
+      }
+    }
+
+    public static Settings of(ActorSystem<?> system) {
+      var config = system.settings().config();
+      return new Settings(SettingsReader.durationOrOff(config, INTERVAL), config.getBytes(RATE));
+    }
+  }
+
+  /** Starts the scrub of a node with a data directory. It ends with the actor system. */
+  public Scrub(ActorSystem<?> system, Settings settings, Placement placement, int groups) {
+    this.system = system;
+    this.status = ScrubStatus.get(system);
+    this.throttle = new CopyThrottle(settings.rate(), System::nanoTime, this::pause);
+    this.threads = Executors.newScheduledThreadPool(THREADS, this::newThread);
+    checks.addAll(List.of(this::checkEngine, this::checkWal, this::checkSnapshots));
+    placement
+        .node()
+        .map(node -> new ReplicaComparison(system, placement, node, threads))
+        .ifPresent(
+            comparison ->
+                IntStream.range(0, groups)
+                    .forEach(
+                        group ->
+                            checks.add(pace -> judge(group, comparison.compare(group, pace)))));
+    settings.interval().ifPresent(interval -> threads.execute(() -> repeatPasses(interval)));
+    NodeStore.get(system)
+        .quarantine()
+        .map(it -> new QuarantineWatch(system, groups, it))
+        .ifPresent(watch -> threads.execute(() -> repeat(watch)));
+    // No interrupts: they would close the file channels that a thread is using.
+    system
+        .classicSystem()
+        .registerOnTermination(
+            (Runnable)
+                () -> {
+                  stopped.countDown();
+                  threads.shutdown();
+                });
+  }
+
+  private Thread newThread(Runnable task) {
+    var thread = new Thread(task, system.name() + "-pekko-raft.event-store-scrub");
+    thread.setDaemon(true);
+    return thread;
+  }
+
+  /** Throws when the actor system terminates, which ends the calling task. */
+  private void pause(long nanos) {
+    try {
+      if (!stopped.await(nanos, TimeUnit.NANOSECONDS)) {
+        return;
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+    throw new CancellationException("The scrub has stopped.");
+  }
+
+  private void requireRunning() {
+    pause(0);
+  }
+
+  private void repeat(QuarantineWatch watch) {
+    while (true) {
+      try {
+        watch.check();
+      } catch (RuntimeException e) {
+        requireRunning();
+        LOG.warn("The files of a damaged event store could not be deleted: {}", e.toString());
+        pause(SOON.toNanos());
+      }
+      pause(WATCH_INTERVAL.toNanos());
+    }
+  }
+
+  private void repeatPasses(Duration interval) {
+    var soon = Math.min(interval.toNanos(), SOON.toNanos());
+    pause(soon);
+    while (true) {
+      var open = run(checks, throttle);
+      // A check that never has a result must not keep the next pass from starting.
+      for (var waited = 0L; waited < interval.toNanos(); waited += soon) {
+        pause(Math.min(soon, interval.toNanos() - waited));
+        open = open.isEmpty() ? open : run(open, throttle);
+      }
+    }
+  }
+
+  /**
+   * Runs one pass on the calling thread, and returns whether it has checked everything.
+   *
+   * @param pace gets the size of each read, and may pause
+   */
+  public boolean runPass(IntConsumer pace) {
+    return run(checks, pace).isEmpty();
+  }
+
+  /** Returns the checks without a result. */
+  private List<Check> run(List<Check> due, IntConsumer pace) {
+    var open = new ArrayList<>(due);
+    Collections.shuffle(open); // A node that restarts often must not run only the first ones.
+    open.removeIf(check -> hasResult(check, pace.andThen(status::read)));
+    if (open.isEmpty()) {
+      status.passEnded();
+    }
+    return open;
+  }
+
+  private boolean hasResult(Check check, IntConsumer pace) {
+    requireRunning();
+    try {
+      return check.run(pace);
+    } catch (IOException | RuntimeException e) {
+      requireRunning();
+      LOG.info("A check of the scrub has failed, and will be repeated: {}", e.toString());
+      return false;
+    }
+  }
+
+  private boolean checkEngine(IntConsumer pace) {
+    NodeStore.get(system).verify(pace);
+    return true;
+  }
+
+  private boolean checkWal(IntConsumer pace) throws IOException {
+    var damage = WalExtension.scrub(system, pace, this::repaired);
+    report(
+        "wal",
+        damage.map(
+            it ->
+                "Its WAL is damaged, so it could not start again: "
+                    + it
+                    + ". Make a backup now, and replace the node while it runs."));
+    return damage.isEmpty(); // A snapshot may make the damaged record unneeded.
+  }
+
+  private boolean checkSnapshots(IntConsumer pace) throws IOException {
+    var damage = SnapshotExports.get(system).scrub(pace);
+    report("snapshots", damage.map(it -> "A peer replaces its damaged snapshot: " + it));
+    return damage.isEmpty();
+  }
+
+  private boolean judge(int group, Verdict verdict) {
+    var name = Placement.groupName(group);
+    if (verdict == Verdict.DISPUTED) {
+      report(
+          name,
+          Optional.of(
+              "The replicas of "
+                  + name
+                  + " differ, and no majority agrees, so none was changed. Start all nodes. If they"
+                  + " run, keep their directories and restore a backup."));
+    } else if (verdict != Verdict.UNKNOWN) {
+      report(name, Optional.empty());
+    }
+    return verdict == Verdict.SOUND;
+  }
+
+  private void report(String subject, Optional<String> damage) {
+    if (status.update(subject, damage)) {
+      LOG.error("The scrub has found damage on this node. {}", damage.orElseThrow());
+    }
+  }
+
+  private void repaired(String damage) {
+    status.found();
+    LOG.error("The scrub has repaired the WAL: {}. Check this node's disk.", damage);
+  }
+}

@@ -1,0 +1,72 @@
+package io.pekkoraft.internal.eventstore.scrub;
+
+import io.pekkoraft.internal.common.util.ExtensionKey;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.atomic.AtomicLong;
+import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.actor.typed.Extension;
+
+/** The progress of a node's scrub, and the damage that the node knows of. Thread-safe. */
+public final class ScrubStatus implements Extension {
+  private static final ExtensionKey<ScrubStatus> ID =
+      new ExtensionKey<>(system -> new ScrubStatus());
+
+  private final AtomicLong bytes = new AtomicLong();
+  private final AtomicLong passes = new AtomicLong();
+  private final AtomicLong findings = new AtomicLong();
+  private final Map<String, String> damage = new ConcurrentSkipListMap<>();
+
+  private ScrubStatus() {}
+
+  public static ScrubStatus get(ActorSystem<?> system) {
+    return ID.apply(system);
+  }
+
+  /** The bytes that have counted against the scrub's rate. */
+  public long bytes() {
+    return bytes.get();
+  }
+
+  /** The passes that have checked everything. */
+  public long passes() {
+    return passes.get();
+  }
+
+  /** How often damage was found, whether or not it is repaired. */
+  public long findings() {
+    return findings.get();
+  }
+
+  /** The damage that is not repaired yet, as sentences about the node. */
+  public List<String> damage() {
+    return List.copyOf(damage.values());
+  }
+
+  void read(int size) {
+    bytes.addAndGet(size);
+  }
+
+  void passEnded() {
+    passes.incrementAndGet();
+  }
+
+  void found() {
+    findings.incrementAndGet();
+  }
+
+  /** Replaces what is known about a subject, and returns whether its damage is new. */
+  boolean update(String subject, Optional<String> problem) {
+    if (problem.isEmpty()) {
+      damage.remove(subject);
+      return false;
+    }
+    var isNew = damage.put(subject, problem.get()) == null;
+    if (isNew) {
+      found();
+    }
+    return isNew;
+  }
+}

@@ -1,0 +1,52 @@
+package io.pekkoraft.internal.eventstore.scrub;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.pekkoraft.Bytes;
+import io.pekkoraft.GoldenFile;
+import io.pekkoraft.PeerId;
+import io.pekkoraft.internal.eventstore.replica.PinnedView;
+import java.util.List;
+import java.util.Optional;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class ComparisonTest {
+  @ParameterizedTest
+  @DisplayName("only a majority of all replicas decides about the replica with the digest a")
+  @CsvSource({
+    "a,1,SOUND",
+    "aab,3,SOUND",
+    "aa,3,SOUND",
+    "a,3,UNKNOWN",
+    "abb,3,OUTVOTED",
+    "ab,2,DISPUTED",
+    "ab,3,DISPUTED",
+    "abc,3,DISPUTED",
+    "aabb,4,DISPUTED",
+    "abb,5,DISPUTED"
+  })
+  void majority(String answers, int replicas, Verdict expected) {
+    assertThat(Verdict.of("a", List.of(answers.split("")), replicas)).isEqualTo(expected);
+  }
+
+  @Test
+  @DisplayName("the messages keep their format")
+  void format() {
+    var key = Bytes.wrap(new byte[] {1, 2});
+    var pin = new DigestFormat.Pin("g", PeerId.of("s1"));
+    var pinned = new DigestFormat.Pinned(-1, -2, 3);
+    var read = new DigestFormat.Read(-1, 4, key);
+    var digest = new PinnedView.Digest(-5, 6, Optional.of(key));
+    assertThat(DigestFormat.request(GoldenFile.matching("scrub/pin", DigestFormat.write(pin))))
+        .isEqualTo(pin);
+    assertThat(DigestFormat.pinned(GoldenFile.matching("scrub/pinned", DigestFormat.write(pinned))))
+        .isEqualTo(pinned);
+    assertThat(DigestFormat.request(GoldenFile.matching("scrub/read", DigestFormat.write(read))))
+        .isEqualTo(read);
+    assertThat(DigestFormat.digest(GoldenFile.matching("scrub/digest", DigestFormat.write(digest))))
+        .isEqualTo(digest);
+  }
+}

@@ -1,0 +1,253 @@
+package io.pekkoraft.internal.plugin;
+
+import static io.pekkoraft.Futures.await;
+import static io.pekkoraft.Futures.awaitUntil;
+import static io.pekkoraft.Futures.awaitValue;
+import static io.pekkoraft.internal.plugin.Notebook.write;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.pekkoraft.FullTier;
+import io.pekkoraft.PeerId;
+import io.pekkoraft.health.Health;
+import io.pekkoraft.internal.eventstore.BitFlips;
+import io.pekkoraft.internal.eventstore.TestEvents;
+import io.pekkoraft.internal.eventstore.replica.StoredReplica;
+import io.pekkoraft.internal.eventstore.rocksdb.RocksEngine;
+import io.pekkoraft.internal.eventstore.rocksdb.RocksFiles;
+import io.pekkoraft.internal.eventstore.rocksdb.StorageEngine;
+import io.pekkoraft.internal.eventstore.scrub.ScrubStatus;
+import io.pekkoraft.internal.node.Node;
+import io.pekkoraft.javadsl.RaftGroup;
+import io.pekkoraft.management.RaftManagement;
+import io.pekkoraft.sharding.javadsl.RaftSharding;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Random;
+import java.util.TreeMap;
+import org.apache.pekko.actor.typed.ActorSystem;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Damages the files of three nodes with the replicated journal. Each test leaves them sound. */
+@FullTier
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+class SelfHealingTest {
+  private static final int ENTITIES = 6;
+  private static final String SETTINGS = "pekko-raft.event-store.scrub.interval = 500ms";
+
+  private final Random random = new Random(Long.getLong("sim.seed", 1));
+  private final Map<String, ActorSystem<Void>> nodes = new TreeMap<>();
+  private final Map<String, String> acknowledged = new HashMap<>();
+  private Path directory;
+  private PersistenceSystems systems;
+
+  @BeforeAll
+  void startNodes(@TempDir Path temporary) throws Exception {
+    directory = temporary;
+    systems = new PersistenceSystems(directory);
+    List.of("n1", "n2", "n3").forEach(this::start);
+    recoverAndWrite();
+    awaitSound();
+    await(RaftSharding.get(nodes.get("n1")).placement().pause());
+  }
+
+  @AfterAll
+  void stopNodes() {
+    systems.close();
+  }
+
+  @Test
+  @DisplayName(
+      "random bit flips cause no wrong answer, and three sound copies return without an operator")
+  void bitFlips() throws Exception {
+    for (var round = 0; round < Integer.getInteger("flips", 2); round++) {
+      leadFrom("n3");
+      checkpoint("n3");
+      var engine = engineOf("n3");
+      var file = flipAnyBit(state("n3"));
+      // A compaction may have read the file just before, and then deletes it.
+      awaitUntil(
+          () -> {
+            recoverAndWrite();
+            return !engineOf("n3").equals(engine) || Files.notExists(file);
+          });
+      awaitSound();
+    }
+    leadFrom("n3");
+    assertThat(ScrubStatus.get(nodes.get("n3")).findings()).isPositive();
+  }
+
+  @Test
+  @DisplayName(
+      "a replica that lacks an event is reported without a majority, and refilled with one")
+  void divergence() throws Exception {
+    leadFrom("n1");
+    checkpoint("n3");
+    PersistenceSystems.stop(nodes.get("n3"));
+    try (var engine = RocksEngine.open(state("n3"), 16 << 20);
+        var view = engine.view()) {
+      var range = StoredReplica.listAll(engine).get("entities-0/" + peerOf("n3")).range();
+      view.scan(
+          range,
+          new byte[] {'e'},
+          Optional.empty(),
+          (event, value) -> {
+            engine.write(changes -> changes.delete(range, event));
+            return false;
+          });
+    }
+    var engines = engines();
+    PersistenceSystems.stop(nodes.get("n2"));
+    start("n3");
+    awaitValue(this::summary, text -> text.contains("entities-0 differ, and no majority agrees"));
+    assertThat(engines()).isEqualTo(engines);
+
+    start("n2");
+    awaitSound();
+    assertThat(engines()).startsWith(engines.get(0), engines.get(1)).doesNotContain(engines.get(2));
+    leadFrom("n3");
+  }
+
+  @Test
+  @DisplayName("two damaged nodes keep their files and say so, until the third has refilled them")
+  void twoNodes() throws Exception {
+    leadFrom("n2");
+    checkpoint("n1");
+    checkpoint("n3");
+    PersistenceSystems.stop(nodes.get("n3"));
+    PersistenceSystems.stop(nodes.get("n2"));
+    Files.delete(BitFlips.files(state("n3"), "MANIFEST.*").get(0));
+    BitFlips.flipMiddle(state("n1").resolve("CURRENT"));
+    awaitUntil(() -> quarantined().size() == 1);
+    start("n3");
+    awaitValue(
+        this::summary,
+        text -> text.contains("n1 has damaged data") && text.contains("n3 has damaged data"));
+    awaitValue(
+        () -> await(Health.get(nodes.get("n3")).ready()).problems().toString(),
+        text -> text.contains("has lost data"));
+    assertThat(await(groupsOn("n1").get(0).admin().explain()).toString()).contains("has lost data");
+    assertThat(quarantined()).hasSize(2).allMatch(RocksFiles::hasTables);
+
+    start("n2");
+    awaitSound();
+    leadFrom("n3");
+  }
+
+  @Test
+  @DisplayName("an idle peer replaces its damaged snapshot file")
+  void snapshotFile() throws Exception {
+    checkpoint("n2");
+    var status = ScrubStatus.get(nodes.get("n2"));
+    var findings = status.findings();
+    BitFlips.flipMiddle(Collections.max(BitFlips.files(directory.resolve("n2"), ".*[.]snapshot")));
+    awaitUntil(() -> status.findings() > findings);
+    awaitSound();
+  }
+
+  private Path flipAnyBit(Path engine) throws IOException {
+    var files = BitFlips.files(engine, ".*sst|MANIFEST.*|CURRENT");
+    var file = files.get(random.nextInt(files.size()));
+    try {
+      var bits = 8 * Files.size(file);
+      if (bits == 0) {
+        return flipAnyBit(engine);
+      }
+      BitFlips.flip(file, random.nextLong(bits));
+      return file;
+    } catch (NoSuchFileException compacted) {
+      return flipAnyBit(engine);
+    }
+  }
+
+  private void start(String node) {
+    nodes.put(node, systems.startNode(node, "store", SETTINGS));
+  }
+
+  private Path state(String node) {
+    return directory.resolve(node).resolve(StorageEngine.DIRECTORY);
+  }
+
+  /** The id of a node's RocksDB; empty while it is replaced. */
+  private String engineOf(String node) {
+    try {
+      return Files.readString(state(node).resolve("IDENTITY"));
+    } catch (IOException e) {
+      return "";
+    }
+  }
+
+  private List<String> engines() {
+    return nodes.keySet().stream().map(this::engineOf).toList();
+  }
+
+  private List<Path> quarantined() {
+    return BitFlips.files(directory, "state-damaged-.*");
+  }
+
+  private List<RaftGroup> groupsOn(String node) {
+    return Node.get(nodes.get(node)).groups();
+  }
+
+  private PeerId peerOf(String node) throws Exception {
+    var dataDirs = await(RaftSharding.get(nodes.get("n1")).placement().status()).dataDirs();
+    return PeerId.of(
+        dataDirs.stream().filter(it -> it.node().equals(node)).findFirst().orElseThrow().peer());
+  }
+
+  private String summary() throws Exception {
+    return await(RaftManagement.status(nodes.get("n1"))).summary();
+  }
+
+  /** Recovers each entity in a new actor, which must have exactly the acknowledged events. */
+  private void recoverAndWrite() throws Exception {
+    for (var entity = 0; entity < ENTITIES; entity++) {
+      var id = TestEvents.idInGroup("Note", entity, ENTITIES);
+      var text = Long.toHexString(random.nextLong());
+      assertThat(await(write(nodes.get("n1"), id, text)))
+          .isEqualTo(acknowledged.merge(id, text, String::concat));
+    }
+  }
+
+  /** Lets a node lead all groups, and checks its answers. */
+  private void leadFrom(String node) throws Exception {
+    var peer = peerOf(node);
+    for (var group : groupsOn(node)) {
+      awaitUntil(
+          () ->
+              await(
+                  group
+                      .admin()
+                      .transferLeadership(peer)
+                      .handle((leader, failure) -> peer.equals(leader))));
+    }
+    recoverAndWrite();
+  }
+
+  private void checkpoint(String node) throws Exception {
+    for (var group : groupsOn(node)) {
+      await(group.admin().takeSnapshot(peerOf(node), Notebook.TIMEOUT));
+    }
+  }
+
+  /** Waits until each node has sound files, and the data of the majority. */
+  private void awaitSound() throws Exception {
+    for (var node : nodes.values()) {
+      await(Node.get(node).ready());
+      awaitUntil(() -> Node.get(node).scrub().orElseThrow().runPass(size -> {}));
+    }
+    awaitValue(this::quarantined, List::isEmpty);
+    awaitValue(this::summary, text -> text.contains("fully replicated"));
+  }
+}
