@@ -196,7 +196,11 @@ final class ClusterCommands {
             ctl.println(RecoverCommand.ADVICE);
           }
         });
-    return stuck.isEmpty() ? ExitCode.OK : ExitCode.FAILED;
+    var isSound =
+        cluster.nodes().stream()
+            .flatMap(node -> node.disk().stream())
+            .allMatch(disk -> disk.damage().isEmpty());
+    return stuck.isEmpty() && isSound ? ExitCode.OK : ExitCode.FAILED;
   }
 
   private static void addProblems(

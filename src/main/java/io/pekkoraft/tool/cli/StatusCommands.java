@@ -135,7 +135,7 @@ final class StatusCommands {
       name = "explain",
       description = {
         "Explains why peers make no progress. The exit code is 1 if a group makes no progress, or"
-            + " if the peers' states have diverged."
+            + " if the peers' states have diverged or are damaged."
       })
   static final class Explain extends CtlCommand.GroupSubcommand {
     @Override

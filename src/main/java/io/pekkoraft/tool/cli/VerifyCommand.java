@@ -30,8 +30,7 @@ final class VerifyCommand extends JournalCommand.DirectoryCommand {
       """
       If a line above mentions a version, a newer release may have written the data: verify it with that release first.
       Damaged data may have been acknowledged, so it can't be removed safely.
-      If only the end of the journal or a snapshot is lost, start the node: peers on other nodes repair it.
-      If only the event store is damaged, first move the subdirectory `state` away.
+      If only the end of the journal, a snapshot or the event store is damaged, start the node: peers on other nodes repair it.
       Otherwise, if the other peers of the group are healthy, replace this peer:
         1. Move this directory away, or copy it.
         2. pekko-raft ctl remove PEER      on a running node

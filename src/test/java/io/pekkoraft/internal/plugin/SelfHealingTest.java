@@ -6,6 +6,7 @@ import static io.pekkoraft.Futures.awaitValue;
 import static io.pekkoraft.internal.plugin.Notebook.write;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.pekkoraft.FreePorts;
 import io.pekkoraft.FullTier;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.health.Health;
@@ -20,6 +21,7 @@ import io.pekkoraft.internal.node.Node;
 import io.pekkoraft.javadsl.RaftGroup;
 import io.pekkoraft.management.RaftManagement;
 import io.pekkoraft.sharding.javadsl.RaftSharding;
+import io.pekkoraft.tool.cli.Shell;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
@@ -49,6 +51,7 @@ class SelfHealingTest {
   private final Random random = new Random(Long.getLong("sim.seed", 1));
   private final Map<String, ActorSystem<Void>> nodes = new TreeMap<>();
   private final Map<String, String> acknowledged = new HashMap<>();
+  private final int httpPort = FreePorts.next();
   private Path directory;
   private PersistenceSystems systems;
 
@@ -111,6 +114,7 @@ class SelfHealingTest {
     PersistenceSystems.stop(nodes.get("n2"));
     start("n3");
     awaitValue(this::summary, text -> text.contains("entities-0 differ, and no majority agrees"));
+    assertThat(explain()).contains("no majority agrees");
     assertThat(engines()).isEqualTo(engines);
 
     start("n2");
@@ -137,7 +141,7 @@ class SelfHealingTest {
     awaitValue(
         () -> await(Health.get(nodes.get("n3")).ready()).problems().toString(),
         text -> text.contains("has lost data"));
-    assertThat(await(groupsOn("n1").get(0).admin().explain()).toString()).contains("has lost data");
+    assertThat(explain()).contains("has lost data");
     assertThat(quarantined()).hasSize(2).allMatch(RocksFiles::hasTables);
 
     start("n2");
@@ -172,7 +176,8 @@ class SelfHealingTest {
   }
 
   private void start(String node) {
-    nodes.put(node, systems.startNode(node, "store", SETTINGS));
+    var http = node.equals("n1") ? "\npekko-raft.http.port = " + httpPort : "";
+    nodes.put(node, systems.startNode(node, "store", SETTINGS + http));
   }
 
   private Path state(String node) {
@@ -204,6 +209,10 @@ class SelfHealingTest {
     var dataDirs = await(RaftSharding.get(nodes.get("n1")).placement().status()).dataDirs();
     return PeerId.of(
         dataDirs.stream().filter(it -> it.node().equals(node)).findFirst().orElseThrow().peer());
+  }
+
+  private String explain() {
+    return Shell.run("ctl", "-e", "http://127.0.0.1:" + httpPort, "explain").exits(1).out();
   }
 
   private String summary() throws Exception {
