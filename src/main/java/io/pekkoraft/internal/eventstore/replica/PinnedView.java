@@ -78,8 +78,12 @@ public final class PinnedView implements AutoCloseable {
         from,
         Optional.empty(),
         (key, value) -> {
-          changes.putIfAbsent(key, Optional.of(value));
-          sum.takeAll(changes.headMap(key, true));
+          if (changes.floorKey(key) == null) {
+            sum.add(key, value);
+          } else {
+            changes.putIfAbsent(key, Optional.of(value));
+            sum.takeAll(changes.headMap(key, true));
+          }
           return sum.nextKey.isEmpty();
         });
     sum.takeAll(changes);
@@ -133,7 +137,7 @@ public final class PinnedView implements AutoCloseable {
       }
     }
 
-    private void add(byte[] key, byte[] value) {
+    void add(byte[] key, byte[] value) {
       if (cost < maxCost) {
         crc.update(sizes.clear().putInt(key.length).putInt(value.length).array());
         crc.update(key);
