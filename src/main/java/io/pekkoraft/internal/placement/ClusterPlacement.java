@@ -17,6 +17,8 @@ import io.pekkoraft.internal.placement.node.PlacementFiles;
 import io.pekkoraft.internal.placement.node.PlacementSettings;
 import io.pekkoraft.internal.placement.node.PlacementStorage;
 import io.pekkoraft.internal.placement.node.PlacementView;
+import io.pekkoraft.internal.placement.plan.Eviction;
+import io.pekkoraft.internal.placement.plan.NodeIncarnation;
 import io.pekkoraft.internal.placement.plan.PlacementTable;
 import io.pekkoraft.internal.transport.node.RaftNode;
 import io.pekkoraft.javadsl.RaftGroup;
@@ -173,6 +175,16 @@ public final class ClusterPlacement implements Placement {
   @Override
   public Optional<PlacementOperations> operations() {
     return operations;
+  }
+
+  @Override
+  public Optional<NodeIncarnation> incarnation() {
+    return Optional.of(NodeIncarnation.of(node.address(), cluster.selfUid()));
+  }
+
+  @Override
+  public List<Eviction> evictions() {
+    return placementView.table().map(PlacementTable::evictions).orElse(List.of());
   }
 
   @Override

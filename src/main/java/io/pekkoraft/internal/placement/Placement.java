@@ -4,6 +4,8 @@ import io.pekkoraft.PeerId;
 import io.pekkoraft.RaftSettings;
 import io.pekkoraft.health.ReadinessProblem;
 import io.pekkoraft.internal.group.MovableStateMachine;
+import io.pekkoraft.internal.placement.plan.Eviction;
+import io.pekkoraft.internal.placement.plan.NodeIncarnation;
 import io.pekkoraft.internal.placement.plan.PlacementTable;
 import io.pekkoraft.internal.transport.node.RaftNode;
 import io.pekkoraft.javadsl.RaftGroup;
@@ -89,6 +91,16 @@ public interface Placement {
    * cluster.
    */
   Optional<PlacementOperations> operations();
+
+  /** This run of this node; empty without a cluster. */
+  default Optional<NodeIncarnation> incarnation() {
+    return Optional.empty();
+  }
+
+  /** The evictions in this node's placement table, the oldest first. Cheap. */
+  default List<Eviction> evictions() {
+    return List.of();
+  }
 
   /** The active format version; the oldest supported one until the groups are placed. */
   int formatVersion();

@@ -46,7 +46,8 @@ class PlacementSerializerTest {
           List.of(new PlacementTable.Move("entities-0", 1, 2)),
           new Recoveries(
               new TreeMap<>(Map.of("entities-0", new Recoveries.Generation(5, 1))),
-              new TreeSet<>(Set.of("d3"))));
+              new TreeSet<>(Set.of("d3"))),
+          List.of());
 
   private final Serialization serialization = SerializationExtension.get(KIT.system());
   private final PekkoCommandCodec codec = new PekkoCommandCodec(serialization);

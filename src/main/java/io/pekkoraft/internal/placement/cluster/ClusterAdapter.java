@@ -51,6 +51,15 @@ record ClusterAdapter(ActorSystem<?> system, String role) implements PekkoCluste
     return !system.settings().config().getString("pekko.cluster.downing-provider-class").isEmpty();
   }
 
+  @Override
+  public boolean downsByQuorum() {
+    return system
+        .settings()
+        .config()
+        .getString("pekko.cluster.downing-provider-class")
+        .equals("io.pekkoraft.internal.downing.QuorumDowningProvider");
+  }
+
   /** The setting exists only with Bootstrap on the class path. Seed nodes switch Bootstrap off. */
   @Override
   public boolean isFormedByBootstrap() {

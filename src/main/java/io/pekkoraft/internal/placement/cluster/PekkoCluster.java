@@ -34,6 +34,11 @@ public interface PekkoCluster {
   /** Whether the application has configured a downing provider. */
   boolean hasDowningProvider();
 
+  /** Whether that provider is the one of {@code include "pekko-raft-downing"}. */
+  default boolean downsByQuorum() {
+    return false;
+  }
+
   /** Whether Cluster Bootstrap runs on this node, and may form a new cluster. */
   default boolean isFormedByBootstrap() {
     return false;

@@ -1,5 +1,6 @@
 package io.pekkoraft.internal.placement.plan;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.internal.common.util.FormatVersions;
 import java.util.ArrayList;
@@ -39,6 +40,7 @@ import org.apache.pekko.actor.AddressFromURIString;
  * @param moves the replicas that are being moved; the target directory of a move is not in {@code
  *     groups} yet
  * @param recoveries the results of loss-of-quorum recoveries
+ * @param evictions the last {@link Eviction#MAX_KEPT} evictions, the oldest first
  */
 public record PlacementTable(
     String id,
@@ -50,7 +52,8 @@ public record PlacementTable(
     SortedMap<Integer, DataDir> dataDirs,
     SortedMap<String, SortedSet<Integer>> groups,
     List<Move> moves,
-    Recoveries recoveries)
+    Recoveries recoveries,
+    @JsonInclude(JsonInclude.Include.NON_EMPTY) List<Eviction> evictions)
     implements PlacementSerializable {
   /** The name of the placement group, which stores the table. */
   public static final String GROUP = "raft-placement";
@@ -64,6 +67,7 @@ public record PlacementTable(
     dataDirs = Collections.unmodifiableSortedMap(new TreeMap<>(dataDirs));
     groups = Collections.unmodifiableSortedMap(new TreeMap<>(groups));
     moves = List.copyOf(moves);
+    evictions = evictions == null ? List.of() : List.copyOf(evictions); // JSON omits an empty list.
   }
 
   /** The state of a data directory, which determines whether the directory may have replicas. */
@@ -161,7 +165,8 @@ public record PlacementTable(
         new TreeMap<>(),
         new TreeMap<>(),
         List.of(),
-        Recoveries.NONE);
+        Recoveries.NONE,
+        List.of());
   }
 
   /** The id of the peers on a data directory, which is the same in all groups. */
@@ -264,6 +269,15 @@ public record PlacementTable(
     return moves.stream().anyMatch(move -> move.group().equals(group) && move.to() == dataDir);
   }
 
+  public Optional<Eviction> evictionOf(NodeIncarnation node) {
+    return evictions.stream().filter(eviction -> eviction.node().equals(node)).findAny();
+  }
+
+  /** The number of evictions so far, including the forgotten ones. */
+  public long evictionCount() {
+    return evictions.isEmpty() ? 0 : evictions.get(evictions.size() - 1).number();
+  }
+
   // Changes. Only withVersion changes the version.
 
   private PlacementTable with(
@@ -280,7 +294,8 @@ public record PlacementTable(
         newDataDirs,
         newGroups,
         newMoves,
-        recoveries);
+        recoveries,
+        evictions);
   }
 
   public PlacementTable withVersion(long next) {
@@ -294,7 +309,8 @@ public record PlacementTable(
         dataDirs,
         groups,
         moves,
-        recoveries);
+        recoveries,
+        evictions);
   }
 
   public PlacementTable withFormatVersion(int next) {
@@ -308,7 +324,8 @@ public record PlacementTable(
         dataDirs,
         groups,
         moves,
-        recoveries);
+        recoveries,
+        evictions);
   }
 
   public PlacementTable withPaused(boolean next) {
@@ -322,7 +339,8 @@ public record PlacementTable(
         dataDirs,
         groups,
         moves,
-        recoveries);
+        recoveries,
+        evictions);
   }
 
   PlacementTable withReplicas(int next) {
@@ -336,7 +354,8 @@ public record PlacementTable(
         dataDirs,
         groups,
         moves,
-        recoveries);
+        recoveries,
+        evictions);
   }
 
   /** Adds a data directory under the next number. */
@@ -353,7 +372,8 @@ public record PlacementTable(
         next,
         groups,
         moves,
-        recoveries);
+        recoveries,
+        evictions);
   }
 
   public PlacementTable withDataDir(int number, UnaryOperator<DataDir> change) {
@@ -419,6 +439,29 @@ public record PlacementTable(
         dataDirs,
         groups,
         moves,
-        next);
+        next,
+        evictions);
+  }
+
+  /** Evicts an incarnation, unless it is evicted already. */
+  public PlacementTable withEviction(
+      NodeIncarnation node, Eviction.Reason reason, long timeMillis) {
+    if (evictionOf(node).isPresent()) {
+      return this;
+    }
+    var next = new ArrayList<>(evictions);
+    next.add(new Eviction(evictionCount() + 1, node, reason, timeMillis));
+    return new PlacementTable(
+        id,
+        version,
+        formatVersion,
+        paused,
+        replicas,
+        highestDataDirNumber,
+        dataDirs,
+        groups,
+        moves,
+        recoveries,
+        next.subList(Math.max(0, next.size() - Eviction.MAX_KEPT), next.size()));
   }
 }
