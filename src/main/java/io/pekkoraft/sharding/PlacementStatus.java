@@ -42,7 +42,7 @@ public record PlacementStatus(
     /** The data directory has no replicas any more, so its node can be stopped permanently. */
     DRAINED,
     /** The data directory's node does not answer. */
-    AWAY,
+    DOWN,
     /**
      * The data directory's node has not answered for {@code pekko-raft.event-store.lost-after}, or
      * was declared lost.

@@ -84,7 +84,7 @@ public record ClusterStatus(
 
     /** Whether the node does not answer, although the cluster still counts on it. */
     public boolean isDown() {
-      return state == PlacementStatus.State.AWAY
+      return state == PlacementStatus.State.DOWN
           || state == PlacementStatus.State.LOST && replicas > 0;
     }
   }

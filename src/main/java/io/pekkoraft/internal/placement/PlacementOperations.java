@@ -171,10 +171,10 @@ public final class PlacementOperations {
     return switch (dataDir.state()) {
       case LOST, LOST_WHILE_DRAINING -> State.LOST;
       case DRAINING -> {
-        var draining = leaderCounts.containsKey(dataDir.id()) ? State.DRAINING : State.AWAY;
+        var draining = leaderCounts.containsKey(dataDir.id()) ? State.DRAINING : State.DOWN;
         yield groups.isEmpty() ? State.DRAINED : draining;
       }
-      case UP -> leaderCounts.containsKey(dataDir.id()) ? State.UP : State.AWAY;
+      case UP -> leaderCounts.containsKey(dataDir.id()) ? State.UP : State.DOWN;
     };
   }
 

@@ -95,7 +95,7 @@ final class ClusterCommands {
       table.styledRow(
           node.isDown() ? "red" : "",
           node.name(),
-          AdminJson.word(node.state()).replace("away", "down"),
+          AdminJson.word(node.state()),
           node.zone(),
           node.replicas(),
           node.leaders(),

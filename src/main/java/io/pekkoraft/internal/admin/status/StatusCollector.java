@@ -232,7 +232,7 @@ final class StatusCollector {
             .dataDir()
             .map(DataDir::state)
             .filter(it -> isUp || it != State.UP && it != State.DRAINING)
-            .orElse(isUp ? State.UP : State.AWAY);
+            .orElse(isUp ? State.UP : State.DOWN);
     return new Node(
         name,
         state,

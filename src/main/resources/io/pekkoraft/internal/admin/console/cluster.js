@@ -77,7 +77,7 @@ function nodeRow(node) {
   const state = node.down ? 'unavailable' : { up: 'healthy', draining: 'degraded' }[node.state] ?? '';
   return el('tr', { 'data-node': node.name },
     el('th', { scope: 'row' }, node.name, node.zone ? el('small', {}, node.zone) : ''),
-    el('td', {}, el('span', { class: `state ${state}` }, node.state === 'away' ? 'down' : node.state)),
+    el('td', {}, el('span', { class: `state ${state}` }, node.state)),
     el('td', { class: 'n' }, number(node.replicas)),
     el('td', { class: 'n' }, number(node.leaders)),
     el('td', { class: 'n' }, node.disk ? bytes(node.disk.dataBytes) : UNKNOWN),
