@@ -76,7 +76,7 @@ class PeerFailureTest {
   void failedWrite() {
     var peer = spawnLeader("failing", SumMachine::new);
     var reply = kit.<StatusReply<Long>>createTestProbe();
-    LoggingTestKit.error("stops, because its store failed")
+    LoggingTestKit.error("stops, because its persistence failed")
         .expect(
             kit.system(),
             () -> {
@@ -177,7 +177,7 @@ class PeerFailureTest {
   void failedRecovery() {
     journal.failNextRead("raft|unreadable/p1");
     var probe = kit.<StatusReply<Long>>createTestProbe();
-    LoggingTestKit.error("stops, because its store failed")
+    LoggingTestKit.error("stops, because its persistence failed")
         .expect(
             kit.system(),
             () -> {
