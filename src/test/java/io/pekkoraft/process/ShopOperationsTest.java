@@ -33,6 +33,9 @@ class ShopOperationsTest {
   @BeforeAll
   void start() throws Exception {
     cluster = ShopCluster.create("operations", Shop.class, 4);
+    // Pekko drops buffered requests when it rebalances a shard, which a backup must not be blamed
+    // for.
+    cluster.set("pekko.cluster.sharding.rebalance-interval = 1h");
     load = new Load(cluster);
     cluster.start(1, 2, 3);
     catalog = Catalog.write(cluster);
@@ -98,12 +101,14 @@ class ShopOperationsTest {
   @Test
   @Order(3)
   @DisplayName(
-      "sales go on during a backup, which restores all earlier sales after the loss of all disks")
+      "no sale fails during a backup, which restores all earlier sales after the loss of all disks")
   void backupAndRestore(@TempDir Path backup) throws Exception {
     var before = load.sold();
+    var unanswered = load.unanswered();
     cluster.node(1).ctl("backup", backup.toString(), "--rate=1").exits(0);
     assertThat(load.sold()).isNotEqualTo(before);
     load.auditProducts();
+    assertThat(load.unanswered()).isEqualTo(unanswered);
 
     var restore = new ArrayList<>(List.of("backup", "restore", backup.toString()));
     for (var node : cluster.nodes(1, 2, 3)) {
