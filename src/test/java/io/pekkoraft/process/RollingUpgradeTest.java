@@ -38,7 +38,6 @@ class RollingUpgradeTest {
       assertThat(NextRelease.hasNewEvent(rolling.dataDir())).isFalse();
       upgraded.ctl("upgrade", "finalize").exits(0);
       cluster.poll(() -> NextRelease.hasNewEvent(rolling.dataDir()), found -> found);
-      load.audit();
 
       // The old build runs neither as a new node nor on its former directory.
       cluster.node(4).launch();
@@ -51,6 +50,7 @@ class RollingUpgradeTest {
       rolling.launch();
       assertThat(rolling.awaitExit()).isNotZero();
       assertThat(rolling.log()).content().contains(rolling.dataDir() + "] " + REFUSAL);
+      load.audit();
     }
   }
 

@@ -6,6 +6,7 @@ import io.pekkoraft.health.ReadinessProblem;
 import io.pekkoraft.internal.common.util.FormatVersions;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
 import io.pekkoraft.internal.group.PeerFactory;
+import io.pekkoraft.internal.placement.cluster.OrderlyLeave;
 import io.pekkoraft.internal.placement.cluster.PekkoCluster;
 import io.pekkoraft.internal.placement.cluster.SeedNodes;
 import io.pekkoraft.internal.placement.driver.GroupClients;
@@ -61,6 +62,7 @@ public final class ClusterPlacement implements Placement {
         entities,
         checkedCluster(system, entities),
         placementDirectory(system).map(PlacementFiles::in));
+    OrderlyLeave.register(system);
   }
 
   /** For simulations. */
