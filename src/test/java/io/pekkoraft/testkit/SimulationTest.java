@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.typesafe.config.ConfigFactory;
+import io.pekkoraft.FullTier;
 import io.pekkoraft.testkit.CountingStateMachine.Count;
 import io.pekkoraft.testkit.CountingStateMachine.Mark;
 import java.lang.management.ManagementFactory;
@@ -172,6 +173,7 @@ class SimulationTest {
   }
 
   @Test
+  @FullTier
   @DisplayName(
       "five peers without faults simulate at least 200 virtual seconds per second of CPU time")
   void simulationSpeed() throws Exception {
@@ -186,7 +188,7 @@ class SimulationTest {
       // The simulation runs on this thread, whose CPU time excludes other load on the machine.
       var thread = ManagementFactory.getThreadMXBean();
       var best = 0.0;
-      for (var round = 1; round <= 5; round++) {
+      for (var round = 1; round <= 5 && best <= 200; round++) {
         var began = thread.getCurrentThreadCpuTime();
         var run =
             Simulation.of(CountingStateMachine::new)
