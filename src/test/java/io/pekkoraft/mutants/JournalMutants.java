@@ -10,6 +10,7 @@ final class JournalMutants {
   private static final String ANSWER = "own: the answer to a request is true";
   private static final String FEED = "own: a feed has each stored event once";
   private static final String DELETION = "own: a deletion removes its data, and no other";
+  private static final String HOLE = "own: no write builds on a lost one";
   private static final String CUT = "own: a backup shows one instant";
 
   private JournalMutants() {}
@@ -112,6 +113,24 @@ final class JournalMutants {
                 "internal/eventstore/schema/Deletion.java",
                 "change.put(keys.sweepMark(), new byte[0]);",
                 "")),
+        mutant(
+            "an event is stored behind a hole",
+            HOLE,
+            Story.REQUESTS,
+            edit(
+                "internal/eventstore/schema/Head.java",
+                "SequenceConflict.requireReached(persistenceId, highest, expected);",
+                "")),
+        mutant(
+            "a snapshot is stored behind a hole",
+            HOLE,
+            Story.REQUESTS,
+            edit("internal/eventstore/schema/Snapshots.java", "request.requiredSequenceNr()", "0")),
+        mutant(
+            "a durable state is stored behind a hole",
+            HOLE,
+            Story.REQUESTS,
+            edit("internal/eventstore/schema/States.java", "state.revision() == 1", "true")),
         mutant(
             "a backup trusts the pause of the writers",
             CUT,

@@ -199,7 +199,8 @@ public final class EntityProcessor {
   private List<EventRequest<Done>> snapshotRequests(Retention retention) {
     var requests = new ArrayList<EventRequest<Done>>();
     try {
-      requests.add(new SaveSnapshot(id, ApplicationCode.call(instance::snapshot)));
+      var snapshot = ApplicationCode.call(instance::snapshot);
+      requests.add(new SaveSnapshot(id, snapshot, snapshot.sequenceNr()));
       requests.addAll(retention.deletionsAfter(id, instance.sequenceNr()));
     } catch (ApplicationFailure e) {
       reportSnapshotFailure(e);

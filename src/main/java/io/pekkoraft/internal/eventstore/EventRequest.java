@@ -44,14 +44,18 @@ public sealed interface EventRequest<R> {
    *
    * @param expectedSequenceNr the highest sequence number that the id must have, or {@link #ANY}
    * @param events at least one, with ascending sequence numbers above the highest; gaps are allowed
+   * @param repeatable whether it also succeeds if the same writer has already stored these events
    */
-  record Append(String persistenceId, long expectedSequenceNr, List<EventRecord> events)
+  record Append(
+      String persistenceId, long expectedSequenceNr, List<EventRecord> events, boolean repeatable)
       implements Insertion {
-    /**
-     * Accepts any highest number below that of the first event. Such a request may be repeated: it
-     * also succeeds if the same writer has already stored its events.
-     */
+    /** Accepts any highest number below that of the first event, as a migration needs. */
     public static final long ANY = -1;
+
+    /** Repeatable only with {@link #ANY}. */
+    public Append(String persistenceId, long expectedSequenceNr, List<EventRecord> events) {
+      this(persistenceId, expectedSequenceNr, events, expectedSequenceNr == ANY);
+    }
 
     public Append {
       if (events.isEmpty()) {
@@ -116,8 +120,16 @@ public sealed interface EventRequest<R> {
   /**
    * Stores a snapshot, which may be larger than a Raft command. It replaces a snapshot with the
    * same sequence number.
+   *
+   * @param requiredSequenceNr the id's events must have reached this number; 0 if they may be in
+   *     another journal
    */
-  record SaveSnapshot(String persistenceId, SnapshotRecord snapshot) implements Insertion {
+  record SaveSnapshot(String persistenceId, SnapshotRecord snapshot, long requiredSequenceNr)
+      implements Insertion {
+    public SaveSnapshot(String persistenceId, SnapshotRecord snapshot) {
+      this(persistenceId, snapshot, 0);
+    }
+
     @Override
     public long payloadBytes() {
       return snapshot.payload().bytes().size();
@@ -152,7 +164,7 @@ public sealed interface EventRequest<R> {
 
   /**
    * Stores a durable state, which may be larger than a Raft command. Its revision must follow the
-   * stored one, if there is one. The request may be repeated.
+   * stored one; the first is 1, except in a migration. The request may be repeated.
    */
   record SaveState(String persistenceId, StateRecord state) implements Insertion {
     @Override

@@ -13,4 +13,7 @@ import java.util.Optional;
  * @param tag empty if there is none. A deletion keeps the tag of the state that it deletes
  */
 public record StateRecord(
-    long revision, long timestamp, long writeId, Optional<Payload> payload, String tag) {}
+    long revision, long timestamp, long writeId, Optional<Payload> payload, String tag) {
+  /** Of each state that a migration writes. Such a state may begin at any revision. */
+  public static final long MIGRATION_WRITE_ID = 1;
+}

@@ -30,6 +30,7 @@ public final class PluginStore implements Extension {
   private final Duration timeout;
   private final Executor executor;
   private final PayloadCodec codec;
+  private final SequenceGaps gaps = new SequenceGaps();
 
   private volatile @Nullable EventClient client;
 
@@ -85,6 +86,10 @@ public final class PluginStore implements Extension {
               + e,
           e);
     }
+  }
+
+  public SequenceGaps gaps() {
+    return gaps;
   }
 
   public PayloadCodec codec() {

@@ -152,7 +152,8 @@ public final class StoredEntities {
 
   /**
    * Removes everything that a retired type has stored, permanently, entity by entity. No node may
-   * still use the type. Persistent actors that use it are not noticed.
+   * still use the type. A persistent actor that still runs fails at its next write, and recovers
+   * empty.
    *
    * @return the number of removed entities. Fails with an {@link IllegalStateException} if this
    *     node, or a reachable node with replicas, has called {@code RaftSharding.init} for the type

@@ -46,9 +46,6 @@ public final class RaftStorage implements Storage {
   /** Offsets and heads take more bytes in a real group than in the empty one of a trial. */
   private static final int TRIAL_MARGIN_BYTES = 64;
 
-  /** A constant, so that a repeated write of a state is recognized. */
-  private static final long WRITE_ID = 1;
-
   private final EventClient client;
   private final Duration timeout;
   private final int maxBatchBytes;
@@ -177,7 +174,7 @@ public final class RaftStorage implements Storage {
             new StateRecord(
                 state.revision(),
                 state.timestamp(),
-                WRITE_ID,
+                StateRecord.MIGRATION_WRITE_ID,
                 Optional.of(state.payload()),
                 state.tag())));
   }

@@ -68,8 +68,9 @@ public final class RequestFormat {
           (out, append) ->
               out.text(append.persistenceId())
                   .number(append.expectedSequenceNr())
-                  .list(append.events(), RecordOutput::event),
-          in -> new Append(in.text(), in.number(), in.list(RecordInput::event)));
+                  .list(append.events(), RecordOutput::event)
+                  .flag(append.repeatable()),
+          in -> new Append(in.text(), in.number(), in.list(RecordInput::event), in.flag()));
 
   private static final Format<EventPage> PAGE =
       new Format<>(

@@ -83,8 +83,7 @@ final class Events {
                 .map(value -> Stored.decode(value).event().withTimestamp(event.timestamp()))
                 .filter(event::equals)
                 .isPresent();
-    if (request.expectedSequenceNr() != Append.ANY
-        || !request.events().stream().allMatch(isStored)) {
+    if (!request.repeatable() || !request.events().stream().allMatch(isStored)) {
       throw new SequenceConflict(
           "Event "
               + request.events().get(0).sequenceNr()

@@ -119,7 +119,8 @@ public record Head(
   }
 
   void requireHighest(String persistenceId, long expected) {
-    if (highest != expected) {
+    SequenceConflict.requireReached(persistenceId, highest, expected);
+    if (highest > expected) {
       throw new SequenceConflict(
           persistenceId
               + " is at sequence number "

@@ -37,6 +37,8 @@ final class Snapshots {
   }
 
   static Decision<Done> save(SaveSnapshot request, Head head, StoreView view) {
+    SequenceConflict.requireReached(
+        request.persistenceId(), head.highest(), request.requiredSequenceNr());
     var snapshot = request.snapshot();
     if (snapshot.sequenceNr() < head.erasedAt()) {
       throw new SequenceConflict(

@@ -74,7 +74,8 @@ final class States {
         && old.filter(stored -> stored.writeId() == state.writeId()).isPresent()) {
       return change -> Done.done();
     }
-    if (state.revision() < 1 || (old.isPresent() && !follows(state, old.get()))) {
+    if (state.revision() < 1
+        || !(old.isPresent() ? follows(state, old.get()) : mayBeFirst(state))) {
       throw new SequenceConflict(
           "Revision "
               + state.revision()
@@ -82,7 +83,8 @@ final class States {
               + persistenceId
               + " was not stored, because it does not follow the stored revision "
               + head.revision()
-              + ". Another writer uses the same persistence id, or the entity was deleted.");
+              + ". Another writer uses the same persistence id, or revisions were deleted or"
+              + " lost.");
     }
     return change -> {
       old.ifPresent(stored -> stored.dependentKeys(persistenceId).forEach(change::delete));
@@ -105,6 +107,10 @@ final class States {
             && old.writeId() >> Integer.SIZE == state.writeId() >> Integer.SIZE;
     return state.revision() == old.revision() + 1
         || (state.revision() == old.revision() && replacesOwnDeletion);
+  }
+
+  private static boolean mayBeFirst(StateRecord state) {
+    return state.revision() == 1 || state.writeId() == StateRecord.MIGRATION_WRITE_ID;
   }
 
   static StateRecord tombstone(long revision, long writeId) {

@@ -9,7 +9,9 @@ import io.pekkoraft.internal.eventstore.EventRequest.DeleteEvents;
 import io.pekkoraft.internal.eventstore.EventRequest.Describe;
 import io.pekkoraft.internal.eventstore.EventRequest.Replay;
 import io.pekkoraft.internal.eventstore.IdSummary;
+import io.pekkoraft.internal.eventstore.SequenceConflict;
 import io.pekkoraft.internal.plugin.PluginStore;
+import io.pekkoraft.internal.plugin.SequenceGaps;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -17,11 +19,12 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
-import org.apache.pekko.Done;
 import org.apache.pekko.persistence.AtomicWrite;
+import org.apache.pekko.persistence.PersistentEnvelope;
 import org.apache.pekko.persistence.PersistentRepr;
 import org.apache.pekko.persistence.journal.Tagged;
 import org.apache.pekko.persistence.journal.japi.AsyncWriteJournal;
+import scala.collection.immutable.Seq;
 import scala.concurrent.Future;
 import scala.jdk.javaapi.CollectionConverters;
 import scala.jdk.javaapi.OptionConverters;
@@ -29,12 +32,36 @@ import scala.jdk.javaapi.OptionConverters;
 /** The journal plugin {@code pekko-raft.persistence.journal}. */
 final class ReplicatedJournal extends AsyncWriteJournal {
   private final PluginStore store = PluginStore.get(context().system());
+  private final SequenceGaps gaps = store.gaps();
 
   /** A restarted actor asks for its highest sequence number while its last write is under way. */
   private final CallOrder order = new CallOrder(store.executor());
 
   /** An atomic write, and its position in the call. */
   private record Write(int position, List<EventRecord> events) {}
+
+  /** If an event adapter throws, Pekko rejects the writes without passing them to the plugin. */
+  @Override
+  public Seq<AtomicWrite> preparePersistentBatch(Seq<PersistentEnvelope> batch) {
+    try {
+      return super.preparePersistentBatch(batch);
+    } catch (Throwable e) {
+      for (var envelope : CollectionConverters.asJava(batch)) {
+        if (envelope instanceof AtomicWrite write) {
+          skip(write);
+        }
+      }
+      throw e;
+    }
+  }
+
+  private void skip(AtomicWrite rejected) {
+    gaps.update(rejected.persistenceId(), storedBefore(rejected), rejected.highestSequenceNr());
+  }
+
+  private long storedBefore(AtomicWrite write) {
+    return gaps.storedAt(write.persistenceId(), write.lowestSequenceNr() - 1);
+  }
 
   /** The writes of one call belong to one persistence id. */
   @Override
@@ -43,7 +70,9 @@ final class ReplicatedJournal extends AsyncWriteJournal {
     var start = System.nanoTime();
     var rejections = new ArrayList<Optional<Exception>>();
     var writes = new ArrayList<Write>();
-    for (var message : messages) {
+    var all = new ArrayList<AtomicWrite>();
+    messages.forEach(all::add);
+    for (var message : all) {
       try {
         writes.add(
             new Write(
@@ -59,15 +88,21 @@ final class ReplicatedJournal extends AsyncWriteJournal {
     if (rejections.isEmpty()) {
       return Future.successful(rejections);
     }
-    var id = messages.iterator().next().persistenceId();
+    var id = all.get(0).persistenceId();
+    var counted = all.get(all.size() - 1).highestSequenceNr();
     var counters = store.countersOf(id);
     if (writes.isEmpty()) {
+      all.forEach(this::skip);
       counters.completed(start, true);
       return Future.successful(rejections);
     }
     return PluginStore.toScala(
         order
-            .run(id, () -> append(id, writes, rejections))
+            .run(
+                id,
+                () ->
+                    append(id, storedBefore(all.get(0)), writes, rejections)
+                        .thenAccept(stored -> gaps.update(id, stored, counted)))
             .whenComplete(
                 (done, failure) ->
                     counters.completed(
@@ -79,12 +114,15 @@ final class ReplicatedJournal extends AsyncWriteJournal {
   /**
    * Appends the writes together, or in halves if they are too large. Only a refusal that every
    * attempt must meet is a rejection, because a rejection promises that nothing was stored.
+   *
+   * @return the highest sequence number afterwards
    */
-  private CompletionStage<Done> append(
-      String id, List<Write> writes, List<Optional<Exception>> rejections) {
+  private CompletionStage<Long> append(
+      String id, long expected, List<Write> writes, List<Optional<Exception>> rejections) {
     var events = writes.stream().flatMap(write -> write.events().stream()).toList();
     return store
-        .ask(new Append(id, Append.ANY, events))
+        .ask(new Append(id, expected, events, /* repeatable= */ true))
+        .thenApply(done -> events.get(events.size() - 1).sequenceNr())
         .exceptionallyCompose(
             failure -> {
               if (!(Causes.unwrapped(failure) instanceof CommandRefused refused)
@@ -93,11 +131,13 @@ final class ReplicatedJournal extends AsyncWriteJournal {
               }
               if (writes.size() == 1) {
                 rejections.set(writes.get(0).position(), Optional.of(refused));
-                return CompletableFuture.completedStage(Done.done());
+                return CompletableFuture.completedStage(expected);
               }
               var half = writes.size() / 2;
-              return append(id, writes.subList(0, half), rejections)
-                  .thenCompose(done -> append(id, writes.subList(half, writes.size()), rejections));
+              return append(id, expected, writes.subList(0, half), rejections)
+                  .thenCompose(
+                      stored ->
+                          append(id, stored, writes.subList(half, writes.size()), rejections));
             });
   }
 
@@ -110,15 +150,33 @@ final class ReplicatedJournal extends AsyncWriteJournal {
             () ->
                 highest(persistenceId)
                     .thenCompose(
-                        highest ->
-                            store.ask(
-                                new DeleteEvents(persistenceId, Math.min(toSequenceNr, highest))))
+                        highest -> {
+                          if (toSequenceNr < Long.MAX_VALUE) {
+                            // The snapshot that replaces these events may be lost too.
+                            SequenceConflict.requireReached(
+                                persistenceId,
+                                highest,
+                                gaps.requiredAt(persistenceId, toSequenceNr));
+                          }
+                          return store.ask(
+                              new DeleteEvents(persistenceId, Math.min(toSequenceNr, highest)));
+                        })
                     .thenAccept(done -> {})));
   }
 
+  /** Pekko passes the number of the snapshot from which the actor recovers. */
   @Override
   public Future<Long> doAsyncReadHighestSequenceNr(String persistenceId, long fromSequenceNr) {
-    return PluginStore.toScala(order.run(persistenceId, () -> highest(persistenceId)));
+    return PluginStore.toScala(
+        order.run(
+            persistenceId,
+            () ->
+                highest(persistenceId)
+                    .thenApply(
+                        highest -> {
+                          gaps.update(persistenceId, highest, fromSequenceNr);
+                          return highest;
+                        })));
   }
 
   private CompletionStage<Long> highest(String persistenceId) {

@@ -64,9 +64,9 @@ final class ReplicatedSnapshotStore extends SnapshotStore {
             metadata.timestamp(),
             store.codec().encode(state),
             OptionConverters.toJava(metadata.metadata()).map(store.codec()::encode));
-    return write(
-        metadata.persistenceId(),
-        () -> store.ask(new SaveSnapshot(metadata.persistenceId(), snapshot)));
+    var id = metadata.persistenceId();
+    var required = store.gaps().requiredAt(id, metadata.sequenceNr());
+    return write(id, () -> store.ask(new SaveSnapshot(id, snapshot, required)));
   }
 
   /**

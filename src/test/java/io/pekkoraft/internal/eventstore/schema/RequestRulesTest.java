@@ -307,4 +307,19 @@ class RequestRulesTest {
     assertRefused(new SaveState(ID, state(5, 5, 5)), SequenceConflict.class, "deleted");
     assertThat(keyKinds(store)).isEqualTo("CDdhn");
   }
+
+  @Test
+  @DisplayName("no event, snapshot or durable state is stored behind a hole")
+  void holes() {
+    var first = new Append(ID, 0, append(ID, 1, 3).events(), true);
+    store.execute(first);
+    store.execute(first);
+
+    assertRefused(
+        new Append(ID, 5, append(ID, 6, 6).events(), true), SequenceConflict.class, "3, not 5");
+    assertRefused(new SaveSnapshot(ID, snapshot(5, 1), 5), SequenceConflict.class, "3, not 5");
+    assertRefused(new SaveState(ID, state(6, 7, 1)), SequenceConflict.class, "does not follow");
+    assertRefused(new DeleteState(ID, 6, 7), SequenceConflict.class, "does not follow");
+    store.execute(new SaveState(ID, state(6, StateRecord.MIGRATION_WRITE_ID, 1)));
+  }
 }
