@@ -61,7 +61,8 @@ public class Health implements Extension {
    * Whether the node should receive requests: its embedded journal is open, its peers are running,
    * have caught up with their groups and know their leaders, and each {@linkplain #require
    * condition} is met. An entity group without a quorum does not count while this node reaches most
-   * stores, because no other node could serve that group either.
+   * stores, because no other node could serve that group either. A node with a new data directory
+   * first waits until another node may stop.
    */
   public CompletionStage<HealthReport> ready() {
     return reportsOfCheckedPeers()

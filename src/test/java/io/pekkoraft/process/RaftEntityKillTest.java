@@ -37,8 +37,8 @@ class RaftEntityKillTest {
       cluster.awaitBalanced();
 
       load.atFullSpeed(() -> cluster.kill(5));
-      cluster.start(6);
       ctlOnceAccepted(cluster, "declare-lost", "n5");
+      cluster.start(6);
       cluster.awaitBalanced();
       load.atFullSpeed(() -> cluster.kill(4));
       load.auditProducts();

@@ -73,6 +73,7 @@ final class ShopCluster implements AutoCloseable {
     Files.createDirectories(directory);
     Runtime.getRuntime().addShutdownHook(killAtExit);
     set("pekko-raft.event-store.groups = " + groups);
+    set("pekko-raft.event-store.allow-ephemeral-storage = on"); // The build may run in a container.
     var first = nodes(1, 2, 3).stream();
     if (hasRaftEntities()) {
       set("pekko { extensions = [], cluster.downing-provider-class = \"\" }");

@@ -87,13 +87,30 @@ class ShopOperationsTest {
   @Test
   @Order(2)
   @DisplayName(
-      "a rolling restart loses no sale, keeps the view exact, and ends with balanced leaders")
+      "a rolling restart that waits only for readiness, and loses a disk, loses no sale and no"
+          + " quorum, keeps the view exact, and ends with balanced leaders")
   void rollingRestart() throws Exception {
     for (var number = 1; number <= 3; number++) {
-      cluster.node(number).stop();
-      cluster.start(number);
-      load.awaitSales();
+      var node = cluster.node(number);
+      var next = cluster.node(number % 3 + 1);
+      node.stop();
+      for (var running : cluster.nodes(1, 2, 3)) {
+        if (running != node) {
+          running.awaitServing();
+        }
+      }
+      load.awaitSales(); // Each group has a quorum without the node.
+      assertThat(next.ctl("may-stop", next.toString()).exits(1).out())
+          .contains(node + " does not answer");
+      if (number == 2) {
+        node.wipe();
+      }
+      node.launch();
+      cluster.poll(() -> node.admin("/health/ready"), ShopNode.Response::isOk);
     }
+    cluster.start(3);
+    cluster.poll(() -> cluster.node(1).ctl("may-stop", "n2"), outcome -> outcome.exitCode() == 0);
+    assertThat(cluster.node(1).ctl("may-stop", "n9").exits(1).err()).contains("[n1, n2, n3]");
     cluster.awaitBalanced();
     load.audit();
   }

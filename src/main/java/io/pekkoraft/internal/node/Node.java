@@ -7,6 +7,7 @@ import io.pekkoraft.health.ReadinessProblem;
 import io.pekkoraft.internal.admin.backup.BackupNode;
 import io.pekkoraft.internal.admin.backup.EntityData;
 import io.pekkoraft.internal.admin.status.ClusterMonitor;
+import io.pekkoraft.internal.admin.status.RolloutLatch;
 import io.pekkoraft.internal.common.files.DataDirectory;
 import io.pekkoraft.internal.common.util.Ask;
 import io.pekkoraft.internal.common.util.ExtensionKey;
@@ -106,13 +107,13 @@ public final class Node implements Extension {
             ? Optional.of(new Scrub(system, scrubSettings, placement, settings.groups()))
             : Optional.empty();
     BackupNode.get(system).include(new EntityData(placement, groups, writers));
-    observeStart();
     ClusterMonitor.get(system)
         .include(
             new ClusterMonitor.Placed(
                 Stream.concat(names.stream(), Stream.of(PlacementTable.GROUP)).toList(),
                 placement::replicas,
                 () -> placement.operations().flatMap(PlacementOperations::statusIfKnown)));
+    observeStart();
   }
 
   /**
@@ -149,7 +150,17 @@ public final class Node implements Extension {
   }
 
   private void observeStart() {
-    Health.get(system).require("entities", placement::problems);
+    var rollout = new RolloutLatch(system);
+    if (placement.hasNewDataDir()) {
+      rollout.hold(placement.opened());
+    }
+    Health.get(system)
+        .require(
+            "entities",
+            () -> {
+              var problems = placement.problems();
+              return problems.isEmpty() ? rollout.problems() : problems;
+            });
     placement.refused().thenAccept(this::fail);
     placement
         .opened()

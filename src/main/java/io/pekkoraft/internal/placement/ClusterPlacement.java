@@ -12,6 +12,7 @@ import io.pekkoraft.internal.placement.cluster.SeedNodes;
 import io.pekkoraft.internal.placement.driver.GroupClients;
 import io.pekkoraft.internal.placement.driver.PlacementStateMachine;
 import io.pekkoraft.internal.placement.gossip.NodeReport;
+import io.pekkoraft.internal.placement.node.DurableStorage;
 import io.pekkoraft.internal.placement.node.OwnDataDir;
 import io.pekkoraft.internal.placement.node.PlacementActor;
 import io.pekkoraft.internal.placement.node.PlacementFiles;
@@ -93,6 +94,9 @@ public final class ClusterPlacement implements Placement {
 
   private static PekkoCluster checkedCluster(ActorSystem<?> system, Placement.Setup entities) {
     SeedNodes.requireOtherSeedNode(system, entities.replicas());
+    if (Placement.hasDataDir(system)) {
+      DurableStorage.require(system.settings().config(), system.address().getHost().orElseThrow());
+    }
     return PekkoCluster.of(system, configOf(system).getString("event-store.role"));
   }
 
@@ -148,6 +152,11 @@ public final class ClusterPlacement implements Placement {
   @Override
   public CompletionStage<Throwable> refused() {
     return placementView.refused();
+  }
+
+  @Override
+  public boolean hasNewDataDir() {
+    return ownDataDir.filter(OwnDataDir::isNew).isPresent();
   }
 
   @Override

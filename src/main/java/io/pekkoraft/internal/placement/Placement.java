@@ -92,6 +92,11 @@ public interface Placement {
    */
   Optional<PlacementOperations> operations();
 
+  /** Whether this node of a cluster started with a data directory that had yet to be filled. */
+  default boolean hasNewDataDir() {
+    return false;
+  }
+
   /** This run of this node; empty without a cluster. */
   default Optional<NodeIncarnation> incarnation() {
     return Optional.empty();

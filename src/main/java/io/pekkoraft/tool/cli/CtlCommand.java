@@ -41,6 +41,7 @@ import picocli.CommandLine.Spec;
       StatusCommands.Members.class,
       StatusCommands.Explain.class,
       StatusCommands.Watch.class,
+      MayStopCommand.class,
       MembershipCommands.Add.class,
       MembershipCommands.Remove.class,
       MembershipCommands.Promote.class,

@@ -3,7 +3,7 @@ package io.pekkoraft.internal.admin.api;
 import java.util.Optional;
 import java.util.Set;
 
-/** The requests that change the placement, and the error of any request. */
+/** The requests and replies that concern nodes, and the error of any request. */
 public interface ClusterApi {
   record NodeRequest(String node) {}
 
@@ -18,6 +18,11 @@ public interface ClusterApi {
    * @param plan the id of the plan that the operator has confirmed
    */
   record RecoverRequest(Set<String> lost, String plan) {}
+
+  /**
+   * @param reason why the node must not stop
+   */
+  record StopVerdict(String node, boolean mayStop, Optional<String> reason) {}
 
   /** An error, as in RFC 9457. */
   record ProblemDetails(Optional<String> type, Optional<String> title, int status, String detail) {}

@@ -1,7 +1,9 @@
 package io.pekkoraft.internal.admin.http;
 
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
+import io.pekkoraft.internal.admin.api.ClusterApi.StopVerdict;
 import io.pekkoraft.internal.admin.status.ClusterMonitor;
+import io.pekkoraft.internal.admin.status.StopRules;
 import io.pekkoraft.status.ClusterStatus;
 import java.util.Set;
 import org.apache.pekko.actor.typed.ActorSystem;
@@ -51,6 +53,7 @@ public final class NodeRoutes extends AllDirectives {
     var routes =
         concat(
             path(PathMatchers.segment("raft").slash("cluster"), this::cluster),
+            path(PathMatchers.segment("raft").slash("may-stop"), this::mayStop),
             RaftRoutes.ofAllGroups(system),
             BackupRoute.of(system),
             pages,
@@ -87,6 +90,30 @@ public final class NodeRoutes extends AllDirectives {
         @JsonUnwrapped ClusterStatus status, boolean entities, AdminGuard.Access access) {}
     return RaftJson.ok(new Overview(status, hasEntities(), AdminGuard.access(request)))
         .addHeader(RawHeader.create("Cache-Control", "no-store"));
+  }
+
+  private Route mayStop() {
+    return get(
+        () ->
+            parameterOptional(
+                "node",
+                node ->
+                    completeWithFuture(
+                        monitor
+                            .freshStatus()
+                            .thenApply(status -> verdict(status, node.orElse(status.self()))))));
+  }
+
+  private static HttpResponse verdict(ClusterStatus status, String node) {
+    var names = status.nodes().stream().map(ClusterStatus.Node::name).toList();
+    if (!names.contains(node) && !node.equals(status.self())) {
+      return Problem.of(
+              StatusCodes.UNPROCESSABLE_CONTENT,
+              "There is no storing node " + node + ". Choose one of " + names + ".")
+          .response();
+    }
+    var reason = StopRules.whyNotStop(status, node);
+    return RaftJson.ok(new StopVerdict(node, reason.isEmpty(), reason));
   }
 
   private boolean hasEntities() {

@@ -46,7 +46,7 @@ public final class ClusterMonitor implements Extension {
 
   private ClusterMonitor(ActorSystem<?> system) {
     this.system = system;
-    this.status = new Cached<>(MAX_STATUS_AGE, this::collect);
+    this.status = new Cached<>(MAX_STATUS_AGE, this::freshStatus);
     this.disk =
         new Cached<>(
             MAX_DISK_AGE,
@@ -97,7 +97,8 @@ public final class ClusterMonitor implements Extension {
     serveOtherNodes();
   }
 
-  private CompletionStage<ClusterStatus> collect() {
+  /** Like {@link #status}, but with no answer from before this call. */
+  public CompletionStage<ClusterStatus> freshStatus() {
     serveOtherNodes();
     return new StatusCollector(system, placed, this::usage).collect(groupNames());
   }

@@ -10,6 +10,7 @@ import io.pekkoraft.internal.group.PeerStorage;
 import io.pekkoraft.internal.placement.driver.GroupClients;
 import io.pekkoraft.internal.placement.driver.PlacementStateMachine;
 import io.pekkoraft.internal.placement.node.SavedPlacement.RemovedPeer;
+import io.pekkoraft.internal.placement.plan.PlacementRules;
 import io.pekkoraft.internal.placement.plan.PlacementTable;
 import java.io.UncheckedIOException;
 import java.time.Duration;
@@ -45,6 +46,7 @@ public final class OwnDataDir {
 
   private final ActorSystem<?> system;
   private final SavedPlacement saved;
+  private final boolean isNew;
   private final PlacementView placementView;
   private final GroupClients groups;
   private final Supplier<MovableStateMachine<?>> machine;
@@ -70,6 +72,7 @@ public final class OwnDataDir {
       Supplier<MovableStateMachine<?>> machine) {
     this.system = system;
     this.saved = new SavedPlacement(files);
+    this.isNew = saved.table().filter(table -> PlacementRules.isFilled(table, id())).isEmpty();
     this.placementView = placementView;
     this.groups = groups;
     this.machine = machine;
@@ -79,6 +82,11 @@ public final class OwnDataDir {
 
   String id() {
     return saved.dataDirId();
+  }
+
+  /** Whether the directory had yet to be filled when the node started. Called on any thread. */
+  public boolean isNew() {
+    return isNew;
   }
 
   Optional<PlacementTable> savedTable() {

@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Computes the next placement table from the observed state of the cluster: which data directories
@@ -215,8 +216,8 @@ public record PlacementRules(Duration lostAfter, int movesPerNode) {
   }
 
   /**
-   * Marks a data directory as lost when it has been away for {@code lostAfter}, but only while a
-   * majority of the directories is present.
+   * Marks a data directory as lost when it has been away for {@code lostAfter} or has a successor,
+   * but only while a majority of the directories is present.
    */
   private PlacementTable withLostDataDirs(PlacementTable table, Map<Integer, Duration> away) {
     if (!isMajorityPresent(table, table.dataDirs().size() - away.size())) {
@@ -224,12 +225,51 @@ public record PlacementRules(Duration lostAfter, int movesPerNode) {
     }
     var next = table;
     for (var dataDir : away.entrySet()) {
-      if (dataDir.getValue().compareTo(lostAfter) >= 0) {
+      if (dataDir.getValue().compareTo(lostAfter) >= 0
+          || hasSuccessor(table, dataDir.getKey(), away)) {
         next =
             next.withDataDir(dataDir.getKey(), known -> known.withState(known.state().whenLost()));
       }
     }
     return next;
+  }
+
+  /**
+   * Whether the node of an absent data directory has returned with an empty one. A directory with
+   * replicas is no successor: nodes that are named after their addresses may swap names.
+   */
+  private static boolean hasSuccessor(
+      PlacementTable table, int absent, Map<Integer, Duration> away) {
+    // The time stays at zero while any node reaches the directory.
+    return !away.get(absent).isZero()
+        && table.dataDirs().containsKey(absent)
+        && withSameNode(table, absent)
+            .anyMatch(other -> !away.containsKey(other) && !hasVoters(table, other));
+  }
+
+  /** Whether a data directory has voters, and no lost directory of the same node still has any. */
+  public static boolean isFilled(PlacementTable table, String dataDirId) {
+    return table
+        .dataDirNumberOf(dataDirId)
+        .filter(own -> hasVoters(table, own))
+        .filter(
+            own ->
+                withSameNode(table, own)
+                    .noneMatch(
+                        other ->
+                            table.dataDirs().get(other).state().isLost()
+                                && hasVoters(table, other)))
+        .isPresent();
+  }
+
+  private static Stream<Integer> withSameNode(PlacementTable table, int dataDir) {
+    var node = table.dataDirs().get(dataDir).node();
+    return table.dataDirs().keySet().stream()
+        .filter(other -> other != dataDir && table.dataDirs().get(other).node().equals(node));
+  }
+
+  private static boolean hasVoters(PlacementTable table, int dataDir) {
+    return table.groups().values().stream().anyMatch(voters -> voters.contains(dataDir));
   }
 
   /** Whether more than half of the data directories that are not lost are present. */

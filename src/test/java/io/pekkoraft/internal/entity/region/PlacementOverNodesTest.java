@@ -297,6 +297,7 @@ class PlacementOverNodesTest {
       nodes.start("n5");
       await(nodes.init("n5"));
       nodes.depositInEachAccount("n5", 1);
+      awaitValue(() -> readinessProblems(nodes, "n5"), "[]"::equals);
       for (var id : List.of("n1", "n2", "n3", "n5")) {
         assertThat(readinessProblems(nodes, id)).isEqualTo("[]");
       }
@@ -319,6 +320,32 @@ class PlacementOverNodesTest {
       nodes.initAll();
       nodes.depositInEachAccount("n1", 2);
       awaitPlacement(nodes, "n1", PlacementStatus::balanced);
+    }
+  }
+
+  @Test
+  @DisplayName(
+      "a rollout to nodes with new names and disks stalls until the replicas are recreated, and the"
+          + " other nodes stay ready")
+  void rolloutWithoutVolumes() throws Exception {
+    try (var nodes = new ClusterNodes(directory, "pekko-raft.event-store.groups = 2")) {
+      nodes.startThree();
+      nodes.initAll();
+      nodes.depositInEachAccount("n1", 1);
+
+      nodes.stop("n3");
+      nodes.start("n4");
+      await(nodes.init("n4"));
+      awaitValue(
+          () -> readinessProblems(nodes, "n4"), text -> text.contains("of n3 does not answer"));
+      assertThat(await(Health.get(nodes.system("n4")).started()).problems()).isEmpty();
+      awaitValue(() -> readinessProblems(nodes, "n1"), "[]"::equals);
+
+      await(RaftSharding.get(nodes.system("n1")).placement().declareLost("n3"));
+      awaitValue(() -> readinessProblems(nodes, "n4"), "[]"::equals);
+      nodes.kill("n2");
+      nodes.depositInEachAccount("n4", 2);
+      awaitValue(() -> readinessProblems(nodes, "n4"), "[]"::equals);
     }
   }
 

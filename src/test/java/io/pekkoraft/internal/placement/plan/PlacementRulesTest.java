@@ -61,6 +61,35 @@ class PlacementRulesTest {
         .isEqualTo(DataDirState.UP);
   }
 
+  private static DataDir named(String node, String id) {
+    return new DataDir(id, node, "", 100, "", DataDirState.UP);
+  }
+
+  @Test
+  @DisplayName("a node that returns empty replaces its predecessor as soon as no node reaches that")
+  void successor() {
+    var table = PlacementRules.firstTable(TABLE_ID, dataDirs(1, 2, 3), 4, 3);
+    var present = List.of(named("n1", "empty"), named("n2", "disk-2"), named("n3", "disk-3"));
+    assertThat(next(table, present, Map.of(1, Duration.ZERO)).moves()).isEmpty();
+
+    var refilling = next(table, present, Map.of(1, Duration.ofMillis(1)));
+    assertThat(refilling.moves()).hasSize(5).allMatch(move -> move.from() == 1 && move.to() == 4);
+    for (var move : refilling.moves()) {
+      assertThat(PlacementRules.isFilled(refilling, "empty")).isFalse();
+      refilling = refilling.withCompleted(move);
+    }
+    assertThat(PlacementRules.isFilled(refilling, "empty")).isTrue();
+  }
+
+  @Test
+  @DisplayName("a node with replicas or with another name replaces no absent node")
+  void noSuccessor() {
+    var table = PlacementRules.firstTable(TABLE_ID, dataDirs(1, 2, 3), 4, 3);
+    var present = List.of(named("n4", "empty"), named("n1", "disk-2"), named("n3", "disk-3"));
+    assertThat(next(table, present, Map.of(1, Duration.ofMinutes(1))).expectedDataDirIds())
+        .contains("disk-1");
+  }
+
   @Test
   @DisplayName("a draining data directory that was lost is still draining when it returns")
   void lostWhileDraining() {

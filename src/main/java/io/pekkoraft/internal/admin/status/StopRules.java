@@ -1,0 +1,103 @@
+package io.pekkoraft.internal.admin.status;
+
+import io.pekkoraft.status.ClusterStatus;
+import io.pekkoraft.status.ClusterStatus.Group;
+import io.pekkoraft.status.ClusterStatus.GroupState;
+import io.pekkoraft.status.ClusterStatus.Replica;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** A node may stop if each of its groups has a quorum of healthy replicas on other nodes. */
+public final class StopRules {
+  private StopRules() {}
+
+  /** Why a node must not stop now, as sentences; empty if it may, or is down already. */
+  public static Optional<String> whyNotStop(ClusterStatus cluster, String node) {
+    if (cluster.groups().isEmpty()
+        || cluster.groups().stream().anyMatch(group -> group.replicas().isEmpty())) {
+      return Optional.of("Node " + cluster.self() + " does not know the groups yet.");
+    }
+    var needing = cluster.groups().stream().filter(group -> needs(group, node)).toList();
+    return needing.isEmpty()
+            || cluster.downNodes().stream().anyMatch(down -> down.name().equals(node))
+        ? Optional.empty()
+        : Optional.of("Without " + node + ", " + describe(cluster, needing));
+  }
+
+  /**
+   * Why a rollout must not continue after the start of the node that has collected the status;
+   * empty if it may. A group does not count if the node already has a healthy replica of it, or if
+   * it is complete, although too small to spare a replica.
+   */
+  static Optional<String> whyHoldRollout(ClusterStatus cluster) {
+    var waiting =
+        cluster.groups().stream()
+            .filter(group -> group.placed() && group.state() != GroupState.HEALTHY)
+            .filter(group -> healthyNodes(group).noneMatch(cluster.self()::equals))
+            .filter(
+                group ->
+                    group.replicas().isEmpty()
+                        || group.replicas().stream()
+                            .anyMatch(replica -> needs(group, replica.node())))
+            .toList();
+    if (!waiting.isEmpty()) {
+      return Optional.of("Without one more node, " + describe(cluster, waiting) + remedy(cluster));
+    }
+    // The status lists the new voters of a joint configuration, in which the old ones still count.
+    var self = Optional.of(cluster.self());
+    return cluster.moves().stream()
+        .filter(move -> move.from().equals(self))
+        .findFirst()
+        .map(move -> "A replica of " + move.group() + " is still being replaced.");
+  }
+
+  private static boolean needs(Group group, String node) {
+    var remaining = healthyNodes(group).filter(other -> !other.equals(node)).count();
+    return group.replicas().stream().anyMatch(replica -> replica.node().equals(node))
+        && 2 * remaining <= group.replicas().size();
+  }
+
+  private static Stream<String> healthyNodes(Group group) {
+    return group.replicas().stream()
+        .filter(replica -> replica.problem().isEmpty())
+        .map(Replica::node);
+  }
+
+  private static String describe(ClusterStatus cluster, List<Group> groups) {
+    var causes =
+        groups.stream()
+            .flatMap(group -> group.replicas().stream())
+            .flatMap(
+                replica ->
+                    replica
+                        .problem()
+                        .map(
+                            problem ->
+                                " Peer "
+                                    + replica.peer()
+                                    + " of "
+                                    + replica.node()
+                                    + " "
+                                    + problem
+                                    + ".")
+                        .stream())
+            .distinct()
+            .collect(Collectors.joining());
+    return groups.size()
+        + " of "
+        + cluster.groups().size()
+        + " groups would have no quorum."
+        + causes;
+  }
+
+  private static String remedy(ClusterStatus cluster) {
+    if (cluster.paused()) {
+      return " Moves are paused: run `pekko-raft ctl placement resume`.";
+    }
+    return cluster.downNodes().isEmpty()
+        ? " `pekko-raft ctl placement` shows the progress."
+        : " Start the nodes that are down, or give them up with `pekko-raft ctl declare-lost`.";
+  }
+}

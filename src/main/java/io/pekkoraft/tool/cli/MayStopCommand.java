@@ -1,0 +1,24 @@
+package io.pekkoraft.tool.cli;
+
+import io.pekkoraft.internal.admin.api.ClusterApi.StopVerdict;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Parameters;
+
+@Command(
+    name = "may-stop",
+    description =
+        "Tells whether all groups of a node keep a quorum without it. The exit code is 0 if they"
+            + " do, and 1 if not.")
+final class MayStopCommand extends CtlCommand.Subcommand {
+  @Parameters(paramLabel = "NODE", description = "Name of the node.")
+  private String node;
+
+  @Override
+  public Integer call() {
+    var path = "/raft/may-stop?node=" + CtlCommand.urlEncoded(node);
+    var verdict = ctl.endpoints().get(path, StopVerdict.class).value();
+    var text = verdict.reason().map(reason -> " must not stop. " + reason).orElse(" may stop.");
+    ctl.show(verdict, () -> ctl.println(node + text));
+    return verdict.mayStop() ? ExitCode.OK : ExitCode.FAILED;
+  }
+}
