@@ -50,6 +50,12 @@
       <artifactId>netty-handler</artifactId>
       <version>4.2.21.Final</version>
     </dependency>
+    <dependency>
+      <!-- Only for TLS with PEM files, as on Kubernetes. -->
+      <groupId>org.bouncycastle</groupId>
+      <artifactId>bcpkix-jdk18on</artifactId>
+      <version>1.87</version>
+    </dependency>
 
     <!-- Cluster Bootstrap, with the shop's version of Pekko HTTP instead of its older one. -->
     <dependency>

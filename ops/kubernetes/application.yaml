@@ -1,5 +1,5 @@
-# Three or more nodes of your own application on the replicated journal, here called shop. Its image
-# contains /app/shop.jar, sh and curl. Requires the secret shop-admin with the admin token: see
+# The reference application (samples/) on three or more pods with a volume each. Its image has sh,
+# curl and the jars in /app. Requires the secrets shop-admin and shop-tls: see
 # docs/operations/kubernetes.md.
 apiVersion: v1
 kind: ConfigMap
@@ -7,51 +7,58 @@ metadata:
   name: shop
 data:
   application.conf: |
-    include "pekko-raft-cluster"
-    include "pekko-raft-persistence"
+    include required(classpath("application.conf"))
+    include "pekko-raft-tls"
+    NODE = 0 # The sample numbers its nodes only to run them on one machine.
+    shop { host = "0.0.0.0", port = 8100 }
     pekko {
-      remote.artery {
-        # The pod's name in the headless Service: its IP address changes with each start.
-        canonical { hostname = ${POD_NAME}".shop", port = 7400 }
-        # That name may not resolve yet when the pod starts.
-        bind.hostname = "0.0.0.0"
-      }
+      # HOST may not resolve yet when the pod starts.
+      remote.artery { canonical { hostname = ${HOST}, port = 7400 }, bind.hostname = "0.0.0.0" }
+      management.http { hostname = ${HOST}, port = 7600, bind-hostname = "0.0.0.0" }
+      # Cluster Bootstrap asks the pods that are never removed by scaling down.
+      discovery.config.services.shop.endpoints = [
+        { host = "shop-0.shop", port = 7600 }
+        { host = "shop-1.shop", port = 7600 }
+        { host = "shop-2.shop", port = 7600 }
+      ]
       cluster {
-        # The pods that are never removed by scaling down. Further pods join through them.
-        seed-nodes = [
-          "pekko://shop@shop-0.shop:7400", "pekko://shop@shop-1.shop:7400", "pekko://shop@shop-2.shop:7400"
-        ]
+        roles = [${?STORE_ROLE}, ${?APPLICATION_ROLE}]
+        sharding.role = application
+        singleton.role = application
       }
-      # The kubelet restarts a node that was removed from the cluster.
-      coordinated-shutdown.exit-jvm = on
     }
     pekko-raft {
-      # On the volume of the pod: journal, snapshots and the id of the data directory.
       data-dir = "/data/journal"
-      event-store.node-name = ${POD_NAME}
+      event-store { role = store, node-name = ${POD_NAME}, zone = ${?ZONE} }
       # Pods share machines and networks with others, so timeouts are longer than the defaults.
       election-timeout { min = 500ms, max = 1s }
       heartbeat-interval = 100ms
       node.unreachable-after = 500ms
-      http {
-        host = "0.0.0.0"
-        port = 8400
-        admin-token-file = "/secrets/admin/token"
-        probes-port = 9400
+      tls {
+        certificate = "/secrets/tls/tls.crt"
+        private-key = "/secrets/tls/tls.key"
+        authority = "/secrets/tls/ca.crt"
+        http = off
       }
+      # Only for pre-stop.sh and `kubectl port-forward`.
+      http { host = "127.0.0.1", port = 8400, admin-token-file = "/secrets/admin/token" }
     }
   # Runs before a pod stops. If the StatefulSet was scaled down and no longer includes this pod, it
-  # first moves its replicas to other pods. A restarted pod keeps them, and so do all pods when the
-  # StatefulSet is scaled to 0.
+  # first moves its replicas to other pods. A restarted pod keeps them, and waits while a quorum
+  # needs it. No pod waits when the StatefulSet is deleted or scaled to 0.
   pre-stop.sh: |
     api=https://kubernetes.default.svc/apis/apps/v1/namespaces/$NAMESPACE/statefulsets/shop/scale
     account=/var/run/secrets/kubernetes.io/serviceaccount
-    is_removed() {
+    has_pods() {
       pods=$(curl -sf --retry 5 --max-time 10 --cacert $account/ca.crt \
           -H "Authorization: Bearer $(cat $account/token)" $api \
         | tr -d ' \n' | sed -n 's/.*"spec":{"replicas":\([0-9]*\).*/\1/p')
-      [ "${pods:-0}" -gt 0 ] && [ "${POD_NAME##*-}" -ge "$pods" ]
+      [ "${pods:-0}" -gt 0 ]
     }
+    is_removed() { has_pods && [ "${POD_NAME##*-}" -ge "$pods" ]; }
+    get() { curl -sf --max-time 30 http://127.0.0.1:8400/$1; }
+    # A pod that is not ready may be cut off, and then takes all other pods for down.
+    is_needed() { get health/ready > /dev/null && get raft/may-stop | grep -q '"mayStop" *: *false'; }
     placement() {
       curl -sf --max-time 30 -H "Authorization: Bearer $(cat /secrets/admin/token)" \
           -d "{\"node\": \"$POD_NAME\"}" http://127.0.0.1:8400/raft/placement/$1
@@ -60,6 +67,8 @@ data:
     while is_removed && ! is_drained; do draining=yes; sleep 2; done
     # If the StatefulSet was scaled up again meanwhile, the pod returns and needs its replicas.
     [ -z "$draining" ] || is_removed || placement undrain > /dev/null
+    # A rollout stops a pod even while a pod with a lower number is down.
+    while has_pods && is_needed; do sleep 2; done
     # Meanwhile, the pod leaves the Service of the clients.
     sleep 5
 ---
@@ -100,8 +109,7 @@ spec:
   ports:
     - { name: nodes, port: 7400 }
     - { name: peers, port: 7450 }
-    - { name: http, port: 8400 }
-    - { name: probes, port: 9400 }
+    - { name: management, port: 7600 }
 ---
 # For clients: the nodes that are ready.
 apiVersion: v1
@@ -112,7 +120,7 @@ metadata:
 spec:
   selector: { app: shop }
   ports:
-    - { name: http, port: 8400 }
+    - { name: http, port: 8100 }
 ---
 apiVersion: policy/v1
 kind: PodDisruptionBudget
@@ -134,7 +142,6 @@ spec:
   # would never become ready, and the second one would never start.
   podManagementPolicy: Parallel
   updateStrategy: { type: RollingUpdate }
-  minReadySeconds: 30
   persistentVolumeClaimRetentionPolicy: { whenDeleted: Retain, whenScaled: Retain }
   selector:
     matchLabels: { app: shop }
@@ -157,6 +164,12 @@ spec:
             - topologyKey: kubernetes.io/hostname
               labelSelector:
                 matchLabels: { app: shop }
+      topologySpreadConstraints:
+        - topologyKey: topology.kubernetes.io/zone
+          maxSkew: 1
+          whenUnsatisfiable: DoNotSchedule
+          labelSelector:
+            matchLabels: { app: shop }
       containers:
         - name: shop
           image: registry.example.com/shop:1.0.0
@@ -165,33 +178,41 @@ spec:
             - -XX:MaxRAMPercentage=60
             - -XX:+ExitOnOutOfMemoryError
             - -Dconfig.file=/config/application.conf
-            - -jar
-            - /app/shop.jar
+            # A pod's name gets a new IP address with each start.
+            - -Dsun.net.inetaddr.ttl=1
+            - -Dsun.net.inetaddr.negative.ttl=1
+            - --class-path=/app/*
+            - shop.Shop
           env:
             - name: POD_NAME
               valueFrom: { fieldRef: { fieldPath: metadata.name } }
             - name: NAMESPACE
               valueFrom: { fieldRef: { fieldPath: metadata.namespace } }
+            - name: ZONE
+              valueFrom: { fieldRef: { fieldPath: "metadata.labels['topology.kubernetes.io/zone']" } }
+            - { name: HOST, value: $(POD_NAME).shop }
+            - { name: STORE_ROLE, value: store }
+            - { name: APPLICATION_ROLE, value: application }
             # Otherwise glibc keeps the memory that RocksDB has freed, for each thread.
             - { name: MALLOC_ARENA_MAX, value: "2" }
           ports:
             - { name: nodes, containerPort: 7400 }
             - { name: peers, containerPort: 7450 }
-            - { name: http, containerPort: 8400 }
-            - { name: probes, containerPort: 9400 }
+            - { name: http, containerPort: 8100 }
+            - { name: management, containerPort: 7600 }
           # It waits for a day, because a restart does not help a group that needs an operator.
           startupProbe:
-            httpGet: { path: /health/started, port: probes }
+            httpGet: { path: /startup, port: management }
             periodSeconds: 2
             timeoutSeconds: 2
             failureThreshold: 43200
           readinessProbe:
-            httpGet: { path: /health/ready, port: probes }
+            httpGet: { path: /ready, port: management }
             periodSeconds: 2
             timeoutSeconds: 2
             failureThreshold: 3
           livenessProbe:
-            httpGet: { path: /health/alive, port: probes }
+            httpGet: { path: /alive, port: management }
             periodSeconds: 10
             timeoutSeconds: 5
             failureThreshold: 6
@@ -210,12 +231,15 @@ spec:
             - { name: data, mountPath: /data }
             - { name: config, mountPath: /config, readOnly: true }
             - { name: admin, mountPath: /secrets/admin, readOnly: true }
+            - { name: tls, mountPath: /secrets/tls, readOnly: true }
             - { name: tmp, mountPath: /tmp }
       volumes:
         - name: config
           configMap: { name: shop }
         - name: admin
           secret: { secretName: shop-admin, defaultMode: 0440 }
+        - name: tls
+          secret: { secretName: shop-tls, defaultMode: 0440 }
         - name: tmp
           emptyDir: { sizeLimit: 256Mi }
   volumeClaimTemplates:

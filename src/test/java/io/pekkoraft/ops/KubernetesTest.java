@@ -37,9 +37,10 @@ class KubernetesTest {
   @Test
   @DisplayName(
       "an application pod receives replicas after a scale-up, and is drained by a scale-down but"
-          + " not by a restart")
+          + " not by a restart, which waits while another pod is down")
   void scaling(@TempDir Path directory) throws Exception {
     Programs.require("curl", "curl");
+    Programs.require("openssl", "openssl");
     try (var pods =
         new ShopPods(directory, readObjects("application.yaml").get("ConfigMap/shop"))) {
       pods.scale(3);
@@ -56,7 +57,11 @@ class KubernetesTest {
       // While the placement still lists shop-3, a new pod of that name would count as drained.
       pods.awaitRemovalFromPlacement("shop-3");
 
+      pods.endLastPod();
+      var hook = pods.startPreStop(1);
+      assertThat(hook).isNotDone();
       pods.scale(4);
+      hook.get();
       pods.awaitReplicas("shop-3");
 
       // The preStop hooks must not drain here: no pod is left to take the replicas, so a drain

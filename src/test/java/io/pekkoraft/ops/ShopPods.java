@@ -22,14 +22,17 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.Future;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 
 /**
  * Simulates Kubernetes for the example application "shop" in ops/kubernetes/application.yaml. Each
- * pod is an actor system with its own loopback address. A stub of the API server tells the pods'
- * preStop hook the size of the StatefulSet.
+ * pod is an actor system with its own loopback address, and with seed nodes instead of the sample's
+ * settings. A stub of the API server tells the pods' preStop hook the size of the StatefulSet.
  */
 final class ShopPods implements AutoCloseable {
   private static final String TOKEN = "0123456789abcdef";
@@ -41,6 +44,7 @@ final class ShopPods implements AutoCloseable {
   private final int httpPort = FreePorts.next();
   private final HttpServer apiServer;
   private final List<ActorSystem<Void>> pods = new ArrayList<>();
+  private final AtomicInteger scaleRequests = new AtomicInteger();
   private volatile int size;
 
   /**
@@ -48,16 +52,20 @@ final class ShopPods implements AutoCloseable {
    *
    * @param configMap the ConfigMap with the files of the pods
    */
-  ShopPods(Path directory, JsonNode configMap) throws IOException {
+  ShopPods(Path directory, JsonNode configMap) throws Exception {
     this.directory = directory;
     this.files = configMap.get("data");
     Files.writeString(directory.resolve("token"), TOKEN);
+    var certificates =
+        new ProcessBuilder("tools/make-certificates", directory.toString(), "--node", "tls=shop");
+    assertThat(certificates.start().waitFor()).isZero();
     apiServer = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
     apiServer.createContext("/", this::handleScaleRequest);
     apiServer.start();
   }
 
   private void handleScaleRequest(HttpExchange exchange) throws IOException {
+    scaleRequests.incrementAndGet();
     var isAllowed =
         exchange.getRequestURI().getPath().equals(SCALE_PATH)
             && ("Bearer " + TOKEN).equals(exchange.getRequestHeaders().getFirst("Authorization"));
@@ -89,12 +97,31 @@ final class ShopPods implements AutoCloseable {
       pods.add(ActorSystem.create(Behaviors.empty(), "shop", config(pods.size())));
     }
     while (pods.size() > newSize) {
-      var last = pods.size() - 1;
-      runPreStop(last);
-      var pod = pods.remove(last);
-      pod.terminate();
-      await(pod.getWhenTerminated());
+      runPreStop(pods.size() - 1);
+      endLastPod();
     }
+  }
+
+  void endLastPod() throws Exception {
+    var pod = pods.remove(pods.size() - 1);
+    pod.terminate();
+    await(pod.getWhenTerminated());
+  }
+
+  /**
+   * Starts a preStop hook, and returns when it has ended, or has begun a second round of waiting.
+   */
+  Future<Void> startPreStop(int pod) throws Exception {
+    scaleRequests.set(0);
+    var hook =
+        new FutureTask<Void>(
+            () -> {
+              runPreStop(pod);
+              return null;
+            });
+    new Thread(hook).start();
+    awaitUntil(() -> hook.isDone() || scaleRequests.get() > 2);
+    return hook;
   }
 
   private static String host(int pod) {
@@ -103,15 +130,17 @@ final class ShopPods implements AutoCloseable {
 
   /** A file of the ConfigMap, with addresses and directories of this test. */
   private String file(String name, int pod) {
-    var text = files.get(name).textValue();
-    for (var other = 0; other < 3; other++) {
-      text = text.replace("shop-" + other + ".shop", host(other));
-    }
-    return text.replace("${POD_NAME}\".shop\"", "\"" + host(pod) + "\"")
+    return files
+        .get(name)
+        .textValue()
+        .replace(
+            "required(classpath(\"application.conf\"))",
+            "\"pekko-raft-cluster\"\ninclude \"pekko-raft-persistence\"")
+        .replace("\"127.0.0.1\"", "${HOST}")
+        .replace("/secrets/tls/", directory + "/")
         .replace("0.0.0.0", host(pod))
         .replace("7400", Integer.toString(nodePort))
         .replace("port = 8400", "port = " + httpPort)
-        .replace("probes-port = 9400", "probes-port = 0")
         .replace("/data/", directory.resolve("data-" + pod) + "/")
         .replace("/secrets/admin/", directory + "/")
         .replace("/var/run/secrets/kubernetes.io/serviceaccount", directory.toString())
@@ -129,9 +158,13 @@ final class ShopPods implements AutoCloseable {
             pekko.loglevel = ERROR
             pekko.cluster.jmx.enabled = off
             pekko-raft.event-store.groups = 4
-            """)
+            pekko.cluster.seed-nodes = ["pekko://shop@%2$s:%1$d", "pekko://shop@%3$s:%1$d"]
+            """
+                .formatted(nodePort, host(0), host(1)))
         .withFallback(ConfigFactory.parseString(file("application.conf", pod)))
-        .withFallback(ConfigFactory.parseMap(Map.of("POD_NAME", "shop-" + pod)))
+        .withFallback(
+            ConfigFactory.parseMap(
+                Map.of("POD_NAME", "shop-" + pod, "HOST", host(pod), "STORE_ROLE", "store")))
         .withFallback(ConfigFactory.defaultReferenceUnresolved())
         .resolve();
   }

@@ -91,6 +91,10 @@ final class ShopNode {
     return host.ip();
   }
 
+  int shopPort() {
+    return shopPort;
+  }
+
   int arteryPort() {
     return arteryPort;
   }
@@ -170,6 +174,10 @@ final class ShopNode {
   void awaitServing() throws Exception {
     cluster.poll(() -> admin("/health/ready"), Response::isOk);
     cluster.poll(() -> get("/products/probe"), Response::isOk);
+    admit();
+  }
+
+  void admit() {
     takesLoad = true;
   }
 

@@ -67,6 +67,7 @@ public final class Node implements Extension {
 
   private Node(ActorSystem<?> system) {
     this.system = system;
+    reportStarting(system);
 
     // 1. The checks that need no open file.
     OptionalDependency.CLUSTER_TYPED.requireFor("The replicated journal and entities");
@@ -205,6 +206,12 @@ public final class Node implements Extension {
   private void fail(Throwable reason) {
     reportFailure(system, reason);
     RaftDispatchers.clients(system).execute(() -> ready.completeExceptionally(reason));
+  }
+
+  /** Keeps the health checks from passing before the node is built. */
+  static void reportStarting(ActorSystem<?> system) {
+    var problem = ReadinessProblem.local("The event store is starting.");
+    Health.get(system).require("entities", () -> List.of(problem));
   }
 
   private static void reportFailure(ActorSystem<?> system, Throwable reason) {
