@@ -258,6 +258,16 @@
       <scope>provided</scope>
     </dependency>
     <dependency>
+      <!-- For BootstrapDecider. Bootstrap's Pekko Discovery is older than our Pekko, which refuses to start with mixed versions. -->
+      <groupId>org.apache.pekko</groupId>
+      <artifactId>pekko-management-cluster-bootstrap_${scala.binary.version}</artifactId>
+      <version>${pekko-management.version}</version>
+      <scope>provided</scope>
+      <exclusions>
+        <exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion>
+      </exclusions>
+    </dependency>
+    <dependency>
       <groupId>org.seleniumhq.selenium</groupId>
       <artifactId>selenium-chrome-driver</artifactId>
       <version>${selenium.version}</version>
@@ -508,7 +518,7 @@
             </configuration>
           </execution>
           <execution>
-            <!-- For the processes of the reference application only: these jars would change the actor systems of all other tests. -->
+            <!-- For the processes of the reference application only: with this Discovery, an actor system starts only if pekko.fail-mixed-versions is off. -->
             <id>sample-lib</id>
             <phase>process-test-resources</phase>
             <goals><goal>copy</goal></goals>

@@ -124,6 +124,8 @@ class RaftManagementTest {
     var system =
         start(
             "pekko.management.http { hostname = 127.0.0.1, port = 0, base-path = admin }\n"
+                // The tests have Cluster Bootstrap without Pekko Discovery.
+                + "pekko.management.http.routes.cluster-bootstrap = null\n"
                 + "pekko-raft.http.admin-token = "
                 + TOKEN);
     RaftSharding.get(system).groups();

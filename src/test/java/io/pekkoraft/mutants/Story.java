@@ -2,6 +2,7 @@ package io.pekkoraft.mutants;
 
 import io.pekkoraft.internal.entity.region.EntityStories;
 import io.pekkoraft.internal.eventstore.replica.StoreStories;
+import io.pekkoraft.testkit.FoundingStories;
 import java.util.function.LongConsumer;
 import java.util.function.LongFunction;
 
@@ -65,6 +66,8 @@ enum Story implements LongFunction<String> {
   REQUESTS(1, new UnitTests("eventstore.schema.RequestRulesTest")),
   BACKUP_CUT(1, new UnitTests("admin.backup.EntityCutTest")),
   MOVE_STEPS(1, new UnitTests("placement.driver.ReplicaMoveTest")),
+  FOUNDING_STEPS(1, new UnitTests("placement.cluster.ClusterFounderTest")),
+  RESTARTED_MAJORITY(2, FoundingStories::majorityRestarts),
 
   REPLACED_PEERS(20, MembershipStories::replacedPeers),
   CHANGE_IN_MINORITY(20, MembershipStories::changeInMinority),

@@ -39,6 +39,8 @@ final class Hosts {
   private final EventOracle eventOracle = new EventOracle(this);
   private final List<Host> all = new ArrayList<>();
   private PlacementTable table = PlacementTable.create("");
+  private boolean downsByQuorum;
+  private int seedCount = 3;
 
   private Hosts(long seed) {
     this.world = new World(seed, trace);
@@ -68,6 +70,20 @@ final class Hosts {
               + String.join("\n", hosts.events()),
           e);
     }
+  }
+
+  /** Call it before the first host starts. */
+  void useQuorumDowning() {
+    downsByQuorum = true;
+  }
+
+  boolean downsByQuorum() {
+    return downsByQuorum;
+  }
+
+  /** From their next start, the hosts have no seed nodes, and discover those that they reach. */
+  void useDiscovery() {
+    seedCount = 0;
   }
 
   Host add() {
@@ -202,7 +218,7 @@ final class Hosts {
   }
 
   List<Address> seeds() {
-    return all.stream().limit(3).map(Host::address).toList();
+    return all.stream().limit(seedCount).map(Host::address).toList();
   }
 
   EventOracle eventOracle() {

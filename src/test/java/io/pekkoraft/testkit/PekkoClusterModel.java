@@ -2,20 +2,29 @@ package io.pekkoraft.testkit;
 
 import io.pekkoraft.internal.placement.cluster.PekkoCluster;
 import io.pekkoraft.internal.placement.cluster.PekkoCluster.ClusterMember;
+import io.pekkoraft.internal.placement.plan.NodeIncarnation;
+import io.pekkoraft.internal.placement.plan.PlacementTable;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.apache.pekko.actor.Address;
 
 /**
- * A model of Pekko Cluster without a downing provider, as one process sees it. The first seed node
- * forms a cluster if no other one answers, clusters never merge, and members become up or are
- * removed only while all members reach each other. Gossip takes no time.
+ * A model of Pekko Cluster, as one process sees it. The first seed node forms a cluster if no other
+ * one answers, clusters never merge, and members become up or are removed only while all members
+ * reach each other. Gossip takes no time.
+ *
+ * <p>With {@link Hosts#downsByQuorum}, it also models the promise of the downing provider: a member
+ * stops unless a quorum renews its lease. It then requires that no node founds a cluster while a
+ * member holds a lease.
  */
 final class PekkoClusterModel implements PekkoCluster {
   private static final Duration TICK_INTERVAL = Duration.ofMillis(500);
   private static final Duration SEED_NODE_TIMEOUT = Duration.ofSeconds(20);
+
+  private static final Duration LEASE = Duration.ofSeconds(8);
 
   private final Hosts hosts;
   private final Host host;
@@ -29,6 +38,7 @@ final class PekkoClusterModel implements PekkoCluster {
 
   private List<Address> joinTargets;
   private long joiningSince;
+  private long leaseEnd = Long.MAX_VALUE;
   private boolean isUp;
   private boolean isDown;
   private boolean isStopping;
@@ -58,6 +68,9 @@ final class PekkoClusterModel implements PekkoCluster {
       return;
     }
     hosts.later(TICK_INTERVAL, this::tick);
+    if (downsByQuorum() && !members.isEmpty()) {
+      host.table().filter(table -> table.version() > 0).ifPresent(this::keepLease);
+    }
     if (members.isEmpty()) {
       tryToJoin();
     } else if (isDown && active().anyMatch(this::reaches)) {
@@ -65,6 +78,36 @@ final class PekkoClusterModel implements PekkoCluster {
     } else if (!isDown && active().allMatch(one -> active().allMatch(one::reaches))) {
       members.removeIf(member -> member.isDown);
       members.forEach(member -> member.isUp = true);
+    }
+  }
+
+  private void keepLease(PlacementTable table) {
+    var now = hosts.world().now();
+    var self = NodeIncarnation.of(address, uid);
+    var grantors =
+        hosts.running().stream()
+            .filter(voter -> reaches(voter.cluster()))
+            .filter(voter -> voter.table().flatMap(known -> known.evictionOf(self)).isEmpty())
+            .flatMap(voter -> table.dataDirNumberOf(voter.dataDirId()).stream())
+            .collect(Collectors.toSet());
+    if (now >= leaseEnd || table.evictionOf(self).isPresent()) {
+      shutDown();
+    } else if (table.hasQuorumOn(PlacementTable.GROUP, grantors)) {
+      leaseEnd = now + LEASE.toNanos();
+      members.forEach(member -> member.isDown |= !member.node.isAlive());
+    }
+  }
+
+  private void requireNoLease() {
+    for (var other : hosts.running()) {
+      var end = other.cluster().leaseEnd;
+      if (end != Long.MAX_VALUE && end > hosts.world().now()) {
+        hosts
+            .world()
+            .fail(
+                new AssertionError(
+                    host + " founds a second Pekko Cluster while " + other + " holds a lease."));
+      }
     }
   }
 
@@ -127,7 +170,27 @@ final class PekkoClusterModel implements PekkoCluster {
 
   @Override
   public boolean hasDowningProvider() {
-    return false;
+    return downsByQuorum();
+  }
+
+  @Override
+  public boolean downsByQuorum() {
+    return hosts.downsByQuorum();
+  }
+
+  @Override
+  public Duration leaseTimeout() {
+    return LEASE;
+  }
+
+  @Override
+  public Discovered discovered() {
+    return new Discovered(
+        hosts.running().stream()
+            .filter(other -> seeds.isEmpty() && reaches(other.cluster()))
+            .map(Host::address)
+            .toList(),
+        List.of());
   }
 
   @Override
@@ -137,6 +200,9 @@ final class PekkoClusterModel implements PekkoCluster {
 
   @Override
   public void join(List<Address> nodes) {
+    if (nodes.equals(List.of(address))) {
+      requireNoLease();
+    }
     joinTargets = nodes;
     joiningSince = hosts.world().now();
   }

@@ -7,7 +7,8 @@ import org.apache.pekko.actor.Address;
 
 /**
  * Injects random faults into a cluster of hosts, while hosts are added and drained, and the number
- * of replicas changes. Faults overlap.
+ * of replicas changes. Faults overlap. With an even seed, the placement group founds the Pekko
+ * Cluster.
  */
 final class PlacementChaos {
   private static final int FAULTS = 20;
@@ -26,7 +27,15 @@ final class PlacementChaos {
   }
 
   static Hosts run(long seed) {
-    return Hosts.run(seed, 3 + Math.floorMod(seed, 3), hosts -> new PlacementChaos(hosts).run());
+    return Hosts.run(
+        seed,
+        3 + Math.floorMod(seed, 3),
+        hosts -> {
+          if (seed % 2 == 0) {
+            hosts.useQuorumDowning();
+          }
+          new PlacementChaos(hosts).run();
+        });
   }
 
   private void run() {

@@ -176,6 +176,34 @@ class PlacementChaosTest {
         });
   }
 
+  @Test
+  @DisplayName(
+      "a restarted majority founds a cluster only after the lease of the last member has expired")
+  void majorityRestarts() {
+    FoundingStories.majorityRestarts(1);
+  }
+
+  @Test
+  @DisplayName(
+      "two of three nodes that return with new addresses discover each other, serve and found a"
+          + " cluster")
+  void twoReturnWithNewAddresses() {
+    FoundingStories.twoReturnWithNewAddresses(1);
+  }
+
+  @Test
+  @DisplayName(
+      "a first seed node that has lost its disk and founded a cluster is evicted, and rejoins")
+  void emptyFirstSeedFoundsAlone() {
+    FoundingStories.emptyFirstSeedFoundsAlone(1);
+  }
+
+  @Test
+  @DisplayName("under random faults, no node founds a cluster while a member holds a lease")
+  void foundingUnderFaults() {
+    PlacementChaos.run(2);
+  }
+
   private static void setReplicas(Hosts hosts, int replicas) {
     assertThat(
             hosts.resultOf(

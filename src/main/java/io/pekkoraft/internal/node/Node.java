@@ -26,6 +26,7 @@ import io.pekkoraft.internal.placement.LocalPlacement;
 import io.pekkoraft.internal.placement.Placement;
 import io.pekkoraft.internal.placement.PlacementOperations;
 import io.pekkoraft.internal.placement.StartupRequest;
+import io.pekkoraft.internal.placement.cluster.MembershipView;
 import io.pekkoraft.internal.placement.plan.PlacementTable;
 import io.pekkoraft.javadsl.RaftGroup;
 import io.pekkoraft.sharding.ShardingSettings;
@@ -162,6 +163,16 @@ public final class Node implements Extension {
               var problems = placement.problems();
               return problems.isEmpty() ? rollout.problems() : problems;
             });
+    Health.get(system)
+        .require(
+            "membership",
+            () ->
+                placement
+                    .membership()
+                    .flatMap(MembershipView::readinessProblem)
+                    .map(ReadinessProblem::external)
+                    .stream()
+                    .toList());
     placement.refused().thenAccept(this::fail);
     placement
         .opened()

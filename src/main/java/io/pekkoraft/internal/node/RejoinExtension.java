@@ -9,12 +9,14 @@ import org.apache.pekko.actor.AbstractExtensionId;
 import org.apache.pekko.actor.ExtendedActorSystem;
 import org.apache.pekko.actor.Extension;
 import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.actor.typed.DispatcherSelector;
 import org.apache.pekko.actor.typed.javadsl.Adapter;
 
 /**
- * Keeps a restarted first seed node from forming a second Pekko Cluster before the application has
- * started the entity groups. {@code pekko-raft-cluster.conf} loads this extension with the actor
- * system. It acts only if the node has saved a placement table.
+ * Keeps a restarted first seed node, or Cluster Bootstrap, from forming a second Pekko Cluster
+ * before the application has started the entity groups. {@code pekko-raft-cluster.conf} loads this
+ * extension with the actor system. It acts only if the node has saved a placement table, and not
+ * with the downing provider of another library.
  */
 public final class RejoinExtension extends AbstractExtensionId<Extension> {
   /**
@@ -29,18 +31,25 @@ public final class RejoinExtension extends AbstractExtensionId<Extension> {
     var system = Adapter.toTyped(classic);
     if (Placement.isClusterNode(system) && ClusterPlacement.hasSavedTable(system)) {
       var cluster = PekkoCluster.of(system, "");
-      var seeds = cluster.seedNodes();
-      if (seeds.indexOf(system.address()) == 0) {
-        cluster.join(seeds.subList(1, seeds.size()));
+      if (!cluster.hasOtherDowningProvider()) {
+        leaveFoundingToPlacement(system, cluster);
       }
-      system
-          .scheduler()
-          .scheduleOnce(
-              START_GROUPS_AFTER,
-              () -> startGroupsUnlessJoined(system, cluster),
-              classic.dispatchers().lookup("pekko.actor.default-blocking-io-dispatcher"));
     }
     return new Extension() {};
+  }
+
+  private static void leaveFoundingToPlacement(ActorSystem<?> system, PekkoCluster cluster) {
+    var seeds = cluster.seedNodes();
+    if (seeds.indexOf(system.address()) == 0) {
+      cluster.join(seeds.subList(1, seeds.size()));
+    }
+    cluster.restrictBootstrap(cluster.downsByQuorum());
+    system
+        .scheduler()
+        .scheduleOnce(
+            START_GROUPS_AFTER,
+            () -> startGroupsUnlessJoined(system, cluster),
+            system.dispatchers().lookup(DispatcherSelector.blocking()));
   }
 
   private static void startGroupsUnlessJoined(ActorSystem<?> system, PekkoCluster cluster) {

@@ -7,6 +7,7 @@ import io.pekkoraft.internal.common.util.FormatVersions;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
 import io.pekkoraft.internal.group.PeerFactory;
 import io.pekkoraft.internal.placement.cluster.OrderlyLeave;
+import io.pekkoraft.internal.placement.cluster.MembershipView;
 import io.pekkoraft.internal.placement.cluster.PekkoCluster;
 import io.pekkoraft.internal.placement.cluster.SeedNodes;
 import io.pekkoraft.internal.placement.driver.GroupClients;
@@ -186,6 +187,17 @@ public final class ClusterPlacement implements Placement {
   @Override
   public Optional<PlacementOperations> operations() {
     return operations;
+  }
+
+  @Override
+  public Optional<MembershipView> membership() {
+    return placementView
+        .table()
+        .flatMap(
+            table ->
+                placementView
+                    .directory()
+                    .map(directory -> new MembershipView(cluster, directory, table)));
   }
 
   @Override

@@ -4,6 +4,7 @@ import io.pekkoraft.PeerId;
 import io.pekkoraft.RaftSettings;
 import io.pekkoraft.health.ReadinessProblem;
 import io.pekkoraft.internal.group.MovableStateMachine;
+import io.pekkoraft.internal.placement.cluster.MembershipView;
 import io.pekkoraft.internal.placement.plan.Eviction;
 import io.pekkoraft.internal.placement.plan.NodeIncarnation;
 import io.pekkoraft.internal.placement.plan.PlacementTable;
@@ -95,6 +96,11 @@ public interface Placement {
   /** Whether this node of a cluster started with a data directory that had yet to be filled. */
   default boolean hasNewDataDir() {
     return false;
+  }
+
+  /** Empty without a cluster, and until this node has a placement table. */
+  default Optional<MembershipView> membership() {
+    return Optional.empty();
   }
 
   /** This run of this node; empty without a cluster. */

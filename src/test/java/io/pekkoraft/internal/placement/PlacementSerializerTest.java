@@ -47,6 +47,7 @@ class PlacementSerializerTest {
           new Recoveries(
               new TreeMap<>(Map.of("entities-0", new Recoveries.Generation(5, 1))),
               new TreeSet<>(Set.of("d3"))),
+          List.of(),
           List.of());
 
   private final Serialization serialization = SerializationExtension.get(KIT.system());

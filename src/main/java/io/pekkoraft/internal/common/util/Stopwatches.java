@@ -28,4 +28,9 @@ public final class Stopwatches<K> {
     elapsed.values().removeIf(held -> held.compareTo(time) < 0);
     return elapsed.keySet();
   }
+
+  /** Like {@link #heldFor}, for one condition. Another key restarts the time. */
+  public boolean hasHeld(Duration time, K key, boolean holds, long nowNanos) {
+    return heldFor(time, holds ? Set.of(key) : Set.of(), nowNanos).contains(key);
+  }
 }

@@ -1,19 +1,28 @@
 package io.pekkoraft.internal.placement.cluster;
 
 import io.pekkoraft.internal.placement.cluster.PekkoCluster.ClusterMember;
+import java.time.Duration;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.StreamSupport;
 import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.CoordinatedShutdown;
+import org.apache.pekko.actor.ExtensionId;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.cluster.Cluster;
 import org.apache.pekko.cluster.Member;
 import org.apache.pekko.cluster.MemberStatus;
 import scala.jdk.javaapi.CollectionConverters;
+import scala.reflect.ClassTag;
 
 /** Implements {@link PekkoCluster} with Pekko's cluster extension. */
 record ClusterAdapter(ActorSystem<?> system, String role) implements PekkoCluster {
+  private static final String BOOTSTRAP = "pekko.management.cluster.bootstrap.";
+
+  // Names, because these classes need optional dependencies.
+  private static final String DECIDER = "io.pekkoraft.internal.placement.cluster.BootstrapDecider";
+  private static final String SHARDING = "org.apache.pekko.cluster.sharding.ClusterSharding";
+
   private Cluster cluster() {
     return Cluster.get(system);
   }
@@ -60,12 +69,45 @@ record ClusterAdapter(ActorSystem<?> system, String role) implements PekkoCluste
         .equals("io.pekkoraft.internal.downing.QuorumDowningProvider");
   }
 
-  /** The setting exists only with Bootstrap on the class path. Seed nodes switch Bootstrap off. */
   @Override
-  public boolean isFormedByBootstrap() {
+  public Duration leaseTimeout() {
+    return Duration.ofSeconds(10);
+  }
+
+  /**
+   * The settings exist only with Bootstrap and Discovery on the class path. Seed nodes switch
+   * Bootstrap off.
+   */
+  @Override
+  public boolean leavesFoundingToBootstrap() {
     var config = system.settings().config();
-    var mayForm = "pekko.management.cluster.bootstrap.new-cluster-enabled";
-    return seedNodes().isEmpty() && config.hasPath(mayForm) && config.getBoolean(mayForm);
+    var mayFound = BOOTSTRAP + "new-cluster-enabled";
+    if (!seedNodes().isEmpty() || !config.hasPath(mayFound) || !config.hasPath("pekko.discovery")) {
+      return false;
+    }
+    var isRestricted =
+        downsByQuorum() && config.getString(BOOTSTRAP + "join-decider.class").equals(DECIDER);
+    return !isRestricted || !config.getBoolean(mayFound);
+  }
+
+  @Override
+  public void restrictBootstrap(boolean onlyJoins) {
+    BootstrapState.ID.apply(system).mayFound = !onlyJoins;
+  }
+
+  @Override
+  public Discovered discovered() {
+    return BootstrapState.ID.apply(system).discovered;
+  }
+
+  @Override
+  public boolean needsMembership() {
+    if (hasDowningProvider()) {
+      return true;
+    }
+    var sharding = system.dynamicAccess().getObjectFor(SHARDING, ClassTag.Object());
+    return sharding.isSuccess()
+        && system.classicSystem().hasExtension((ExtensionId<?>) sharding.get());
   }
 
   @Override

@@ -9,6 +9,8 @@ import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
 import org.apache.pekko.actor.Address;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -30,13 +32,14 @@ public final class ClusterJoiner {
 
   private final PekkoCluster cluster;
   private final Duration downAfter;
+  private final ClusterFounder founder;
   private final Stopwatches<Step> steps = new Stopwatches<>();
   private final Stopwatches<Address> unreachable = new Stopwatches<>();
   private List<Address> joinTargets = List.of();
   private Duration pause = FIRST_PAUSE;
   private long lastAttemptNanos;
 
-  /** A step, and for how long its condition has to hold. */
+  /** A step of a node without a downing provider, and for how long its condition has to hold. */
   private enum Step {
     FORM_WITH_ALL(2),
     /** The missing nodes may have a cluster already. */
@@ -52,8 +55,13 @@ public final class ClusterJoiner {
 
   /**
    * @param downAfter how long a member without replicas may be unreachable
+   * @param store stores the next version of the table in the placement group
    */
-  public ClusterJoiner(PekkoCluster cluster, Duration downAfter) {
+  public ClusterJoiner(
+      PekkoCluster cluster,
+      Duration downAfter,
+      Function<PlacementTable, CompletionStage<?>> store) {
+    this.founder = new ClusterFounder(cluster, store);
     this.cluster = cluster;
     this.downAfter = downAfter;
   }
@@ -66,32 +74,62 @@ public final class ClusterJoiner {
   public Optional<String> tick(
       NodeDirectory directory, Optional<PlacementTable> table, long nowNanos) {
     var self = directory.self();
-    var seeds = cluster.seedNodes();
     if (cluster.isStopping()) {
       return Optional.empty();
     }
     if (table.isEmpty()) {
-      // Pekko itself retries only once per seed-node-timeout. The first seed node may form a
-      // cluster.
-      if (!self.hasJoined() && seeds.indexOf(self.address()) != 0) {
-        join(seeds, nowNanos);
+      if (self.hasJoined()) {
+        return Optional.empty();
       }
+      joinSeedNodes(self.address(), nowNanos);
       return Optional.of(
-              "This node has neither joined a Pekko Cluster nor received a placement table. Check"
-                  + " pekko.cluster.seed-nodes; a new cluster needs the first seed node.")
-          .filter(warning -> !self.hasJoined());
+          "This node has neither joined a Pekko Cluster nor received a placement table. "
+              + MembershipView.seedAdvice(cluster));
     }
-    var rules = new ClusterRules(directory, table.get(), seeds);
+    var rules = new ClusterRules(directory, table.get(), cluster.seedNodes());
+    if (cluster.downsByQuorum()) {
+      followPlacementGroup(rules, nowNanos);
+    } else if (cluster.hasDowningProvider()) {
+      followOtherProvider(rules, nowNanos);
+    } else {
+      followMajority(rules, nowNanos);
+    }
+    return new MembershipView(cluster, directory, table.get()).warning();
+  }
+
+  private void followPlacementGroup(ClusterRules rules, long nowNanos) {
+    var self = rules.directory().self();
+    // A node without a data directory may have kept its table while all directories were emptied.
+    cluster.restrictBootstrap(rules.nodes().anyMatch(node -> node.dataDir().isPresent()));
+    var eviction = rules.table().evictionOf(self.incarnation());
+    if (eviction.isEmpty()) {
+      joinOrFound(rules, founder.tick(rules, nowNanos), nowNanos);
+    } else if (!self.hasJoined()) { // The downing provider ends only members.
+      LOG.error(
+          "Node {} shuts down. It was evicted because {}. Restart it with the same data directory.",
+          self.address(),
+          eviction.get().reason().description());
+      cluster.shutDown();
+    }
+  }
+
+  private void followOtherProvider(ClusterRules rules, long nowNanos) {
+    var self = rules.directory().self();
+    if (rules.mainCluster().isEmpty()) {
+      joinSeedNodes(self.address(), nowNanos);
+    } else {
+      joinOrFound(rules, false, nowNanos);
+    }
+  }
+
+  private void followMajority(ClusterRules rules, long nowNanos) {
+    var self = rules.directory().self();
     var isStepDue =
         steps.update(nextStep(rules).stream().toList(), nowNanos).entrySet().stream()
             .anyMatch(step -> step.getValue().compareTo(step.getKey().delay) >= 0);
     if (!self.hasJoined()) {
-      join(isStepDue ? List.of(self.address()) : nodesToJoin(rules), nowNanos);
-      return Optional.of(
-          "This node has not joined the Pekko Cluster. Its replicas do not need that, but Cluster"
-              + " Sharding and singletons do. A cluster forms when most nodes with a data directory"
-              + " run. A restarted node rejoins only while all other members are reachable: start"
-              + " or down them.");
+      joinOrFound(rules, isStepDue, nowNanos);
+      return;
     }
     if (isStepDue) {
       LOG.error(
@@ -102,26 +140,36 @@ public final class ClusterJoiner {
       cluster.shutDown();
     }
     downMembersWithoutReplicas(rules, nowNanos);
-    return Optional.of(rules.strays())
-        .filter(strays -> !strays.isEmpty())
-        .map(
-            strays ->
-                "The nodes "
-                    + addresses(strays)
-                    + " are in a second Pekko Cluster. Replicas are not affected, but singletons"
-                    + " and shards may run twice. These nodes shut down one at a time while all"
-                    + " data directories are present; restart them.");
   }
 
   private Optional<Step> nextStep(ClusterRules rules) {
-    // Bootstrap may choose another node at the same moment, which would make two clusters.
-    if (rules.isFounder() && !cluster.isFormedByBootstrap()) {
+    if (rules.isFounder() && !cluster.leavesFoundingToBootstrap()) {
       return Optional.of(
           rules.directory().areAllPresent(rules.table())
               ? Step.FORM_WITH_ALL
               : Step.FORM_WITH_MAJORITY);
     }
     return rules.mustLeave() ? Optional.of(Step.LEAVE) : Optional.empty();
+  }
+
+  private void joinOrFound(ClusterRules rules, boolean founds, long nowNanos) {
+    var self = rules.directory().self();
+    if (!self.hasJoined()) {
+      join(founds ? List.of(self.address()) : nodesToJoin(rules), nowNanos);
+    }
+  }
+
+  /** Joins as Pekko or Bootstrap would, which retry only once per {@code seed-node-timeout}. */
+  private void joinSeedNodes(Address self, long nowNanos) {
+    var seeds = cluster.seedNodes();
+    if (seeds.isEmpty()) {
+      join(
+          cluster.discovered().members().stream().filter(node -> !node.equals(self)).toList(),
+          nowNanos);
+    } else if (seeds.indexOf(self) != 0 || !joinTargets.isEmpty() && !joinTargets.equals(seeds)) {
+      // A retry would restart the time after which the first seed node founds a cluster.
+      join(seeds, nowNanos);
+    }
   }
 
   /** The list omits this node, so that it forms no cluster on its own. */
@@ -159,9 +207,6 @@ public final class ClusterJoiner {
                 .map(ClusterMember::address)
                 .toList(),
             nowNanos);
-    if (cluster.hasDowningProvider()) {
-      return;
-    }
     for (var member : overdue) {
       if (rules.holdsNoReplicas(member)) {
         LOG.warn(

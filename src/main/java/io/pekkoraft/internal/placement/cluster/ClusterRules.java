@@ -18,9 +18,17 @@ import org.apache.pekko.actor.Address;
 record ClusterRules(NodeDirectory directory, PlacementTable table, List<Address> seeds) {
   private static final Comparator<NodeReport> BY_ADDRESS =
       Comparator.comparing(NodeReport::address, Address.addressOrdering());
+  private static final Comparator<NodeReport> DATA_DIRS_FIRST =
+      Comparator.comparing(NodeReport::open).reversed().thenComparing(BY_ADDRESS);
+
+  /** The nodes that this node reaches, including itself, without the evicted ones. */
+  Stream<NodeReport> nodes() {
+    return directory.sharingTable().stream()
+        .filter(node -> table.evictionOf(node.incarnation()).isEmpty());
+  }
 
   private Stream<NodeReport> joined() {
-    return directory.sharingTable().stream().filter(NodeReport::hasJoined);
+    return nodes().filter(NodeReport::hasJoined);
   }
 
   /** The nodes that count a node as a member of their cluster. */
@@ -29,17 +37,45 @@ record ClusterRules(NodeDirectory directory, PlacementTable table, List<Address>
   }
 
   /**
-   * The nodes of the cluster that all should be in: the largest one with a seed node, because
-   * restarted nodes join through the seed nodes. Empty if no node has joined a cluster.
+   * The nodes of the cluster that all should be in: the one that the table records, or else the
+   * largest one with a seed node, because restarted nodes join through the seed nodes. Data
+   * directories count first, because nodes without one need not reach each other. Empty if no node
+   * has joined a cluster.
    */
   List<NodeReport> mainCluster() {
     return joined()
         .map(this::clusterOf)
         .max(
-            Comparator.comparing(this::hasSeed)
-                .thenComparingInt(List::size)
-                .thenComparing(nodes -> Collections.min(nodes, BY_ADDRESS), BY_ADDRESS.reversed()))
+            Comparator.comparing(this::isRecorded)
+                .thenComparing(this::hasSeed)
+                .thenComparingLong(nodes -> nodes.stream().filter(NodeReport::open).count())
+                .thenComparing(
+                    nodes -> Collections.min(nodes, DATA_DIRS_FIRST), DATA_DIRS_FIRST.reversed())
+                .thenComparingInt(List::size))
         .orElse(List.of());
+  }
+
+  /**
+   * Whether the table records a member of this cluster. An incarnation joins only one cluster in
+   * its life.
+   */
+  boolean isRecorded(List<NodeReport> cluster) {
+    return table.members().stream().anyMatch(member -> hasMember(cluster, member.uid()));
+  }
+
+  static boolean hasMember(List<NodeReport> cluster, long uid) {
+    return cluster.stream().anyMatch(node -> node.membership().members().contains(uid));
+  }
+
+  /**
+   * The {@link #strays} whose cluster shares no member with the main one. A late report can't
+   * explain that.
+   */
+  List<NodeReport> secondCluster() {
+    var main = mainCluster();
+    return strays().stream()
+        .filter(node -> node.membership().members().stream().noneMatch(uid -> hasMember(main, uid)))
+        .toList();
   }
 
   private boolean hasSeed(List<NodeReport> nodes) {
@@ -47,8 +83,9 @@ record ClusterRules(NodeDirectory directory, PlacementTable table, List<Address>
   }
 
   /**
-   * Whether this node should form a cluster: no node has one, and a majority of the data
-   * directories chooses this node. Each directory chooses the lowest directory id that it reaches.
+   * Whether this node should form a cluster, without a downing provider: no node has one, and a
+   * majority of the data directories chooses this node. Each directory chooses the lowest directory
+   * id that it reaches.
    */
   boolean isFounder() {
     var expected = table.expectedDataDirIds();

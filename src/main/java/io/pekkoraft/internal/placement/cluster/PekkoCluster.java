@@ -1,5 +1,6 @@
 package io.pekkoraft.internal.placement.cluster;
 
+import java.time.Duration;
 import java.util.List;
 import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.typed.ActorSystem;
@@ -14,6 +15,17 @@ public interface PekkoCluster {
    */
   record ClusterMember(
       Address address, long uid, boolean isUp, boolean isReachable, boolean mayHaveDataDir) {}
+
+  /**
+   * What Cluster Bootstrap has found through Pekko Discovery. It stops looking when this node
+   * joins.
+   *
+   * @param nodes the nodes that have answered; may include this one
+   * @param members the members of a cluster that they have named
+   */
+  record Discovered(List<Address> nodes, List<Address> members) {
+    static final Discovered NONE = new Discovered(List.of(), List.of());
+  }
 
   /**
    * @param role the cluster role of the nodes with a data directory; empty if all nodes have a data
@@ -39,9 +51,42 @@ public interface PekkoCluster {
     return false;
   }
 
-  /** Whether Cluster Bootstrap runs on this node, and may form a new cluster. */
-  default boolean isFormedByBootstrap() {
+  /**
+   * Whether another provider decides which members stay. The library then founds no cluster, and
+   * ends no node.
+   */
+  default boolean hasOtherDowningProvider() {
+    return hasDowningProvider() && !downsByQuorum();
+  }
+
+  /**
+   * With {@link #downsByQuorum}: how long a member may still run after its lease was last renewed.
+   */
+  default Duration leaseTimeout() {
+    return Duration.ZERO;
+  }
+
+  /**
+   * Whether Cluster Bootstrap runs on this node, and either forbids a new cluster or founds it
+   * itself.
+   */
+  default boolean leavesFoundingToBootstrap() {
     return false;
+  }
+
+  /** Sets whether Cluster Bootstrap only joins clusters, even if its settings let it found one. */
+  default void restrictBootstrap(boolean onlyJoins) {}
+
+  default Discovered discovered() {
+    return Discovered.NONE;
+  }
+
+  /**
+   * Whether the application serves only on members: it uses Cluster Sharding, or a downing
+   * provider.
+   */
+  default boolean needsMembership() {
+    return hasDowningProvider();
   }
 
   /** Whether this node is shutting down, or has left the cluster. */

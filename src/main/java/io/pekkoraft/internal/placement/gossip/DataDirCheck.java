@@ -92,12 +92,13 @@ public final class DataDirCheck {
             + dataDir.id()
             + (savedAddress.isEmpty()
                 ? " was restored from a backup. This node starts its replicas when it finds another"
-                    + " node of the same restore. If this lasts, check pekko.cluster.seed-nodes."
+                      + " node of the same restore. If this lasts, check pekko.cluster.seed-nodes,"
+                      + " or Cluster Bootstrap's discovery."
                 : " was last used at "
                     + savedAddress
                     + ". This node starts its replicas when another node confirms that the data"
                     + " directory is not in use. If this lasts, stop the node at that address, and"
-                    + " check pekko.cluster.seed-nodes."));
+                    + " check pekko.cluster.seed-nodes, or Cluster Bootstrap's discovery."));
   }
 
   /**

@@ -1,6 +1,7 @@
 package io.pekkoraft.internal.placement.gossip;
 
 import io.pekkoraft.internal.common.util.FormatVersions;
+import io.pekkoraft.internal.placement.plan.NodeIncarnation;
 import io.pekkoraft.internal.placement.plan.PlacementTable;
 import io.pekkoraft.internal.placement.plan.PlacementTable.DataDir;
 import java.util.Optional;
@@ -77,6 +78,10 @@ public record NodeReport(
   /** Whether this node counts {@code other} as a member of its Pekko Cluster. */
   public boolean hasMember(NodeReport other) {
     return membership.members().contains(other.membership.self());
+  }
+
+  public NodeIncarnation incarnation() {
+    return NodeIncarnation.of(address, membership.self());
   }
 
   public boolean hasJoined() {

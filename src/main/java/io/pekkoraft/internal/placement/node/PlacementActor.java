@@ -13,6 +13,7 @@ import io.pekkoraft.internal.placement.cluster.PekkoCluster;
 import io.pekkoraft.internal.placement.cluster.PekkoCluster.ClusterMember;
 import io.pekkoraft.internal.placement.driver.GroupClients;
 import io.pekkoraft.internal.placement.driver.PlacementDriver;
+import io.pekkoraft.internal.placement.driver.PlacementGroup;
 import io.pekkoraft.internal.placement.driver.ThrottledLog;
 import io.pekkoraft.internal.placement.driver.ThrottledLog.Topic;
 import io.pekkoraft.internal.placement.gossip.ClusterObserver;
@@ -39,6 +40,8 @@ import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import org.apache.pekko.Done;
 import org.apache.pekko.actor.Address;
@@ -134,7 +137,7 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
             TICK_INTERVAL, (level, message) -> context.getLog().atLevel(level).log("{}", message));
     this.gossip =
         new NodeGossip(context.getSystem(), received -> self.tell(new GossipReceived(received)));
-    this.joiner = new ClusterJoiner(setup.cluster(), setup.settings().lostAfter());
+    this.joiner = new ClusterJoiner(setup.cluster(), setup.settings().lostAfter(), this::store);
     this.table = setup.ownDataDir().flatMap(OwnDataDir::savedTable);
     this.firstTableAtNanos = nanoTime();
     table.ifPresent(this::warnOfOtherReplicas);
@@ -281,6 +284,9 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
         || since(firstTableAtNanos).compareTo(SEED_SEARCH_TIME) < 0) {
       contacts.addAll(setup.cluster().seedNodes());
     }
+    if (!directory.self().hasJoined()) {
+      contacts.addAll(setup.cluster().discovered().nodes());
+    }
     contacts.remove(node.address());
   }
 
@@ -326,6 +332,17 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
 
   private TableSummary summary() {
     return table.map(TableSummary::of).orElse(TableSummary.NONE);
+  }
+
+  private CompletionStage<?> store(PlacementTable next) {
+    return new PlacementGroup(setup.groups()).store(next).thenAccept(tableReceiver());
+  }
+
+  /** The result may be called on any thread. */
+  private Consumer<PlacementTable> tableReceiver() {
+    var self = getContext().getSelf();
+    ActorRef<Done> ignore = getContext().getSystem().ignoreRef();
+    return stored -> self.tell(new TableStored(stored, ignore));
   }
 
   private void createFirstTable(FirstTable first) {
@@ -456,8 +473,6 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
   }
 
   private ActorRef<PlacementDriver.Message> spawnDriver() {
-    var self = getContext().getSelf();
-    ActorRef<Done> ignore = getContext().getSystem().ignoreRef();
     var rules = new PlacementRules(setup.settings().lostAfter(), setup.settings().movesPerNode());
     return getContext()
         .spawnAnonymous(
@@ -467,7 +482,7 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
                     setup.groups(),
                     table.orElseThrow(),
                     view::observation,
-                    stored -> self.tell(new TableStored(stored, ignore)))),
+                    tableReceiver())),
             RaftDispatchers.BLOCKING);
   }
 }

@@ -11,6 +11,8 @@ public record Eviction(long number, NodeIncarnation node, Reason reason, long ti
   public static final int MAX_KEPT = 64;
 
   public enum Reason {
+    CLUSTER_REPLACED("no member of its Pekko Cluster was reachable, and a new one was founded"),
+    SECOND_CLUSTER("it was in a second Pekko Cluster"),
     PROCESS_ENDED("its process has ended"),
     LEASE_EXPIRED("it has not renewed its lease"),
     LINK_CUT("it and another member could not reach each other");

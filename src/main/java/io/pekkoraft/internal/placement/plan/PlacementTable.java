@@ -41,6 +41,8 @@ import org.apache.pekko.actor.AddressFromURIString;
  *     groups} yet
  * @param recoveries the results of loss-of-quorum recoveries
  * @param evictions the last {@link Eviction#MAX_KEPT} evictions, the oldest first
+ * @param members the members of the one Pekko Cluster, or the node that may found it; recorded only
+ *     with the library's downing provider
  */
 public record PlacementTable(
     String id,
@@ -53,7 +55,8 @@ public record PlacementTable(
     SortedMap<String, SortedSet<Integer>> groups,
     List<Move> moves,
     Recoveries recoveries,
-    @JsonInclude(JsonInclude.Include.NON_EMPTY) List<Eviction> evictions)
+    @JsonInclude(JsonInclude.Include.NON_EMPTY) List<Eviction> evictions,
+    @JsonInclude(JsonInclude.Include.NON_EMPTY) List<NodeIncarnation> members)
     implements PlacementSerializable {
   /** The name of the placement group, which stores the table. */
   public static final String GROUP = "raft-placement";
@@ -68,6 +71,7 @@ public record PlacementTable(
     groups = Collections.unmodifiableSortedMap(new TreeMap<>(groups));
     moves = List.copyOf(moves);
     evictions = evictions == null ? List.of() : List.copyOf(evictions); // JSON omits an empty list.
+    members = members == null ? List.of() : members.stream().distinct().sorted().toList();
   }
 
   /** The state of a data directory, which determines whether the directory may have replicas. */
@@ -166,6 +170,7 @@ public record PlacementTable(
         new TreeMap<>(),
         List.of(),
         Recoveries.NONE,
+        List.of(),
         List.of());
   }
 
@@ -295,7 +300,8 @@ public record PlacementTable(
         newGroups,
         newMoves,
         recoveries,
-        evictions);
+        evictions,
+        members);
   }
 
   public PlacementTable withVersion(long next) {
@@ -310,7 +316,8 @@ public record PlacementTable(
         groups,
         moves,
         recoveries,
-        evictions);
+        evictions,
+        members);
   }
 
   public PlacementTable withFormatVersion(int next) {
@@ -325,7 +332,8 @@ public record PlacementTable(
         groups,
         moves,
         recoveries,
-        evictions);
+        evictions,
+        members);
   }
 
   public PlacementTable withPaused(boolean next) {
@@ -340,7 +348,8 @@ public record PlacementTable(
         groups,
         moves,
         recoveries,
-        evictions);
+        evictions,
+        members);
   }
 
   PlacementTable withReplicas(int next) {
@@ -355,7 +364,8 @@ public record PlacementTable(
         groups,
         moves,
         recoveries,
-        evictions);
+        evictions,
+        members);
   }
 
   /** Adds a data directory under the next number. */
@@ -373,7 +383,8 @@ public record PlacementTable(
         groups,
         moves,
         recoveries,
-        evictions);
+        evictions,
+        members);
   }
 
   public PlacementTable withDataDir(int number, UnaryOperator<DataDir> change) {
@@ -440,7 +451,8 @@ public record PlacementTable(
         groups,
         moves,
         next,
-        evictions);
+        evictions,
+        members);
   }
 
   /** Evicts an incarnation, unless it is evicted already. */
@@ -462,6 +474,23 @@ public record PlacementTable(
         groups,
         moves,
         recoveries,
-        next.subList(Math.max(0, next.size() - Eviction.MAX_KEPT), next.size()));
+        next.subList(Math.max(0, next.size() - Eviction.MAX_KEPT), next.size()),
+        members);
+  }
+
+  public PlacementTable withMembers(List<NodeIncarnation> next) {
+    return new PlacementTable(
+        id,
+        version,
+        formatVersion,
+        paused,
+        replicas,
+        highestDataDirNumber,
+        dataDirs,
+        groups,
+        moves,
+        recoveries,
+        evictions,
+        next);
   }
 }

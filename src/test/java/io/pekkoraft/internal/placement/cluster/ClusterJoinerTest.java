@@ -5,12 +5,10 @@ import static io.pekkoraft.internal.placement.plan.SamplePlacement.address;
 import static io.pekkoraft.internal.placement.plan.SamplePlacement.tableWithDataDirs;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.pekkoraft.internal.placement.cluster.PekkoCluster.ClusterMember;
 import io.pekkoraft.internal.placement.gossip.NodeDirectory;
 import io.pekkoraft.internal.placement.plan.PlacementTable;
 import io.pekkoraft.internal.placement.plan.SamplePlacement;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -23,7 +21,13 @@ import org.junit.jupiter.api.Test;
 /** Nodes 1 to 3 are the seed nodes, and hold the replicas. */
 class ClusterJoinerTest {
   private final RecordingCluster cluster = new RecordingCluster();
-  private final ClusterJoiner joiner = new ClusterJoiner(cluster, Duration.ofSeconds(20));
+  private final ClusterJoiner joiner =
+      new ClusterJoiner(
+          cluster,
+          Duration.ofSeconds(20),
+          next -> {
+            throw new AssertionError("The table has changed.");
+          });
   private Optional<PlacementTable> table =
       Optional.of(
           tableWithDataDirs(3)
@@ -77,7 +81,7 @@ class ClusterJoinerTest {
   @Test
   @DisplayName("restarted nodes leave it to Cluster Bootstrap to form the cluster")
   void bootstrap() {
-    cluster.isFormedByBootstrap = true;
+    cluster.leavesFoundingToBootstrap = true;
 
     runForAMinute(node(2).reaching(2, 3).seeing(node(3).reaching(2, 3)));
 
@@ -177,67 +181,61 @@ class ClusterJoinerTest {
   }
 
   @Test
+  @DisplayName("with another downing provider, a restarted majority founds no cluster")
+  void otherProviderFounds() {
+    cluster.hasDowningProvider = true;
+
+    runForAMinute(node(2).reaching(2, 3).seeing(node(3).reaching(2, 3)));
+
+    assertThat(cluster.joins).containsOnly(nodes(1, 2, 3));
+  }
+
+  @Test
+  @DisplayName(
+      "with another downing provider, a node of a second cluster keeps running, but is not ready")
+  void otherProviderDowns() {
+    cluster.hasDowningProvider = true;
+    var directory = node(1).inCluster(1).seeing(node(2).inCluster(2, 3), node(3).inCluster(2, 3));
+
+    runForAMinute(directory);
+
+    assertThat(cluster.isStopping).isFalse();
+    assertThat(new MembershipView(cluster, directory, table.get()).readinessProblem().orElseThrow())
+        .contains("second Pekko Cluster");
+  }
+
+  @Test
+  @DisplayName("a node that is no member is ready only if its application needs no membership")
+  void readiness() {
+    var view = new MembershipView(cluster, node(1).seeing(), table.get());
+
+    assertThat(view.readinessProblem()).isEmpty();
+    cluster.hasDowningProvider = true;
+    assertThat(view.readinessProblem().orElseThrow()).contains("has not joined");
+  }
+
+  @Test
+  @DisplayName(
+      "of two clusters, only one leaves, although nodes without a data directory do not reach each"
+          + " other")
+  void onlyOneLeaves() {
+    var n1 = node(1).inCluster(1, 2);
+    var n2 = node(2).inCluster(1, 2);
+    var n3 = node(3).inCluster(3, 4, 5);
+    var n4 = node(4).closed().inCluster(3, 4, 5);
+
+    runForAMinute(n1.seeing(n2, n3, n4, node(5).closed().inCluster(3, 4, 5)));
+    assertThat(cluster.isStopping).isFalse();
+    runForAMinute(n4.seeing(n1, n2, n3));
+    assertThat(cluster.isStopping).isTrue();
+  }
+
+  @Test
   @DisplayName("a new member that one node does not know yet is not in a second cluster")
   void slowGossip() {
     runForAMinute(
         node(3).inCluster(1, 2, 3).seeing(node(1).inCluster(1, 2), node(2).inCluster(1, 2, 3)));
 
     assertThat(cluster.isStopping).isFalse();
-  }
-
-  private static final class RecordingCluster implements PekkoCluster {
-    private final List<List<Address>> joins = new ArrayList<>();
-    private final List<Address> downed = new ArrayList<>();
-    private List<Address> unreachable = List.of();
-    private boolean hasDowningProvider;
-    boolean isFormedByBootstrap;
-    private boolean isStopping;
-
-    @Override
-    public long selfUid() {
-      return 0;
-    }
-
-    @Override
-    public List<ClusterMember> members() {
-      return unreachable.stream()
-          .map(address -> new ClusterMember(address, 0, true, false, true))
-          .toList();
-    }
-
-    @Override
-    public List<Address> seedNodes() {
-      return nodes(1, 2, 3);
-    }
-
-    @Override
-    public boolean hasDowningProvider() {
-      return hasDowningProvider;
-    }
-
-    @Override
-    public boolean isFormedByBootstrap() {
-      return isFormedByBootstrap;
-    }
-
-    @Override
-    public boolean isStopping() {
-      return isStopping;
-    }
-
-    @Override
-    public void join(List<Address> nodes) {
-      joins.add(nodes);
-    }
-
-    @Override
-    public void down(Address member) {
-      downed.add(member);
-    }
-
-    @Override
-    public void shutDown() {
-      isStopping = true;
-    }
   }
 }

@@ -61,6 +61,11 @@ public final class SampleNode {
     return this;
   }
 
+  public SampleNode withTableVersion(long version) {
+    table = new TableSummary(table.id(), version, table.expectedDataDirs());
+    return this;
+  }
+
   public SampleNode leading(String group) {
     ledGroups.add(group);
     return this;

@@ -1,0 +1,70 @@
+package io.pekkoraft.internal.placement.cluster;
+
+import io.pekkoraft.internal.common.util.Stopwatches;
+import io.pekkoraft.internal.placement.plan.NodeIncarnation;
+import io.pekkoraft.internal.placement.plan.PlacementTable;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
+
+/**
+ * Applies the {@link FoundingRules} to this node, each when it has held for some time. Not
+ * thread-safe.
+ */
+final class ClusterFounder {
+  /** How long the leader of the placement group looks for a recorded member that may still run. */
+  private static final Duration SEARCH_TIME = Duration.ofSeconds(5);
+
+  /** After a longer pause of this process, its table and the reports may be outdated. */
+  private static final Duration MAX_TICK_GAP = Duration.ofSeconds(2);
+
+  private final PekkoCluster cluster;
+  private final Function<PlacementTable, CompletionStage<?>> store;
+  private final Stopwatches<List<NodeIncarnation>> missing = new Stopwatches<>();
+  private final Stopwatches<Long> leasesRefused = new Stopwatches<>();
+  private CompletableFuture<?> storing = CompletableFuture.completedFuture(null);
+  private long lastTickNanos;
+
+  /** The version of the first table in which this node was the founder. */
+  private long foundingVersion = Long.MAX_VALUE;
+
+  ClusterFounder(PekkoCluster cluster, Function<PlacementTable, CompletionStage<?>> store) {
+    this.cluster = cluster;
+    this.store = store;
+  }
+
+  /** Returns whether this node founds the cluster now. Do not call it on an evicted node. */
+  boolean tick(ClusterRules view, long nowNanos) {
+    var rules = new FoundingRules(view);
+    var table = view.table();
+    var isCurrent = nowNanos - lastTickNanos <= MAX_TICK_GAP.toNanos() && table.version() > 0;
+    lastTickNanos = nowNanos;
+    var searchTime = rules.haveAllMembersRestarted() ? Duration.ZERO : SEARCH_TIME;
+    var isLost =
+        missing.hasHeld(
+            searchTime, table.members(), isCurrent && rules.isClusterMissing(), nowNanos);
+    if (isCurrent
+        && storing.isDone()
+        && view.directory().self().ledGroups().contains(PlacementTable.GROUP)) {
+      var time = System.currentTimeMillis();
+      var next =
+          isLost
+              ? rules.withNewCluster(!cluster.leavesFoundingToBootstrap(), time)
+              : rules.withCurrentMembers(time);
+      if (!next.equals(table)) {
+        storing = store.apply(next.withVersion(table.version() + 1)).toCompletableFuture();
+      }
+    }
+    var isFounder = isCurrent && rules.isFounder();
+    if (isFounder) {
+      foundingVersion = Math.min(foundingVersion, table.version());
+    }
+    return leasesRefused.hasHeld(
+        cluster.leaseTimeout(),
+        foundingVersion,
+        isFounder && rules.hasQuorumWith(foundingVersion),
+        nowNanos);
+  }
+}

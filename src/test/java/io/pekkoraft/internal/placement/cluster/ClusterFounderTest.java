@@ -1,0 +1,143 @@
+package io.pekkoraft.internal.placement.cluster;
+
+import static io.pekkoraft.internal.placement.gossip.SampleNode.node;
+import static io.pekkoraft.internal.placement.plan.SamplePlacement.address;
+import static io.pekkoraft.internal.placement.plan.SamplePlacement.tableWithDataDirs;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.pekkoraft.internal.placement.gossip.NodeDirectory;
+import io.pekkoraft.internal.placement.gossip.SampleNode;
+import io.pekkoraft.internal.placement.plan.Eviction;
+import io.pekkoraft.internal.placement.plan.NodeIncarnation;
+import io.pekkoraft.internal.placement.plan.PlacementTable;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Test;
+
+/**
+ * Nodes 1 to 3 are the voters, and have restarted. The table records node 4, which has no data
+ * directory, as a member.
+ */
+class ClusterFounderTest {
+  private static final NodeIncarnation SURVIVOR = incarnation(4);
+
+  private final RecordingCluster cluster = new RecordingCluster();
+  private final ClusterJoiner joiner =
+      new ClusterJoiner(cluster, Duration.ofSeconds(20), this::store);
+  private final SampleNode leader = node(1).leading(PlacementTable.GROUP).withTableVersion(2);
+  private final SampleNode voter = node(2).withTableVersion(2);
+  private PlacementTable table =
+      tableWithDataDirs(3)
+          .withVersion(1)
+          .withGroup(PlacementTable.GROUP, new TreeSet<>(Set.of(1, 2, 3)))
+          .withMembers(List.of(SURVIVOR));
+  private boolean commits = true;
+  private long now;
+
+  private static NodeIncarnation incarnation(int number) {
+    return node(number).report().incarnation();
+  }
+
+  private CompletionStage<?> store(PlacementTable next) {
+    table = commits ? next : table;
+    return CompletableFuture.completedStage(table);
+  }
+
+  private void run(int seconds, NodeDirectory directory) {
+    cluster.downsByQuorum = true;
+    for (var second = 0; second < seconds; second++) {
+      now += Duration.ofSeconds(1).toNanos();
+      joiner.tick(directory, Optional.of(table), now);
+    }
+  }
+
+  private boolean hasFounded() {
+    return cluster.joins.contains(List.of(address(1)));
+  }
+
+  @Test
+  @DisplayName(
+      "a node founds a cluster after the commit, when a quorum has refused the former leases for"
+          + " long enough")
+  void founds() {
+    commits = false;
+    run(60, leader.seeing(voter));
+    commits = true;
+    run(60, leader.seeing(node(2).withTableVersion(1)));
+    run(8, leader.seeing(voter));
+    assertThat(hasFounded()).isFalse();
+
+    run(1, leader.seeing(voter));
+    assertThat(hasFounded()).isTrue();
+    assertThat(table.evictionOf(SURVIVOR)).isPresent();
+  }
+
+  @Test
+  @DisplayName("restarted voters join a survivor without a data directory")
+  void survivor() {
+    run(60, leader.seeing(voter, node(4).closed().inCluster(4)));
+
+    assertThat(cluster.joins).containsOnly(List.of(address(4)));
+    assertThat(table.evictions()).isEmpty();
+  }
+
+  @Test
+  @DisplayName("where Cluster Bootstrap forbids a new cluster, nothing is founded or evicted")
+  void forbidden() {
+    cluster.leavesFoundingToBootstrap = true;
+
+    run(60, leader.seeing(voter));
+
+    assertThat(hasFounded()).isFalse();
+    assertThat(table.version()).isEqualTo(1);
+  }
+
+  @Test
+  @DisplayName("a cluster that a first seed node has founded replaces a missing one")
+  void adopts() {
+    run(60, leader.seeing(voter.inCluster(2)));
+
+    assertThat(hasFounded()).isFalse();
+    assertThat(table.members()).containsExactly(incarnation(2));
+    assertThat(table.evictionOf(SURVIVOR)).isPresent();
+  }
+
+  @Test
+  @DisplayName("the recorded cluster stays, even if a second one is larger")
+  void second() {
+    run(1, leader.seeing(voter.inCluster(2, 3), node(3).inCluster(2, 3), node(4).inCluster(4)));
+
+    assertThat(table.evictions())
+        .extracting(Eviction::node)
+        .containsExactly(incarnation(2), incarnation(3));
+  }
+
+  @Test
+  @DisplayName("a new leader waits for the founder that its predecessor has recorded")
+  void newLeader() {
+    table = table.withMembers(List.of(incarnation(2)));
+
+    run(60, leader.seeing(voter));
+
+    assertThat(table.version()).isEqualTo(1);
+  }
+
+  @Test
+  @DisplayName("a founder that was replaced during a pause founds nothing, and shuts down")
+  void paused() {
+    run(10, leader.seeing(voter));
+    now += Duration.ofMinutes(1).toNanos();
+    run(2, leader.seeing(voter));
+    table = table.withEviction(incarnation(1), Eviction.Reason.CLUSTER_REPLACED, 0);
+    run(60, leader.seeing(voter));
+
+    assertThat(hasFounded()).isFalse();
+    assertThat(cluster.isStopping).isTrue();
+  }
+}

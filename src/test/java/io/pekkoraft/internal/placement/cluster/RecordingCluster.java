@@ -1,0 +1,77 @@
+package io.pekkoraft.internal.placement.cluster;
+
+import static io.pekkoraft.internal.placement.plan.SamplePlacement.address;
+
+import io.pekkoraft.internal.placement.cluster.PekkoCluster.ClusterMember;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import org.apache.pekko.actor.Address;
+
+/** Records what a node asks of Pekko Cluster. Nodes 1 to 3 are the seed nodes. */
+final class RecordingCluster implements PekkoCluster {
+  final List<List<Address>> joins = new ArrayList<>();
+  final List<Address> downed = new ArrayList<>();
+  List<Address> unreachable = List.of();
+  boolean hasDowningProvider;
+  boolean leavesFoundingToBootstrap;
+  boolean isStopping;
+  boolean downsByQuorum;
+
+  @Override
+  public long selfUid() {
+    return 0;
+  }
+
+  @Override
+  public List<ClusterMember> members() {
+    return unreachable.stream()
+        .map(address -> new ClusterMember(address, 0, true, false, true))
+        .toList();
+  }
+
+  @Override
+  public List<Address> seedNodes() {
+    return List.of(address(1), address(2), address(3));
+  }
+
+  @Override
+  public boolean hasDowningProvider() {
+    return hasDowningProvider || downsByQuorum;
+  }
+
+  @Override
+  public boolean downsByQuorum() {
+    return downsByQuorum;
+  }
+
+  @Override
+  public Duration leaseTimeout() {
+    return Duration.ofSeconds(8);
+  }
+
+  @Override
+  public boolean leavesFoundingToBootstrap() {
+    return leavesFoundingToBootstrap;
+  }
+
+  @Override
+  public boolean isStopping() {
+    return isStopping;
+  }
+
+  @Override
+  public void join(List<Address> nodes) {
+    joins.add(nodes);
+  }
+
+  @Override
+  public void down(Address member) {
+    downed.add(member);
+  }
+
+  @Override
+  public void shutDown() {
+    isStopping = true;
+  }
+}

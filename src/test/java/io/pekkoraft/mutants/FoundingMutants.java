@@ -1,0 +1,28 @@
+package io.pekkoraft.mutants;
+
+import static io.pekkoraft.mutants.Mutant.edit;
+import static io.pekkoraft.mutants.Mutant.mutant;
+
+import java.util.stream.Stream;
+
+/** Mutants (deliberate mistakes) in the founding of a Pekko Cluster. */
+final class FoundingMutants {
+  private static final String ONE_CLUSTER = "own: the nodes never form two Pekko Clusters";
+  private static final String FOUNDER = "internal/placement/cluster/ClusterFounder.java";
+
+  private FoundingMutants() {}
+
+  static Stream<Mutant> all() {
+    return Stream.of(
+        mutant(
+            "a cluster's founder does not wait for the leases of the former members",
+            ONE_CLUSTER,
+            Story.RESTARTED_MAJORITY,
+            edit(FOUNDER, "cluster.leaseTimeout()", "Duration.ZERO")),
+        mutant(
+            "a cluster's founder counts voters that still renew former leases",
+            ONE_CLUSTER,
+            Story.FOUNDING_STEPS,
+            edit(FOUNDER, "hasQuorumWith(foundingVersion)", "hasQuorumWith(1)")));
+  }
+}

@@ -1,0 +1,84 @@
+package io.pekkoraft.testkit;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.pekkoraft.internal.placement.plan.Eviction;
+import java.time.Duration;
+import java.util.List;
+import java.util.function.Consumer;
+import org.apache.pekko.actor.Address;
+
+/**
+ * Stories in which the placement group founds the Pekko Cluster. The {@link PekkoClusterModel}
+ * watches them.
+ */
+public final class FoundingStories {
+  private FoundingStories() {}
+
+  private static void run(long seed, Consumer<Hosts> story) {
+    Hosts.run(
+        seed,
+        3,
+        hosts -> {
+          hosts.useQuorumDowning();
+          hosts.found();
+          story.accept(hosts);
+        });
+  }
+
+  /** The majority restarts while n1, which is cut off, still holds its lease. */
+  public static void majorityRestarts(long seed) {
+    run(
+        seed,
+        hosts -> {
+          var former = hosts.table().members();
+          var majority = List.of(hosts.host(2), hosts.host(3));
+          hosts.partition(majority);
+          majority.forEach(Host::kill);
+          majority.forEach(Host::start);
+          hosts.runFor(Duration.ofSeconds(20));
+
+          assertThat(hosts.host(1).cluster().members()).isEmpty();
+          assertThat(hosts.host(2).cluster().members()).hasSize(2);
+          assertThat(hosts.table().evictions())
+              .extracting(Eviction::node)
+              .hasSize(3)
+              .containsAll(former);
+          hosts.settle();
+        });
+  }
+
+  static void twoReturnWithNewAddresses(long seed) {
+    run(
+        seed,
+        hosts -> {
+          hosts.useDiscovery();
+          hosts.all().forEach(host -> host.moveTo(new Address("pekko", "sim", host.toString(), 2)));
+          hosts.host(2).start();
+          hosts.host(3).start();
+
+          hosts.requireAnswersThrough(hosts.host(3));
+          hosts.runFor(Duration.ofSeconds(20));
+          assertThat(hosts.host(2).cluster().members()).hasSize(2);
+        });
+  }
+
+  static void emptyFirstSeedFoundsAlone(long seed) {
+    run(
+        seed,
+        hosts -> {
+          hosts.partition(List.of(hosts.host(1)));
+          hosts.host(1).loseDisk();
+          hosts.host(1).start();
+          hosts.runFor(Duration.ofSeconds(25));
+          assertThat(hosts.host(1).cluster().members()).hasSize(1);
+
+          hosts.network().heal();
+          hosts.runFor(Duration.ofSeconds(8));
+          assertThat(hosts.table().evictions())
+              .extracting(Eviction::reason)
+              .containsExactly(Eviction.Reason.SECOND_CLUSTER);
+          assertThat(hosts.host(1).cluster().members()).hasSize(3);
+        });
+  }
+}
