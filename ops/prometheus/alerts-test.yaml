@@ -46,6 +46,19 @@ tests:
         eval_time: 20m
         exp_samples: []
 
+  - name: one node sees a second Pekko Cluster
+    interval: 1m
+    input_series:
+      - series: 'pekko_raft_cluster_split{job="shop", instance="n1"}'
+        values: 0 1
+      - series: 'pekko_raft_cluster_split{job="shop", instance="n2"}'
+        values: 0 0
+    promql_expr_test:
+      - expr: count by (alertname, instance, type, event) (ALERTS{alertstate="firing"})
+        eval_time: 1m
+        exp_samples:
+          - {labels: '{alertname="RaftClusterSplit"}', value: 1}
+
   - name: one group of 1000 is unavailable, and only one node has a peer of it
     interval: 1m
     input_series:

@@ -6,6 +6,11 @@
 groups:
   - name: pekko-raft-cluster
     rules:
+      - alert: RaftClusterSplit
+        expr: max by (job) (pekko_raft_cluster_split) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "The nodes are in more than one Pekko Cluster, so shards and singletons may run twice."
       - alert: RaftGroupsUnavailable
         expr: max by (job) (pekko_raft_cluster_groups{state="unavailable"}) > 0
         for: 30s

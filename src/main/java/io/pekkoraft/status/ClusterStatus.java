@@ -1,6 +1,8 @@
 package io.pekkoraft.status;
 
 import io.pekkoraft.backup.BackupInfo;
+import io.pekkoraft.sharding.NodeInfo;
+import io.pekkoraft.sharding.NodeInfo.Membership;
 import io.pekkoraft.sharding.PlacementStatus;
 import java.time.Duration;
 import java.time.Instant;
@@ -53,7 +55,12 @@ public record ClusterStatus(
      */
     DEGRADED,
     /** A group serves no requests, or no group has started. */
-    UNAVAILABLE
+    UNAVAILABLE,
+    /**
+     * The nodes are in more than one Pekko Cluster. This takes precedence over the other
+     * conditions.
+     */
+    SPLIT
   }
 
   /** Whether a group serves requests, and has all its replicas. */
@@ -66,13 +73,14 @@ public record ClusterStatus(
   }
 
   /**
-   * A node with replicas.
+   * A node, with or without a data directory.
    *
    * @param name {@code pekko-raft.event-store.node-name}; without entities, the id of the node's
    *     peer
    * @param replicas the number of its replicas, in all {@link #groups}
    * @param leaders the number of these replicas that lead their groups
    * @param disk empty if the node has not reported it, or keeps its data in memory
+   * @param info empty unless the node runs the event store in a Pekko Cluster
    */
   public record Node(
       String name,
@@ -80,7 +88,8 @@ public record ClusterStatus(
       Optional<String> zone,
       int replicas,
       int leaders,
-      Optional<Disk> disk) {
+      Optional<Disk> disk,
+      Optional<NodeInfo> info) {
 
     /** Whether the node does not answer, although the cluster still counts on it. */
     public boolean isDown() {
@@ -166,7 +175,16 @@ public record ClusterStatus(
     return nodes.stream().filter(node -> node.disk().filter(Disk::full).isPresent()).toList();
   }
 
+  private List<Node> nodesIn(Membership membership) {
+    return nodes.stream()
+        .filter(node -> node.info().filter(info -> info.membership() == membership).isPresent())
+        .toList();
+  }
+
   public Condition condition() {
+    if (!nodesIn(Membership.SECOND_CLUSTER).isEmpty()) {
+      return Condition.SPLIT;
+    }
     if (groups.isEmpty() || !unavailableGroups().isEmpty()) {
       return Condition.UNAVAILABLE;
     }
@@ -176,12 +194,25 @@ public record ClusterStatus(
   /** What is wrong, as sentences, with causes before their effects; empty if nothing is. */
   public List<String> problems() {
     var problems = new ArrayList<String>();
+    var second = nodesIn(Membership.SECOND_CLUSTER);
+    if (!second.isEmpty()) {
+      problems.add("The Pekko Cluster is split: shards and singletons may run twice.");
+      problems.add("Restart the nodes of the second cluster: " + names(second) + ".");
+    }
     if (groups.isEmpty()) {
       problems.add("No group has started on this node yet.");
     }
     var down = downNodes();
     if (!down.isEmpty()) {
       problems.add(share(down.size(), nodes.size(), "node") + " down: " + names(down) + ".");
+    }
+    var joining = nodesIn(Membership.JOINING);
+    if (!joining.isEmpty()) {
+      problems.add(
+          share(joining.size(), nodes.size(), "node")
+              + " waiting to join the Pekko Cluster: "
+              + names(joining)
+              + ".");
     }
     for (var node : nodes) {
       node.disk()

@@ -230,6 +230,7 @@ class ObservedClusterTest {
     awaitSamples(
         "pekko_raft_cluster_groups{state=\"healthy\"} 17.0",
         "pekko_raft_cluster_nodes{state=\"up\"} 3.0",
+        "pekko_raft_cluster_split 0.0",
         "pekko_raft_cluster_tolerated_failures 1.0");
     nodes.remove(2).shutdownTestKit();
     awaitSamples(

@@ -114,6 +114,7 @@ public final class Node implements Extension {
             new ClusterMonitor.Placed(
                 Stream.concat(names.stream(), Stream.of(PlacementTable.GROUP)).toList(),
                 placement::replicas,
+                placement::roster,
                 () -> placement.operations().flatMap(PlacementOperations::statusIfKnown)));
     observeStart();
   }

@@ -8,6 +8,7 @@ import io.pekkoraft.internal.common.util.RaftDispatchers;
 import io.pekkoraft.internal.group.PeerFactory;
 import io.pekkoraft.internal.placement.cluster.OrderlyLeave;
 import io.pekkoraft.internal.placement.cluster.MembershipView;
+import io.pekkoraft.internal.placement.cluster.NodeRoster;
 import io.pekkoraft.internal.placement.cluster.PekkoCluster;
 import io.pekkoraft.internal.placement.cluster.SeedNodes;
 import io.pekkoraft.internal.placement.driver.GroupClients;
@@ -26,6 +27,7 @@ import io.pekkoraft.internal.placement.plan.PlacementTable;
 import io.pekkoraft.internal.transport.node.RaftNode;
 import io.pekkoraft.javadsl.RaftGroup;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.TreeSet;
 import java.util.concurrent.CompletionStage;
@@ -198,6 +200,11 @@ public final class ClusterPlacement implements Placement {
                 placementView
                     .directory()
                     .map(directory -> new MembershipView(cluster, directory, table)));
+  }
+
+  @Override
+  public Map<String, NodeRoster.Entry> roster() {
+    return placementView.roster();
   }
 
   @Override

@@ -5,12 +5,14 @@ import io.pekkoraft.RaftSettings;
 import io.pekkoraft.health.ReadinessProblem;
 import io.pekkoraft.internal.group.MovableStateMachine;
 import io.pekkoraft.internal.placement.cluster.MembershipView;
+import io.pekkoraft.internal.placement.cluster.NodeRoster;
 import io.pekkoraft.internal.placement.plan.Eviction;
 import io.pekkoraft.internal.placement.plan.NodeIncarnation;
 import io.pekkoraft.internal.placement.plan.PlacementTable;
 import io.pekkoraft.internal.transport.node.RaftNode;
 import io.pekkoraft.javadsl.RaftGroup;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
@@ -101,6 +103,11 @@ public interface Placement {
   /** Empty without a cluster, and until this node has a placement table. */
   default Optional<MembershipView> membership() {
     return Optional.empty();
+  }
+
+  /** The nodes by name, including those without a data directory; empty without a cluster. */
+  default Map<String, NodeRoster.Entry> roster() {
+    return Map.of();
   }
 
   /** This run of this node; empty without a cluster. */

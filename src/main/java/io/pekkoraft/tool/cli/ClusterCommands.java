@@ -7,6 +7,8 @@ import io.pekkoraft.status.ClusterStatus;
 import io.pekkoraft.status.ClusterStatus.Group;
 import io.pekkoraft.status.ClusterStatus.GroupState;
 import io.pekkoraft.status.ClusterStatus.Replica;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
@@ -44,6 +46,9 @@ final class ClusterCommands {
   static void printStatus(CtlCommand ctl, ClusterStatus cluster) {
     ctl.println(cluster.summary());
     printSection(ctl, nodes(cluster.nodes()));
+    if (cluster.nodes().stream().anyMatch(node -> node.info().isPresent())) {
+      printSection(ctl, members(cluster));
+    }
     var atRisk =
         cluster.groups().stream()
             .filter(group -> group.state() != GroupState.HEALTHY)
@@ -103,6 +108,34 @@ final class ClusterCommands {
           node.disk().map(disk -> bytes(disk.freeBytes())));
     }
     return table;
+  }
+
+  private static Table members(ClusterStatus cluster) {
+    var table =
+        new Table("NODE", "MEMBERSHIP", "ADDRESS", "APP", "LIBRARY", "DOWN FOR", "LAST EVICTION");
+    for (var node : cluster.nodes()) {
+      node.info()
+          .ifPresent(
+              info ->
+                  table.row(
+                      node.name(),
+                      AdminJson.word(info.membership()),
+                      info.address(),
+                      info.appVersion(),
+                      info.version(),
+                      info.downSince().map(since -> elapsed(since, cluster.time())),
+                      info.lastEviction()
+                          .map(it -> elapsed(it.time(), cluster.time()) + " ago: " + it.reason())));
+    }
+    return table;
+  }
+
+  private static String elapsed(Instant from, Instant to) {
+    var time = Duration.between(from, to);
+    if (time.toMinutes() < 1) {
+      return Math.max(0, time.toSeconds()) + " s";
+    }
+    return time.toHours() < 1 ? time.toMinutes() + " min" : time.toHours() + " h";
   }
 
   private static Table groups(List<Group> groups) {

@@ -3,6 +3,7 @@ package io.pekkoraft.tool.demo;
 import static io.pekkoraft.Futures.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.FreePorts;
 import io.pekkoraft.FullTier;
@@ -22,6 +23,7 @@ import org.apache.pekko.Done;
 import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
+import org.apache.pekko.cluster.Cluster;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -36,8 +38,9 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * The console of a cluster of three nodes in a real browser, with an admin token and behind a proxy
- * with a path prefix. The last tests kill nodes. {@code -Dscreenshots=DIR} saves pictures.
+ * The console of a cluster of three storing nodes and one without a disk in a real browser, with an
+ * admin token and behind a proxy with a path prefix. The last tests kill nodes. {@code
+ * -Dscreenshots=DIR} saves pictures.
  */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @TestMethodOrder(OrderAnnotation.class)
@@ -55,12 +58,21 @@ class ConsoleBrowserTest {
   private final Map<String, ActorSystem<?>> nodes = new TreeMap<>();
   private PrefixProxy proxy;
 
+  private static Config placeOf(String node) {
+    var zone = Map.of("n1", "west", "n2", "north", "n3", "east").get(node);
+    return ConfigFactory.parseString(
+        "pekko.cluster.app-version = 2.4.1, pekko-raft.event-store.role = store\n"
+            + (zone == null
+                ? ""
+                : "pekko.cluster.roles = [store], pekko-raft.event-store.zone = " + zone));
+  }
+
   @BeforeAll
   void serve(@TempDir Path data) throws Exception {
     browser = Browser.open();
     var seeds =
         Stream.generate(() -> new Address("pekko", "shop", "127.0.0.1", FreePorts.next()))
-            .limit(3)
+            .limit(4)
             .toList();
     var ready = new ArrayList<CompletionStage<Done>>();
     for (var seed : seeds) {
@@ -81,6 +93,7 @@ class ConsoleBrowserTest {
                       TOKEN))
               .withFallback(TicketOfficeConfig.cluster(seeds, name))
               .withFallback(ConfigFactory.parseString(BUSY_MACHINE))
+              .withFallback(placeOf(name))
               .withFallback(ConfigFactory.parseResources("ticket-office-demo.conf"))
               .withFallback(ConfigFactory.defaultReferenceUnresolved())
               .resolve();
@@ -163,7 +176,9 @@ class ConsoleBrowserTest {
   @DisplayName("the page shows nodes, disks and traffic, and an entity's events after the token")
   void healthy() throws Exception {
     awaitText("h1", HEALTHY);
-    awaitText("#subline", "survives the failure of any one node");
+    awaitText("#subline", "survives the failure of any one node, or of any one zone.");
+    awaitText("[data-node=n4]", "member");
+    assertThat(browser.text("[data-node=n4]")).contains("127.0.0.1:", "2.4.1");
     awaitText("[data-node=n3]", "free of");
     sell("C4");
     sell("C5");
@@ -209,10 +224,14 @@ class ConsoleBrowserTest {
     browser.click("[data-group=entities-3]");
     awaitText("#peers", "leader");
     awaitText("#peers", "does not answer");
-    assertSaysFirst("degraded", "1 of 3 nodes is down: n3");
+    assertSaysFirst("degraded", "1 of 4 nodes is down: n3");
+    awaitText("[data-node=n3]", "unreachable");
+    assertThat(browser.text("[data-node=n3]")).containsPattern("for \\d+ (s|min)");
     assertThat(browser.count("#groups .healthy")).isZero();
     assertThat(Shell.run("ctl", "-e", proxy.url(), "status").exits(0).out())
-        .startsWith("1 of 3 nodes is down: n3.")
+        .startsWith("1 of 4 nodes is down: n3.")
+        .containsPattern("n3 +unreachable +127.0.0.1:\\d+ +2.4.1 .* \\d+ (s|min)")
+        .containsPattern("n4 +member")
         .containsPattern("entities-15 +under-replicated +2 of 3 .* n3 does not answer");
     assertThat(Shell.run("ctl", "-e", proxy.url(), "explain").exits(0).out())
         .contains("other groups: on n3,", "All 17 groups make progress.");
@@ -220,13 +239,60 @@ class ConsoleBrowserTest {
 
   @Test
   @Order(4)
+  @DisplayName("the page shows a warning and the reason for an eviction")
+  void warningAndEviction() {
+    // This cluster listens on loopback and evicts no node, so the test adds both to its status.
+    browser.run(
+        """
+        const fetchOriginal = window.fetch;
+        window.fetch = async (url, options) => {
+          const response = await fetchOriginal(url, options);
+          if (!String(url).endsWith('raft/cluster')) return response;
+          const status = await response.json();
+          status.warnings = ['No mutual TLS on n1, n2, n4: any process that reaches the port of Pekko Raft can read and delete all data.'];
+          status.nodes[2].info.membership = 'evicted';
+          status.nodes[2].info.lastEviction = { time: status.time, reason: 'its process has ended' };
+          return Response.json(status);
+        };
+        """);
+
+    awaitText("#warnings", "No mutual TLS");
+    awaitText("#evictions", "n3 was evicted just now, because its process has ended.");
+    browser.saveScreenshot("evicted");
+  }
+
+  @Test
+  @Order(5)
+  @DisplayName("a second Pekko Cluster is the first thing that the page and ctl say")
+  void split() {
+    kill("n3");
+    var config = nodes.get("n3").settings().config();
+    // The node founds its cluster before it starts its replicas, and so learns of the others.
+    var alone =
+        ConfigFactory.parseString(
+            "pekko { cluster.seed-nodes = [], actor.typed.library-extensions = [] }");
+    var n3 = ActorSystem.create(Behaviors.empty(), "shop", alone.withFallback(config));
+    nodes.put("n3", n3);
+    Cluster.get(n3).join(n3.address());
+    RaftSharding.get(n3).init(TicketOffice.entity());
+
+    awaitText("#subline", "Restart the nodes of the second cluster: n3.");
+    assertThat(browser.text("h1")).startsWith("The Pekko Cluster is split");
+    browser.saveScreenshot("split");
+    assertThat(Shell.run("ctl", "-e", proxy.url(), "status").out())
+        .startsWith("The Pekko Cluster is split")
+        .containsPattern("n3 +second-cluster");
+  }
+
+  @Test
+  @Order(6)
   @DisplayName("the last node of three reports all groups as unavailable")
   void twoNodesDead() {
     kill("n3");
     kill("n2");
 
     awaitText("#subline", "17 of 17 groups are unavailable.");
-    assertSaysFirst("unavailable", "2 of 3 nodes are down: n2, n3");
+    assertSaysFirst("unavailable", "2 of 4 nodes are down: n2, n3");
     assertThat(Shell.run("ctl", "-e", proxy.url(), "explain").exits(1).out())
         .contains("No progress in entities-0 and 16 other groups.", "`ctl recover`");
   }

@@ -20,6 +20,7 @@ import io.pekkoraft.GroupId;
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.Term;
+import io.pekkoraft.sharding.NodeInfo;
 import io.pekkoraft.sharding.PlacementStatus;
 import io.pekkoraft.status.ClusterStatus;
 import java.io.IOException;
@@ -134,6 +135,7 @@ public final class AdminJson {
       addWords(ClusterStatus.Condition.class);
       addWords(ClusterStatus.GroupState.class);
       addWords(PlacementStatus.State.class);
+      addWords(NodeInfo.Membership.class);
     }
 
     private <E extends Enum<E>> void addWords(Class<E> type) {

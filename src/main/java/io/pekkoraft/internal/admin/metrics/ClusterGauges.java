@@ -39,6 +39,9 @@ final class ClusterGauges {
     setRows(
         RaftMeter.CLUSTER_NODES,
         List.of(inState("up", up.count()), inState("down", status.downNodes().size())));
+    set(
+        RaftMeter.CLUSTER_SPLIT,
+        Optional.of(status.condition() == ClusterStatus.Condition.SPLIT ? 1 : 0));
     set(RaftMeter.CLUSTER_MOVES, Optional.of(status.moves().size()));
     set(RaftMeter.CLUSTER_TOLERATED_FAILURES, Optional.of(status.toleratedFailures()));
     set(

@@ -69,6 +69,8 @@ public enum RaftMeter {
       "Nodes with replicas by state, as this node sees them.",
       "state"),
   CLUSTER_MOVES("cluster.moves", Kind.NODE_GAUGE, "Replicas that are being moved."),
+  CLUSTER_SPLIT(
+      "cluster.split", Kind.NODE_GAUGE, "1 while the nodes are in more than one Pekko Cluster."),
   CLUSTER_TOLERATED_FAILURES(
       "cluster.tolerated.failures",
       Kind.NODE_GAUGE,

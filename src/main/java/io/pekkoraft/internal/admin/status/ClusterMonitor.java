@@ -4,6 +4,7 @@ import io.pekkoraft.internal.common.util.ExtensionKey;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
 import io.pekkoraft.internal.group.EntityTraffic;
 import io.pekkoraft.internal.group.LocalPeerStatus;
+import io.pekkoraft.internal.placement.cluster.NodeRoster;
 import io.pekkoraft.internal.transport.node.RaftNode;
 import io.pekkoraft.sharding.PlacementStatus;
 import io.pekkoraft.status.ClusterStatus;
@@ -11,6 +12,7 @@ import io.pekkoraft.status.ClusterStatus.Disk;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -42,6 +44,7 @@ public final class ClusterMonitor implements Extension {
   public record Placed(
       List<String> groups,
       IntSupplier replicas,
+      Supplier<Map<String, NodeRoster.Entry>> roster,
       Supplier<Optional<CompletionStage<PlacementStatus>>> placement) {}
 
   private ClusterMonitor(ActorSystem<?> system) {

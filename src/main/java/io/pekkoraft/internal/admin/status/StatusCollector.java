@@ -8,7 +8,9 @@ import io.pekkoraft.backup.javadsl.Backups;
 import io.pekkoraft.internal.admin.status.ClusterMonitor.Placed;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
 import io.pekkoraft.internal.group.GroupPeers;
+import io.pekkoraft.internal.placement.cluster.NodeRoster;
 import io.pekkoraft.internal.transport.node.RaftNode;
+import io.pekkoraft.sharding.NodeInfo;
 import io.pekkoraft.sharding.PlacementStatus;
 import io.pekkoraft.sharding.PlacementStatus.DataDir;
 import io.pekkoraft.sharding.PlacementStatus.State;
@@ -34,6 +36,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.typed.ActorSystem;
 
@@ -48,6 +51,7 @@ final class StatusCollector {
   private final Set<String> placedGroups;
   private final Supplier<CompletionStage<NodeUsage>> ownUsage;
   private final Address self;
+  private final Map<String, NodeRoster.Entry> roster;
 
   private final List<CompletableFuture<?>> requests = new ArrayList<>();
   private final List<Asked> asked = new ArrayList<>();
@@ -74,6 +78,7 @@ final class StatusCollector {
     this.placed = placed;
     this.placedGroups = Set.copyOf(placed.map(Placed::groups).orElse(List.of()));
     this.ownUsage = ownUsage;
+    this.roster = placed.map(it -> it.roster().get()).orElse(Map.of());
     this.self = transport.map(RaftNode::address).orElse(system.address());
   }
 
@@ -110,8 +115,11 @@ final class StatusCollector {
 
   private void askNodes() {
     requests.add(ownUsage.get().thenAccept(own -> usages.put(self, own)).toCompletableFuture());
-    asked.stream()
-        .flatMap(it -> it.peers().stream().flatMap(peer -> addressOf(it.group(), peer).stream()))
+    var withPeers =
+        asked.stream()
+            .flatMap(
+                it -> it.peers().stream().flatMap(peer -> addressOf(it.group(), peer).stream()));
+    Stream.concat(withPeers, roster.values().stream().map(NodeRoster.Entry::address))
         .distinct()
         .filter(node -> !node.equals(self) && isReachable(node))
         .forEach(
@@ -145,6 +153,9 @@ final class StatusCollector {
     dataDirs.values().stream()
         .sorted(Comparator.comparing(DataDir::state).reversed())
         .forEach(this::locate);
+    if (placement.isPresent()) {
+      roster.forEach(this::locateWithoutDataDir);
+    }
     var groups = asked.stream().map(request -> group(request, dataDirs)).toList();
     var replicas = groups.stream().flatMap(group -> group.replicas().stream()).toList();
     var ownName = names.getOrDefault(self, configuredName());
@@ -183,6 +194,13 @@ final class StatusCollector {
     var address = addressOf(placed.orElseThrow().groups().get(0), PeerId.of(dataDir.peer()));
     address.ifPresent(known -> names.put(known, dataDir.node()));
     locations.put(dataDir.node(), new Location(address, Optional.of(dataDir)));
+  }
+
+  private void locateWithoutDataDir(String name, NodeRoster.Entry node) {
+    if (locations.putIfAbsent(name, new Location(Optional.of(node.address()), Optional.empty()))
+        == null) {
+      names.putIfAbsent(node.address(), name);
+    }
   }
 
   private Group group(Asked request, Map<String, DataDir> dataDirs) {
@@ -226,12 +244,17 @@ final class StatusCollector {
   private Node node(String name, Location location, List<Replica> allReplicas) {
     var replicas = allReplicas.stream().filter(replica -> replica.node().equals(name)).toList();
     var isUp = location.address().filter(this::isReachable).isPresent();
+    var info = Optional.ofNullable(roster.get(name)).map(NodeRoster.Entry::info);
     // The placement learns a moment later than the transport that a node is down.
     var state =
         location
             .dataDir()
             .map(DataDir::state)
             .filter(it -> isUp || it != State.UP && it != State.DRAINING)
+            .or(
+                () ->
+                    info.filter(it -> location.dataDir().isEmpty() && replicas.isEmpty())
+                        .map(StatusCollector::stateWithoutReplicas))
             .orElse(isUp ? State.UP : State.DOWN);
     return new Node(
         name,
@@ -239,6 +262,15 @@ final class StatusCollector {
         location.dataDir().flatMap(DataDir::zone),
         replicas.size(),
         (int) replicas.stream().filter(Replica::leader).count(),
-        location.address().map(usages::get).flatMap(NodeUsage::disk));
+        location.address().map(usages::get).flatMap(NodeUsage::disk),
+        info);
+  }
+
+  /** The cluster counts on such a node only while it is a member. */
+  private static State stateWithoutReplicas(NodeInfo node) {
+    if (node.downSince().isEmpty()) {
+      return State.UP;
+    }
+    return node.membership() == NodeInfo.Membership.UNREACHABLE ? State.DOWN : State.LOST;
   }
 }

@@ -3,6 +3,7 @@ package io.pekkoraft.internal.placement.cluster;
 import io.pekkoraft.internal.placement.cluster.PekkoCluster.ClusterMember;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.stream.StreamSupport;
 import org.apache.pekko.actor.Address;
@@ -12,6 +13,7 @@ import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.cluster.Cluster;
 import org.apache.pekko.cluster.Member;
 import org.apache.pekko.cluster.MemberStatus;
+import org.apache.pekko.util.Version;
 import scala.jdk.javaapi.CollectionConverters;
 import scala.reflect.ClassTag;
 
@@ -30,6 +32,13 @@ record ClusterAdapter(ActorSystem<?> system, String role) implements PekkoCluste
   @Override
   public long selfUid() {
     return cluster().selfUniqueAddress().longUid();
+  }
+
+  @Override
+  public Optional<String> appVersion() {
+    return Optional.of(cluster().selfMember().appVersion())
+        .filter(version -> !version.equals(Version.Zero()))
+        .map(Version::version);
   }
 
   @Override
@@ -71,7 +80,7 @@ record ClusterAdapter(ActorSystem<?> system, String role) implements PekkoCluste
 
   @Override
   public Duration leaseTimeout() {
-    return Duration.ofSeconds(10);
+    return ((Leasing) cluster().downingProvider()).leaseTimeout();
   }
 
   /**

@@ -17,6 +17,9 @@ final class ClusterFounder {
   /** How long the leader of the placement group looks for a recorded member that may still run. */
   private static final Duration SEARCH_TIME = Duration.ofSeconds(5);
 
+  /** The time in which a member that joined too late to be recorded would report. */
+  private static final Duration REPORT_TIME = Duration.ofSeconds(1);
+
   /** After a longer pause of this process, its table and the reports may be outdated. */
   private static final Duration MAX_TICK_GAP = Duration.ofSeconds(2);
 
@@ -26,6 +29,9 @@ final class ClusterFounder {
   private final Stopwatches<Long> leasesRefused = new Stopwatches<>();
   private CompletableFuture<?> storing = CompletableFuture.completedFuture(null);
   private long lastTickNanos;
+
+  /** The members that this node has last proposed to replace. */
+  private List<NodeIncarnation> replaced = List.of();
 
   /** The version of the first table in which this node was the founder. */
   private long foundingVersion = Long.MAX_VALUE;
@@ -41,7 +47,7 @@ final class ClusterFounder {
     var table = view.table();
     var isCurrent = nowNanos - lastTickNanos <= MAX_TICK_GAP.toNanos() && table.version() > 0;
     lastTickNanos = nowNanos;
-    var searchTime = rules.haveAllMembersRestarted() ? Duration.ZERO : SEARCH_TIME;
+    var searchTime = rules.haveRestarted(table.members()) ? Duration.ZERO : SEARCH_TIME;
     var isLost =
         missing.hasHeld(
             searchTime, table.members(), isCurrent && rules.isClusterMissing(), nowNanos);
@@ -54,6 +60,7 @@ final class ClusterFounder {
               ? rules.withNewCluster(!cluster.leavesFoundingToBootstrap(), time)
               : rules.withCurrentMembers(time);
       if (!next.equals(table)) {
+        replaced = table.members();
         storing = store.apply(next.withVersion(table.version() + 1)).toCompletableFuture();
       }
     }
@@ -61,10 +68,8 @@ final class ClusterFounder {
     if (isFounder) {
       foundingVersion = Math.min(foundingVersion, table.version());
     }
+    var wait = rules.areLeasesVoid(replaced) ? REPORT_TIME : cluster.leaseTimeout();
     return leasesRefused.hasHeld(
-        cluster.leaseTimeout(),
-        foundingVersion,
-        isFounder && rules.hasQuorumWith(foundingVersion),
-        nowNanos);
+        wait, foundingVersion, isFounder && rules.hasQuorumWith(foundingVersion), nowNanos);
   }
 }

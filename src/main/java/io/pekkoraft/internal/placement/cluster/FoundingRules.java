@@ -51,9 +51,9 @@ record FoundingRules(ClusterRules rules) {
         && rules.nodes().map(NodeReport::incarnation).noneMatch(table().members()::contains);
   }
 
-  /** Whether other incarnations have the addresses of all recorded members. */
-  boolean haveAllMembersRestarted() {
-    return table().members().stream()
+  /** Whether other incarnations have the addresses of all these members. */
+  boolean haveRestarted(List<NodeIncarnation> members) {
+    return members.stream()
         .allMatch(
             member ->
                 rules
@@ -61,6 +61,16 @@ record FoundingRules(ClusterRules rules) {
                     .nodeAt(member.parsedAddress())
                     .filter(node -> !node.incarnation().equals(member))
                     .isPresent());
+  }
+
+  /**
+   * Whether no process is left to hold a lease, after these members were replaced. A single one may
+   * have been a founder that was still waiting for earlier members.
+   */
+  boolean areLeasesVoid(List<NodeIncarnation> replaced) {
+    return replaced.size() > 1
+        && haveRestarted(replaced)
+        && rules.directory().areAllPresent(table());
   }
 
   /**

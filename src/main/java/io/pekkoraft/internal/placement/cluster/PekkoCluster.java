@@ -2,6 +2,7 @@ package io.pekkoraft.internal.placement.cluster;
 
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.typed.ActorSystem;
 
@@ -35,7 +36,18 @@ public interface PekkoCluster {
     return new ClusterAdapter(system, role);
   }
 
+  /** Implemented by the library's downing provider, which is in a higher layer. */
+  interface Leasing {
+    /** See {@link PekkoCluster#leaseTimeout}. */
+    Duration leaseTimeout();
+  }
+
   long selfUid();
+
+  /** This node's {@code pekko.cluster.app-version}, if it is set. */
+  default Optional<String> appVersion() {
+    return Optional.empty();
+  }
 
   /** The members, the oldest first; empty until this node has joined. */
   List<ClusterMember> members();

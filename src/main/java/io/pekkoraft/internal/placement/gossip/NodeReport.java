@@ -31,7 +31,8 @@ public record NodeReport(
     TableSummary table,
     SortedSet<String> ledGroups,
     SortedMap<String, Address> presentDataDirs,
-    ClusterMembership membership) {
+    ClusterMembership membership,
+    Label label) {
   /**
    * Identifies a placement table.
    *
@@ -74,6 +75,13 @@ public record NodeReport(
    * @param members the uids of the members that the node knows; empty until it has joined
    */
   public record ClusterMembership(long self, SortedSet<Long> members) {}
+
+  /**
+   * Describes a node to operators.
+   *
+   * @param version of this library
+   */
+  public record Label(String name, Optional<String> version, Optional<String> appVersion) {}
 
   /** Whether this node counts {@code other} as a member of its Pekko Cluster. */
   public boolean hasMember(NodeReport other) {

@@ -7,8 +7,10 @@ import io.pekkoraft.health.ReadinessProblem;
 import io.pekkoraft.internal.common.util.Ask;
 import io.pekkoraft.internal.common.util.FormatVersions;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
+import io.pekkoraft.internal.common.util.Release;
 import io.pekkoraft.internal.placement.cluster.ClusterJoiner;
 import io.pekkoraft.internal.placement.cluster.FirstTable;
+import io.pekkoraft.internal.placement.cluster.NodeRoster;
 import io.pekkoraft.internal.placement.cluster.PekkoCluster;
 import io.pekkoraft.internal.placement.cluster.PekkoCluster.ClusterMember;
 import io.pekkoraft.internal.placement.driver.GroupClients;
@@ -33,6 +35,7 @@ import io.pekkoraft.internal.transport.node.RaftNode;
 import io.pekkoraft.sharding.GroupCountMismatchException;
 import java.io.UncheckedIOException;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
@@ -81,6 +84,7 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
   private final ThrottledLog log;
   private final NodeGossip gossip;
   private final ClusterJoiner joiner;
+  private final NodeRoster roster;
   private final ClusterObserver observer = new ClusterObserver();
   private final DataDirOwners owners = new DataDirOwners();
   private final SortedSet<String> ledGroups = new TreeSet<>();
@@ -138,6 +142,7 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
     this.gossip =
         new NodeGossip(context.getSystem(), received -> self.tell(new GossipReceived(received)));
     this.joiner = new ClusterJoiner(setup.cluster(), setup.settings().lostAfter(), this::store);
+    this.roster = new NodeRoster(setup.cluster());
     this.table = setup.ownDataDir().flatMap(OwnDataDir::savedTable);
     this.firstTableAtNanos = nanoTime();
     table.ifPresent(this::warnOfOtherReplicas);
@@ -191,6 +196,7 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
     reconcile();
     gossip.send(contacts, nanoTime());
     log.warnIfLasting(Topic.NOT_JOINED, joiner.tick(directory, table, nanoTime()));
+    table.ifPresent(current -> view.setRoster(roster.update(directory, current, Instant.now())));
     if (isOpen) {
       var self = getContext().getSelf();
       var dataDir = setup.ownDataDir().orElseThrow();
@@ -273,7 +279,9 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
                 summary(),
                 new TreeSet<>(ledGroups),
                 presentDataDirs,
-                membership),
+                membership,
+                new NodeReport.Label(
+                    settings.nodeName(), Release.VERSION, setup.cluster().appVersion())),
             gossip.reached(nanoTime()));
     directory.present().forEach((id, report) -> presentDataDirs.put(id, report.address()));
   }

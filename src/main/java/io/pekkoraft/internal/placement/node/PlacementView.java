@@ -2,6 +2,7 @@ package io.pekkoraft.internal.placement.node;
 
 import io.pekkoraft.PeerId;
 import io.pekkoraft.health.ReadinessProblem;
+import io.pekkoraft.internal.placement.cluster.NodeRoster;
 import io.pekkoraft.internal.placement.gossip.NodeDirectory;
 import io.pekkoraft.internal.placement.gossip.NodeReport;
 import io.pekkoraft.internal.placement.plan.PlacementRules.Observation;
@@ -29,6 +30,7 @@ public final class PlacementView implements PeerLocator {
   private volatile Observation observation =
       new Observation(List.of(), Map.of(), Set.of(), Map.of());
   private volatile Optional<NodeDirectory> directory = Optional.empty();
+  private volatile Map<String, NodeRoster.Entry> roster = Map.of();
   private volatile Optional<Integer> ownDataDir = Optional.empty();
   private volatile Optional<ReadinessProblem> problem =
       Optional.of(
@@ -88,6 +90,14 @@ public final class PlacementView implements PeerLocator {
 
   public Optional<NodeDirectory> directory() {
     return directory;
+  }
+
+  void setRoster(Map<String, NodeRoster.Entry> latest) {
+    roster = latest;
+  }
+
+  public Map<String, NodeRoster.Entry> roster() {
+    return roster;
   }
 
   void setObservation(Observation latest) {

@@ -1,17 +1,20 @@
 // The verdict, the nodes, the groups and the moves of the front page.
 
 import { $, attribute, el, number, redraw, text } from './dom.js';
-import { UNKNOWN, age, bytes, plural } from './units.js';
+import { UNKNOWN, age, bytes, elapsed, plural } from './units.js';
 
 const MAX_LABELED_GROUPS = 72;
 const MAX_RISKS = 6;
 const NEARLY_FULL = 0.9;
-const MARKS = { healthy: '\u2713', degraded: '!', unavailable: '\u2715' };
+const MARKS = { healthy: '\u2713', degraded: '!', unavailable: '\u2715', split: '\u2715' };
+const MEMBERSHIP_STATES = { member: 'healthy', joining: 'degraded', unreachable: 'degraded', evicted: 'unavailable', 'second-cluster': 'split' };
 
 export function drawCluster(status) {
   verdict(status);
   totals(status);
-  redraw($('nodes').tBodies[0], status.nodes, (nodes) => nodes.map(nodeRow));
+  redraw($('nodes').tBodies[0], status.nodes.map((node) => withDownTime(node, status.time)), (nodes) => nodes.map(nodeRow));
+  $('nodes').classList.toggle('plain', !status.nodes.some((node) => node.info));
+  redraw($('evictions'), evictions(status), (lines) => lines.map((line) => el('li', {}, line)));
   redraw($('groups'), status.groups, (groups) => groups.map(tile));
   $('groups').classList.toggle('dense', status.groups.length > MAX_LABELED_GROUPS);
   text($('groups-sum'), 'select one to see its peers');
@@ -34,13 +37,17 @@ function verdict(status) {
 
 /** What a further failure would do, or what helps. */
 function outlook({ condition, groups, nodes, toleratedFailures, toleratedZoneFailures }) {
+  if (condition === 'split') {
+    return 'Until then, an entity can answer from an old state.';
+  }
   if (condition === 'unavailable') {
     return !groups.length ? '' : nodes.some((node) => node.down)
       ? 'Their data is neither read nor written until a quorum is back. Start the nodes that are down.'
       : 'If no election ends this within seconds, ctl explain tells why.';
   }
   const continues = nodes.some((node) => node.disk?.full) ? 'Reads continue. ' : 'Reads and writes continue. ';
-  const available = condition === 'degraded' ? continues : '';
+  const waiting = nodes.some((node) => node.info?.membership === 'joining') && !nodes.some((node) => node.info?.membership === 'member');
+  const available = waiting ? 'No shard runs until a Pekko Cluster is founded. ' : condition === 'degraded' ? continues : '';
   if (nodes.length === 1) {
     return `${available}All replicas are on this one node.`;
   }
@@ -73,11 +80,23 @@ function totals(status) {
   attribute($('t-backup'), 'title', backup ? `${backup.time}, ${backup.location}` : 'ctl backup DIR takes one');
 }
 
+const withDownTime = (node, now) => ({ ...node, downFor: node.info?.downSince && elapsed(node.info.downSince, now) });
+
+const note = (words) => (words ? el('small', {}, words) : '');
+
+function evictions({ nodes, time }) {
+  return nodes.filter((node) => node.info?.lastEviction)
+    .map(({ name, info: { lastEviction } }) => `${name} was evicted ${age(lastEviction.time, time)}, because ${lastEviction.reason}.`);
+}
+
 function nodeRow(node) {
+  const { address, membership, version, appVersion } = node.info ?? {};
   const state = node.down ? 'unavailable' : { up: 'healthy', draining: 'degraded' }[node.state] ?? '';
   return el('tr', { 'data-node': node.name },
-    el('th', { scope: 'row' }, node.name, node.zone ? el('small', {}, node.zone) : ''),
-    el('td', {}, el('span', { class: `state ${state}` }, node.state)),
+    el('th', { scope: 'row' }, node.name, el('span', { class: 'zone' }, node.zone ?? ''), note(address)),
+    el('td', {}, el('span', { class: `state ${state}` }, node.state), note(node.downFor && `for ${node.downFor}`)),
+    el('td', { class: 'info' }, membership ? el('span', { class: `state ${MEMBERSHIP_STATES[membership] ?? ''}` }, membership.replace('-', ' ')) : UNKNOWN),
+    el('td', { class: 'info version' }, appVersion ?? (version ? '' : UNKNOWN), note(version && `Pekko Raft ${version}`)),
     el('td', { class: 'n' }, number(node.replicas)),
     el('td', { class: 'n' }, number(node.leaders)),
     el('td', { class: 'n' }, node.disk ? bytes(node.disk.dataBytes) : UNKNOWN),

@@ -15,15 +15,15 @@ export function bytes(count) {
   return `${rounded(count / 1024 ** power)} ${units[power]}`;
 }
 
-/** The time between two ISO timestamps, as in "5 min ago". */
-export function age(time, now) {
-  const minutes = Math.floor((Date.parse(now) - Date.parse(time)) / 60_000);
-  if (minutes < 1) {
-    return 'just now';
-  }
+/** The time between two ISO timestamps, as in "5 min". */
+export function elapsed(time, now) {
+  const seconds = Math.max(0, Math.floor((Date.parse(now) - Date.parse(time)) / 1000));
+  const minutes = Math.floor(seconds / 60);
   const hours = Math.floor(minutes / 60);
-  return hours < 1 ? `${minutes} min ago` : hours < 48 ? `${hours} h ago` : `${Math.floor(hours / 24)} days ago`;
+  return minutes < 1 ? `${seconds} s` : hours < 1 ? `${minutes} min` : hours < 48 ? `${hours} h` : `${Math.floor(hours / 24)} days`;
 }
+
+export const age = (time, now) => (Date.parse(now) - Date.parse(time) < 60_000 ? 'just now' : `${elapsed(time, now)} ago`);
 
 /** A number with its noun. */
 export const plural = (count, noun) => `${count} ${noun}${count === 1 ? '' : 's'}`;

@@ -127,7 +127,8 @@ class GroupRulesTest {
       var name = "n" + nodes.size();
       var zone = Optional.of(letter).filter(it -> !it.equals("-"));
       nodes.add(
-          new ClusterStatus.Node(name, PlacementStatus.State.UP, zone, 1, 0, Optional.empty()));
+          new ClusterStatus.Node(
+              name, PlacementStatus.State.UP, zone, 1, 0, Optional.empty(), Optional.empty()));
       replicas.add(
           new ClusterStatus.Replica(
               name, name, false, Optional.of("down").filter(it -> letter.matches("[A-Z]"))));

@@ -79,6 +79,28 @@ class ClusterFounderTest {
   }
 
   @Test
+  @DisplayName("a founder waits for no lease when all former members have restarted")
+  void allRestarted() {
+    table =
+        table.withMembers(
+            List.of(NodeIncarnation.of(address(1), 11), NodeIncarnation.of(address(2), 12)));
+
+    run(3, leader.seeing(voter, node(3)));
+
+    assertThat(hasFounded()).isTrue();
+  }
+
+  @Test
+  @DisplayName("a founder that has restarted while it waited for leases waits again")
+  void founderRestarted() {
+    table = table.withMembers(List.of(NodeIncarnation.of(address(1), 11)));
+
+    run(8, leader.seeing(voter, node(3)));
+
+    assertThat(hasFounded()).isFalse();
+  }
+
+  @Test
   @DisplayName("restarted voters join a survivor without a data directory")
   void survivor() {
     run(60, leader.seeing(voter, node(4).closed().inCluster(4)));

@@ -99,7 +99,8 @@ public final class SampleNode {
         table,
         ledGroups,
         presentDataDirs,
-        new ClusterMembership(number, members));
+        new ClusterMembership(number, members),
+        new NodeReport.Label("n" + number, Optional.of("1.0.0"), Optional.empty()));
   }
 
   /** The directory of this node. */
