@@ -80,7 +80,8 @@ record ClusterAdapter(ActorSystem<?> system, String role) implements PekkoCluste
 
   @Override
   public Duration leaseTimeout() {
-    return ((Leasing) cluster().downingProvider()).leaseTimeout();
+    var settings = DowningSettings.of(system.settings().config());
+    return Duration.ofNanos(settings.nanosUntilStopped(settings.maxLeaseNanos()));
   }
 
   /**

@@ -36,12 +36,6 @@ public interface PekkoCluster {
     return new ClusterAdapter(system, role);
   }
 
-  /** Implemented by the library's downing provider, which is in a higher layer. */
-  interface Leasing {
-    /** See {@link PekkoCluster#leaseTimeout}. */
-    Duration leaseTimeout();
-  }
-
   long selfUid();
 
   /** This node's {@code pekko.cluster.app-version}, if it is set. */
