@@ -50,15 +50,16 @@ public record RestoreTarget(
   }
 
   /**
-   * Sets the number of replicas of each entity group, from 1 to 9. In a cluster, the number of
-   * nodes is the limit, and also lowers the default.
+   * Sets the number of replicas of each entity group, from 1 to 9. The default is the former
+   * number, or 3 if the backup was made without a cluster. The number of nodes is the limit, and
+   * also lowers the default.
    */
   public RestoreTarget withReplicas(int count) {
     return new RestoreTarget(directories, groups, Optional.of(count), cluster, peers);
   }
 
   /**
-   * Sets whether the entities will run on Pekko Cluster, or with all replicas in one actor system.
+   * Sets whether the entities will run on Pekko Cluster, or with one replica in one actor system.
    * Several directories are always a cluster.
    */
   public RestoreTarget withCluster(boolean isCluster) {

@@ -1,6 +1,7 @@
 package io.pekkoraft.management;
 
 import io.pekkoraft.internal.admin.http.RaftHttp;
+import io.pekkoraft.internal.common.pekko.RefusedStart;
 import io.pekkoraft.internal.common.util.Causes;
 import io.pekkoraft.internal.common.util.OptionalDependency;
 import java.util.concurrent.CompletionException;
@@ -22,6 +23,10 @@ public final class ServerExtension extends AbstractExtensionId<Extension> {
 
   @Override
   public Extension createExtension(ExtendedActorSystem classic) {
+    return RefusedStart.guard(classic, () -> start(classic));
+  }
+
+  private static Extension start(ExtendedActorSystem classic) {
     var config = classic.settings().config();
     var port = config.getString(PORT);
     if (!port.equals("off")) {

@@ -9,6 +9,8 @@ import org.apache.pekko.annotation.InternalApi;
 public final class GroupCountMismatchException extends IllegalStateException {
   private static final long serialVersionUID = 1L;
 
+  private final int existing;
+
   @InternalApi
   public GroupCountMismatchException(int existing, int configured) {
     super(
@@ -19,5 +21,11 @@ public final class GroupCountMismatchException extends IllegalStateException {
             + ". Set pekko-raft.event-store.groups = "
             + existing
             + ": only the restore of a backup can change the number.");
+    this.existing = existing;
+  }
+
+  /** The number of groups that the entities have. */
+  public int existing() {
+    return existing;
   }
 }

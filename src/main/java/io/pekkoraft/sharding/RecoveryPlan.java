@@ -1,6 +1,7 @@
 package io.pekkoraft.sharding;
 
 import io.pekkoraft.LogPosition;
+import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 
@@ -22,7 +23,14 @@ public record RecoveryPlan(String id, List<String> lostNodes, List<Group> groups
    *
    * @param node the node of that replica
    * @param last the end of its log; empty if no replica is left, so that the group starts empty
+   * @param lastWrite the timestamp of the last event or durable state in its log; empty if none is
+   *     near the end of the log
    * @param damaged whether the replica itself has lost data
    */
-  public record Group(String name, String node, Optional<LogPosition> last, boolean damaged) {}
+  public record Group(
+      String name,
+      String node,
+      Optional<LogPosition> last,
+      Optional<Instant> lastWrite,
+      boolean damaged) {}
 }

@@ -209,7 +209,7 @@ public final class SimulatedEngine {
 
     @Override
     public void markDamaged(String reason) {
-      throw new UnsupportedOperationException("The simulator runs no scrub.");
+      throw new Damaged("The simulated event store is damaged: " + reason + ".");
     }
 
     @Override

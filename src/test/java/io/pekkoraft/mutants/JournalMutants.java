@@ -132,6 +132,22 @@ final class JournalMutants {
             Story.REQUESTS,
             edit("internal/eventstore/schema/States.java", "state.revision() == 1", "true")),
         mutant(
+            "the writer serves from a store that is ahead of the log",
+            ANSWER,
+            Story.WRITER,
+            edit(
+                "internal/eventstore/writer/EventWriter.java",
+                "found.lastBatch() > fence.lastBatch()",
+                "false")),
+        mutant(
+            "the writer takes the batches of its successor for damage",
+            ANSWER,
+            Story.WRITER,
+            edit(
+                "internal/eventstore/writer/EventWriter.java",
+                "latest.lastBatch() < stored",
+                "true")),
+        mutant(
             "a backup trusts the pause of the writers",
             CUT,
             Story.BACKUP_CUT,

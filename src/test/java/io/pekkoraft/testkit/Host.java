@@ -14,6 +14,7 @@ import io.pekkoraft.internal.eventstore.client.EventRouter;
 import io.pekkoraft.internal.eventstore.replica.NodeStore;
 import io.pekkoraft.internal.eventstore.replica.ReplicaStateMachine;
 import io.pekkoraft.internal.eventstore.replica.StoreView;
+import io.pekkoraft.internal.eventstore.schema.WriteTime;
 import io.pekkoraft.internal.eventstore.writer.EventWriters;
 import io.pekkoraft.internal.group.SimulatedRuntime;
 import io.pekkoraft.internal.placement.ClusterPlacement;
@@ -140,7 +141,7 @@ final class Host {
     placement =
         new ClusterPlacement(
             system,
-            new Placement.Setup(Hosts.GROUPS, 3, ReplicaStateMachine::new, raft),
+            new Placement.Setup(Hosts.GROUPS, 3, ReplicaStateMachine::new, WriteTime::of, raft),
             cluster,
             Optional.of(volume));
     NodeStore.get(system).open();

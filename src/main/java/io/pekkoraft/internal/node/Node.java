@@ -9,6 +9,7 @@ import io.pekkoraft.internal.admin.backup.EntityData;
 import io.pekkoraft.internal.admin.status.ClusterMonitor;
 import io.pekkoraft.internal.admin.status.RolloutLatch;
 import io.pekkoraft.internal.common.files.DataDirectory;
+import io.pekkoraft.internal.common.files.FormatMarker;
 import io.pekkoraft.internal.common.util.Ask;
 import io.pekkoraft.internal.common.util.ExtensionKey;
 import io.pekkoraft.internal.common.util.OptionalDependency;
@@ -19,6 +20,7 @@ import io.pekkoraft.internal.eventstore.client.EventClient;
 import io.pekkoraft.internal.eventstore.client.EventRouter;
 import io.pekkoraft.internal.eventstore.replica.NodeStore;
 import io.pekkoraft.internal.eventstore.replica.ReplicaStateMachine;
+import io.pekkoraft.internal.eventstore.schema.WriteTime;
 import io.pekkoraft.internal.eventstore.scrub.Scrub;
 import io.pekkoraft.internal.eventstore.writer.EventWriters;
 import io.pekkoraft.internal.placement.ClusterPlacement;
@@ -81,11 +83,16 @@ public final class Node implements Extension {
 
     // 2. The data directory.
     var setup =
-        new Placement.Setup(settings.groups(), settings.replicas(), ReplicaStateMachine::new, raft);
+        new Placement.Setup(
+            settings.groups(), settings.replicas(), ReplicaStateMachine::new, WriteTime::of, raft);
     this.placement =
         Placement.isClusterNode(system)
             ? new ClusterPlacement(system, setup)
             : new LocalPlacement(system, setup);
+    if (!Placement.isClusterNode(system) && NodeStore.get(system).hasFiles()) {
+      FormatMarker.claim(
+          system.settings().config().getString("pekko-raft.data-dir"), FormatMarker.Mode.ONE_JVM);
+    }
     if (Placement.hasDataDir(system)) {
       NodeStore.get(system).quarantine().ifPresent(it -> it.enableIf(this::hasOtherReplicas));
       NodeStore.get(system).open();
@@ -124,7 +131,7 @@ public final class Node implements Extension {
    * failed start, the node is not ready, and each call throws the same exception.
    *
    * @throws IllegalArgumentException if a setting is invalid
-   * @throws IllegalStateException if the data directory is damaged or has an earlier format
+   * @throws IllegalStateException if the data directory is damaged, or has another format or mode
    */
   public static Node get(ActorSystem<?> system) {
     try {

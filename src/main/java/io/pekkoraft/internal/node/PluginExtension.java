@@ -1,5 +1,6 @@
 package io.pekkoraft.internal.node;
 
+import io.pekkoraft.internal.common.pekko.RefusedStart;
 import io.pekkoraft.internal.plugin.PluginStore;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.ExtensionId;
@@ -19,6 +20,10 @@ public final class PluginExtension extends ExtensionId<Node> {
 
   @Override
   public Node createExtension(ActorSystem<?> system) {
+    return RefusedStart.guard(system, () -> start(system));
+  }
+
+  private static Node start(ActorSystem<?> system) {
     var plugins = PluginStore.get(system); // Checks their settings before a file is created.
     var node = Node.get(system);
     plugins.connect(node.client());

@@ -1,5 +1,6 @@
 package io.pekkoraft.internal.node;
 
+import io.pekkoraft.internal.common.pekko.RefusedStart;
 import io.pekkoraft.internal.common.util.FormerSettings;
 import io.pekkoraft.internal.placement.ClusterPlacement;
 import io.pekkoraft.internal.placement.Placement;
@@ -27,6 +28,10 @@ public final class RejoinExtension extends AbstractExtensionId<Extension> {
 
   @Override
   public Extension createExtension(ExtendedActorSystem classic) {
+    return RefusedStart.guard(classic, () -> start(classic));
+  }
+
+  private static Extension start(ExtendedActorSystem classic) {
     FormerSettings.refuse(classic.settings().config()); // This extension precedes all others.
     var system = Adapter.toTyped(classic);
     if (Placement.isClusterNode(system) && ClusterPlacement.hasSavedTable(system)) {

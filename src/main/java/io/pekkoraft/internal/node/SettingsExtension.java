@@ -1,5 +1,6 @@
 package io.pekkoraft.internal.node;
 
+import io.pekkoraft.internal.common.pekko.RefusedStart;
 import io.pekkoraft.internal.common.util.FormerSettings;
 import org.apache.pekko.actor.AbstractExtensionId;
 import org.apache.pekko.actor.ExtendedActorSystem;
@@ -13,6 +14,10 @@ import org.apache.pekko.actor.typed.javadsl.Adapter;
 public final class SettingsExtension extends AbstractExtensionId<Extension> {
   @Override
   public Extension createExtension(ExtendedActorSystem system) {
+    return RefusedStart.guard(system, () -> start(system));
+  }
+
+  private static Extension start(ExtendedActorSystem system) {
     var config = system.settings().config();
     FormerSettings.refuse(config);
     if (config

@@ -136,9 +136,12 @@ public final class ClusterPlacement implements Placement {
                     cluster)),
             "raft-placement",
             RaftDispatchers.BLOCKING);
+    var lastWrites = new LastWrites(node, groups, entities.timeOf());
+    lastWrites.serve();
     operations =
         Optional.of(
-            new PlacementOperations(system, placementView, groups, actor, entities.replicas()));
+            new PlacementOperations(
+                system, placementView, groups, lastWrites, actor, entities.replicas()));
     return clients;
   }
 

@@ -26,10 +26,15 @@ import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.typed.ActorSystem;
 
 /**
- * Runs all peers of the entity groups in this actor system. The placement group only stores the
- * number of groups and the format version.
+ * Runs one replica of each entity group in this actor system: more would share its disk, and
+ * protect nothing. The placement group only stores the number of groups and the format version.
  */
 public final class LocalPlacement implements Placement {
+  public static final PeerId PEER = peer(1);
+
+  /** The setting with which the library's tests get elections without a cluster. */
+  public static final String TEST_REPLICAS = "pekko-raft-test.local-replicas";
+
   private final ActorSystem<?> system;
   private final Placement.Setup setup;
   private final List<PeerId> peers;
@@ -41,11 +46,9 @@ public final class LocalPlacement implements Placement {
   public LocalPlacement(ActorSystem<?> system, Placement.Setup setup) {
     this.system = system;
     this.setup = setup;
-    this.peers = peersOfEachGroup(setup.replicas());
-  }
-
-  public static List<PeerId> peersOfEachGroup(int replicas) {
-    return IntStream.rangeClosed(1, replicas).mapToObj(LocalPlacement::peer).toList();
+    var config = system.settings().config();
+    var replicas = config.hasPath(TEST_REPLICAS) ? config.getInt(TEST_REPLICAS) : 1;
+    this.peers = IntStream.rangeClosed(1, replicas).mapToObj(LocalPlacement::peer).toList();
   }
 
   private static PeerId peer(int number) {

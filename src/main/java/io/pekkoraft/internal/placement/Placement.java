@@ -1,5 +1,6 @@
 package io.pekkoraft.internal.placement;
 
+import io.pekkoraft.LogEntry;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.RaftSettings;
 import io.pekkoraft.health.ReadinessProblem;
@@ -15,6 +16,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.apache.pekko.Done;
 import org.apache.pekko.actor.Address;
@@ -32,11 +34,16 @@ public interface Placement {
    * The entity groups that this node is configured for.
    *
    * @param groups the number of groups
-   * @param replicas the number of peers of each group at the first start
+   * @param replicas the number of peers of each group at the first start of a cluster
    * @param machine creates the state machine of a peer
+   * @param timeOf when the data in a log entry was written, in milliseconds since 1970
    */
   record Setup(
-      int groups, int replicas, Supplier<MovableStateMachine<?>> machine, RaftSettings raft) {}
+      int groups,
+      int replicas,
+      Supplier<MovableStateMachine<?>> machine,
+      Function<LogEntry, Optional<Long>> timeOf,
+      RaftSettings raft) {}
 
   /** Whether the actor system is a node of a Pekko Cluster. */
   static boolean isClusterNode(ActorSystem<?> system) {

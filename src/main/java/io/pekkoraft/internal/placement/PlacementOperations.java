@@ -37,6 +37,7 @@ public final class PlacementOperations {
   private final ActorSystem<?> system;
   private final PlacementView placementView;
   private final GroupClients groups;
+  private final LastWrites lastWrites;
   private final PlacementGroup placementGroup;
   private final ActorRef<PlacementActor.Message> actor;
   private final int configuredReplicas;
@@ -45,11 +46,13 @@ public final class PlacementOperations {
       ActorSystem<?> system,
       PlacementView placementView,
       GroupClients groups,
+      LastWrites lastWrites,
       ActorRef<PlacementActor.Message> actor,
       int configuredReplicas) {
     this.system = system;
     this.placementView = placementView;
     this.groups = groups;
+    this.lastWrites = lastWrites;
     this.placementGroup = new PlacementGroup(groups);
     this.actor = actor;
     this.configuredReplicas = configuredReplicas;
@@ -267,7 +270,7 @@ public final class PlacementOperations {
   }
 
   public RecoveryOperations recovery() {
-    return new RecoveryOperations(placementView, groups, this::applyLocally);
+    return new RecoveryOperations(placementView, groups, lastWrites, this::applyLocally);
   }
 
   Upgrade upgrade() {

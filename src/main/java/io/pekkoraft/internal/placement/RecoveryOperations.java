@@ -11,9 +11,12 @@ import io.pekkoraft.internal.placement.plan.PlacementTable;
 import io.pekkoraft.internal.placement.plan.QuorumRecovery;
 import io.pekkoraft.sharding.RecoveryPlan;
 import java.nio.charset.StandardCharsets;
+import java.time.Instant;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
@@ -34,15 +37,18 @@ public final class RecoveryOperations {
 
   private final PlacementView view;
   private final GroupClients groups;
+  private final LastWrites lastWrites;
   private final PlacementGroup placementGroup;
   private final Function<PlacementTable, CompletionStage<Done>> applyLocally;
 
   RecoveryOperations(
       PlacementView view,
       GroupClients groups,
+      LastWrites lastWrites,
       Function<PlacementTable, CompletionStage<Done>> applyLocally) {
     this.view = view;
     this.groups = groups;
+    this.lastWrites = lastWrites;
     this.placementGroup = new PlacementGroup(groups);
     this.applyLocally = applyLocally;
   }
@@ -104,14 +110,24 @@ public final class RecoveryOperations {
   }
 
   public CompletionStage<RecoveryPlan> plan(Set<String> lostNodes) {
-    return examine(lostNodes).thenApply(RecoveryOperations::planOf);
+    return examine(lostNodes).thenCompose(this::planWithTimes);
+  }
+
+  private CompletionStage<RecoveryPlan> planWithTimes(QuorumRecovery recovery) {
+    var times = new HashMap<String, CompletableFuture<Optional<Instant>>>();
+    for (var choice : recovery.choices()) {
+      times.put(
+          choice.group(), lastWrites.of(choice.group(), PlacementTable.peerOn(choice.founder())));
+    }
+    return CompletableFuture.allOf(times.values().toArray(CompletableFuture<?>[]::new))
+        .thenApply(all -> planOf(recovery, group -> times.get(group).join()));
   }
 
   public CompletionStage<Done> recover(Set<String> lostNodes, String planId) {
     return examine(lostNodes)
         .thenCompose(
             recovery -> {
-              var plan = planOf(recovery);
+              var plan = planOf(recovery, group -> Optional.empty());
               if (!plan.id().equals(planId)) {
                 throw QuorumRecovery.outdatedPlan();
               }
@@ -187,7 +203,8 @@ public final class RecoveryOperations {
     return lost;
   }
 
-  private static RecoveryPlan planOf(QuorumRecovery recovery) {
+  private static RecoveryPlan planOf(
+      QuorumRecovery recovery, Function<String, Optional<Instant>> lastWrite) {
     var table = recovery.table();
     var groups =
         recovery.choices().stream()
@@ -201,9 +218,15 @@ public final class RecoveryOperations {
                             .map(
                                 replica ->
                                     new LogPosition(replica.lastTerm(), replica.lastIndex())),
+                        lastWrite.apply(choice.group()),
                         choice.survivor().flatMap(RaftStatus::dataLoss).isPresent()))
             .toList();
-    var content = table.id() + recovery.lost() + groups;
+    var content =
+        table.id()
+            + recovery.lost()
+            + groups.stream()
+                .map(it -> List.of(it.name(), it.node(), it.last(), it.damaged()))
+                .toList();
     return new RecoveryPlan(
         UUID.nameUUIDFromBytes(content.getBytes(StandardCharsets.UTF_8)).toString(),
         names(table, recovery.lost()),

@@ -68,7 +68,7 @@ public class RaftSharding implements Extension {
    *
    * <p>On a Pekko Cluster (with {@code include "pekko-raft-cluster"}), the peers are distributed
    * over the nodes, and move when nodes are added or removed. Call this method on all nodes.
-   * Without a cluster, all peers run in this actor system.
+   * Without a cluster, this actor system runs one replica of each group.
    *
    * @return completes when commands work: the leader of each group has answered this node. If
    *     groups lack a quorum, it completes when no further group has answered for 10 s, so that the

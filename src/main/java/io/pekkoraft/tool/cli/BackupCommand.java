@@ -209,7 +209,9 @@ final class BackupCommand {
     @Option(
         names = "--replicas",
         paramLabel = "N",
-        description = "Replicas of each entity group. Default: as before, at most one per node.")
+        description =
+            "Replicas of each entity group. Default: as before (3 after one JVM), at most one per"
+                + " node.")
     private Optional<Integer> replicas = Optional.empty();
 
     @Option(

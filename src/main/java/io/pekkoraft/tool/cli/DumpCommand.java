@@ -16,11 +16,11 @@ import io.pekkoraft.internal.raft.persistence.PeerEvent;
 import io.pekkoraft.internal.raft.rules.membership.ConfigurationFormat;
 import io.pekkoraft.internal.raft.rules.session.SessionEntry;
 import io.pekkoraft.internal.raft.rules.snapshot.SnapshotMeta;
+import io.pekkoraft.internal.raft.serialization.PekkoCommandCodec;
 import io.pekkoraft.internal.raft.wal.ReadOnlyWal;
 import io.pekkoraft.journal.JournalException;
 import io.pekkoraft.tool.cli.DataVerifier.PeerName;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.Locale;
 import java.util.Map;
@@ -194,21 +194,12 @@ final class DumpCommand implements Callable<Integer> {
     }
   }
 
-  /**
-   * Returns the manifest of a command, and its content as JSON. A serialized command begins with
-   * the id of its serializer (4 bytes), the size of the manifest (2 bytes) and the manifest.
-   */
+  /** Returns the manifest of a command, and its content as JSON. */
   private static String commandAsText(Bytes command) throws IOException {
-    var in = command.buffer();
-    var serializerId = in.getInt();
-    var manifest = new byte[Short.toUnsignedInt(in.getShort())];
-    in.get(manifest);
-    var bytes = new byte[in.remaining()];
-    in.get(bytes);
-    var name = new String(manifest, StandardCharsets.UTF_8);
-    return serializerId == ReplicaSerializer.IDENTIFIER
-        ? ReplicaSerializer.decode(bytes, name).toString()
-        : name + " " + asJson(bytes);
+    var parts = PekkoCommandCodec.Parts.of(command);
+    return parts.serializerId() == ReplicaSerializer.IDENTIFIER
+        ? ReplicaSerializer.decode(parts.bytes(), parts.manifest()).toString()
+        : parts.manifest() + " " + asJson(parts.bytes());
   }
 
   private static String asJson(byte[] bytes) {

@@ -1,5 +1,6 @@
 package io.pekkoraft.tool.cli;
 
+import io.pekkoraft.internal.common.files.FormatMarker;
 import io.pekkoraft.internal.eventstore.replica.CheckpointFormat;
 import io.pekkoraft.internal.eventstore.replica.Fence;
 import io.pekkoraft.internal.eventstore.replica.StoredReplica;
@@ -20,8 +21,12 @@ final class EventStoreVerifier {
   /** Empty if the store is damaged. */
   private Optional<Map<String, StoredReplica>> replicas = Optional.of(Map.of());
 
+  /** In a cluster, a crash or a copy leaves batches in the store that only other logs have. */
+  private boolean isOnlyReplica;
+
   /** Reads all files of the store, if there is one, and returns their damage. */
   Optional<String> read(Path dataDirectory) {
+    isOnlyReplica = FormatMarker.isOfOneJvm(dataDirectory);
     var directory = dataDirectory.resolve(StorageEngine.DIRECTORY);
     if (RocksFiles.hasTables(directory)) {
       try (var store = RocksEngine.openReadOnly(directory)) {
@@ -51,14 +56,15 @@ final class EventStoreVerifier {
               + group.get());
     }
     long lastBatch = stored.map(StoredReplica::lastBatch).orElse(0L);
-    return checkpoint(journal, snapshots)
-        .filter(fence -> fence.lastBatch() > lastBatch)
-        .map(
-            fence ->
-                "the event store ends at batch "
-                    + lastBatch
-                    + ", but the checkpoint includes batch "
-                    + fence.lastBatch());
+    long promised = checkpoint(journal, snapshots).map(Fence::lastBatch).orElse(0L);
+    var logged = Math.max(promised, journal.lastBatch());
+    var end = "the event store ends at batch " + lastBatch;
+    if (lastBatch < promised) {
+      return Optional.of(end + ", but the checkpoint includes batch " + promised);
+    }
+    return isOnlyReplica && lastBatch > logged
+        ? Optional.of(end + ", but the log at batch " + logged)
+        : Optional.empty();
   }
 
   private static Optional<Fence> checkpoint(JournalVerifier.Summary journal, Path snapshots)

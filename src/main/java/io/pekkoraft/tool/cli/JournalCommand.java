@@ -23,7 +23,8 @@ import picocli.CommandLine.Spec;
       VerifyCommand.class,
       DumpCommand.class,
       AcceptLossCommand.class,
-      ForceNewGroupCommand.class
+      ForceNewGroupCommand.class,
+      ToClusterCommand.class
     })
 final class JournalCommand implements Runnable {
   @Spec private CommandSpec spec;
@@ -53,7 +54,7 @@ final class JournalCommand implements Runnable {
   abstract static class DirectoryCommand implements Callable<Integer> {
     @ParentCommand JournalCommand journal;
 
-    @Parameters(paramLabel = "DIR", description = "pekko-raft.data-dir of the node.")
+    @Parameters(index = "0", paramLabel = "DIR", description = "pekko-raft.data-dir of the node.")
     Path directory;
 
     @Option(

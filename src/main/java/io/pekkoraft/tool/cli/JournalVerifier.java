@@ -5,6 +5,7 @@ import io.pekkoraft.LogEntry;
 import io.pekkoraft.LogPosition;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.Term;
+import io.pekkoraft.internal.eventstore.replica.ReplicaSerializer;
 import io.pekkoraft.internal.raft.persistence.PeerEvent;
 import io.pekkoraft.internal.raft.persistence.PeerEvent.EntriesAppended;
 import io.pekkoraft.internal.raft.persistence.PeerPersistence;
@@ -20,6 +21,7 @@ import java.util.Optional;
  */
 final class JournalVerifier {
   private final RecoveredState state = new RecoveredState();
+  private long lastBatch;
 
   /**
    * A summary of the state that a peer would recover from the journal.
@@ -28,6 +30,7 @@ final class JournalVerifier {
    * @param base the position before the first entry of the log
    * @param last the last position in the log
    * @param isComplete false if the peer has lost writes and is not repaired yet
+   * @param lastBatch the highest number of a batch for the event store in any entry, or 0
    */
   record Summary(
       Optional<PeerIdentity> identity,
@@ -36,7 +39,8 @@ final class JournalVerifier {
       Optional<SnapshotMeta> snapshot,
       LogPosition base,
       LogPosition last,
-      boolean isComplete) {}
+      boolean isComplete,
+      long lastBatch) {}
 
   /**
    * Applies the next event.
@@ -45,7 +49,15 @@ final class JournalVerifier {
    *     be used after that
    */
   void apply(PeerEvent event) {
-    state.apply(event instanceof EntriesAppended appended ? withoutPayloads(appended) : event);
+    if (event instanceof EntriesAppended appended) {
+      for (var entry : appended.entries()) {
+        ReplicaSerializer.batchIn(entry)
+            .ifPresent(batch -> lastBatch = Math.max(lastBatch, batch.number()));
+      }
+      state.apply(withoutPayloads(appended));
+    } else {
+      state.apply(event);
+    }
   }
 
   private static EntriesAppended withoutPayloads(EntriesAppended appended) {
@@ -86,7 +98,8 @@ final class JournalVerifier {
         recovered.snapshot(),
         recovered.base(),
         new LogPosition(term, index),
-        recovered.isComplete());
+        recovered.isComplete(),
+        lastBatch);
   }
 
   private static IllegalStateException termDecreases(Term previous, LogPosition entry) {

@@ -1,13 +1,14 @@
 package io.pekkoraft.tool.cli;
 
 import com.typesafe.config.ConfigFactory;
-import com.typesafe.config.ConfigParseOptions;
 import io.pekkoraft.internal.eventstore.Feed;
+import io.pekkoraft.internal.placement.Placement;
 import io.pekkoraft.tool.migration.JdbcDatabase;
 import io.pekkoraft.tool.migration.JdbcStorage;
 import io.pekkoraft.tool.migration.Migration;
 import io.pekkoraft.tool.migration.MigrationNode;
 import io.pekkoraft.tool.migration.RaftStorage;
+import io.pekkoraft.tool.migration.RequiredIncludes;
 import io.pekkoraft.tool.migration.Storage;
 import java.io.File;
 import java.io.PrintWriter;
@@ -18,7 +19,6 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.CompletionException;
 import java.util.function.Supplier;
-import org.slf4j.LoggerFactory;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
@@ -58,17 +58,18 @@ final class MigrateCommand {
     private String data;
 
     final MigrationNode startNode() {
-      // Initializes SLF4J now, before Pekko begins to log from many threads at once.
-      LoggerFactory.getILoggerFactory();
-      var file =
-          ConfigFactory.parseFile(
-              config.getAbsoluteFile(), ConfigParseOptions.defaults().setAllowMissing(false));
+
+      var file = RequiredIncludes.parse(config);
       var options = ConfigFactory.parseMap(data == null ? Map.of() : Map.of(DATA_DIRECTORY, data));
       var node =
           MigrationNode.start(
               options.withFallback(ConfigFactory.defaultOverrides()).withFallback(file));
       var directory = node.system().settings().config().getString(DATA_DIRECTORY);
-      report("The node runs on " + new File(directory).getAbsolutePath() + ".");
+      var mode =
+          Placement.isClusterNode(node.system())
+              ? "as a node of a Pekko Cluster"
+              : "without Pekko Cluster. A cluster will refuse this directory";
+      report("The node runs on " + new File(directory).getAbsolutePath() + ", " + mode + ".");
       return node;
     }
 

@@ -5,6 +5,7 @@ import io.pekkoraft.internal.admin.api.ClusterApi.RecoverRequest;
 import io.pekkoraft.internal.placement.plan.PlacementTable;
 import io.pekkoraft.sharding.PlacementStatus;
 import io.pekkoraft.sharding.RecoveryPlan;
+import java.time.temporal.ChronoUnit;
 import java.util.Comparator;
 import java.util.LinkedHashSet;
 import java.util.Set;
@@ -79,7 +80,8 @@ final class RecoverCommand extends CtlCommand.Subcommand {
       return "EVERYTHING: no replica is left";
     }
     var last = group.last().get();
-    var later = "writes after index " + last.index() + ", term " + last.term();
+    var time = group.lastWrite().map(at -> at.truncatedTo(ChronoUnit.SECONDS) + ", ").orElse("");
+    var later = "writes after " + time + "index " + last.index() + ", term " + last.term();
     return group.damaged() ? later + ", and more: this replica has lost data" : later;
   }
 }

@@ -9,6 +9,7 @@ import java.util.List;
 import org.apache.pekko.actor.AddressFromURIString;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
+import org.slf4j.LoggerFactory;
 
 /** A node that runs in place of one of the application's, with its replicas but not its code. */
 public record MigrationNode(ActorSystem<Void> system) implements AutoCloseable {
@@ -30,6 +31,8 @@ public record MigrationNode(ActorSystem<Void> system) implements AutoCloseable {
    * @throws IllegalArgumentException if they are for a cluster without seed nodes
    */
   public static MigrationNode start(Config application) {
+    // Initializes SLF4J now, before Pekko begins to log from many threads at once.
+    LoggerFactory.getILoggerFactory();
     var config = settingsFor(application);
     var name = isCluster(config) ? systemName(config.getStringList(SEED_NODES)) : "migration";
     return new MigrationNode(ActorSystem.create(Behaviors.empty(), name, config));

@@ -151,7 +151,7 @@ class BackupAndRestoreTest {
       "after a restore, a query continues from its offset, and refuses one after the backup")
   void offsets() throws Exception {
     assertThat(restore(backup, shared.resolve("same")).exits(0).out())
-        .contains("without Pekko Cluster", "groups = 3, replicas = 3", "Projections continue");
+        .contains("without Pekko Cluster", "groups = 3, replicas = 1", "Projections continue");
     var system = systems.start("same", SETTINGS);
     var sum = RaftGroup.spawn(system, "sum", PEERS, SumMachine::new);
 

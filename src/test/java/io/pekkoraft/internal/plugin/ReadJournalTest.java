@@ -13,6 +13,7 @@ import io.pekkoraft.internal.eventstore.EventRequest.DeleteEvents;
 import io.pekkoraft.internal.eventstore.Feed;
 import io.pekkoraft.internal.eventstore.FeedPosition;
 import io.pekkoraft.internal.eventstore.TestEvents;
+import io.pekkoraft.internal.placement.LocalPlacement;
 import io.pekkoraft.internal.plugin.query.OffsetCursor;
 import io.pekkoraft.internal.plugin.state.ScalaDurableStateStore;
 import io.pekkoraft.persistence.javadsl.RaftReadJournal;
@@ -50,7 +51,9 @@ class ReadJournalTest {
   @BeforeAll
   static void start(@TempDir Path directory) {
     systems = new PersistenceSystems(directory);
-    system = systems.start("node", "pekko-raft.quiescence.after = 3s");
+    system =
+        systems.start(
+            "node", "pekko-raft.quiescence.after = 3s, " + LocalPlacement.TEST_REPLICAS + " = 3");
     journal =
         PersistenceQuery.get(system)
             .getReadJournalFor(RaftReadJournal.class, RaftReadJournal.Identifier());

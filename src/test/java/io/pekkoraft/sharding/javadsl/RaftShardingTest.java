@@ -16,6 +16,7 @@ import io.pekkoraft.internal.entity.region.Account.Get;
 import io.pekkoraft.internal.entity.region.Account.Throw;
 import io.pekkoraft.internal.entity.region.Account.Unserializable;
 import io.pekkoraft.internal.entity.region.Account.Withdraw;
+import io.pekkoraft.internal.placement.LocalPlacement;
 import io.pekkoraft.sharding.Entity;
 import io.pekkoraft.sharding.EntityTypeKey;
 import java.time.Duration;
@@ -42,6 +43,7 @@ class RaftShardingTest {
   private final ActorTestKit kit =
       ActorTestKit.create(
           ConfigFactory.parseString("pekko-raft.event-store { groups = 1 }")
+              .withFallback(ConfigFactory.parseString(LocalPlacement.TEST_REPLICAS + " = 3"))
               .withFallback(ConfigFactory.load("in-memory.conf")));
   private final RaftSharding sharding = RaftSharding.get(kit.system());
 

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.internal.eventstore.TestEvents;
 import io.pekkoraft.internal.node.Node;
+import io.pekkoraft.internal.placement.LocalPlacement;
 import io.pekkoraft.management.RaftManagement;
 import io.pekkoraft.sharding.Entity;
 import io.pekkoraft.sharding.javadsl.RaftSharding;
@@ -32,6 +33,7 @@ class EntityCommandsTest {
   private final ActorTestKit kit =
       ActorTestKit.create(
           ConfigFactory.parseString("pekko-raft.event-store.groups = 2")
+              .withFallback(ConfigFactory.parseString(LocalPlacement.TEST_REPLICAS + " = 3"))
               .withFallback(ConfigFactory.load("in-memory.conf")));
   private String endpoint;
 

@@ -32,7 +32,8 @@ class PlacementCommandsTest {
     var plan =
         """
         {"id": "1", "lostNodes": ["n2", "n3"],
-         "groups": [{"name": "entities-0", "node": "n1", "last": {"index": 7, "term": 2}},
+         "groups": [{"name": "entities-0", "node": "n1", "last": {"index": 7, "term": 2},
+                     "lastWrite": "2026-03-02T09:15:42.123Z"},
                     {"name": "entities-1", "node": "n1"}],
          "dataDirs": [], "moves": [], "withoutQuorum": []}
         """;
@@ -46,7 +47,7 @@ class PlacementCommandsTest {
       var recover = new String[] {"ctl", "-e", server.endpoint(), "recover", "n2", "n3"};
 
       assertThat(Shell.run(recover).exits(ExitCode.FAILED).out())
-          .contains("writes after index 7, term 2", "EVERYTHING");
+          .contains("writes after 2026-03-02T09:15:42Z, index 7, term 2", "EVERYTHING");
       assertThat(requests).hasValue(1);
       Shell.run(recover, "--yes").exits(ExitCode.OK);
       assertThat(requests).hasValue(3);

@@ -5,7 +5,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.tls.Certificates;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -28,5 +30,19 @@ class MigrationNodeTest {
   void noSeedNodes() {
     assertThatThrownBy(() -> MigrationNode.start(ConfigFactory.parseString(CLUSTER)))
         .hasMessageContaining("Set pekko.cluster.seed-nodes");
+  }
+
+  @Test
+  @DisplayName("an include that can't be found is refused, also within another include")
+  void missingInclude(@TempDir Path directory) throws Exception {
+    var file = Files.writeString(directory.resolve("app.conf"), "include \"node\"").toFile();
+    for (var missing :
+        List.of("\"absent\"", "\"absent.conf\"", "classpath(\"absent\")", "file(\"absent\")")) {
+      Files.writeString(directory.resolve("node.conf"), "include " + missing);
+      assertThatThrownBy(() -> RequiredIncludes.parse(file), missing)
+          .hasMessageContainingAll("absent", "beside it");
+    }
+    Files.writeString(directory.resolve("node.conf"), CLUSTER);
+    assertThat(RequiredIncludes.parse(file).getString("pekko.actor.provider")).isEqualTo("cluster");
   }
 }

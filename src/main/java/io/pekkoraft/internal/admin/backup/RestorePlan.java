@@ -15,6 +15,8 @@ import java.util.TreeMap;
 /** Completes a {@link RestoreTarget} with the defaults of a backup, and checks that they fit. */
 final class RestorePlan {
 
+  private static final int REPLICAS_OF_FIRST_CLUSTER = 3;
+
   private RestorePlan() {}
 
   /**
@@ -39,9 +41,9 @@ final class RestorePlan {
     require(
         groups >= 1 && groups <= Slices.COUNT,
         "The number of groups must be from 1 to " + Slices.COUNT + ", but was " + groups + ".");
-    var maxReplicas =
-        isCluster ? Math.min(nodes, ShardingSettings.MAX_REPLICAS) : ShardingSettings.MAX_REPLICAS;
-    int replicas = target.replicas().orElse(Math.min(manifest.replicas(), maxReplicas));
+    var maxReplicas = Math.min(nodes, ShardingSettings.MAX_REPLICAS);
+    var usual = manifest.cluster() ? manifest.replicas() : REPLICAS_OF_FIRST_CLUSTER;
+    int replicas = target.replicas().orElse(Math.min(usual, maxReplicas));
     require(
         replicas >= 1 && replicas <= maxReplicas,
         "The number of replicas must be from 1 to " + maxReplicas + ", but was " + replicas + ".");

@@ -5,6 +5,7 @@ import io.pekkoraft.LogPosition;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.Term;
 import io.pekkoraft.backup.RestoreResult;
+import io.pekkoraft.internal.common.files.FormatMarker;
 import io.pekkoraft.internal.common.util.OptionalDependency;
 import io.pekkoraft.internal.eventstore.replica.Mutations;
 import io.pekkoraft.internal.eventstore.replica.NewStore;
@@ -42,12 +43,12 @@ final class RestoredEntities {
   private final List<Path> directories;
   private final PlacementTable table;
 
-  /** The peers that each directory has of the groups that are placed there. */
-  private final List<List<PeerId>> peersOfNode = new ArrayList<>();
+  /** The peer that each directory has of the groups that are placed there. */
+  private final List<PeerId> peerOfNode = new ArrayList<>();
 
   private final List<NewGroup> groups = new ArrayList<>();
 
-  /** Without a cluster there is one directory, which has all peers. */
+  /** Without a cluster there is one directory. */
   RestoredEntities(RestoreResult plan, int formatVersion, List<Path> directories) {
     this.plan = plan;
     this.directories = directories;
@@ -55,7 +56,8 @@ final class RestoredEntities {
       this.table = placeOnDataDirs(formatVersion);
     } else {
       this.table = LocalPlacement.firstTable(plan.groups()).withFormatVersion(formatVersion);
-      peersOfNode.add(LocalPlacement.peersOfEachGroup(plan.replicas()));
+      FormatMarker.claim(directories.get(0), FormatMarker.Mode.ONE_JVM);
+      peerOfNode.add(LocalPlacement.PEER);
     }
     table
         .groups()
@@ -66,7 +68,7 @@ final class RestoredEntities {
                         name,
                         plan.cluster()
                             ? dataDirs.stream().map(PlacementTable::peerOn).toList()
-                            : peersOfNode.get(0))));
+                            : peerOfNode)));
   }
 
   /** A data directory gets its name, zone, capacity and address when its node starts. */
@@ -88,14 +90,13 @@ final class RestoredEntities {
             .withFormatVersion(formatVersion);
     for (var store : files) {
       store.save(new PlacementStorage.Saved(placed, new TreeSet<>()));
-      peersOfNode.add(
-          List.of(PlacementTable.peerOn(placed.dataDirNumberOf(store.id()).orElseThrow())));
+      peerOfNode.add(PlacementTable.peerOn(placed.dataDirNumberOf(store.id()).orElseThrow()));
     }
     return placed;
   }
 
-  private List<PeerId> peersOn(int node, NewGroup group) {
-    return peersOfNode.get(node).stream().filter(group.founders()::contains).toList();
+  private boolean isOn(int node, NewGroup group) {
+    return group.founders().contains(peerOfNode.get(node));
   }
 
   private static boolean isPlacementGroup(NewGroup group) {
@@ -104,7 +105,7 @@ final class RestoredEntities {
 
   void addPeers(int node, OfflineNode target) throws IOException {
     for (var group : groups) {
-      for (var peer : peersOn(node, group)) {
+      if (isOn(node, group)) {
         var content =
             isPlacementGroup(group)
                 ? NewGroup.contentOf(
@@ -113,7 +114,7 @@ final class RestoredEntities {
                     new PlacementStateMachine.State(Optional.of(table)))
                 : NewGroup.contentOf(
                     target.system(), new ReplicaStateMachine(), NewStore.fenceOf(group.id()));
-        target.addFounder(group, peer, FIRST_ENTRY, content);
+        target.addFounder(group, peerOfNode.get(node), FIRST_ENTRY, content);
       }
     }
   }
@@ -131,8 +132,8 @@ final class RestoredEntities {
         var store = new NewStore(directories.get(node));
         stores.add(store);
         for (var group : groups) {
-          if (!isPlacementGroup(group)) {
-            peersOn(node, group).forEach(peer -> store.addReplica(group.name(), peer, group.id()));
+          if (!isPlacementGroup(group) && isOn(node, group)) {
+            store.addReplica(group.name(), peerOfNode.get(node), group.id());
           }
         }
       }

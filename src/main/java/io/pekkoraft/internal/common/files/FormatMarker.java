@@ -8,13 +8,16 @@ import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /**
- * The file that says which format version a data directory has. It is written before any data, and
- * checked before any other file is opened. The methods block, and throw an {@link
+ * The file that says which format version and mode a data directory has. It is written before any
+ * data, and checked before any other file is opened. The methods block, and throw an {@link
  * UncheckedIOException} if the disk fails.
+ *
+ * @param mode null until an event store has used the directory
  */
-public record FormatMarker(int version) {
+public record FormatMarker(int version, @Nullable Mode mode) {
   public static final String FILE = "format";
 
   /** The WAL, the event store and the placement. */
@@ -22,7 +25,26 @@ public record FormatMarker(int version) {
 
   /** A newer marker has to be read far enough to refuse it. */
   private static final ObjectMapper JSON =
-      new ObjectMapper().disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES);
+      new ObjectMapper()
+          .disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
+          .enable(DeserializationFeature.READ_UNKNOWN_ENUM_VALUES_AS_NULL);
+
+  /** How the event store runs. Each mode has other peers, and would not see the other's data. */
+  public enum Mode {
+    ONE_JVM(
+        "was written without Pekko Cluster, but this node runs on one. Nothing was changed. Take"
+            + " its data along with `pekko-raft journal to-cluster`, or use an empty directory."),
+    CLUSTER(
+        "belongs to a node of a Pekko Cluster, but this node runs without one. Nothing was changed."
+            + " Include pekko-raft-cluster in its configuration, or restore a backup with"
+            + " `pekko-raft backup restore --no-cluster`.");
+
+    private final String refusal;
+
+    Mode(String refusal) {
+      this.refusal = refusal;
+    }
+  }
 
   /**
    * Checks that this build may use a directory. Changes nothing.
@@ -67,14 +89,53 @@ public record FormatMarker(int version) {
 
   /** Like {@link #checkOrCreate}, and durably raises the version if it is lower. */
   public static synchronized void raise(Path directory, int version) {
-    if (check(directory).filter(marker -> marker.version() >= version).isEmpty()) {
-      try {
-        DataDirectory.create(directory);
-        new ChecksummedFile(directory.resolve(FILE))
-            .write(JSON.writeValueAsString(new FormatMarker(version)));
-      } catch (IOException e) {
-        throw unusable(directory, e);
-      }
+    var found = check(directory);
+    if (found.filter(marker -> marker.version() >= version).isEmpty()) {
+      new FormatMarker(version, found.map(FormatMarker::mode).orElse(null)).writeTo(directory);
+    }
+  }
+
+  /**
+   * Like {@link #checkOrCreate}, and durably records the mode at the first call.
+   *
+   * @throws IllegalStateException if the directory has the other mode
+   */
+  public static synchronized void claim(Path directory, Mode mode) {
+    var found = check(directory);
+    var recorded = found.map(FormatMarker::mode);
+    var actual = recorded.or(() -> modeOfFiles(directory)).orElse(mode);
+    if (actual != mode) {
+      throw new IllegalStateException("The data directory [" + directory + "] " + actual.refusal);
+    }
+    if (recorded.isEmpty()) {
+      int version = found.map(FormatMarker::version).orElse(FormatVersions.SUPPORTED.oldest());
+      new FormatMarker(version, mode).writeTo(directory);
+    }
+  }
+
+  public static void claim(String directory, Mode mode) {
+    claim(Path.of(directory).toAbsolutePath(), mode);
+  }
+
+  /** For a marker that was written before markers had a mode. */
+  private static Optional<Mode> modeOfFiles(Path directory) {
+    if (Files.exists(directory.resolve("sharding"))) {
+      return Optional.of(Mode.CLUSTER);
+    }
+    return Files.exists(directory.resolve("state")) ? Optional.of(Mode.ONE_JVM) : Optional.empty();
+  }
+
+  /** Whether the directory is recorded as that of an event store without a cluster. */
+  public static boolean isOfOneJvm(Path directory) {
+    return check(directory).filter(marker -> marker.mode() == Mode.ONE_JVM).isPresent();
+  }
+
+  private void writeTo(Path directory) {
+    try {
+      DataDirectory.create(directory);
+      new ChecksummedFile(directory.resolve(FILE)).write(JSON.writeValueAsString(this));
+    } catch (IOException e) {
+      throw unusable(directory, e);
     }
   }
 

@@ -75,7 +75,7 @@ final class LocalLeader {
 
   /**
    * Whether an event of a peer on this node is irrelevant, because another peer on this node leads.
-   * Without a cluster, a node runs all peers of a group.
+   * Only tests run several peers of a group on one node.
    *
    * @param roleChange empty if the peer has failed
    */

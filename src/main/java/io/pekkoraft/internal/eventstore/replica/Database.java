@@ -146,6 +146,7 @@ final class Database {
           }
         });
     for (var batch : batches) {
+      batch.source().markIfDiverged();
       var replica = batch.source().replica();
       replica.stored(stored(replica.name()).lastBatch());
     }

@@ -5,7 +5,6 @@ import io.pekkoraft.PeerId;
 import io.pekkoraft.internal.eventstore.rocksdb.RocksEngine;
 import io.pekkoraft.internal.eventstore.rocksdb.StorageEngine;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -18,7 +17,7 @@ public final class NewStore implements AutoCloseable {
   private static final long MEMORY_BYTES = 64 << 20;
 
   private final StorageEngine store;
-  private final Map<String, List<Integer>> ranges = new HashMap<>();
+  private final Map<String, Integer> ranges = new HashMap<>();
   private int lastRange = StoredReplica.NONE.range();
 
   /**
@@ -35,16 +34,17 @@ public final class NewStore implements AutoCloseable {
 
   public void addReplica(String group, PeerId peer, GroupId id) {
     var replica = new StoredReplica(++lastRange, id, fenceOf(id));
-    ranges.computeIfAbsent(group, name -> new ArrayList<>()).add(replica.range());
+    ranges.put(group, replica.range());
     store.write(
         changes ->
             changes.put(
                 StoredReplica.CATALOG, StoredReplica.key(group + "/" + peer), replica.encode()));
   }
 
-  /** Changes each replica of a group that this store has. */
+  /** Changes the replica of a group, if this store has one. */
   public void write(String group, Mutations mutations) {
-    for (int range : ranges.getOrDefault(group, List.of())) {
+    var range = ranges.get(group);
+    if (range != null) {
       store.write(
           changes ->
               mutations.forEach(

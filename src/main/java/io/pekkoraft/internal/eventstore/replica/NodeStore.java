@@ -115,6 +115,10 @@ public final class NodeStore implements Extension, AutoCloseable {
     }
   }
 
+  public boolean hasFiles() {
+    return quarantine.isPresent();
+  }
+
   /** Empty for a store without files. */
   public Optional<Quarantine> quarantine() {
     return quarantine;

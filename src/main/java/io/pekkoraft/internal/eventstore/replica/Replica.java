@@ -136,4 +136,12 @@ final class Replica implements ReplicaStore {
                 + " is nearly full (pekko-raft.event-store.min-free-space), so writes are refused."
                 + " Reads and deletions still work. Enlarge that disk, or delete data.");
   }
+
+  @Override
+  public void markDamaged(String problem) {
+    // If this fails, the store has already failed, and its peers report that.
+    attachment.ifPresent(
+        binding ->
+            CompletableFuture.runAsync(() -> binding.markDamaged(problem), environment.readers()));
+  }
 }

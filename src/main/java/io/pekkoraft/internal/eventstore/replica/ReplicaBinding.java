@@ -22,6 +22,10 @@ final class ReplicaBinding implements DiskState {
   private volatile Optional<PeerId> fullFollower = Optional.empty();
   private volatile boolean stopped;
   private volatile boolean hasMissedData;
+  private volatile Optional<String> divergence = Optional.empty();
+
+  /** Whether the log has reached the stored batch, with the same digest. */
+  private volatile boolean matchesLog;
 
   ReplicaBinding(Replica replica, Database database, NodeStore.Environment environment) {
     this.replica = replica;
@@ -98,12 +102,34 @@ final class ReplicaBinding implements DiskState {
               + stored.lastBatch()
               + ", but the log continues with batch "
               + applied.lastBatch());
-    } else if (applied.lastBatch() == stored.lastBatch()
-        && applied.digest() != stored.fence().digest()) {
-      mismatch(
-          "results from other batches than those of the log, up to batch " + stored.lastBatch());
     }
+    compareDigests(applied, stored);
     return failure.isEmpty() && applied.lastBatch() > stored.lastBatch();
+  }
+
+  private void compareDigests(Fence applied, StoredReplica stored) {
+    if (applied.lastBatch() != stored.lastBatch() || failure.isPresent()) {
+      return;
+    }
+    matchesLog = applied.digest() == stored.fence().digest();
+    if (!matchesLog) {
+      divergence =
+          Optional.of(
+              "results from other batches than those of the log, up to batch "
+                  + stored.lastBatch());
+      mismatch(divergence.get());
+    }
+  }
+
+  /** A rebuild does not start its peer, and keeps the data, which may be the last copy. */
+  void markIfDiverged() {
+    if (!group.equals(GroupId.NONE)) {
+      divergence.ifPresent(this::markDamaged);
+    }
+  }
+
+  void markDamaged(String problem) {
+    database.markDamaged("the data of " + replica.name() + " " + problem);
   }
 
   private void checkGroup(StoredReplica stored) {
@@ -128,7 +154,7 @@ final class ReplicaBinding implements DiskState {
    * @param withQueued whether the view must include the queued batches
    */
   ReplicaView view(boolean withQueued) {
-    if (withQueued) {
+    if (withQueued || !matchesLog) {
       database.writeQueued();
     }
     var view = new ReplicaView(database.view(), replica.name(), this::readFailed);
@@ -147,9 +173,9 @@ final class ReplicaBinding implements DiskState {
     }
   }
 
-  private long lastStoredBatch() {
+  private StoredReplica stored() {
     try (var view = view(true)) {
-      return view.lastBatch();
+      return view.stored();
     }
   }
 
@@ -168,14 +194,15 @@ final class ReplicaBinding implements DiskState {
 
   /** Checks the promise of a checkpoint. */
   void requireStored(Fence checkpoint) throws IOException {
-    var stored = lastStoredBatch();
-    if (stored < checkpoint.lastBatch()) {
+    var stored = stored();
+    compareDigests(checkpoint, stored);
+    if (stored.lastBatch() < checkpoint.lastBatch()) {
       hasMissedData = true;
       throw new IOException(
           "The event store has lost data: "
               + replica.name()
               + " ends at batch "
-              + stored
+              + stored.lastBatch()
               + ", but its checkpoint includes batch "
               + checkpoint.lastBatch()
               + ".");
@@ -203,7 +230,7 @@ final class ReplicaBinding implements DiskState {
   @Override
   public Bytes restore(InputStream in) throws IOException {
     var copy = new ReplicaCopy.Reader(in);
-    if (copy.stored().lastBatch() > lastStoredBatch()) {
+    if (copy.stored().lastBatch() > stored().lastBatch()) {
       database.replace(replica, copy);
     }
     flush();

@@ -1,13 +1,16 @@
 package io.pekkoraft.internal.eventstore.replica;
 
 import io.pekkoraft.Bytes;
+import io.pekkoraft.LogEntry;
 import io.pekkoraft.internal.eventstore.replica.ReplicaCommand.Batch;
 import io.pekkoraft.internal.eventstore.replica.ReplicaCommand.Claim;
 import io.pekkoraft.internal.eventstore.replica.ReplicaCommand.ReadFence;
 import io.pekkoraft.internal.raft.serialization.ManifestSerializer;
+import io.pekkoraft.internal.raft.serialization.PekkoCommandCodec;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Map;
+import java.util.Optional;
 import org.apache.pekko.actor.ExtendedActorSystem;
 
 /** Serializes the commands of the event store and their result. */
@@ -65,5 +68,23 @@ public final class ReplicaSerializer extends ManifestSerializer {
                   .requireWellFormed());
       default -> throw new IOException("unknown manifest");
     };
+  }
+
+  /** The batch that a writer has proposed in a log entry; empty for any other entry. */
+  public static Optional<Batch> batchIn(LogEntry entry) {
+    var payload = entry.payload();
+    if (entry.kind() != LogEntry.Kind.COMMAND
+        || payload.size() < Integer.BYTES
+        || payload.buffer().getInt() != IDENTIFIER) {
+      return Optional.empty();
+    }
+    var parts = PekkoCommandCodec.Parts.of(payload);
+    try {
+      return decode(parts.bytes(), parts.manifest()) instanceof Batch batch
+          ? Optional.of(batch)
+          : Optional.empty();
+    } catch (IOException e) {
+      throw new IllegalArgumentException("malformed " + parts.manifest() + ": " + e, e);
+    }
   }
 }

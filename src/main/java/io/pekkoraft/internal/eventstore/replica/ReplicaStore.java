@@ -28,4 +28,11 @@ public interface ReplicaStore {
    * voter that it leads is nearly full. Does not block.
    */
   Optional<String> writeRefusal();
+
+  /**
+   * Stops the node's store for good, so that it is refilled or refused. Does not block.
+   *
+   * @param problem continues a sentence whose subject is the data of this replica
+   */
+  void markDamaged(String problem);
 }

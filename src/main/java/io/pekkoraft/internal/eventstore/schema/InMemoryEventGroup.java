@@ -54,8 +54,10 @@ public final class InMemoryEventGroup implements EventGroup, StoreView {
     var result = (R) RequestRules.decide(request, this).decision().applyTo(change);
     var batch = Mutations.builder();
     change.finish().forEach(batch::addAll);
-    WriterHandover.putLastOffset(batch, change.lastOffset());
-    write(batch.build());
+    if (batch.size() > 0) {
+      WriterHandover.putLastOffset(batch, change.lastOffset());
+      write(batch.build());
+    }
     if (change.followUp() == MutationBuilder.FollowUp.SWEEP) {
       execute(new Sweep(((IdRequest<?>) request).persistenceId()));
     }

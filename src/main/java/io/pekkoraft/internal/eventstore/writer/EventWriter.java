@@ -172,19 +172,48 @@ public final class EventWriter implements EventGroup {
     replica.propose(new ReplicaCommand.Claim(), stepOfClaim(this::onClaimed));
   }
 
+  private record Found(long lastBatch, WriterHandover handover) {}
+
   private void onClaimed(Fence fence) {
     if (epoch != null) {
       epoch.learn(fence);
     }
     replica.read(
         fence.lastBatch(),
-        WriterHandover::read,
+        view -> new Found(view.lastBatch(), WriterHandover.read(view)),
         stepOfClaim(
-            handover -> {
+            found -> {
+              if (found.lastBatch() > fence.lastBatch()) {
+                onStoreAhead(found.lastBatch());
+                return;
+              }
+              var handover = found.handover();
               claim = null;
               epoch =
                   new WriterSession(
                       fence, handover, replica, host, jobs, maxBatchBytes, activeFormat);
+            }));
+  }
+
+  /**
+   * A store may be ahead of its own peer's log, after a crash or a copy, but never of the group's:
+   * it would take new batches for replayed ones. So either a successor has written since the claim,
+   * or the store does not belong to this log.
+   */
+  private void onStoreAhead(long stored) {
+    replica.readFence(
+        stepOfClaim(
+            latest -> {
+              if (latest.lastBatch() < stored) {
+                replica.markDamaged(
+                    "ends at batch "
+                        + stored
+                        + ", but the log of its group at batch "
+                        + latest.lastBatch()
+                        + ", as in a file copy of a running node");
+              }
+              claim = null;
+              jobs.refuseReady(WriterSession.superseded());
             }));
   }
 

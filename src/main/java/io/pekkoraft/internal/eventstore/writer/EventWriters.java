@@ -41,7 +41,7 @@ public final class EventWriters {
           group,
           new EventWriter(host, ReplicaStateMachine.maxBatchBytes(raft), timeout, activeFormat));
     }
-    var leaders = new LinkedHashMap<String, PeerId>(); // One JVM may run several peers of a group.
+    var leaders = new LinkedHashMap<String, PeerId>(); // A test may run several peers of a group.
     Behavior<RoleChanged> listener =
         Behaviors.receiveMessage(
             change -> {

@@ -2,6 +2,7 @@ package io.pekkoraft.internal.eventstore.writer;
 
 import io.pekkoraft.Command;
 import io.pekkoraft.internal.eventstore.replica.Fence;
+import io.pekkoraft.internal.eventstore.replica.ReplicaStore;
 import io.pekkoraft.internal.eventstore.replica.StoreView;
 import java.util.Optional;
 import java.util.function.BiConsumer;
@@ -27,4 +28,7 @@ public interface LocalReplica {
 
   /** Whether the peer takes requests. A leader that stops reports no change of its role. */
   boolean isRunning();
+
+  /** See {@link ReplicaStore#markDamaged}. */
+  void markDamaged(String problem);
 }

@@ -90,4 +90,9 @@ final class PeerReplica implements LocalReplica {
   public boolean isRunning() {
     return registry.find(group, peer).isPresent();
   }
+
+  @Override
+  public void markDamaged(String problem) {
+    store.markDamaged(problem);
+  }
 }

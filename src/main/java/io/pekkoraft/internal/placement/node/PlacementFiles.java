@@ -35,13 +35,14 @@ public final class PlacementFiles implements PlacementStorage {
 
   /**
    * @param directory a subdirectory of the data directory; created if it does not exist
-   * @throws IllegalStateException when the data directory has an unsupported format
+   * @throws IllegalStateException when the data directory has an unsupported format, or was written
+   *     without a cluster
    * @throws UncheckedIOException when the directory can't be created
    */
   public static PlacementFiles in(String directory) {
     try {
       var path = Path.of(directory).toAbsolutePath();
-      FormatMarker.checkOrCreate(path.getParent());
+      FormatMarker.claim(path.getParent(), FormatMarker.Mode.CLUSTER);
       DataDirectory.create(path);
       return new PlacementFiles(path);
     } catch (IOException e) {

@@ -8,6 +8,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.function.Function;
 import org.apache.pekko.Done;
 import org.apache.pekko.serialization.Serialization;
 import org.apache.pekko.serialization.Serialization$;
@@ -33,6 +34,23 @@ public final class PekkoCommandCodec implements CommandCodec {
   private final Serialization serialization;
   private final Deserializer deserializer;
   private final ManifestCache manifests = new ManifestCache();
+
+  /** The parts of a payload that is not empty, for a reader without an actor system. */
+  public record Parts(int serializerId, String manifest, byte[] bytes) {
+    public static Parts of(Bytes payload) {
+      return of(payload, manifest -> new String(manifest, StandardCharsets.UTF_8));
+    }
+
+    private static Parts of(Bytes payload, Function<byte[], String> text) {
+      var in = payload.buffer();
+      var serializerId = in.getInt();
+      var manifest = new byte[Short.toUnsignedInt(in.getShort())];
+      in.get(manifest);
+      var bytes = new byte[in.remaining()];
+      in.get(bytes);
+      return new Parts(serializerId, text.apply(manifest), bytes);
+    }
+  }
 
   public PekkoCommandCodec(Serialization serialization) {
     this.serialization = serialization;
@@ -96,13 +114,8 @@ public final class PekkoCommandCodec implements CommandCodec {
     if (payload.size() == 0) {
       return Done.done();
     }
-    var buffer = payload.buffer();
-    var serializerId = buffer.getInt();
-    var manifest = new byte[Short.toUnsignedInt(buffer.getShort())];
-    buffer.get(manifest);
-    var bytes = new byte[buffer.remaining()];
-    buffer.get(bytes);
-    return deserializer.read(bytes, serializerId, manifests.decode(manifest));
+    var parts = Parts.of(payload, manifests::decode);
+    return deserializer.read(parts.bytes(), parts.serializerId(), parts.manifest());
   }
 
   /**

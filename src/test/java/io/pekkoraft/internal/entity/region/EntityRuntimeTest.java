@@ -71,8 +71,8 @@ class EntityRuntimeTest {
     }
 
     assertThat(await(LocalPeerStatus.ask(kit.system(), TIMEOUT)))
-        .as("three peers of 16 entity groups and of the placement group")
-        .hasSize(3 * 17);
+        .as("one peer of 16 entity groups and of the placement group")
+        .hasSize(17);
     awaitUntil(
         () ->
             await(LocalPeerStatus.ask(kit.system(), TIMEOUT)).stream()

@@ -16,6 +16,7 @@ import io.pekkoraft.internal.entity.region.Account.Balance;
 import io.pekkoraft.internal.entity.region.Account.Deposit;
 import io.pekkoraft.internal.entity.region.Account.Get;
 import io.pekkoraft.internal.entity.region.Account.Withdraw;
+import io.pekkoraft.internal.placement.LocalPlacement;
 import io.pekkoraft.sharding.Entity;
 import io.pekkoraft.sharding.EntityTypeKey;
 import io.pekkoraft.sharding.javadsl.RaftSharding;
@@ -51,6 +52,7 @@ class LinearizableEntitiesTest {
       ActorTestKit.create(
           ConfigFactory.parseString(
                   "pekko-raft { event-store.groups = 1, sharding.passivate-idle-after = 1ms }")
+              .withFallback(ConfigFactory.parseString(LocalPlacement.TEST_REPLICAS + " = 3"))
               .withFallback(ConfigFactory.load("in-memory.conf")));
   private final RaftSharding sharding = RaftSharding.get(kit.system());
   private final History history = new History();

@@ -21,6 +21,7 @@ import io.pekkoraft.sharding.javadsl.RaftSharding;
 import io.pekkoraft.tool.cli.Shell;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -86,6 +87,7 @@ class RecoveryOverNodesTest {
       nodes.initAll();
       var admin = admin(nodes, "n4");
       awaitDataDirs(admin, 5);
+      var start = Instant.now().minusMillis(1);
       nodes.depositInEachAccount("n4", 1);
       var before = awaitEqualLogs(nodes, "n4");
       var lost = Set.of("n1", "n2");
@@ -97,6 +99,9 @@ class RecoveryOverNodesTest {
       var plan = awaitPlan(admin, lost, any -> true);
       var recovered = plan.groups().stream().map(RecoveryPlan.Group::name).toList();
       assertThat(recovered).contains(PlacementTable.GROUP).hasSizeBetween(2, 8);
+      assertThat(plan.groups().stream().flatMap(group -> group.lastWrite().stream()))
+          .isNotEmpty()
+          .allMatch(start::isBefore);
       awaitValue(() -> await(admin.status()).withoutQuorum(), recovered::equals);
       assertThatThrownBy(() -> await(admin.planRecovery(Set.of("n1"))))
           .hasMessageContaining("[n2] do not answer");

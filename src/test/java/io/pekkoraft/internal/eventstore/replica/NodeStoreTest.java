@@ -188,6 +188,20 @@ class NodeStoreTest {
   }
 
   @Test
+  @DisplayName("a store with other batches than its log or checkpoint is damaged before any read")
+  void divergedData() throws IOException {
+    new Run("p1").put("a", 1).disk.flush();
+    var other = new Run("p1");
+    runWriter();
+    assertThatThrownBy(other.put("b", 1)::content).hasMessageContaining("is damaged");
+
+    var restarted = new Run("p1");
+    restarted.disk.requireStored(other.fence);
+    restarted.fence = other.fence;
+    assertThatThrownBy(restarted.put("c", 1)::content).hasMessageContaining("is damaged");
+  }
+
+  @Test
   @DisplayName("peers pause while the queue is full, and are told when it is not")
   void backPressure() {
     var p1 = new Run("p1").put("a", 5000);

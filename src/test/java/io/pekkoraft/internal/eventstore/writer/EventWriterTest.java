@@ -328,4 +328,31 @@ class EventWriterTest {
         });
     GoldenFile.matching("store/keys/" + one.activeFormat, stored.toArray());
   }
+
+  @Test
+  @DisplayName("a store that is ahead of the group's log serves nothing, and is marked as damaged")
+  void storeAhead() {
+    var older = group.fence;
+    one.run(append("A|1", 1, 1));
+    group.fence = older;
+    group.elect(two, 0);
+
+    assertThat(two.run(append("A|2", 1, 1))).isCompletedExceptionally();
+    assertThat(two.isDamaged).isTrue();
+  }
+
+  @Test
+  @DisplayName("a store that has batches of a successor when a claim returns is not damaged")
+  void lateClaim() {
+    var claimed = group.fence;
+    group.elect(one, 0);
+    group.decide();
+    var late = group.uncommitted.remove();
+    group.elect(two, 0);
+    two.run(append("A|1", 1, 1));
+    late.callback().accept(claimed, null);
+
+    assertThat(one.run(append("A|2", 1, 1))).isCompletedExceptionally();
+    assertThat(one.isDamaged).isFalse();
+  }
 }

@@ -5,6 +5,7 @@ import static io.pekkoraft.internal.eventstore.TestEvents.failureOf;
 import static io.pekkoraft.internal.eventstore.TestEvents.state;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.pekkoraft.GroupId;
 import io.pekkoraft.RaftException.NotLeader;
 import io.pekkoraft.internal.eventstore.EventRequest.Fetch;
 import io.pekkoraft.internal.eventstore.EventRequest.SaveState;
@@ -13,6 +14,7 @@ import io.pekkoraft.internal.eventstore.Feed.Kind;
 import io.pekkoraft.internal.eventstore.FeedPage;
 import io.pekkoraft.internal.eventstore.FeedPosition;
 import io.pekkoraft.internal.eventstore.replica.Mutations;
+import io.pekkoraft.internal.eventstore.replica.NewStore;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -131,6 +133,7 @@ class HeldFetchesTest {
 
     var restored = new ScriptedGroup();
     restored.data.write(backup.build());
+    restored.fence = NewStore.fenceOf(GroupId.of(1));
     restored.host.pass(Duration.ofHours(1));
     var leader = restored.new Node();
     restored.elect(leader, 0);

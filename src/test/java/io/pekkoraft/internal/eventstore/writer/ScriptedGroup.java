@@ -47,6 +47,12 @@ final class ScriptedGroup {
         new EventWriter(host, TestEvents.MAX_BATCH_BYTES, DOUBT_TIMEOUT, () -> activeFormat);
     boolean isCutOff;
     boolean isStopped;
+    boolean isDamaged;
+
+    @Override
+    public void markDamaged(String problem) {
+      isDamaged = true;
+    }
 
     @Override
     public boolean isRunning() {

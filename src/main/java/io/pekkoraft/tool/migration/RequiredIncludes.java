@@ -1,0 +1,62 @@
+package io.pekkoraft.tool.migration;
+
+import com.typesafe.config.Config;
+import com.typesafe.config.ConfigException;
+import com.typesafe.config.ConfigFactory;
+import com.typesafe.config.ConfigIncludeContext;
+import com.typesafe.config.ConfigIncluder;
+import com.typesafe.config.ConfigIncluderClasspath;
+import com.typesafe.config.ConfigIncluderFile;
+import com.typesafe.config.ConfigObject;
+import com.typesafe.config.ConfigParseOptions;
+import java.io.File;
+import org.jspecify.annotations.Nullable;
+
+/** Treats each include as required: a missing one may have held the settings of the cluster. */
+public record RequiredIncludes(@Nullable ConfigIncluder standard)
+    implements ConfigIncluder, ConfigIncluderFile, ConfigIncluderClasspath {
+  /**
+   * @throws IllegalArgumentException if the file, or one that it includes, can't be read
+   */
+  public static Config parse(File file) {
+    try {
+      return ConfigFactory.parseFile(
+          file.getAbsoluteFile(),
+          ConfigParseOptions.defaults()
+              .setAllowMissing(false)
+              .setIncluder(new RequiredIncludes(null)));
+    } catch (ConfigException.IO e) {
+      throw new IllegalArgumentException(
+          "["
+              + file
+              + "] or one of its includes can't be read. This command lacks the application's class"
+              + " path: put the included file beside it, or remove the include. "
+              + e.getMessage(),
+          e);
+    }
+  }
+
+  @Override
+  public ConfigIncluder withFallback(ConfigIncluder fallback) {
+    return standard == null ? new RequiredIncludes(fallback) : this;
+  }
+
+  @Override
+  public ConfigObject include(ConfigIncludeContext context, String name) {
+    return standard.include(required(context), name);
+  }
+
+  @Override
+  public ConfigObject includeFile(ConfigIncludeContext context, File file) {
+    return ((ConfigIncluderFile) standard).includeFile(required(context), file);
+  }
+
+  @Override
+  public ConfigObject includeResources(ConfigIncludeContext context, String name) {
+    return ((ConfigIncluderClasspath) standard).includeResources(required(context), name);
+  }
+
+  private static ConfigIncludeContext required(ConfigIncludeContext context) {
+    return context.setParseOptions(context.parseOptions().setAllowMissing(false));
+  }
+}

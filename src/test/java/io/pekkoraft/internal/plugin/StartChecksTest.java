@@ -1,0 +1,164 @@
+package io.pekkoraft.internal.plugin;
+
+import static io.pekkoraft.Futures.await;
+import static io.pekkoraft.Futures.awaitUntil;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.pekkoraft.FullTier;
+import io.pekkoraft.health.Health;
+import io.pekkoraft.internal.common.files.FormatMarker;
+import io.pekkoraft.internal.eventstore.TestEvents;
+import io.pekkoraft.internal.node.Node;
+import io.pekkoraft.tool.cli.Shell;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.ExecutionException;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.apache.pekko.actor.typed.ActorSystem;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** A node checks the mode of its directory, and its event store against its log. */
+@FullTier
+class StartChecksTest {
+  private static final List<String> NODES = List.of("n1", "n2", "n3");
+
+  @TempDir Path directory;
+  private PersistenceSystems systems;
+
+  @BeforeEach
+  void create() {
+    systems = new PersistenceSystems(directory);
+  }
+
+  @AfterEach
+  void stop() {
+    systems.close();
+  }
+
+  private static void writeFifty(ActorSystem<?> system, String expected, String... texts)
+      throws Exception {
+    for (var state :
+        IntStream.range(0, 50)
+            .mapToObj(i -> Notebook.write(system, "Cart|" + i * 7919, texts))
+            .toList()) {
+      assertThat(await(state)).isEqualTo(expected);
+    }
+  }
+
+  private static void checkpoint(ActorSystem<?> system) throws Exception {
+    for (var group : Node.get(system).groups()) {
+      await(group.admin().takeSnapshot(group.admin().peers().first(), Notebook.TIMEOUT));
+    }
+  }
+
+  private Shell.Outcome journal(String command, String... directories) {
+    var paths = Stream.of(directories).map(name -> directory.resolve(name).toString());
+    return Shell.run(Stream.concat(Stream.of("journal", command), paths).toArray(String[]::new));
+  }
+
+  private void copy(String from, String to) throws Exception {
+    var source = directory.resolve(from);
+    try (var files = Files.walk(source)) {
+      for (var file : files.toList()) {
+        Files.copy(file, directory.resolve(to).resolve(source.relativize(file)));
+      }
+    }
+  }
+
+  private void moveStore(String from, String to) throws Exception {
+    Files.move(directory.resolve(to + "/state"), directory.resolve("replaced"));
+    Files.move(directory.resolve(from + "/state"), directory.resolve(to + "/state"));
+  }
+
+  @Test
+  @DisplayName(
+      "each mode refuses the other's directory, and one command takes 50 entities to a cluster")
+  void toCluster() throws Exception {
+    writeFifty(systems.start("one", ""), "a.b", "a", ".", "b");
+    systems.close();
+    assertThatThrownBy(() -> systems.startNode("one", "store", ""))
+        .hasMessageContaining("journal to-cluster");
+    assertThat(directory.resolve("one/sharding")).doesNotExist();
+    var moreGroups = systems.start("one", "pekko-raft.event-store.groups = 4");
+    await(Node.get(moreGroups).groups().get(3).admin().members());
+    systems.close();
+
+    assertThat(journal("to-cluster", "one", "n1", "n2", "n3").exits(0).out())
+        .contains("groups = 3, replicas = 3");
+
+    assertThat(directory.resolve("one")).isDirectoryNotContaining("glob:**to-cluster*");
+    assertThat(journal("to-cluster", "n1", "n4").exits(1).err()).contains("has no event store");
+    assertThatThrownBy(() -> systems.start("n1", ""))
+        .hasMessageContaining("Include pekko-raft-cluster");
+    var nodes = NODES.stream().map(name -> systems.startNode(name, "store", "")).toList();
+    writeFifty(nodes.get(2), "a.bc", "c");
+  }
+
+  @Test
+  @DisplayName("verify and the node refuse a store that is newer than the only log")
+  void storeAhead() throws Exception {
+    writeFifty(systems.start("newer", ""), "a", "a");
+    systems.close();
+    copy("newer", "older");
+    var newer = systems.start("newer", "");
+    writeFifty(newer, "ab", "b");
+    checkpoint(newer);
+    systems.close();
+    journal("verify", "newer").exits(0);
+    moveStore("newer", "older");
+
+    assertThat(journal("verify", "older").exits(5).out()).contains("but the log at batch");
+    var mixed = systems.start("older", "");
+    var write =
+        PluginStore.get(mixed)
+            .client()
+            .ask(TestEvents.append("New|1", 1, 1), Duration.ofSeconds(2));
+    assertThatThrownBy(() -> await(write)).isInstanceOf(ExecutionException.class);
+    awaitUntil(
+        () ->
+            await(Health.get(mixed).ready())
+                .problems()
+                .toString()
+                .contains("but the log of its group"));
+    systems.close();
+    assertThatThrownBy(() -> systems.start("older", ""))
+        .hasMessageContainingAll("but the log of its group", "Restore a backup");
+  }
+
+  @Test
+  @DisplayName("under exit-jvm, a refused start ends the process with exit code 1")
+  void exitCode() throws Exception {
+    FormatMarker.claim(directory.resolve("data"), FormatMarker.Mode.CLUSTER);
+    var log = directory.resolve("log");
+    var process =
+        new ProcessBuilder(
+                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                "-XX:TieredStopAtLevel=1",
+                "-cp",
+                System.getProperty("java.class.path"),
+                getClass().getName(),
+                directory.toString())
+            .redirectErrorStream(true)
+            .redirectOutput(log.toFile())
+            .start();
+    try {
+      assertThat(await(process.onExit()).exitValue()).isEqualTo(1);
+      assertThat(log).content().contains("Include pekko-raft-cluster");
+    } finally {
+      process.destroyForcibly();
+    }
+  }
+
+  public static void main(String[] arguments) {
+    new PersistenceSystems(Path.of(arguments[0]))
+        .start("data", "pekko.coordinated-shutdown.exit-jvm = on");
+  }
+}
