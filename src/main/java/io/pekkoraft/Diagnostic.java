@@ -150,6 +150,19 @@ public sealed interface Diagnostic {
     }
   }
 
+  /** The peer's disk has less free space than {@code pekko-raft.event-store.min-free-space}. */
+  record DiskFull() implements Diagnostic {
+    @Override
+    public String description() {
+      return "has a full disk (pekko-raft.event-store.min-free-space)";
+    }
+
+    @Override
+    public boolean isObstacle() {
+      return false;
+    }
+  }
+
   /**
    * The peers on the node have used up {@code pekko-raft.memory-budget}.
    *
@@ -290,6 +303,25 @@ public sealed interface Diagnostic {
       return silent.entrySet().stream()
           .map(voter -> voter.getKey() + " for " + millis(voter.getValue()))
           .collect(Collectors.joining(", ", "has no quorum: there has been no reply from ", ""));
+    }
+  }
+
+  /**
+   * The leader accepts only reads and deletions, because no quorum has room on its disks.
+   *
+   * @param full the voters whose disks are nearly full
+   */
+  record WritesRefused(SortedSet<PeerId> full) implements Diagnostic {
+    public WritesRefused {
+      full = PeerId.sorted(full);
+    }
+
+    @Override
+    public String description() {
+      return "refuses all writes but deletions, because its quorum needs the full disks of "
+          + full
+          + " (pekko-raft.event-store.min-free-space). Start all nodes, enlarge these disks, or"
+          + " delete data";
     }
   }
 

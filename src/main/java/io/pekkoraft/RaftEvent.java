@@ -121,6 +121,8 @@ public sealed interface RaftEvent {
       PREFERRED_LEADER,
       /** The leader's disk is stalled. */
       DISK_STALLED,
+      /** The leader's disk is nearly full, and a quorum of other voters has room. */
+      DISK_FULL,
       /** The leader cannot apply a committed entry that another peer may be able to apply. */
       APPLY_FAILED
     }
@@ -133,6 +135,7 @@ public sealed interface RaftEvent {
             case STOPPING -> peer + " is about to stop";
             case PREFERRED_LEADER -> to + " is preferred as leader";
             case DISK_STALLED -> "the disk of " + peer + " is stalled";
+            case DISK_FULL -> "the disk of " + peer + " is nearly full";
             case APPLY_FAILED -> peer + " can't apply a committed entry";
           };
       return "starts to transfer leadership to " + to + " in term " + term + ", because " + why;

@@ -35,6 +35,8 @@ import org.apache.pekko.annotation.InternalApi;
  *     lost nothing or is repaired
  * @param lastTerm the term of the entry at {@code lastIndex}
  * @param incomplete whether {@code dataLoss} concerns the journal, so that the peer does not vote
+ * @param diskFull whether the peer stores events on a disk with less free space than {@code
+ *     pekko-raft.event-store.min-free-space}. It gets no entries while a quorum has room
  */
 public record RaftStatus(
     PeerId id,
@@ -57,7 +59,8 @@ public record RaftStatus(
     boolean diskStalled,
     Optional<String> dataLoss,
     Term lastTerm,
-    boolean incomplete) {
+    boolean incomplete,
+    boolean diskFull) {
   @InternalApi
   public RaftStatus {}
 
@@ -126,6 +129,7 @@ public record RaftStatus(
         false,
         Optional.empty(),
         Term.ZERO,
+        false,
         false);
   }
 
@@ -225,5 +229,9 @@ public record RaftStatus(
 
   public RaftStatus withIncomplete(boolean incomplete) {
     return with(this, "incomplete", incomplete);
+  }
+
+  public RaftStatus withDiskFull(boolean diskFull) {
+    return with(this, "diskFull", diskFull);
   }
 }

@@ -43,6 +43,7 @@ class RaftStatusTest {
                 .withDiskStalled(true)
                 .withLastTerm(Term.of(8))
                 .withIncomplete(true)
+                .withDiskFull(true)
                 .withDataLoss(Optional.of("a snapshot")))
         .isEqualTo(
             new RaftStatus(
@@ -66,6 +67,7 @@ class RaftStatusTest {
                 true,
                 Optional.of("a snapshot"),
                 Term.of(8),
+                true,
                 true))
         .satisfies(status -> assertThat(status.withQuiescent(true).quiescent()).isTrue());
   }

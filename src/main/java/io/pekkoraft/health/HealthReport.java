@@ -58,7 +58,8 @@ public record HealthReport(boolean isHealthy, int peers, List<String> problems) 
 
   private static HealthReport of(
       List<LocalPeerStatus.PeerReport> reports, Stream<ReadinessProblem> problems) {
-    var descriptions = problems.map(ReadinessProblem::description).limit(MAX_PROBLEMS).toList();
+    var descriptions =
+        problems.map(ReadinessProblem::description).distinct().limit(MAX_PROBLEMS).toList();
     return new HealthReport(descriptions.isEmpty(), reports.size(), descriptions);
   }
 
@@ -105,6 +106,11 @@ public record HealthReport(boolean isHealthy, int peers, List<String> problems) 
     }
     if (status.leader().isEmpty()) {
       return report.hasQuorum() ? localProblem(report, "knows no leader.") : noQuorum(report);
+    }
+    if (status.diskFull() && !status.hasCaughtUp()) {
+      return Optional.of(
+          ReadinessProblem.external(
+              "This node has a full disk, so its replicas fall behind. Enlarge the disk."));
     }
     return status.hasCaughtUp()
         ? Optional.empty()

@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * The status of a cluster, as one node sees it. A node or a peer that this node can't reach counts
@@ -102,7 +103,7 @@ public record ClusterStatus(
    * The disk of a node's data directory.
    *
    * @param dataBytes the size of the files in the data directory
-   * @param full whether the groups with a voter on this node refuse writes for lack of space
+   * @param full whether it has less free space than {@code pekko-raft.event-store.min-free-space}
    * @param damage the damage of the node's data that is not repaired yet, as sentences
    */
   public record Disk(
@@ -126,6 +127,13 @@ public record ClusterStatus(
       replicas = List.copyOf(replicas);
     }
 
+    /** Whether it serves only reads and deletions, because its quorum needs a full disk. */
+    public boolean refusesWrites() {
+      return state != GroupState.UNAVAILABLE
+          && 2 * healthyReplicas() <= replicas.size()
+          && replicas.stream().anyMatch(Replica::hasFullDisk);
+    }
+
     public int healthyReplicas() {
       return (int) replicas.stream().filter(replica -> replica.problem().isEmpty()).count();
     }
@@ -138,7 +146,14 @@ public record ClusterStatus(
    * @param problem why it is not a current copy of the group's data, such as {@code does not
    *     answer}; empty if it is healthy
    */
-  public record Replica(String peer, String node, boolean leader, Optional<String> problem) {}
+  public record Replica(String peer, String node, boolean leader, Optional<String> problem) {
+    /** The {@link #problem} of a replica whose disk is nearly full. */
+    public static final String DISK_FULL = "has a full disk";
+
+    private boolean hasFullDisk() {
+      return problem.equals(Optional.of(DISK_FULL));
+    }
+  }
 
   /**
    * The traffic of an entity type in the last 10 s.
@@ -171,8 +186,20 @@ public record ClusterStatus(
     return nodes.stream().filter(Node::isDown).toList();
   }
 
-  private List<Node> fullNodes() {
-    return nodes.stream().filter(node -> node.disk().filter(Disk::full).isPresent()).toList();
+  /** The names of the nodes whose disks are nearly full, sorted. */
+  public List<String> fullNodes() {
+    // The replicas' answers are some seconds newer than the figures of the disks.
+    return Stream.concat(
+            nodes.stream()
+                .filter(node -> node.disk().filter(Disk::full).isPresent())
+                .map(Node::name),
+            groups.stream()
+                .flatMap(group -> group.replicas().stream())
+                .filter(Replica::hasFullDisk)
+                .map(Replica::node))
+        .distinct()
+        .sorted()
+        .toList();
   }
 
   private List<Node> nodesIn(Membership membership) {
@@ -227,7 +254,11 @@ public record ClusterStatus(
       problems.add(share(unavailableGroups().size(), groups.size(), "group") + " unavailable.");
     }
     if (!fullNodes().isEmpty()) {
-      problems.add("Writes are refused, because a disk is full: " + names(fullNodes()) + ".");
+      problems.add("The disk is full on " + String.join(", ", fullNodes()) + ".");
+    }
+    var refusing = (int) groups.stream().filter(Group::refusesWrites).count();
+    if (refusing > 0) {
+      problems.add(share(refusing, groups.size(), "group") + " refusing writes.");
     }
     if (!underReplicatedGroups().isEmpty()) {
       problems.add(

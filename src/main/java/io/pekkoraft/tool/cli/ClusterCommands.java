@@ -2,21 +2,19 @@ package io.pekkoraft.tool.cli;
 
 import io.pekkoraft.backup.BackupInfo;
 import io.pekkoraft.internal.admin.api.AdminJson;
-import io.pekkoraft.internal.admin.api.GroupApi.GroupExplanation;
 import io.pekkoraft.status.ClusterStatus;
 import io.pekkoraft.status.ClusterStatus.Group;
 import io.pekkoraft.status.ClusterStatus.GroupState;
 import io.pekkoraft.status.ClusterStatus.Replica;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
-import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 
 /** Prints what concerns all groups of a cluster, from {@code GET /raft/cluster}. */
@@ -49,18 +47,14 @@ final class ClusterCommands {
     if (cluster.nodes().stream().anyMatch(node -> node.info().isPresent())) {
       printSection(ctl, members(cluster));
     }
-    var atRisk =
-        cluster.groups().stream()
-            .filter(group -> group.state() != GroupState.HEALTHY)
-            .sorted(Comparator.comparing(Group::healthyReplicas))
-            .toList();
+    var atRisk = groupsAtRisk(cluster);
     if (!atRisk.isEmpty()) {
       printSection(ctl, groups(atRisk.stream().limit(MAX_GROUPS_AT_RISK).toList()));
     }
     if (atRisk.size() > MAX_GROUPS_AT_RISK) {
-      ctl.println("`ctl groups` lists " + (atRisk.size() - MAX_GROUPS_AT_RISK) + " more.");
+      ctl.println("`ctl groups` lists the others.");
     }
-    if (atRisk.stream().anyMatch(ClusterCommands::isUnavailableEntityGroup)) {
+    if (cluster.groups().stream().anyMatch(ClusterCommands::isUnavailableEntityGroup)) {
       ctl.println(RecoverCommand.ADVICE);
     }
     if (!cluster.moves().isEmpty()) {
@@ -83,6 +77,42 @@ final class ClusterCommands {
                 .orElse(""));
     ctl.println(
         "Last backup: " + cluster.lastBackup().map(ClusterCommands::backup).orElse("none") + ".");
+  }
+
+  /** Lists of groups with the same problems, the worst first, except what the summary says. */
+  private static List<List<Group>> groupsAtRisk(ClusterStatus cluster) {
+    var alike =
+        cluster.groups().stream()
+            .filter(
+                group -> group.state() != GroupState.HEALTHY && !isExplainedByNodes(group, cluster))
+            .sorted(Comparator.comparing(Group::healthyReplicas))
+            .collect(
+                Collectors.groupingBy(
+                    group -> List.of(group.state(), healthOf(group), problemsOf(group)),
+                    LinkedHashMap::new,
+                    Collectors.toList()));
+    return List.copyOf(alike.values());
+  }
+
+  /**
+   * Whether a group serves all requests, and lacks only the replicas of nodes that are down or
+   * full.
+   */
+  private static boolean isExplainedByNodes(Group group, ClusterStatus cluster) {
+    var nodes = downOrFullNodes(cluster);
+    return group.state() != GroupState.UNAVAILABLE
+        && !group.refusesWrites()
+        && group.wantedReplicas()
+            == group.replicas().stream()
+                .filter(it -> it.problem().isEmpty() || nodes.contains(it.node()))
+                .count();
+  }
+
+  static List<String> downOrFullNodes(ClusterStatus cluster) {
+    return Stream.concat(
+            cluster.downNodes().stream().map(ClusterStatus.Node::name),
+            cluster.fullNodes().stream())
+        .toList();
   }
 
   private static boolean isUnavailableEntityGroup(Group group) {
@@ -138,22 +168,31 @@ final class ClusterCommands {
     return time.toHours() < 1 ? time.toMinutes() + " min" : time.toHours() + " h";
   }
 
-  private static Table groups(List<Group> groups) {
+  private static Table groups(List<List<Group>> rows) {
     var table = new Table("GROUP", "STATE", "HEALTHY", "LEADER", "NODES", "PROBLEMS");
-    for (var group : groups) {
-      var replicas = group.replicas();
+    for (var alike : rows) {
+      var group = alike.get(0);
+      var replicas = alike.stream().flatMap(it -> it.replicas().stream()).toList();
       table.styledRow(
           group.state() == GroupState.UNAVAILABLE ? "red" : "",
-          group.name(),
+          named(alike.stream().map(Group::name).toList()),
           AdminJson.word(group.state()),
-          group.healthyReplicas() + " of " + group.wantedReplicas(),
+          healthOf(group),
           nodesOf(replicas.stream().filter(Replica::leader).toList()),
           nodesOf(replicas),
-          replicas.stream()
-              .flatMap(it -> it.problem().map(problem -> it.node() + " " + problem).stream())
-              .collect(Collectors.joining("; ")));
+          problemsOf(group));
     }
     return table;
+  }
+
+  private static String healthOf(Group group) {
+    return group.healthyReplicas() + " of " + group.wantedReplicas();
+  }
+
+  private static String problemsOf(Group group) {
+    return group.replicas().stream()
+        .flatMap(it -> it.problem().map(problem -> it.node() + " " + problem).stream())
+        .collect(Collectors.joining("; "));
   }
 
   private static String nodesOf(List<Replica> replicas) {
@@ -195,66 +234,7 @@ final class ClusterCommands {
     return String.format(Locale.ROOT, "%.1f %s", value, BYTE_UNITS.get(unit));
   }
 
-  /**
-   * Explains all groups. Peers without problems are left out, and a problem that a peer has in
-   * several groups is printed once.
-   *
-   * @return the exit code
-   */
-  static int explain(CtlCommand ctl, Endpoints endpoints, ClusterStatus cluster) {
-    record Report(String summary, List<GroupExplanation> groups, boolean progressing) {}
-    var explanations = new ArrayList<GroupExplanation>();
-    var groupsByProblem = new LinkedHashMap<String, List<String>>();
-    var stuck = new ArrayList<Group>();
-    for (var group : cluster.groups()) {
-      var path = CtlCommand.inGroup("/raft/explain", group.name());
-      var explanation = endpoints.get(path, GroupExplanation.class).value();
-      explanations.add(explanation);
-      addProblems(group, explanation, groupsByProblem);
-      // A leader notices the loss of its quorum later than the cluster's status does.
-      if (!explanation.progressing() || group.state() == GroupState.UNAVAILABLE) {
-        stuck.add(group);
-      }
-    }
-    ctl.show(
-        new Report(cluster.summary(), explanations, stuck.isEmpty()),
-        () -> {
-          ctl.println(cluster.summary());
-          groupsByProblem.forEach((problem, names) -> ctl.println(named(names) + ": " + problem));
-          ctl.println(
-              stuck.isEmpty()
-                  ? "All " + explanations.size() + " groups make progress."
-                  : "No progress in " + named(stuck.stream().map(Group::name).toList()) + ".");
-          if (stuck.stream().anyMatch(Group::placed)) {
-            ctl.println(RecoverCommand.ADVICE);
-          }
-        });
-    var isSound =
-        cluster.nodes().stream()
-            .flatMap(node -> node.disk().stream())
-            .allMatch(disk -> disk.damage().isEmpty());
-    return stuck.isEmpty() && isSound ? ExitCode.OK : ExitCode.FAILED;
-  }
-
-  private static void addProblems(
-      Group group, GroupExplanation explanation, Map<String, List<String>> groupsByProblem) {
-    for (var peer : explanation.peers().entrySet()) {
-      if (peer.getValue().progressing() && peer.getValue().diagnostics().isEmpty()) {
-        continue;
-      }
-      var where =
-          group.replicas().stream()
-              .filter(replica -> replica.peer().equals(peer.getKey().value()))
-              .map(replica -> "on " + replica.node() + ", ")
-              .findFirst()
-              .orElse("");
-      groupsByProblem
-          .computeIfAbsent(where + peer.getValue().description(), problem -> new ArrayList<>())
-          .add(group.name());
-    }
-  }
-
-  private static String named(List<String> groups) {
+  static String named(List<String> groups) {
     return groups.size() <= MAX_NAMED_GROUPS
         ? String.join(", ", groups)
         : groups.get(0) + " and " + (groups.size() - 1) + " other groups";
@@ -270,7 +250,7 @@ final class ClusterCommands {
       if (ctl.isJson()) {
         groups.forEach(ctl::printJson);
       } else {
-        groups(groups).print(ctl.out());
+        groups(groups.stream().map(List::of).toList()).print(ctl.out());
       }
       return ExitCode.OK;
     }

@@ -142,7 +142,7 @@ final class StatusCommands {
     public Integer call() {
       var endpoints = ctl.endpoints();
       return cluster(endpoints)
-          .map(cluster -> ClusterCommands.explain(ctl, endpoints, cluster))
+          .map(cluster -> new ClusterExplanation(cluster).print(ctl, endpoints))
           .orElseGet(this::explainGroup);
     }
 

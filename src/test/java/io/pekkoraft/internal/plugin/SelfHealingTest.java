@@ -5,6 +5,7 @@ import static io.pekkoraft.Futures.awaitUntil;
 import static io.pekkoraft.Futures.awaitValue;
 import static io.pekkoraft.internal.plugin.Notebook.write;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.pekkoraft.FreePorts;
 import io.pekkoraft.FullTier;
@@ -160,6 +161,43 @@ class SelfHealingTest {
     awaitSound();
   }
 
+  @Test
+  @DisplayName("a dead node and a full disk are each reported once, and stop writes only together")
+  void fullDisk() throws Exception {
+    leadFrom("n1");
+    PersistenceSystems.stop(nodes.get("n3"));
+    recoverAndWrite();
+    awaitValue(
+        this::summary, text -> text.contains("down: n3. 4 of 4 groups are under-replicated"));
+    awaitValue(() -> ctl("explain --group entities-0", 0), text -> text.contains("no reply from"));
+    assertThat(ctl("status", 0)).containsPattern("n3 +down").doesNotContain("entities-");
+    assertThat(ctl("placement", 0)).containsPattern("n3 .*down");
+    assertThat(ctl("explain", 0)).containsOnlyOnce("n3").hasLineCount(2);
+
+    start("n3", "\npekko-raft.event-store.min-free-space = 1 PiB");
+    awaitValue(
+        this::summary, "The disk is full on n3. 3 of 4 groups are under-replicated."::equals);
+    recoverAndWrite();
+    awaitValue(
+        () -> readinessProblems("n3"),
+        problems -> problems.size() == 1 && problems.get(0).contains("has a full disk"));
+    assertThat(await(Health.get(nodes.get("n3")).started()).problems()).isEmpty();
+    assertThat(ctl("explain", 0)).containsOnlyOnce("n3").hasLineCount(2);
+    assertThatThrownBy(() -> await(groupsOn("n1").get(0).admin().transferLeadership(peerOf("n3"))))
+        .hasMessageContaining("has a full disk");
+
+    PersistenceSystems.stop(nodes.get("n2"));
+    awaitValue(this::summary, text -> text.contains("3 of 4 groups are refusing writes"));
+    awaitValue(this::explain, text -> text.contains("refuses all writes but deletions"));
+    assertThat(ctl("status", 0)).containsOnlyOnce("n3 has a full disk");
+
+    start("n2");
+    PersistenceSystems.stop(nodes.get("n3"));
+    start("n3");
+    awaitSound();
+    leadFrom("n3");
+  }
+
   private Path flipAnyBit(Path engine) throws IOException {
     var files = BitFlips.files(engine, ".*sst|MANIFEST.*|CURRENT");
     var file = files.get(random.nextInt(files.size()));
@@ -176,8 +214,12 @@ class SelfHealingTest {
   }
 
   private void start(String node) {
+    start(node, "");
+  }
+
+  private void start(String node, String settings) {
     var http = node.equals("n1") ? "\npekko-raft.http.port = " + httpPort : "";
-    nodes.put(node, systems.startNode(node, "store", SETTINGS + http));
+    nodes.put(node, systems.startNode(node, "store", SETTINGS + http + settings));
   }
 
   private Path state(String node) {
@@ -212,7 +254,16 @@ class SelfHealingTest {
   }
 
   private String explain() {
-    return Shell.run("ctl", "-e", "http://127.0.0.1:" + httpPort, "explain").exits(1).out();
+    return ctl("explain", 1);
+  }
+
+  private String ctl(String command, int exitCode) {
+    var line = "ctl -e http://127.0.0.1:" + httpPort + " " + command;
+    return Shell.run(line.split(" ")).exits(exitCode).out();
+  }
+
+  private List<String> readinessProblems(String node) throws Exception {
+    return await(Health.get(nodes.get(node)).ready()).problems();
   }
 
   private String summary() throws Exception {

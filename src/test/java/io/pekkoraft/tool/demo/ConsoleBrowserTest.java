@@ -232,9 +232,12 @@ class ConsoleBrowserTest {
         .startsWith("1 of 4 nodes is down: n3.")
         .containsPattern("n3 +unreachable +127.0.0.1:\\d+ +2.4.1 .* \\d+ (s|min)")
         .containsPattern("n4 +member")
+        .doesNotContain("entities-");
+    assertThat(Shell.run("ctl", "-e", proxy.url(), "groups").exits(0).out())
         .containsPattern("entities-15 +under-replicated +2 of 3 .* n3 does not answer");
     assertThat(Shell.run("ctl", "-e", proxy.url(), "explain").exits(0).out())
-        .contains("other groups: on n3,", "All 17 groups make progress.");
+        .containsOnlyOnce("n3")
+        .contains("All 17 groups make progress.");
   }
 
   @Test

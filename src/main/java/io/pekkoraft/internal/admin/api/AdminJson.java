@@ -104,6 +104,9 @@ public final class AdminJson {
     int healthyReplicas();
 
     @JsonProperty
+    boolean refusesWrites();
+
+    @JsonProperty
     boolean isDown();
 
     @JsonProperty("medianMillis")

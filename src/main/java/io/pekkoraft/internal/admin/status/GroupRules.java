@@ -75,6 +75,9 @@ final class GroupRules {
     if (peer.incarnationMismatch() || peer.dataLoss().isPresent()) {
       return Optional.of("has lost data");
     }
+    if (peer.diskFull()) {
+      return Optional.of(Replica.DISK_FULL);
+    }
     if (peer.diskStalled()) {
       return Optional.of("has a stalled disk");
     }

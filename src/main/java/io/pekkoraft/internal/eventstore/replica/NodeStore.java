@@ -142,7 +142,7 @@ public final class NodeStore implements Extension, AutoCloseable {
     return find(group, peer).pin();
   }
 
-  /** Whether the disk has less free space than its reserve, so that writes are refused. */
+  /** Whether the disk has less free space than its reserve. */
   public boolean isDiskFull() {
     return environment.spareBytes().getAsLong() < 0;
   }

@@ -1,5 +1,7 @@
 package io.pekkoraft.internal.eventstore.replica;
 
+import io.pekkoraft.Diagnostic;
+import io.pekkoraft.PeerId;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -123,18 +125,16 @@ final class Replica implements ReplicaStore {
 
   @Override
   public Optional<String> writeRefusal() {
-    var full =
-        environment.spareBytes().getAsLong() < 0
-            ? Optional.of("replica " + name)
-            : attachment
-                .flatMap(ReplicaBinding::fullFollower)
-                .map(id -> id + ", a follower of " + name + ",");
-    return full.map(
-        replica ->
-            "The disk of "
-                + replica
-                + " is nearly full (pekko-raft.event-store.min-free-space), so writes are refused."
-                + " Reads and deletions still work. Enlarge that disk, or delete data.");
+    return attachment
+        .map(ReplicaBinding::fullVoters)
+        .filter(full -> !full.isEmpty())
+        .map(
+            full ->
+                "Replica "
+                    + name
+                    + " "
+                    + new Diagnostic.WritesRefused(PeerId.sorted(full)).description()
+                    + ".");
   }
 
   @Override

@@ -7,6 +7,7 @@ import io.pekkoraft.internal.raft.persistence.DiskState;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.Optional;
+import java.util.Set;
 
 /**
  * Connects one run of a peer to the data of its replica. After a failure it refuses everything, so
@@ -19,7 +20,7 @@ final class ReplicaBinding implements DiskState {
   private volatile GroupId group = GroupId.NONE;
   private volatile Optional<Listener> listener = Optional.empty();
   private volatile Optional<StoreException> failure = Optional.empty();
-  private volatile Optional<PeerId> fullFollower = Optional.empty();
+  private volatile Set<PeerId> fullVoters = Set.of();
   private volatile boolean stopped;
   private volatile boolean hasMissedData;
   private volatile Optional<String> divergence = Optional.empty();
@@ -58,7 +59,7 @@ final class ReplicaBinding implements DiskState {
   public void stop() {
     stopped = true;
     listener = Optional.empty();
-    fullFollower = Optional.empty();
+    fullVoters = Set.of();
   }
 
   void fail(StoreException cause) {
@@ -245,11 +246,11 @@ final class ReplicaBinding implements DiskState {
   }
 
   @Override
-  public void fullFollower(Optional<PeerId> follower) {
-    fullFollower = follower;
+  public void refuseWrites(Set<PeerId> full) {
+    fullVoters = full;
   }
 
-  Optional<PeerId> fullFollower() {
-    return fullFollower;
+  Set<PeerId> fullVoters() {
+    return fullVoters;
   }
 }

@@ -169,9 +169,9 @@ final class StoreRuntime {
     spareBytes = free - reserve - (wasFull ? reserve / 16 : 0);
     if (spareBytes < 0 && !wasFull) {
       LOG.error(
-          "The disk of [{}] is nearly full: {} MiB are free, and {} is {} MiB. The groups with a"
-              + " voter on this node refuse writes; reads and deletions still work. Enlarge the"
-              + " disk, or delete data.",
+          "The disk of [{}] is nearly full: {} MiB are free, and {} is {} MiB. Its replicas fall"
+              + " behind, and groups without a quorum that has room refuse writes. Enlarge the"
+              + " disk.",
           directory.get(),
           free / MIB,
           MIN_FREE_SPACE,

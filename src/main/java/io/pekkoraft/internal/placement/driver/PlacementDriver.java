@@ -334,6 +334,7 @@ public final class PlacementDriver extends AbstractBehavior<PlacementDriver.Mess
                                       known ->
                                           known.isVoter()
                                               && known.hasCaughtUp()
+                                              && !known.diskFull()
                                               && known.dataLoss().isEmpty())
                                   .isPresent()
                               ? admin.transferLeadership(successor).thenApply(leader -> true)

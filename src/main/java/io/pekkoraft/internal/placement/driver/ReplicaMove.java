@@ -142,6 +142,7 @@ record ReplicaMove(Move move, boolean isTargetLost, List<Integer> successors) {
                     peer != null
                         && peer.isVoter()
                         && peer.hasCaughtUp()
+                        && !peer.diskFull()
                         && peer.dataLoss().isEmpty())
             .count();
     return 2 * sound > remaining.size() ? changeVoters(committed, statuses) : WAIT;

@@ -1,54 +1,106 @@
 package io.pekkoraft.internal.raft.leader;
 
 import io.pekkoraft.PeerId;
+import io.pekkoraft.internal.raft.peer.PeerContext;
 import io.pekkoraft.internal.raft.peer.PeerState;
-import io.pekkoraft.internal.raft.persistence.DiskState;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SortedMap;
+import java.util.SortedSet;
 import java.util.TreeMap;
+import java.util.TreeSet;
 
 /**
- * The voters that report a nearly full disk. While there is one, the group's writer refuses writes.
- * The follower itself cannot refuse entries, because they include the deletions that free its disk.
+ * The leader's rules for nearly full disks. While a quorum has room, full followers get no entries
+ * and a full leader transfers leadership. Otherwise the group's writer refuses all but deletions,
+ * and the full followers get entries again, because only those deletions free their disks.
  */
 public final class FullDisks {
-  /** A report expires after this many heartbeats, so that a stopped node blocks no writes. */
+  /** A follower has room again when it has not repeated its report for this many heartbeats. */
   private static final int VALID_HEARTBEATS = 20;
 
-  private final PeerState state;
-  private final Optional<DiskState> diskState;
-  private final SortedMap<PeerId, Integer> remainingHeartbeats = new TreeMap<>();
+  /** The heartbeats between two transfers, because a transfer that fails delays all commands. */
+  private static final int TRANSFER_BACKOFF_HEARTBEATS = 200;
 
-  public FullDisks(PeerState state, Optional<DiskState> diskState) {
+  private final PeerContext context;
+  private final PeerState state;
+  private final Replicator replicator;
+  private final LeaderQuiescence quiescence;
+  private final SortedMap<PeerId, Integer> remainingHeartbeats = new TreeMap<>();
+  private int heartbeatsUntilTransfer;
+
+  public FullDisks(
+      PeerContext context, PeerState state, Replicator replicator, LeaderQuiescence quiescence) {
+    this.context = context;
     this.state = state;
-    this.diskState = diskState;
+    this.replicator = replicator;
+    this.quiescence = quiescence;
   }
 
   public void reported(PeerId follower) {
-    if (state.otherVoters().contains(follower)) {
-      remainingHeartbeats.put(follower, VALID_HEARTBEATS);
-      publish();
+    if (remainingHeartbeats.put(follower, VALID_HEARTBEATS) == null) {
+      update();
     }
   }
 
-  public void onHeartbeat() {
+  /** Returns the successor if this leader should transfer leadership now. */
+  public Optional<PeerId> onHeartbeat() {
     remainingHeartbeats.replaceAll((follower, heartbeats) -> heartbeats - 1);
-    if (remainingHeartbeats.values().removeIf(heartbeats -> heartbeats == 0)) {
-      publish();
+    remainingHeartbeats.values().removeIf(heartbeats -> heartbeats == 0);
+    update();
+    heartbeatsUntilTransfer = Math.max(0, heartbeatsUntilTransfer - 1);
+    if (!context.isDiskFull() || heartbeatsUntilTransfer > 0 || !blockingWrites().isEmpty()) {
+      return Optional.empty();
     }
+    var successor = replicator.bestSuccessor(this::canTakeOver);
+    successor.ifPresent(to -> heartbeatsUntilTransfer = TRANSFER_BACKOFF_HEARTBEATS);
+    return successor;
   }
 
+  private boolean canTakeOver(PeerId follower) {
+    return !isFull(follower)
+        && !replicator.isRefilling(follower)
+        && replicator
+            .match(follower)
+            .isAtLeast(state.log().committed().max(replicator.firstOwnIndex()));
+  }
+
+  /** Whether no peer is known to have a full disk. */
   public boolean isEmpty() {
-    return remainingHeartbeats.isEmpty();
+    return remainingHeartbeats.isEmpty() && !context.isDiskFull();
   }
 
-  public void clear() {
-    remainingHeartbeats.clear();
-    publish();
+  private boolean isFull(PeerId peer) {
+    return peer.equals(state.id()) ? context.isDiskFull() : remainingHeartbeats.containsKey(peer);
   }
 
-  private void publish() {
-    diskState.ifPresent(
-        disk -> disk.fullFollower(remainingHeartbeats.keySet().stream().findFirst()));
+  /** The full voters if a write would need one of them; otherwise empty. */
+  public SortedSet<PeerId> blockingWrites() {
+    var full = new TreeSet<PeerId>();
+    if (!isEmpty() && !hasQuorumWithRoom()) {
+      state.configuration().allVoters().stream().filter(this::isFull).forEach(full::add);
+    }
+    return full;
+  }
+
+  private boolean hasQuorumWithRoom() {
+    var peers = replicator.ableToAppend(quiescence.awakeSince());
+    peers.removeIf(this::isFull);
+    return state.configuration().isQuorum(peers);
+  }
+
+  private void update() {
+    context
+        .diskState()
+        .ifPresent(
+            disk -> {
+              var blocking = blockingWrites();
+              disk.refuseWrites(blocking);
+              replicator.pauseOnly(blocking.isEmpty() ? remainingHeartbeats.keySet() : Set.of());
+            });
+  }
+
+  public void leave() {
+    context.diskState().ifPresent(disk -> disk.refuseWrites(Set.of()));
   }
 }

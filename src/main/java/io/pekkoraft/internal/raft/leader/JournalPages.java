@@ -61,7 +61,7 @@ final class JournalPages {
    */
   void readIfNeeded(PeerId follower, Progress progress) {
     var next = progress.next();
-    if (next.isAfter(log.base().index()) || progress.isAwaitingSnapshot()) {
+    if (next.isAfter(log.base().index()) || progress.isAwaitingSnapshot() || progress.isPaused()) {
       forget(follower);
       return;
     }

@@ -103,6 +103,10 @@ public final class LeadershipTransfer {
                 + ". The voters are "
                 + state.configuration().voters()
                 + ".");
+      } else if (replicator.isPaused(to)) {
+        throw new ChangeRefused(
+            ChangeRefused.Reason.NOT_READY,
+            to + " has a full disk, so it cannot lead. Enlarge that disk first.");
       } else if (replicator.isRefilling(to)) {
         throw new ChangeRefused(
             ChangeRefused.Reason.NOT_READY,

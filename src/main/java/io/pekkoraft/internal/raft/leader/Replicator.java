@@ -462,13 +462,14 @@ public final class Replicator {
   }
 
   /**
-   * Releases the entries that all peers have, and what was held for followers that may never
-   * return.
+   * Releases the entries that all peers have, and what was held for followers that are paused or
+   * may never return.
    */
   public void releaseUnneeded() {
     followers.forEach(
         (follower, progress) -> {
-          if (leaderContact.clock().now() - lastHeardAt.get(follower)
+          if (progress.isPaused()
+              || leaderContact.clock().now() - lastHeardAt.get(follower)
                   > MAX_CATCH_UP_SILENCE.toNanos()
               || snapshots.unansweredFor(follower).compareTo(MAX_CATCH_UP_SILENCE) > 0) {
             endCatchUp(follower);
@@ -480,13 +481,40 @@ public final class Replicator {
     retention.update();
   }
 
+  /** Sends only heartbeats to these followers, and resumes replication to all others. */
+  void pauseOnly(Set<PeerId> paused) {
+    followers.forEach((follower, progress) -> progress.pause(paused.contains(follower)));
+  }
+
+  boolean isPaused(PeerId follower) {
+    return replicatesTo(follower) && followers.get(follower).isPaused();
+  }
+
+  /**
+   * The leader, and the followers that answer and wait for no snapshot.
+   *
+   * @param since the time before which silence does not count, in nanoseconds
+   */
+  Set<PeerId> ableToAppend(long since) {
+    var peers = new TreeSet<>(Set.of(state.id()));
+    silentFor(since)
+        .forEach(
+            (follower, silence) -> {
+              if (silence.compareTo(leaderContact.electionTimeout().max()) <= 0
+                  && !followers.get(follower).isAwaitingSnapshot()) {
+                peers.add(follower);
+              }
+            });
+    return peers;
+  }
+
   /** Whether a follower gets a snapshot because it has lost its state, and so cannot lead. */
   boolean isRefilling(PeerId follower) {
     return snapshots.isSendingTo(follower) && !followers.get(follower).isAwaitingSnapshot();
   }
 
   void sendSnapshot(PeerId follower) {
-    if (!snapshots.isSendingTo(follower)) {
+    if (!snapshots.isSendingTo(follower) && !isPaused(follower)) {
       snapshots.begin(follower);
       retention.pin(follower);
     }
@@ -563,6 +591,7 @@ public final class Replicator {
         .filter(eligible)
         .max(
             Comparator.<PeerId, Boolean>comparing(recentlyHeard()::contains)
+                .thenComparing(follower -> !isPaused(follower))
                 .thenComparing(follower -> !snapshots.isSendingTo(follower))
                 .thenComparing(this::match)
                 .thenComparingLong(rounds::answeredBy));

@@ -42,9 +42,10 @@ public final class ApplyLoop {
     this.catchUpTarget = new CatchUpTarget(context.settings().monitoring().lagThreshold());
   }
 
-  /** Records the leader's commit index. */
+  /** Records the leader's commit index. With a full disk, any lag counts, because it will last. */
   public void recordLeaderCommit(LogIndex committed) {
-    catchUpTarget.commitAnnounced(committed, committed.value() - applier.lastApplied().value());
+    var lag = committed.value() - applier.lastApplied().value();
+    catchUpTarget.commitAnnounced(committed, context.isDiskFull() ? Long.MAX_VALUE : lag);
   }
 
   /**

@@ -70,6 +70,11 @@ public final class PeerContext {
     return diskState().filter(DiskState::isLagging).isPresent();
   }
 
+  /** Whether the state machine keeps data on a disk that has less free space than its reserve. */
+  public boolean isDiskFull() {
+    return diskState().filter(disk -> disk.spareBytes() < 0).isPresent();
+  }
+
   public CommandCodec codec() {
     return setup.codec();
   }

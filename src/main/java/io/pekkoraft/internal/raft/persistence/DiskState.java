@@ -6,7 +6,7 @@ import io.pekkoraft.PeerId;
 import io.pekkoraft.internal.raft.rules.snapshot.SnapshotStorage;
 import java.io.IOException;
 import java.io.InputStream;
-import java.util.Optional;
+import java.util.Set;
 
 /**
  * The data that a state machine keeps on disk, as one run of its peer sees it.
@@ -63,8 +63,8 @@ public interface DiskState {
   /** The free bytes of the disk beyond its reserve; negative if the disk is nearly full. */
   long spareBytes();
 
-  /** Names a follower whose disk is nearly full; empty if this peer, as leader, knows of none. */
-  void fullFollower(Optional<PeerId> follower);
+  /** Names the full voters because of which this leader refuses writes; empty to accept them. */
+  void refuseWrites(Set<PeerId> fullVoters);
 
   // Methods that block.
 

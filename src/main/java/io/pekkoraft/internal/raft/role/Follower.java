@@ -108,7 +108,7 @@ final class Follower extends Role {
     }
     peer.applyLoop().recordLeaderCommit(request.commitIndex());
     reads.repeatRequest(request.from());
-    if (context.diskState().filter(disk -> disk.spareBytes() < 0).isPresent()) {
+    if (context.isDiskFull()) {
       peer.outbox().sendNow(request.from(), new DiskNearlyFull(state.id(), state.term()));
     }
     repair.request(request.from());

@@ -116,7 +116,7 @@ final class Leader extends Role {
             context, state, peer.leaderContact(), replicator, transfer, quiescence);
     this.repairs = new LeaderRepairs(state, peer.outbox(), peer.snapshots(), replicator);
     this.digests = new StateDigestComparison(state.id());
-    this.fullDisks = new FullDisks(state, context.diskState());
+    this.fullDisks = new FullDisks(context, state, replicator, quiescence);
   }
 
   @Override
@@ -173,7 +173,7 @@ final class Leader extends Role {
   void leave() {
     commands.refusalReporter().publishAll();
     quiescence.leave();
-    fullDisks.clear();
+    fullDisks.leave();
     replicator.leave();
     peer.snapshots().keepOnly(List.of());
     replicator.stageNew();
@@ -373,7 +373,7 @@ final class Leader extends Role {
     replicator.releaseUnneeded();
     transfer.giveUpIfTimedOut();
     membership.onHeartbeat();
-    fullDisks.onHeartbeat();
+    fullDisks.onHeartbeat().ifPresent(to -> transfer.start(Optional.of(to), Cause.DISK_FULL));
     if (peer.diskStallDetector().isStalled() && !transfer.isUnderWay()) {
       return become.toFollowerByStepDown();
     }
@@ -632,7 +632,8 @@ final class Leader extends Role {
             replicator.firstOwnIndex(),
             commands.pendingCount(),
             transfer.successor(),
-            digests.differences().stream().filter(other -> isMember(other.follower())).toList()));
+            digests.differences().stream().filter(other -> isMember(other.follower())).toList(),
+            fullDisks.blockingWrites()));
   }
 
   @Override

@@ -41,7 +41,8 @@ record PeerInspector(Peer peer, PeerState state, RoleTransitions transitions, Ro
         peer.diskStallDetector().isStalled(),
         state.dataLoss().description(),
         log.last().term(),
-        state.dataLoss().isIncomplete());
+        state.dataLoss().isIncomplete(),
+        peer.context().isDiskFull());
   }
 
   /** The peer's details, with at most {@code maxEntries} entries from the end of its log. */

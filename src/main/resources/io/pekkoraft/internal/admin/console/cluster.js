@@ -45,7 +45,7 @@ function outlook({ condition, groups, nodes, toleratedFailures, toleratedZoneFai
       ? 'Their data is neither read nor written until a quorum is back. Start the nodes that are down.'
       : 'If no election ends this within seconds, ctl explain tells why.';
   }
-  const continues = nodes.some((node) => node.disk?.full) ? 'Reads continue. ' : 'Reads and writes continue. ';
+  const continues = groups.some((group) => group.refusesWrites) ? 'Reads continue. ' : 'Reads and writes continue. ';
   const waiting = nodes.some((node) => node.info?.membership === 'joining') && !nodes.some((node) => node.info?.membership === 'member');
   const available = waiting ? 'No shard runs until a Pekko Cluster is founded. ' : condition === 'degraded' ? continues : '';
   if (nodes.length === 1) {

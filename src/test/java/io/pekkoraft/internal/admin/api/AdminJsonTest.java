@@ -76,7 +76,7 @@ class AdminJsonTest {
                     "disk": {"dataBytes": 1, "freeBytes": 2, "totalBytes": 3, "full": false,
                              "damage": []}}],
          "groups": [{"name": "g", "state": "under-replicated", "placed": true,
-                     "healthyReplicas": 1, "wantedReplicas": 3,
+                     "healthyReplicas": 1, "refusesWrites": false, "wantedReplicas": 3,
                      "replicas": [{"peer": "s1", "node": "n1", "leader": true, "problem": null}]}],
          "moves": [{"group": "g", "from": "n1", "to": "n2", "progress": 0.5}],
          "traffic": [{"type": "Show", "perSecond": 2.5, "failuresPerSecond": 0.0,

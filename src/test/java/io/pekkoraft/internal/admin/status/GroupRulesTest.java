@@ -84,6 +84,7 @@ class GroupRulesTest {
             third.withDataLoss(Optional.of("journal")),
             third.withIncarnationMismatch(true),
             third.withDiskStalled(true),
+            third.withDiskFull(true),
             third.withLeader(Optional.empty()),
             third.withCatchUpTarget(LogIndex.of(9)))) {
       assertThat(group(LEADER, follower("p2"), unhealthy).state())

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.WithoutLogging;
 import java.time.Duration;
+import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Tag;
@@ -58,25 +59,82 @@ class StoreSimulationTest {
   }
 
   @Test
-  @DisplayName("the leader's writer refuses writes while a running voter's disk is nearly full")
-  void nearlyFull() {
+  @DisplayName(
+      "a full follower stops no write, gets neither entries nor leadership, and catches up when it"
+          + " has room")
+  void fullFollower() {
+    for (var log : List.of("quiescence.after = 500ms", StoreStories.SHORT_LOG)) {
+      StoreStories.run(
+          1,
+          log,
+          (cluster, story) -> {
+            var leader = cluster.awaitLeader();
+            var follower = cluster.others(leader).get(0);
+            cluster.runFor(Duration.ofSeconds(2));
+            cluster.disk(follower).nearlyFill(Duration.ofMinutes(1));
+            story.write(100);
+
+            cluster.runFor(Duration.ofSeconds(5));
+
+            assertThat(story.replica(leader).writeRefusal()).isEmpty();
+            assertThat(story.replica(follower).whenStored(5)).isNotDone();
+            assertThat(cluster.status(follower).orElseThrow().hasCaughtUp()).isFalse();
+
+            cluster.disk(follower).nearlyFill(Duration.ZERO);
+            cluster.await(
+                "the follower catches up", story.replica(follower).whenStored(100)::isDone);
+          });
+    }
+  }
+
+  @Test
+  @DisplayName("a full leader transfers leadership, and refuses no write meanwhile")
+  void fullLeader() {
+    StoreStories.run(
+        1,
+        "",
+        (cluster, story) -> {
+          var full = cluster.awaitLeader();
+          story.write(1);
+          cluster.disk(full).nearlyFill(Duration.ofSeconds(10));
+
+          cluster.await(
+              "another leader",
+              Duration.ofSeconds(1),
+              () -> {
+                assertThat(story.replica(full).writeRefusal()).isEmpty();
+                return cluster.leader().filter(leader -> !leader.equals(full)).isPresent();
+              });
+          cluster.disk(full).nearlyFill(Duration.ZERO);
+        });
+  }
+
+  @Test
+  @DisplayName(
+      "while the quorum needs a full disk, the writer refuses writes and batches still commit")
+  void fullQuorum() {
     StoreStories.run(
         1,
         "quiescence.after = 500ms",
         (cluster, story) -> {
           var leader = cluster.awaitLeader();
-          var follower = cluster.others(leader).get(0);
-          cluster.disk(follower).nearlyFill(Duration.ofMinutes(1));
-          story.write(1);
-          cluster.runFor(Duration.ofSeconds(10));
-          assertThat(story.replica(leader).writeRefusal().orElseThrow())
-              .contains("The disk of " + follower, "min-free-space");
+          var full = cluster.others(leader).get(0);
+          var other = cluster.others(leader).get(1);
+          cluster.disk(full).nearlyFill(Duration.ofMinutes(5));
+          story.write(10);
 
-          cluster.crash(follower);
+          cluster.crash(other);
+          story.write(10);
+          assertThat(story.replica(leader).writeRefusal().orElseThrow())
+              .contains("[" + full + "]", "min-free-space");
+          cluster.start(other);
           cluster.await("writes are allowed", () -> story.replica(leader).writeRefusal().isEmpty());
 
-          cluster.disk(leader).nearlyFill(Duration.ofSeconds(1));
+          cluster.disk(leader).nearlyFill(Duration.ofMinutes(5));
+          cluster.runFor(Duration.ofSeconds(5));
+          story.write(10);
           assertThat(story.replica(leader).writeRefusal()).isPresent();
+          cluster.await("the full follower has all", story.replica(full).whenStored(30)::isDone);
         });
   }
 

@@ -212,6 +212,8 @@ class ClientMessageFormatTest {
             new Diagnostic.FollowerSilent(P2, duration),
             new Diagnostic.FollowerLagging(P2, 5, FollowerStatus.State.PROBE),
             new Diagnostic.SendingSnapshot(P2, 7),
+            new Diagnostic.DiskFull(),
+            new Diagnostic.WritesRefused(PeerId.setOf("p2")),
             new Diagnostic.StateDiverged(P2, LogIndex.of(5), LogIndex.of(9)));
     assertThat(all).hasSize(Diagnostic.class.getPermittedSubclasses().length);
     return all;

@@ -69,6 +69,9 @@ public final class Diagnosis {
     if (facts.diskWaitingFor().compareTo(settings.leadership().diskTimeout()) >= 0) {
       diagnostics.add(new Diagnostic.DiskStalled(facts.diskWaitingFor()));
     }
+    if (status.diskFull()) {
+      diagnostics.add(new Diagnostic.DiskFull());
+    }
     if (facts.memory().used() >= facts.memory().max()) {
       diagnostics.add(new Diagnostic.MemoryFull(facts.memory().used(), facts.memory().max()));
     }
@@ -101,6 +104,9 @@ public final class Diagnosis {
     }
     if (leaderFacts.pendingCommands() >= settings.proposals().maxPending()) {
       diagnostics.add(new Diagnostic.TooManyPending(leaderFacts.pendingCommands()));
+    }
+    if (!leaderFacts.fullVoters().isEmpty()) {
+      diagnostics.add(new Diagnostic.WritesRefused(leaderFacts.fullVoters()));
     }
     for (var difference : leaderFacts.stateDifferences()) {
       diagnostics.add(

@@ -53,11 +53,13 @@ public record PeerFacts(
    * @param successor the peer to which leadership is being transferred
    * @param stateDifferences the followers whose state differs from the leader's after the same
    *     entries
+   * @param fullVoters the voters because of whose disks writes are refused
    */
   public record LeaderFacts(
       SortedMap<PeerId, Duration> silentFor,
       LogIndex firstIndexOfTerm,
       int pendingCommands,
       Optional<PeerId> successor,
-      List<Difference> stateDifferences) {}
+      List<Difference> stateDifferences,
+      SortedSet<PeerId> fullVoters) {}
 }

@@ -41,6 +41,9 @@ public final class Progress {
   /** The round of the last probe; see {@link #probeInRound}. */
   private long probeRound;
 
+  /** Whether the follower gets only heartbeats, because its disk is full. */
+  private boolean isPaused;
+
   /**
    * Creates the progress of a follower whose log is not known yet.
    *
@@ -71,8 +74,19 @@ public final class Progress {
     return state == State.REPLICATE && match.equals(next.previous());
   }
 
+  public boolean isPaused() {
+    return isPaused;
+  }
+
+  public void pause(boolean paused) {
+    isPaused = paused;
+  }
+
   /** Whether the leader may send entries to the follower now. */
   public boolean maySend() {
+    if (isPaused) {
+      return false;
+    }
     return switch (state) {
       case PROBE -> !isProbeSent;
       case REPLICATE -> window.hasCapacity();

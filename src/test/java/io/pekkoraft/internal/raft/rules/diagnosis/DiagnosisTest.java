@@ -73,7 +73,8 @@ class DiagnosisTest {
                 LogIndex.of(FIRST_INDEX_OF_TERM),
                 pendingCommands,
                 successor,
-                stateDifferences)));
+                stateDifferences,
+                PeerId.setOf())));
   }
 
   private Explanation explainAs(Role role) {
