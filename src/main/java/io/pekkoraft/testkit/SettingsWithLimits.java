@@ -46,6 +46,7 @@ public final class SettingsWithLimits {
             number("snapshots.chunk-size", transfer.chunkBytes()),
             number("snapshots.window-size", transfer.windowBytes()),
             number("snapshots.resend-after-heartbeats", transfer.resendAfterHeartbeats())),
+        number("snapshots.pin-size", DEFAULT.pinBytes()),
         number("membership.removal-notice-heartbeats", DEFAULT.removalNoticeHeartbeats()),
         number("sessions.max-in-flight", DEFAULT.sessionMaxInFlight()),
         number("client.max-in-flight", DEFAULT.clientMaxInFlight()),

@@ -55,7 +55,8 @@ public final class Backups {
    *
    * @param directory must be new or empty
    * @param bytesPerSecond the limit of the bandwidth, at least 1 MiB/s
-   * @param progress called after each 256 KiB or so, on the thread that writes the backup
+   * @param progress called after each 256 KiB or so, on the thread that writes the backup. It
+   *     returns to 0 if a replica fails, because the backup then begins again, twice at most
    * @return completes when the backup is durable; fails with a {@link BackupException}. Cancelling
    *     it stops the backup, and deletes its files shortly afterwards
    * @throws IllegalArgumentException if {@code bytesPerSecond} is too low

@@ -174,12 +174,21 @@ public final class SnapshotExports implements Extension {
         var damage =
             peer.filter(running -> item.isCommitted()).flatMap(running -> damageOf(item, throttle));
         if (damage.isPresent()) {
-          peer.get().tell(new SelfMessage.SnapshotDamaged());
+          peer.get().tell(new SelfMessage.FileDamaged());
           found = damage;
         }
       }
     }
     return found;
+  }
+
+  /** Lets all running peers take a snapshot, so that they need no older record of the WAL. */
+  public void supersedeWal() {
+    for (var key : directories.keySet()) {
+      PeerRegistry.get(system)
+          .find(key.group(), key.peer())
+          .ifPresent(peer -> peer.tell(new SelfMessage.FileDamaged()));
+    }
   }
 
   private static Optional<String> damageOf(SnapshotDirectory.Item item, IntConsumer throttle) {

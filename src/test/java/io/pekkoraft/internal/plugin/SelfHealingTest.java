@@ -4,12 +4,14 @@ import static io.pekkoraft.Futures.await;
 import static io.pekkoraft.Futures.awaitUntil;
 import static io.pekkoraft.Futures.awaitValue;
 import static io.pekkoraft.internal.plugin.Notebook.write;
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.pekkoraft.FreePorts;
 import io.pekkoraft.FullTier;
 import io.pekkoraft.PeerId;
+import io.pekkoraft.backup.javadsl.Backups;
 import io.pekkoraft.health.Health;
 import io.pekkoraft.internal.eventstore.BitFlips;
 import io.pekkoraft.internal.eventstore.TestEvents;
@@ -34,6 +36,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -47,7 +50,8 @@ import org.junit.jupiter.api.io.TempDir;
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class SelfHealingTest {
   private static final int ENTITIES = 6;
-  private static final String SETTINGS = "pekko-raft.event-store.scrub.interval = 500ms";
+  private static final String SETTINGS =
+      "pekko-raft { event-store.scrub.interval = 500ms, wal.segment-size = 64 KiB }";
 
   private final Random random = new Random(Long.getLong("sim.seed", 1));
   private final Map<String, ActorSystem<Void>> nodes = new TreeMap<>();
@@ -196,6 +200,66 @@ class SelfHealingTest {
     start("n3");
     awaitSound();
     leadFrom("n3");
+  }
+
+  @Test
+  @DisplayName("a follower replaces a damaged record of its WAL that it still needs")
+  void walRecord() throws Exception {
+    leadFrom("n1");
+    var text = "NEEDED".repeat(12_000);
+    await(write(nodes.get("n1"), "Note|large", text));
+    recoverAndWrite(); // Seals the segment, which the large record has to itself.
+    var segment = awaitValue(() -> segmentWith("n2", text), Optional::isPresent).get();
+    var status = ScrubStatus.get(nodes.get("n2"));
+    var findings = status.findings();
+
+    BitFlips.flip(segment, 8L * Files.readString(segment, ISO_8859_1).indexOf(text));
+
+    awaitUntil(() -> status.findings() > findings);
+    awaitSound();
+    assertThat(segment).doesNotExist();
+  }
+
+  @Test
+  @DisplayName("a backup succeeds although the node that it reads from turns out to be damaged")
+  void backup(@TempDir Path target) throws Exception {
+    leadFrom("n3");
+    checkpoint("n3");
+    var engine = engineOf("n3");
+    var reading = new CompletableFuture<Void>();
+    var damaged = new CompletableFuture<Void>();
+    var backup =
+        Backups.get(nodes.get("n1"))
+            .create(
+                target,
+                Backups.DEFAULT_BYTES_PER_SECOND,
+                progress -> {
+                  reading.complete(null);
+                  damaged.join();
+                });
+    try {
+      await(reading);
+      BitFlips.flipMiddle(state("n3").resolve("CURRENT"));
+      awaitUntil(() -> !engineOf("n3").equals(engine));
+    } finally {
+      damaged.complete(null);
+    }
+
+    assertThat(await(backup)).isEqualTo(Backups.verify(target));
+    awaitSound();
+  }
+
+  private Optional<Path> segmentWith(String node, String text) throws IOException {
+    for (var file : BitFlips.files(directory.resolve(node), ".*[.]segment")) {
+      try {
+        if (Files.readString(file, ISO_8859_1).contains(text)) {
+          return Optional.of(file);
+        }
+      } catch (NoSuchFileException removed) {
+        return Optional.empty();
+      }
+    }
+    return Optional.empty();
   }
 
   private Path flipAnyBit(Path engine) throws IOException {

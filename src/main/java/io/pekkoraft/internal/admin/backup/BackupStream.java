@@ -27,12 +27,15 @@ final class BackupStream extends InputStream {
   /** Snapshots may take minutes, during which the connection must not look idle. */
   private static final Duration WAITING_INTERVAL = Duration.ofSeconds(1);
 
+  private static final int MAX_RESTARTS = 2;
+
   private final Supplier<CompletableFuture<BackupSource>> opener;
   private @Nullable CompletableFuture<BackupSource> opening;
   private @Nullable BackupSource source;
   private ByteBuffer frame = ByteBuffer.allocate(0);
   private int file;
   private int files;
+  private int restarts;
   private boolean hasEnded;
   private volatile boolean isClosed;
 
@@ -97,12 +100,32 @@ final class BackupStream extends InputStream {
   }
 
   private Frame nextOfFile() {
-    var content = source.next(file);
+    Bytes content;
+    try {
+      content = source.next(file);
+    } catch (RuntimeException e) {
+      if (++restarts > MAX_RESTARTS) {
+        throw e;
+      }
+      LOG.warn("The backup begins again: {}", BackupNode.reasonOf(e));
+      return restart();
+    }
     if (content.size() > 0) {
       return new Frame(Kind.DATA, content);
     }
     hasEnded = ++file == files;
     return Frame.of(Kind.END_OF_FILE);
+  }
+
+  /**
+   * The lost view was of a replica that has died or is damaged, so its group gets another leader.
+   */
+  private Frame restart() {
+    source.close();
+    source = null;
+    opening = null;
+    file = 0;
+    return Frame.of(Kind.RESTART);
   }
 
   @Override

@@ -21,6 +21,7 @@ import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
@@ -37,6 +38,8 @@ public final class BackupWriter {
 
   /** Small enough that a journal on the same disk hardly waits for a sync of the backup. */
   private static final int SYNC_BYTES = 2 << 20;
+
+  private static final Kind[] FILE_FRAMES = {Kind.DATA, Kind.END_OF_FILE, Kind.RESTART};
 
   private final Path directory;
   private final CopyThrottle throttle;
@@ -75,7 +78,12 @@ public final class BackupWriter {
     try {
       DataDirectory.create(directory);
       try (var in = new DataInputStream(source.get())) {
-        return copy(in);
+        var backup = copy(in);
+        while (backup.isEmpty()) {
+          discard();
+          backup = copy(in);
+        }
+        return backup.get();
       }
     } catch (IOException e) {
       target.undo(written, e);
@@ -93,14 +101,26 @@ public final class BackupWriter {
     }
   }
 
-  private BackupInfo copy(DataInputStream in) throws IOException {
+  private void discard() throws IOException {
+    for (var file : written) {
+      Files.delete(file);
+    }
+    written.clear();
+    checksums.setLength(0);
+    bytes = 0;
+  }
+
+  /** Returns empty if the stream restarts. */
+  private Optional<BackupInfo> copy(DataInputStream in) throws IOException {
     var json = next(in, Kind.MANIFEST).content().array();
     var manifest = BackupManifest.parse(json);
     writeSmall(BackupManifest.FILE, json);
     addChecksum(Sha256.newDigest().digest(json), BackupManifest.FILE);
     var files = manifest.files();
     for (var file = 0; file < files.size(); file++) {
-      copyFile(in, files.get(file), fractionOf(manifest, file, files.size()));
+      if (!copyFile(in, files.get(file), fractionOf(manifest, file, files.size()))) {
+        return Optional.empty();
+      }
     }
     var unfinished =
         writeSmall(BackupDirectory.CHECKSUMS + ".new", checksums.toString().getBytes(UTF_8));
@@ -112,7 +132,7 @@ public final class BackupWriter {
             StandardCopyOption.ATOMIC_MOVE));
     DataDirectory.sync(directory);
     progress.accept(new BackupProgress(bytes, 1));
-    return manifest.describe(directory, bytes);
+    return Optional.of(manifest.describe(directory, bytes));
   }
 
   /** Assumes that an entity group is as large as the average of those before it. */
@@ -124,14 +144,18 @@ public final class BackupWriter {
     return () -> (file + (expected == 0 ? 0 : Math.min(0.99, (bytes - start) / expected))) / files;
   }
 
-  private void copyFile(DataInputStream in, String name, DoubleSupplier fraction)
+  /** Returns false if the stream restarts. */
+  private boolean copyFile(DataInputStream in, String name, DoubleSupplier fraction)
       throws IOException {
     var digest = Sha256.newDigest();
     try (var channel = create(name)) {
       var syncedBytes = bytes;
-      for (var frame = next(in, Kind.DATA, Kind.END_OF_FILE);
-          frame.kind() == Kind.DATA;
-          frame = next(in, Kind.DATA, Kind.END_OF_FILE)) {
+      for (var frame = next(in, FILE_FRAMES);
+          frame.kind() != Kind.END_OF_FILE;
+          frame = next(in, FILE_FRAMES)) {
+        if (frame.kind() == Kind.RESTART) {
+          return false;
+        }
         digest.update(frame.content().buffer());
         writeFully(channel, frame.content().buffer());
         bytes += frame.content().size();
@@ -145,6 +169,7 @@ public final class BackupWriter {
       channel.force(true);
     }
     addChecksum(digest.digest(), name);
+    return true;
   }
 
   private Frame next(DataInputStream in, Kind... expected) {

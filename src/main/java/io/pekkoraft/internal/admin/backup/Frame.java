@@ -18,7 +18,8 @@ import java.nio.ByteBuffer;
  *   frame  := kind (1 byte), length (4 bytes), CRC-32C of kind and content (4 bytes), content
  * </pre>
  *
- * <p>{@code FAILURE} may take the place of any frame, and ends the stream.
+ * <p>{@code FAILURE} may take the place of any frame, and ends the stream. {@code RESTART} may take
+ * the place of a frame of a file; it voids all frames so far, and a new stream follows.
  */
 record Frame(Kind kind, Bytes content) {
   private static final int HEADER_BYTES = 1 + 2 * Integer.BYTES;
@@ -29,7 +30,8 @@ record Frame(Kind kind, Bytes content) {
     MANIFEST,
     DATA,
     END_OF_FILE,
-    FAILURE
+    FAILURE,
+    RESTART
   }
 
   static Frame of(Kind kind) {

@@ -16,6 +16,8 @@ import java.time.Duration;
  *     snapshots.max-entries} is lower
  * @param snapshotRetryAfter the longest wait after a failed snapshot
  * @param snapshotTransfer limits for sending a snapshot to a follower
+ * @param pinBytes how far the entries for a follower that gets a snapshot may exceed {@code
+ *     snapshots.keep-size} at first
  * @param removalNoticeHeartbeats the number of heartbeats that tell a peer of its removal
  * @param sessionMaxInFlight the number of commands in flight that peers accept from one session
  * @param clientMaxInFlight the number of commands in flight that a session's client sends
@@ -33,6 +35,7 @@ public record InternalLimits(
     long snapshotMinEntries,
     Duration snapshotRetryAfter,
     SnapshotTransferLimits snapshotTransfer,
+    long pinBytes,
     int removalNoticeHeartbeats,
     int sessionMaxInFlight,
     int clientMaxInFlight,
@@ -62,6 +65,7 @@ public record InternalLimits(
           /* snapshotMinEntries= */ 1000,
           /* snapshotRetryAfter= */ Duration.ofSeconds(5),
           new SnapshotTransferLimits(64 * KIB, MIB, 10),
+          /* pinBytes= */ 1024 * MIB,
           /* removalNoticeHeartbeats= */ 10,
           /* sessionMaxInFlight= */ 1024,
           /* clientMaxInFlight= */ 512,

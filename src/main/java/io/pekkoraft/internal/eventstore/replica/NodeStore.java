@@ -32,6 +32,7 @@ public final class NodeStore implements Extension, AutoCloseable {
   private final Optional<Quarantine> quarantine;
   private final Environment environment;
   private final Map<String, Replica> replicas = new TreeMap<>();
+  private final IncomingCopies incomingCopies;
   private Database database;
 
   /** Guards the two fields below, and is held during I/O. */
@@ -82,6 +83,7 @@ public final class NodeStore implements Extension, AutoCloseable {
     this.opener = opener;
     this.quarantine = quarantine;
     this.environment = environment;
+    this.incomingCopies = new IncomingCopies(environment.spareBytes());
   }
 
   /**
@@ -164,8 +166,12 @@ public final class NodeStore implements Extension, AutoCloseable {
     return replicas.computeIfAbsent(group + "/" + peer, name -> new Replica(name, environment));
   }
 
+  IncomingCopies incomingCopies() {
+    return incomingCopies;
+  }
+
   synchronized ReplicaBinding attach(String group, PeerId peer) {
-    return find(group, peer).attach(database());
+    return find(group, peer).attach(database(), incomingCopies);
   }
 
   /** Durably deletes the data of a replica whose peer has stopped. Blocks. */

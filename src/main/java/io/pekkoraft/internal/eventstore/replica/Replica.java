@@ -34,8 +34,8 @@ final class Replica implements ReplicaStore {
     return attachment;
   }
 
-  ReplicaBinding attach(Database database) {
-    var created = new ReplicaBinding(this, database, environment);
+  ReplicaBinding attach(Database database, IncomingCopies incomingCopies) {
+    var created = new ReplicaBinding(this, database, environment, incomingCopies);
     lastStored = 0; // A store that was opened again has lost its unflushed batches.
     attachment = Optional.of(created);
     return created;

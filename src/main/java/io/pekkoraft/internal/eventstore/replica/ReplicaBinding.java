@@ -17,6 +17,7 @@ final class ReplicaBinding implements DiskState {
   private final Replica replica;
   private final Database database;
   private final NodeStore.Environment environment;
+  private final IncomingCopies incomingCopies;
   private volatile GroupId group = GroupId.NONE;
   private volatile Optional<Listener> listener = Optional.empty();
   private volatile Optional<StoreException> failure = Optional.empty();
@@ -28,10 +29,15 @@ final class ReplicaBinding implements DiskState {
   /** Whether the log has reached the stored batch, with the same digest. */
   private volatile boolean matchesLog;
 
-  ReplicaBinding(Replica replica, Database database, NodeStore.Environment environment) {
+  ReplicaBinding(
+      Replica replica,
+      Database database,
+      NodeStore.Environment environment,
+      IncomingCopies incomingCopies) {
     this.replica = replica;
     this.database = database;
     this.environment = environment;
+    this.incomingCopies = incomingCopies;
   }
 
   Replica replica() {
@@ -58,6 +64,7 @@ final class ReplicaBinding implements DiskState {
   @Override
   public void stop() {
     stopped = true;
+    copyEnded();
     listener = Optional.empty();
     fullVoters = Set.of();
   }
@@ -239,6 +246,16 @@ final class ReplicaBinding implements DiskState {
   }
 
   // Disk space.
+
+  @Override
+  public boolean admitCopy(long bytes, long nowNanos) {
+    return incomingCopies.admit(replica.name(), bytes, nowNanos);
+  }
+
+  @Override
+  public void copyEnded() {
+    incomingCopies.ended(replica.name());
+  }
 
   @Override
   public long spareBytes() {

@@ -195,8 +195,12 @@ public final class Scrub {
             it ->
                 "Its WAL is damaged, so it could not start again: "
                     + it
-                    + ". Make a backup now, and replace the node while it runs."));
-    return damage.isEmpty(); // A snapshot may make the damaged record unneeded.
+                    + ". Its peers take snapshots to replace the segment. If this lasts for 15"
+                    + " minutes, make a backup, and replace the node while it runs."));
+    if (damage.isPresent()) {
+      SnapshotExports.get(system).supersedeWal();
+    }
+    return damage.isEmpty();
   }
 
   private boolean checkSnapshots(IntConsumer pace) throws IOException {

@@ -3,12 +3,12 @@ package io.pekkoraft.internal.raft.leader;
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.internal.raft.peer.Outbox;
+import io.pekkoraft.internal.raft.peer.PeerContext;
 import io.pekkoraft.internal.raft.peer.PeerState;
 import io.pekkoraft.internal.raft.persistence.PeerEventWriter;
 import io.pekkoraft.internal.raft.persistence.PeerPersistence;
 import io.pekkoraft.internal.raft.protocol.PeerMessage.ReleaseLog;
 import io.pekkoraft.internal.raft.rules.replication.Progress;
-import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
@@ -18,6 +18,7 @@ import java.util.TreeMap;
  * returns.
  */
 final class LeaderRetention {
+  private final PeerContext context;
   private final PeerState state;
   private final PeerEventWriter persistence;
   private final Outbox outbox;
@@ -32,15 +33,20 @@ final class LeaderRetention {
 
   private LogIndex released = LogIndex.ZERO;
 
+  /** How far the pinned entries may exceed {@code keep-size}. */
+  private long pinBytes;
+
   /**
    * @param followers a view of the followers' current progress
    */
   LeaderRetention(
+      PeerContext context,
       PeerState state,
       PeerEventWriter persistence,
       Outbox outbox,
       LeaderSnapshots snapshots,
       SortedMap<PeerId, Progress> followers) {
+    this.context = context;
     this.state = state;
     this.persistence = persistence;
     this.outbox = outbox;
@@ -55,9 +61,22 @@ final class LeaderRetention {
    */
   void pin(PeerId follower) {
     if (snapshots.mayTakeLong()) {
+      pinBytes = nextPinBytes(follower);
       pins.put(follower, state.log().base().index());
       update();
     }
+  }
+
+  /**
+   * A follower that still has a pin needs another copy because the writes have exceeded the limit.
+   * The limit then doubles, up to half of the disk's spare space, so that the copies end.
+   */
+  private long nextPinBytes(PeerId follower) {
+    if (pins.isEmpty()) {
+      return context.settings().limits().pinBytes();
+    }
+    var room = context.diskState().map(disk -> disk.spareBytes() / 2).orElse(0L);
+    return pins.containsKey(follower) ? Math.max(pinBytes, Math.min(2 * pinBytes, room)) : pinBytes;
   }
 
   void unpin(PeerId follower) {
@@ -84,10 +103,11 @@ final class LeaderRetention {
       followers.keySet().forEach(follower -> outbox.sendNow(follower, release));
     }
     persistence.retain(
-        new PeerPersistence.Retain(released, pins.values().stream().reduce(LogIndex::min)));
+        new PeerPersistence.Retain(
+            released, pins.values().stream().reduce(LogIndex::min), pinBytes));
   }
 
   void leave() {
-    persistence.retain(new PeerPersistence.Retain(released, Optional.empty()));
+    persistence.retain(PeerPersistence.Retain.unpinned(released));
   }
 }

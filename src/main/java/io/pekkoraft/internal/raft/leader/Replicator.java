@@ -100,7 +100,7 @@ public final class Replicator {
     this.leaderContact = leaderContact;
     this.term = state.term();
     this.snapshots = new LeaderSnapshots(context, state, outbox, peerSnapshots);
-    this.retention = new LeaderRetention(state, persistence, outbox, snapshots, followers);
+    this.retention = new LeaderRetention(context, state, persistence, outbox, snapshots, followers);
     this.commandLatency = new CommandLatency(context);
     this.lastBatchedIndex = state.log().lastIndex();
     this.firstOwnIndex = lastBatchedIndex.next();

@@ -173,9 +173,13 @@ public final class PeerSnapshots {
     return mayTake;
   }
 
-  /** Takes a snapshot even if no entry was applied since the last one. */
+  /**
+   * Makes the snapshot in effect and the older records of the journal unneeded, even if no entry
+   * was applied since that snapshot.
+   */
   public void replaceDamaged() {
-    if (inEffect.isPresent() && !state.dataLoss().isSnapshotLost()) {
+    if (applier.lastApplied().isAfter(LogIndex.ZERO) && !state.dataLoss().isSnapshotLost()) {
+
       takeIfApplied(lastIncludedIndex());
     }
   }

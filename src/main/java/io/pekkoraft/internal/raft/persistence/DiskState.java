@@ -66,6 +66,14 @@ public interface DiskState {
   /** Names the full voters because of which this leader refuses writes; empty to accept them. */
   void refuseWrites(Set<PeerId> fullVoters);
 
+  /**
+   * Whether the node may receive a copy of this size beside its other ones. Called for each chunk.
+   */
+  boolean admitCopy(long bytes, long nowNanos);
+
+  /** Called when a copy is installed or has failed, so that the next one is admitted. */
+  void copyEnded();
+
   // Methods that block.
 
   /** Makes the changes of all entries that have been applied durable. */

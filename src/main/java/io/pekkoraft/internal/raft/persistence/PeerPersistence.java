@@ -80,12 +80,17 @@ public record PeerPersistence(String persistenceId, String journalPluginId, long
    *
    * @param after some peer may lack the entries after this index; they are retained up to {@code
    *     keepBytes}
-   * @param pinnedAfter a follower that gets a snapshot needs the entries after this index; they may
-   *     exceed {@code keepBytes}
+   * @param pinnedAfter a follower that gets a snapshot needs the entries after this index
+   * @param pinBytes how far these entries may exceed {@code keepBytes}
    */
-  public record Retain(LogIndex after, Optional<LogIndex> pinnedAfter) implements Command {
+  public record Retain(LogIndex after, Optional<LogIndex> pinnedAfter, long pinBytes)
+      implements Command {
     /** Applies until the peer knows better. */
-    static final Retain ALL = new Retain(LogIndex.ZERO, Optional.empty());
+    static final Retain ALL = unpinned(LogIndex.ZERO);
+
+    public static Retain unpinned(LogIndex after) {
+      return new Retain(after, Optional.empty(), 0);
+    }
   }
 
   /** The journal has been replayed, or has failed to do so. */

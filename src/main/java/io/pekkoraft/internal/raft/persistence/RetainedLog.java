@@ -25,8 +25,6 @@ import java.util.TreeMap;
  * </pre>
  */
 final class RetainedLog {
-  /** How far the entries for a follower that gets a snapshot may exceed {@code keep-size}. */
-  static final long TRANSFER_RESERVE_BYTES = 1024 * 1024 * 1024;
 
   /** A block ends with the event with which it reaches this size. */
   private static final int BLOCK_BYTES = 64 * 1024;
@@ -172,7 +170,7 @@ final class RetainedLog {
 
   private boolean mustKeep(LogIndex index, long bytes, PeerPersistence.Retain needed) {
     return needed.pinnedAfter().filter(index::isAfter).isPresent()
-        ? bytes - keepBytes <= TRANSFER_RESERVE_BYTES
+        ? bytes - keepBytes <= needed.pinBytes()
         : index.isAfter(needed.after()) && bytes <= keepBytes;
   }
 

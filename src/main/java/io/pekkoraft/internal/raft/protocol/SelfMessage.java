@@ -17,7 +17,7 @@ public sealed interface SelfMessage extends RaftMessage
         SelfMessage.CheckDisk,
         SelfMessage.ContinueApplying,
         SelfMessage.RetryApply,
-        SelfMessage.SnapshotDamaged,
+        SelfMessage.FileDamaged,
         SelfMessage.RetryDiscovery,
         SelfMessage.PeerDown,
         SelfMessage.Recovered,
@@ -63,8 +63,8 @@ public sealed interface SelfMessage extends RaftMessage
   /** Tells the peer to retry an entry that it has failed to apply. */
   record RetryApply() implements SelfMessage {}
 
-  /** The scrub could not read a snapshot file of the peer. */
-  record SnapshotDamaged() implements SelfMessage {}
+  /** The scrub could not read a snapshot file of the peer, or a segment of the WAL. */
+  record FileDamaged() implements SelfMessage {}
 
   /**
    * The state that the peer has recovered from its journal. The peer's persistence actor sends it

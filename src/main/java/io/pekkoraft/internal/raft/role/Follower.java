@@ -219,11 +219,18 @@ final class Follower extends Role {
   }
 
   private Role onReleaseLog(ReleaseLog release) {
-    peer.persistence().retain(new PeerPersistence.Retain(release.through(), Optional.empty()));
+    peer.persistence().retain(PeerPersistence.Retain.unpinned(release.through()));
     return this;
   }
 
   // Repair.
+
+  /** Gives up the entries that it retains for other peers, because the leader has them too. */
+  @Override
+  Role onFileDamaged() {
+    peer.persistence().retain(PeerPersistence.Retain.unpinned(peer.applier().lastApplied()));
+    return super.onFileDamaged();
+  }
 
   private Role onEntryMissing(EntryMissing message) {
     repair.onEntryMissing(message);

@@ -122,7 +122,7 @@ public abstract class Role extends AbstractBehavior<RaftMessage> {
         // Timers and child actors.
         .onMessage(ContinueApplying.class, next -> onContinueApplying())
         .onMessage(RetryApply.class, retry -> onRetryApply())
-        .onMessage(SelfMessage.SnapshotDamaged.class, damaged -> onSnapshotDamaged())
+        .onMessage(SelfMessage.FileDamaged.class, damaged -> onFileDamaged())
         .onMessage(CheckDisk.class, check -> onCheckDisk())
         .onMessage(SnapshotProgress.Digested.class, this::onDigested)
         .onMessage(SnapshotProgress.TakeResult.class, this::onSnapshotTakeResult)
@@ -505,7 +505,7 @@ public abstract class Role extends AbstractBehavior<RaftMessage> {
     return onContinueApplying();
   }
 
-  private Role onSnapshotDamaged() {
+  Role onFileDamaged() {
     peer.snapshots().replaceDamaged();
     return this;
   }

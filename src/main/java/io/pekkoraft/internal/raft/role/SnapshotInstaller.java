@@ -7,6 +7,7 @@ import io.pekkoraft.internal.raft.peer.Outbox;
 import io.pekkoraft.internal.raft.peer.PeerContext;
 import io.pekkoraft.internal.raft.peer.PeerSnapshots;
 import io.pekkoraft.internal.raft.peer.PeerState;
+import io.pekkoraft.internal.raft.persistence.DiskState;
 import io.pekkoraft.internal.raft.persistence.SnapshotWriter;
 import io.pekkoraft.internal.raft.protocol.PeerMessage.InstallSnapshot;
 import io.pekkoraft.internal.raft.protocol.PeerMessage.InstallSnapshotReply;
@@ -61,6 +62,10 @@ final class SnapshotInstaller {
       outbox.sendWhenDurable(request.from(), reply(SnapshotReceiver.replyInstalled(chunk)));
       return;
     }
+    if (!isAdmitted(chunk.meta())) {
+      outbox.sendNow(request.from(), reply(SnapshotReceiver.replyBusy(chunk)));
+      return;
+    }
     var step = receiver.onChunk(chunk);
     if (step instanceof Step.Open open) {
       tellWriter(new SnapshotWriter.Open(open.attempt(), open.meta()));
@@ -69,6 +74,13 @@ final class SnapshotInstaller {
     } else if (step instanceof Step.Reply reply) {
       outbox.sendNow(request.from(), reply(reply.ack()));
     }
+  }
+
+  private boolean isAdmitted(SnapshotMeta meta) {
+    return context
+        .diskState()
+        .map(disk -> disk.admitCopy(meta.length(), context.nanoTime()))
+        .orElse(true);
   }
 
   private void tellWriter(SnapshotWriter.Command command) {
@@ -99,6 +111,7 @@ final class SnapshotInstaller {
   }
 
   private void onNotReceived(NotReceived failed) {
+    context.diskState().ifPresent(DiskState::copyEnded);
     receiver
         .failed(failed.attempt())
         .ifPresent(meta -> snapshots.publishFailure(meta.position(), failed.reason()));
@@ -137,6 +150,7 @@ final class SnapshotInstaller {
     if (ack.isEmpty()) {
       return false; // The attempt was cancelled.
     }
+    context.diskState().ifPresent(DiskState::copyEnded);
     // The follower may have received the same entries through the log meanwhile.
     var isNew = isNeeded(received.meta().position());
     if (isNew) {

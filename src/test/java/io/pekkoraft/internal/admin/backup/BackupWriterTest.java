@@ -76,4 +76,26 @@ class BackupWriterTest {
 
     assertThat(Duration.ofNanos(System.nanoTime() - start)).isGreaterThan(Duration.ofMillis(400));
   }
+
+  @Test
+  @DisplayName("a restart voids the files so far, and a failure leaves none")
+  void restart() {
+    var whole = stream(20);
+    var unfinished =
+        Arrays.copyOf(whole, whole.length - Frame.of(Kind.END_OF_FILE).encode().limit());
+    var restart = Frame.of(Kind.RESTART).encode().array();
+    var failure = Frame.failure("The view is lost.").encode().array();
+
+    assertThatThrownBy(() -> write(concat(unfinished, restart, unfinished, failure)))
+        .hasMessage("The view is lost.");
+    assertThat(directory).isEmptyDirectory();
+    assertThat(write(concat(unfinished, restart, stream(30))))
+        .isEqualTo(Backups.verify(directory.resolve("backup")));
+  }
+
+  private static byte[] concat(byte[]... parts) {
+    var out = new ByteArrayOutputStream();
+    Stream.of(parts).forEach(out::writeBytes);
+    return out.toByteArray();
+  }
 }

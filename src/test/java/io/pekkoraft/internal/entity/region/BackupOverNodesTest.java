@@ -8,7 +8,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.FourEventLoops;
 import io.pekkoraft.FullTier;
-import io.pekkoraft.backup.BackupException;
 import io.pekkoraft.backup.RestoreTarget;
 import io.pekkoraft.backup.javadsl.Backups;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
@@ -219,9 +218,7 @@ class BackupOverNodesTest {
 
   @Test
   @Order(3)
-  @DisplayName(
-      "a node that is killed before its groups are read fails the backup, which leaves no files;"
-          + " the next backup is complete without it")
+  @DisplayName("a backup begins again if a node is lost before its groups are read")
   void killedNode() throws Exception {
     var lastGroup = Node.get(nodes.system("n1")).groups().get(GROUPS - 1);
     var leader =
@@ -231,24 +228,15 @@ class BackupOverNodesTest {
         NODES.stream().filter(id -> nodes.address(id).equals(address)).findAny().orElseThrow();
     var backups = Backups.get(nodes.system(victim.equals("n1") ? "n2" : "n1"));
     var victimNode = RaftNode.get(nodes.system(victim));
-    var before = backups.last();
     var target = directory.resolve("backup-with-kill");
 
-    var failure =
+    var backup =
         await(
-            backups
-                .create(
-                    target, Backups.DEFAULT_BYTES_PER_SECOND, progress -> victimNode.disconnect())
-                .handle((backup, thrown) -> thrown));
+            backups.create(
+                target, Backups.DEFAULT_BYTES_PER_SECOND, progress -> victimNode.disconnect()));
 
-    assertThat(failure)
-        .isInstanceOf(BackupException.class)
-        .hasMessageContaining("can't be read from node " + address.hostPort());
-    assertThat(target).doesNotExist();
-    assertThat(backups.last()).isEqualTo(before);
-
+    assertThat(backups.last()).contains(backup);
     nodes.kill(victim);
-    await(backups.create(target));
     restoreAndCheck(target, BACKUPS - 1);
   }
 

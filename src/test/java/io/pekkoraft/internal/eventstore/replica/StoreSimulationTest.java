@@ -2,6 +2,7 @@ package io.pekkoraft.internal.eventstore.replica;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.pekkoraft.RaftStatus.FollowerStatus;
 import io.pekkoraft.WithoutLogging;
 import java.time.Duration;
 import java.util.List;
@@ -135,6 +136,53 @@ class StoreSimulationTest {
           story.write(10);
           assertThat(story.replica(leader).writeRefusal()).isPresent();
           cluster.await("the full follower has all", story.replica(full).whenStored(30)::isDone);
+        });
+  }
+
+  @Test
+  @DisplayName("a copy waits while its node receives a large one, and then makes way for the next")
+  void copiesTakeTurns() {
+    StoreStories.run(
+        1,
+        StoreStories.SHORT_LOG,
+        (cluster, story) -> {
+          var follower = cluster.others(cluster.awaitLeader()).get(0);
+          cluster.isolate(follower);
+          story.write(100);
+          var copies = story.store(follower).incomingCopies();
+          copies.admit("other", 1L << 30, story.nanoTime(follower));
+          cluster.heal();
+          cluster.runFor(Duration.ofSeconds(3));
+          assertThat(story.replica(follower).whenStored(100)).isNotDone();
+
+          copies.ended("other");
+          cluster.awaitAgreement();
+          assertThat(copies.admit("next", 1L << 30, story.nanoTime(follower))).isTrue();
+        });
+  }
+
+  @Test
+  @DisplayName("a follower catches up although the writes during a copy exceed the pinned log")
+  void writesOutrunPin() {
+    StoreStories.run(
+        1,
+        StoreStories.SHORT_LOG
+            + ", snapshots { pin-size = 16 KiB, chunk-size = 256, window-size = 256 }",
+        (cluster, story) -> {
+          var leader = cluster.awaitLeader();
+          var follower = cluster.others(leader).get(0);
+          cluster.isolate(follower);
+          story.write(100);
+          cluster.heal();
+          cluster.network().slow(leader, follower, Duration.ofMillis(20));
+
+          for (var i = 0; i < 200; i++) {
+            story.write(4);
+            cluster.runFor(Duration.ofMillis(20));
+          }
+
+          assertThat(cluster.status(leader).orElseThrow().followers().get(follower).state())
+              .isEqualTo(FollowerStatus.State.REPLICATE);
         });
   }
 

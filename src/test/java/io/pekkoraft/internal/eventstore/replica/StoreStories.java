@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.Command;
 import io.pekkoraft.PeerId;
+import io.pekkoraft.internal.common.util.Ask;
 import io.pekkoraft.internal.eventstore.replica.ReplicaCommand.Batch;
 import io.pekkoraft.internal.eventstore.replica.ReplicaCommand.Claim;
 import io.pekkoraft.testkit.Chaos;
@@ -163,6 +164,14 @@ public final class StoreStories {
     for (var i = 0; i < batches; i++) {
       fence = commit(batch(fence.epoch(), fence.lastBatch() + 1, 100));
     }
+  }
+
+  long nanoTime(PeerId peer) {
+    return Ask.in(processes.get(peer).system()).nanoTime();
+  }
+
+  NodeStore store(PeerId peer) {
+    return NodeStore.get(processes.get(peer).system());
   }
 
   ReplicaStore replica(PeerId peer) {

@@ -12,6 +12,7 @@ import io.pekkoraft.LogIndex;
 import io.pekkoraft.LogPosition;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.Term;
+import io.pekkoraft.internal.common.util.InternalLimits;
 import io.pekkoraft.internal.raft.persistence.PeerEvent.Compacted;
 import io.pekkoraft.internal.raft.persistence.PeerEvent.Completeness;
 import io.pekkoraft.internal.raft.persistence.PeerEvent.EntriesAppended;
@@ -478,7 +479,7 @@ class PeerPersistenceTest {
     assertThat(expectRecovered().entries()).isEmpty();
     assertThat(termsFrom(1)).hasSize(3);
 
-    persistence.tell(new PeerPersistence.Retain(LogIndex.of(3), Optional.empty()));
+    persistence.tell(PeerPersistence.Retain.unpinned(LogIndex.of(3)));
     awaitEventsInJournal(1);
     assertThat(termsFrom(1)).isEmpty();
   }
@@ -531,7 +532,8 @@ class PeerPersistenceTest {
   void limitsRetainedEntries() {
     expectRecovered();
     restartKeeping(2 * RetainedLog.MIN_EVENT_BYTES);
-    persistence.tell(new PeerPersistence.Retain(LogIndex.ZERO, Optional.of(LogIndex.of(1))));
+    persistence.tell(
+        new PeerPersistence.Retain(LogIndex.ZERO, Optional.of(LogIndex.of(1)), 1 << 30));
     for (var index = 1; index <= 6; index++) {
       write(index, entries(LogIndex.of(index), 1), compacted(LogIndex.of(index)));
     }
@@ -557,7 +559,9 @@ class PeerPersistenceTest {
       retained.apply(index, new EntriesAppended(LogIndex.of(index), mebibyte));
     }
     retained.apply(1031, compacted(LogIndex.of(1030)));
-    retained.trim(new PeerPersistence.Retain(LogIndex.ZERO, Optional.of(LogIndex.ZERO)));
+    retained.trim(
+        new PeerPersistence.Retain(
+            LogIndex.ZERO, Optional.of(LogIndex.ZERO), InternalLimits.DEFAULT.pinBytes()));
     assertThat(retained.firstEvent()).isEqualTo(7);
   }
 

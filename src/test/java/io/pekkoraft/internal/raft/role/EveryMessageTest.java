@@ -146,7 +146,7 @@ class EveryMessageTest {
         new SelfMessage.CheckDisk(),
         new SelfMessage.ContinueApplying(),
         new SelfMessage.RetryApply(),
-        new SelfMessage.SnapshotDamaged(),
+        new SelfMessage.FileDamaged(),
         new ClientMessage.SkipEntry(
             LogIndex.of(1), TestInbox.<StatusReply<LogPosition>>create().getRef()),
         new SelfMessage.RetryDiscovery());

@@ -20,6 +20,8 @@ public record SnapshotAck(
     /** A previous chunk is missing. The leader must continue from {@code accepted}. */
     GAP,
     /** The snapshot is installed, or the follower already had all entries that it includes. */
-    INSTALLED
+    INSTALLED,
+    /** The follower's node receives other snapshots first. The leader must probe again later. */
+    BUSY
   }
 }

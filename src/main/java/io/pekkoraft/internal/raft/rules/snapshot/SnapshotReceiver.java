@@ -195,4 +195,9 @@ public final class SnapshotReceiver {
     var length = chunk.meta().length();
     return new SnapshotAck(chunk.transfer(), chunk.round(), length, length, Decision.INSTALLED);
   }
+
+  /** The reply to a {@code chunk} that has to wait for other snapshots. */
+  public static SnapshotAck replyBusy(SnapshotChunk chunk) {
+    return new SnapshotAck(chunk.transfer(), chunk.round(), 0, 0, Decision.BUSY);
+  }
 }

@@ -109,6 +109,8 @@ public final class SnapshotSender {
     }
     if (ack.decision() == Decision.INSTALLED) {
       state = State.INSTALLED;
+    } else if (ack.decision() == Decision.BUSY) {
+      ticksWithoutReply = 0;
     } else if (isValid(ack) && state == State.PROBED) {
       // Accept the late reply to an earlier probe as well: on a slow link, every reply may arrive
       // after the timeout.
