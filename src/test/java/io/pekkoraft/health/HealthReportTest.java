@@ -9,11 +9,11 @@ import io.pekkoraft.RaftStatus;
 import io.pekkoraft.RaftStatus.Role;
 import io.pekkoraft.VersionedConfiguration;
 import io.pekkoraft.internal.group.LocalPeerStatus;
-import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.UnaryOperator;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
@@ -167,7 +167,14 @@ class HealthReportTest {
   @Test
   @DisplayName("a report has at most 20 problems")
   void bounded() {
-    var report = HealthReport.ofReadiness(Collections.nCopies(1000, unresponsivePeer()), List.of());
+    var peers =
+        IntStream.range(0, 1000)
+            .mapToObj(
+                group ->
+                    new LocalPeerStatus.PeerReport(
+                        "g" + group, PeerId.of("p1"), Optional.empty(), Optional.empty(), false))
+            .toList();
+    var report = HealthReport.ofReadiness(peers, List.of());
     assertThat(report.peers()).isEqualTo(1000);
     assertThat(report.problems()).hasSize(HealthReport.MAX_PROBLEMS);
   }
