@@ -143,6 +143,10 @@ public abstract sealed class RaftException extends RuntimeException {
       RECOVERY_FAILED,
       /** A disk of the event store is nearly full. Reads and deletions are still served. */
       DISK_FULL,
+      /**
+       * The cluster has evicted this node. The event store refuses it until its process restarts.
+       */
+      EVICTED,
       /** The read requires an index that the group has not reached. */
       NO_SUCH_INDEX
     }

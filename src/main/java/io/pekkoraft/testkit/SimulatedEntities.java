@@ -107,7 +107,8 @@ public final class SimulatedEntities {
             groups,
             cluster.settings(),
             () -> 1 + cluster.time().toMillis(),
-            FormatVersions.SUPPORTED::newest)) {
+            FormatVersions.SUPPORTED::newest,
+            List::of)) {
       var environment =
           new EntityEnvironment(system, writer, task -> execute(process, task), process::nanoTime);
       processors.add(

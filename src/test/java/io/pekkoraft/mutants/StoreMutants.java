@@ -8,6 +8,7 @@ import java.util.stream.Stream;
 /** Mutants (deliberate mistakes) in the fence and the checkpoints of the event store. */
 final class StoreMutants {
   private static final String FENCE = "own: a batch meets the data from which it was derived";
+  private static final String EVICTION = "own: an evicted incarnation is fenced";
   private static final String CHECKPOINT = "thesis §5.2";
 
   private StoreMutants() {}
@@ -27,6 +28,43 @@ final class StoreMutants {
                 "internal/eventstore/replica/Fence.java",
                 "batch.number() == lastBatch + 1",
                 "batch.number() > lastBatch")),
+        mutant(
+            "an evicted node may still delete",
+            EVICTION,
+            Story.EVICTED_NODES,
+            edit(
+                "internal/eventstore/writer/WriterSession.java",
+                "fenced.requireAbsent(job.sender);",
+                "if (job.request instanceof Insertion) fenced.requireAbsent(job.sender);")),
+        mutant(
+            "a new writer forgets the evicted nodes",
+            EVICTION,
+            Story.EVICTED_NODES,
+            edit(
+                "internal/eventstore/schema/FencedNodes.java",
+                "new RecordInput(value).list(RecordInput::number)",
+                "List.<Long>of()")),
+        mutant(
+            "a recovery does not name the evicted nodes",
+            EVICTION,
+            Story.EVICTED_NODES,
+            edit("internal/eventstore/Sender.java", "carriesEvictions ?", "false ?")),
+        mutant(
+            "a recovery reads before the fencing of an evicted node is committed",
+            EVICTION,
+            Story.FENCING,
+            edit(
+                "internal/eventstore/writer/WriterSession.java",
+                "pipeline.lastCommitted() >= fencingBatch",
+                "true")),
+        mutant(
+            "a writer ignores the evicted nodes in its own placement table",
+            EVICTION,
+            Story.FENCING,
+            edit(
+                "internal/eventstore/writer/EventWriter.java",
+                "epoch.learnEvictions(evictions.get());",
+                "")),
         mutant(
             "a peer starts with a store that is behind its checkpoint",
             CHECKPOINT,

@@ -2,6 +2,7 @@ package io.pekkoraft.mutants;
 
 import io.pekkoraft.internal.entity.region.EntityStories;
 import io.pekkoraft.internal.eventstore.replica.StoreStories;
+import io.pekkoraft.internal.eventstore.writer.FencingStories;
 import io.pekkoraft.testkit.FoundingStories;
 import java.util.function.LongConsumer;
 import java.util.function.LongFunction;
@@ -62,6 +63,8 @@ enum Story implements LongFunction<String> {
   CRASHES_AFTER_CHECKPOINTS(20, StoreStories::crashesAfterCheckpoints),
   LOST_STORES(5, StoreStories::lostStores),
   WRITER(1, new UnitTests("eventstore.writer.EventWriterTest")),
+  FENCING(1, new UnitTests("eventstore.writer.FencingTest")),
+  EVICTED_NODES(10, FencingStories::chaos),
   FEEDS(1, new UnitTests("eventstore.schema.FeedScanTest")),
   REQUESTS(1, new UnitTests("eventstore.schema.RequestRulesTest")),
   BACKUP_CUT(1, new UnitTests("admin.backup.EntityCutTest")),

@@ -148,8 +148,13 @@ final class Host {
     var names = IntStream.range(0, Hosts.GROUPS).mapToObj(Placement::groupName).toList();
     var writers =
         EventWriters.start(
-            system, names, raft, () -> hosts.time().toMillis(), placement::formatVersion);
-    client = new EventRouter(system, placement, List.copyOf(writers));
+            system,
+            names,
+            raft,
+            () -> hosts.time().toMillis(),
+            placement::formatVersion,
+            placement::evictions);
+    client = new EventRouter(system, placement, writers);
     placement.start();
     placement.refused().thenAccept(hosts.world()::fail);
   }

@@ -102,8 +102,13 @@ public final class Node implements Extension {
     var names = IntStream.range(0, settings.groups()).mapToObj(Placement::groupName).toList();
     var writers =
         EventWriters.start(
-            system, names, raft, System::currentTimeMillis, placement::formatVersion);
-    this.client = new EventRouter(system, placement, List.copyOf(writers));
+            system,
+            names,
+            raft,
+            System::currentTimeMillis,
+            placement::formatVersion,
+            placement::evictions);
+    this.client = new EventRouter(system, placement, writers);
     this.entities = new EntityRuntime(system, settings, placement, writers);
     system.systemActorOf(LeadershipLog.create(names), "raft-leadership-log", RaftDispatchers.PEERS);
 

@@ -9,6 +9,8 @@ import io.pekkoraft.internal.common.util.Slices;
 import io.pekkoraft.internal.eventstore.EventRequest.Append;
 import io.pekkoraft.internal.eventstore.EventRequest.Replay;
 import io.pekkoraft.internal.eventstore.replica.StoreView;
+import io.pekkoraft.internal.placement.plan.Eviction;
+import io.pekkoraft.internal.placement.plan.NodeIncarnation;
 import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
@@ -51,6 +53,11 @@ public final class TestEvents {
 
   public static Replay replay(String id, long from) {
     return new Replay(id, from, Long.MAX_VALUE, Long.MAX_VALUE);
+  }
+
+  public static Eviction eviction(long uid) {
+    return new Eviction(
+        1, new NodeIncarnation("pekko://app@host:1", uid), Eviction.Reason.PROCESS_ENDED, 0);
   }
 
   /** The first letter of each stored key. */

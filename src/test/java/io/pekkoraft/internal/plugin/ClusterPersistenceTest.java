@@ -94,7 +94,7 @@ class ClusterPersistenceTest {
   @Test
   @DisplayName(
       "moving replicas, a leaving node and a killed node stop no entity and no query, and each"
-          + " event is stored once")
+          + " event is stored once; an evicted node is fenced")
   void survives(@TempDir Path directory) throws Exception {
     try (var systems = new PersistenceSystems(directory)) {
       var stores =
@@ -147,6 +147,9 @@ class ClusterPersistenceTest {
         assertThat(await(write(added, id(entity)))).isEqualTo(text);
       }
       assertAdministrationThrough(app);
+      EvictedNode.assertFenced(app, added, "Evicted|1");
+      assertThatThrownBy(() -> await(query)).hasMessageContaining("evicted");
+      EvictedNode.assertFenced(stores.get(0), added, "Evicted|2");
     }
   }
 

@@ -92,6 +92,7 @@ public record Problem(StatusCode status, String detail, List<HttpHeader> headers
     return switch (refused.reason()) {
       case TOO_LARGE -> Optional.of(of(StatusCodes.CONTENT_TOO_LARGE, refused.getMessage()));
       case DISK_FULL -> Optional.of(of(StatusCodes.INSUFFICIENT_STORAGE, refused.getMessage()));
+      case EVICTED -> Optional.of(unavailable(refused.getMessage()));
       case NO_SUCH_INDEX ->
           Optional.of(of(StatusCodes.UNPROCESSABLE_CONTENT, refused.getMessage()));
       // The message is omitted, because it quotes an exception of the application.

@@ -6,12 +6,14 @@ import io.pekkoraft.RaftException.OutcomeUnknown;
 import io.pekkoraft.internal.common.util.Ask;
 import io.pekkoraft.internal.common.util.Causes;
 import io.pekkoraft.internal.common.util.Slices;
-import io.pekkoraft.internal.eventstore.EventGroup;
 import io.pekkoraft.internal.eventstore.EventRequest;
+import io.pekkoraft.internal.eventstore.Sender;
 import io.pekkoraft.internal.eventstore.SequenceConflict;
 import io.pekkoraft.internal.eventstore.routing.LeaderService;
 import io.pekkoraft.internal.eventstore.writer.ActorHost;
+import io.pekkoraft.internal.eventstore.writer.EventWriter;
 import io.pekkoraft.internal.placement.Placement;
+import io.pekkoraft.internal.placement.plan.NodeIncarnation;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -35,13 +37,17 @@ public final class EventRouter extends LeaderService implements EventClient, Eve
   private static final Duration TIMEOUT_MARGIN = Duration.ofSeconds(5);
 
   private final Ask ask;
-  private final List<EventGroup> writers;
+  private final Placement placement;
+  private final long uid;
+  private final List<EventWriter> writers;
   private final List<GroupRequests> groups;
   private volatile @Nullable Throwable refusal;
 
-  public EventRouter(ActorSystem<?> system, Placement placement, List<EventGroup> writers) {
+  public EventRouter(ActorSystem<?> system, Placement placement, List<EventWriter> writers) {
     super(placement, SERVICE);
     this.ask = Ask.in(system);
+    this.placement = placement;
+    this.uid = placement.incarnation().map(NodeIncarnation::uid).orElse(Sender.LOCAL.uid());
     this.writers = writers;
     var host = new ActorHost(system, "raft-event-client", System::currentTimeMillis);
     this.groups =
@@ -80,15 +86,16 @@ public final class EventRouter extends LeaderService implements EventClient, Eve
       EventRequest<R> request,
       Duration timeout,
       BiConsumer<@Nullable R, @Nullable Throwable> callback) {
+    var sender = Sender.of(request, uid, placement.evictions());
     var address = remoteNodeOf(peer);
     if (address.isEmpty() && isLocal(peer)) {
-      writers.get(groupOf(request)).submit(request, within(timeout, callback));
+      writers.get(groupOf(request)).submit(sender, request, within(timeout, callback));
     } else if (address.isEmpty()) {
       callback.accept(
           null, new NotLeader("The node of peer " + peer + " is not reachable.", Optional.empty()));
     } else {
       CompletableFuture.completedStage(request)
-          .thenApply(RequestFormat::writeRequest)
+          .thenApply(sent -> RequestFormat.writeRequest(sender, sent))
           .thenCompose(content -> callOn(address.get(), content, timeout))
           .thenApply(reply -> RequestFormat.readResult(request, reply.getValue()))
           .whenComplete(unknownAtTimeout(callback));
@@ -97,14 +104,19 @@ public final class EventRouter extends LeaderService implements EventClient, Eve
 
   @Override
   public Optional<CompletionStage<StatusReply<byte[]>>> call(byte[] content, Duration timeout) {
-    return isPlaced() ? Optional.of(serve(RequestFormat.readRequest(content))) : Optional.empty();
+    if (!isPlaced()) {
+      return Optional.empty();
+    }
+    var received = RequestFormat.readRequest(content);
+    return Optional.of(serve(received.sender(), received.request()));
   }
 
-  private <R> CompletionStage<StatusReply<byte[]>> serve(EventRequest<R> request) {
+  private <R> CompletionStage<StatusReply<byte[]>> serve(Sender sender, EventRequest<R> request) {
     var reply = new CompletableFuture<StatusReply<byte[]>>();
     writers
         .get(groupOf(request))
         .submit(
+            sender,
             request,
             (result, failure) -> {
               if (failure == null) {

@@ -1,6 +1,7 @@
 package io.pekkoraft.internal.eventstore.client;
 
 import io.pekkoraft.PeerId;
+import io.pekkoraft.RaftException.CommandRefused;
 import io.pekkoraft.RaftException.NotLeader;
 import io.pekkoraft.RaftException.OutcomeUnknown;
 import io.pekkoraft.RaftException.Overloaded;
@@ -80,6 +81,20 @@ public final class GroupRequests extends LeaderChannel<GroupRequests.Call<?>> {
         return ASSUMED_LOAD_BYTES;
       }
       return request instanceof Insertion insertion ? insertion.payloadBytes() : 0;
+    }
+
+    /** The writer refuses an evicted node without looking for its earlier attempts. */
+    void complete(@Nullable R result, @Nullable Throwable failure) {
+      if (mayHaveTakenEffect
+          && failure instanceof CommandRefused refused
+          && refused.reason() == CommandRefused.Reason.EVICTED) {
+        callback.accept(
+            null,
+            new OutcomeUnknown(
+                "An earlier attempt may have taken effect. " + refused.getMessage()));
+      } else {
+        callback.accept(result, failure);
+      }
     }
 
     boolean failIfExpired(long now) {
@@ -173,7 +188,7 @@ public final class GroupRequests extends LeaderChannel<GroupRequests.Call<?>> {
                       || failure instanceof Overloaded
                       || failure instanceof OutcomeUnknown;
               if (!repeats) {
-                call.callback.accept(result, failure);
+                call.complete(result, failure);
               }
               finished(attempt, failure, repeats);
             }));

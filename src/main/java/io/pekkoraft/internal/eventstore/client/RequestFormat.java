@@ -28,6 +28,7 @@ import io.pekkoraft.internal.eventstore.EventRequest.SaveSnapshot;
 import io.pekkoraft.internal.eventstore.EventRequest.SaveState;
 import io.pekkoraft.internal.eventstore.RecordInput;
 import io.pekkoraft.internal.eventstore.RecordOutput;
+import io.pekkoraft.internal.eventstore.Sender;
 import io.pekkoraft.internal.eventstore.SequenceConflict;
 import io.pekkoraft.internal.raft.serialization.RaftCbor;
 import java.io.IOException;
@@ -38,7 +39,8 @@ import org.apache.pekko.Done;
 
 /**
  * Requests and their results between nodes. A request begins with the manifest of its kind, whose
- * format never changes. Lists of events are coded by hand, for speed; all else is CBOR.
+ * format never changes, and with its sender. Lists of events are coded by hand, for speed; all else
+ * is CBOR.
  */
 public final class RequestFormat {
   private static final ObjectMapper CBOR =
@@ -106,19 +108,23 @@ public final class RequestFormat {
 
   private RequestFormat() {}
 
-  public static <R> byte[] writeRequest(EventRequest<R> request) {
+  public record Received(Sender sender, EventRequest<?> request) {}
+
+  public static <R> byte[] writeRequest(Sender sender, EventRequest<R> request) {
     var kind = kindOf(request);
     var out = new RecordOutput().text(kind.manifest);
+    out.number(sender.uid()).list(sender.evicted(), RecordOutput::number);
     kind.request.write.accept(out, request);
     return out.toArray();
   }
 
-  public static EventRequest<?> readRequest(byte[] bytes) {
+  public static Received readRequest(byte[] bytes) {
     var in = new RecordInput(bytes);
     var manifest = in.text();
     for (var kind : KINDS) {
       if (kind.manifest.equals(manifest)) {
-        return kind.request.read.apply(in);
+        var sender = new Sender(in.number(), in.list(RecordInput::number));
+        return new Received(sender, kind.request.read.apply(in));
       }
     }
     throw new IllegalArgumentException(

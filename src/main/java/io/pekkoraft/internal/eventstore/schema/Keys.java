@@ -21,6 +21,7 @@ import java.util.Arrays;
  * g slice id              the id has deleted keys that are still to be swept
  * index name offset       persistence id and sequence number: see {@link Index}
  * l ~offset               the timeline that begins at the offset: see {@link Timelines}
+ * f                       the {@link FencedNodes}
  * n                       the last offset that the group has assigned
  * u                       the blob whose pieces are being written
  * v                       the newest format version in which keys and values were written
@@ -30,6 +31,7 @@ import java.util.Arrays;
  */
 final class Keys {
   static final int MAX_NAME_BYTES = 4096;
+  static final byte[] FENCED_NODES = {'f'};
   static final byte[] LAST_OFFSET = {'n'};
   static final byte[] UNFINISHED_BLOB = {'u'};
   static final byte[] FORMAT_VERSION = {'v'};

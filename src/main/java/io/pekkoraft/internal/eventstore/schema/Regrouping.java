@@ -76,6 +76,7 @@ public final class Regrouping {
       case 'n' -> lastOffset = new RecordInput(value).number();
       case 'v' -> formatVersion = Math.max(formatVersion, WriterHandover.supportedVersion(value));
       case 'l' -> {}
+      case 'f' -> {} // The new groups belong to a new cluster, which has other nodes.
       default -> moveIndexEntry(key, value);
     }
   }

@@ -18,7 +18,11 @@ import java.util.Optional;
  * @param unswept the ids that need a {@link Sweep}
  */
 public record WriterHandover(
-    int formatVersion, long lastOffset, Optional<Mutations> cleanup, List<String> unswept) {
+    int formatVersion,
+    long lastOffset,
+    Optional<Mutations> cleanup,
+    List<String> unswept,
+    FencedNodes fenced) {
   /** The most that {@link #putLastOffset} adds to a batch. */
   public static final int LAST_OFFSET_BYTES = Mutations.OVERHEAD + 11;
 
@@ -38,7 +42,8 @@ public record WriterHandover(
         formatVersion,
         lastOffset(view),
         view.get(Keys.UNFINISHED_BLOB).map(WriterHandover::deletionOfBlob),
-        unswept);
+        unswept,
+        FencedNodes.read(view));
   }
 
   static int supportedVersion(byte[] value) {

@@ -55,6 +55,11 @@ final class BatchPipeline<W> {
     return lastCommitted;
   }
 
+  /** The number of the batch that has the latest step. */
+  long lastAdded() {
+    return lastSent + unsent.size();
+  }
+
   boolean hasInFlight() {
     return !sent.isEmpty();
   }

@@ -3,9 +3,11 @@ package io.pekkoraft.internal.eventstore.writer;
 import io.pekkoraft.RaftException.NotLeader;
 import io.pekkoraft.internal.eventstore.EventGroup;
 import io.pekkoraft.internal.eventstore.EventRequest;
+import io.pekkoraft.internal.eventstore.Sender;
 import io.pekkoraft.internal.eventstore.replica.Fence;
 import io.pekkoraft.internal.eventstore.replica.ReplicaCommand;
 import io.pekkoraft.internal.eventstore.schema.WriterHandover;
+import io.pekkoraft.internal.placement.plan.Eviction;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -13,6 +15,7 @@ import java.util.Optional;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.IntSupplier;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -31,6 +34,7 @@ public final class EventWriter implements EventGroup {
   private final int maxBatchBytes;
   private final Duration doubtTimeout;
   private final IntSupplier activeFormat;
+  private final Supplier<List<Eviction>> evictions;
   private final JobQueue jobs = new JobQueue();
 
   /** The local peer that was last seen leading. */
@@ -61,19 +65,33 @@ public final class EventWriter implements EventGroup {
    * @param maxBatchBytes the maximum size of the mutations of a batch, at least 63 KiB
    * @param doubtTimeout how long the writer tries to learn the outcome of a batch that has failed
    * @param activeFormat returns the cluster's active format version
+   * @param evictions returns those that this node knows; the same list until they change
    */
   public EventWriter(
-      WriterHost host, int maxBatchBytes, Duration doubtTimeout, IntSupplier activeFormat) {
+      WriterHost host,
+      int maxBatchBytes,
+      Duration doubtTimeout,
+      IntSupplier activeFormat,
+      Supplier<List<Eviction>> evictions) {
     this.host = new AdvancingHost(host);
     this.maxBatchBytes = maxBatchBytes;
     this.doubtTimeout = doubtTimeout;
     this.activeFormat = activeFormat;
+    this.evictions = evictions;
   }
 
   @Override
   public <R> void submit(
       EventRequest<R> request, BiConsumer<@Nullable R, @Nullable Throwable> callback) {
-    var job = new WriterRequest(request, callback);
+    submit(Sender.LOCAL, request, callback);
+  }
+
+  /** Like {@link EventGroup#submit}, but refuses the request if its sender is fenced. */
+  public <R> void submit(
+      Sender sender,
+      EventRequest<R> request,
+      BiConsumer<@Nullable R, @Nullable Throwable> callback) {
+    var job = new WriterRequest(sender, request, callback);
     host.execute(() -> jobs.offer(job));
   }
 
@@ -137,6 +155,7 @@ public final class EventWriter implements EventGroup {
     if (replica == null) {
       jobs.refuseReady(new NotLeader(Optional.empty()));
     } else if (epoch != null && !epoch.hasEnded()) {
+      epoch.learnEvictions(evictions.get());
       epoch.advance(pauses.isEmpty());
     } else {
       if (epoch != null && epoch.isInDoubt() && polled != epoch) {

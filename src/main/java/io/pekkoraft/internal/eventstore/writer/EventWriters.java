@@ -6,10 +6,12 @@ import io.pekkoraft.RaftSettings;
 import io.pekkoraft.RaftStatus;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
 import io.pekkoraft.internal.eventstore.replica.ReplicaStateMachine;
+import io.pekkoraft.internal.placement.plan.Eviction;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.function.IntSupplier;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.javadsl.Adapter;
@@ -32,14 +34,16 @@ public final class EventWriters {
       List<String> groups,
       RaftSettings raft,
       LongSupplier wallClock,
-      IntSupplier activeFormat) {
+      IntSupplier activeFormat,
+      Supplier<List<Eviction>> evictions) {
     var timeout = raft.client().timeout();
     var writers = new LinkedHashMap<String, EventWriter>();
     for (var group : groups) {
       var host = new ActorHost(system, "raft-writer-" + group, wallClock);
       writers.put(
           group,
-          new EventWriter(host, ReplicaStateMachine.maxBatchBytes(raft), timeout, activeFormat));
+          new EventWriter(
+              host, ReplicaStateMachine.maxBatchBytes(raft), timeout, activeFormat, evictions));
     }
     var leaders = new LinkedHashMap<String, PeerId>(); // A test may run several peers of a group.
     Behavior<RoleChanged> listener =

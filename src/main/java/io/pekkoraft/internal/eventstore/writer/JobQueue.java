@@ -4,6 +4,7 @@ import io.pekkoraft.RaftException;
 import io.pekkoraft.RaftException.Overloaded;
 import io.pekkoraft.internal.eventstore.EventRequest.IdRequest;
 import io.pekkoraft.internal.eventstore.EventRequest.Sweep;
+import io.pekkoraft.internal.eventstore.Sender;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.LinkedHashMap;
@@ -43,7 +44,7 @@ final class JobQueue {
 
   /** If the sweep fails, its mark stays, and the next epoch resumes it. */
   void sweep(String persistenceId) {
-    add(new WriterRequest(new Sweep(persistenceId), (done, failure) -> {}));
+    add(new WriterRequest(Sender.LOCAL, new Sweep(persistenceId), (done, failure) -> {}));
   }
 
   private void add(WriterRequest job) {
@@ -59,6 +60,10 @@ final class JobQueue {
 
   boolean hasReady() {
     return !ready.isEmpty();
+  }
+
+  WriterRequest peekReady() {
+    return ready.element();
   }
 
   WriterRequest takeReady() {

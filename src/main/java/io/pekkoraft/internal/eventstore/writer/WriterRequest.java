@@ -2,6 +2,7 @@ package io.pekkoraft.internal.eventstore.writer;
 
 import io.pekkoraft.internal.eventstore.EventRequest;
 import io.pekkoraft.internal.eventstore.EventRequest.Insertion;
+import io.pekkoraft.internal.eventstore.Sender;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
@@ -10,6 +11,7 @@ final class WriterRequest {
   /** An estimate of the memory that a request needs besides its payloads. */
   private static final int OVERHEAD_BYTES = 256;
 
+  final Sender sender;
   final EventRequest<?> request;
   final BiConsumer<@Nullable Object, @Nullable Throwable> callback;
   final long bytes;
@@ -22,7 +24,10 @@ final class WriterRequest {
 
   @SuppressWarnings("unchecked") // The rules give each request a result of its type.
   <R> WriterRequest(
-      EventRequest<R> request, BiConsumer<@Nullable R, @Nullable Throwable> callback) {
+      Sender sender,
+      EventRequest<R> request,
+      BiConsumer<@Nullable R, @Nullable Throwable> callback) {
+    this.sender = sender;
     this.request = request;
     this.callback = (BiConsumer<Object, Throwable>) callback;
     // Idle readers must not fill the queue. Each has one fetch, which is held for a limited time.

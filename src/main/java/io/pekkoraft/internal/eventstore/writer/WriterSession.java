@@ -9,16 +9,19 @@ import io.pekkoraft.internal.eventstore.EventRequest.IdRequest;
 import io.pekkoraft.internal.eventstore.EventRequest.Insertion;
 import io.pekkoraft.internal.eventstore.EventRequest.Load;
 import io.pekkoraft.internal.eventstore.FeedPage;
+import io.pekkoraft.internal.eventstore.Sender;
 import io.pekkoraft.internal.eventstore.replica.Fence;
 import io.pekkoraft.internal.eventstore.replica.Mutations;
 import io.pekkoraft.internal.eventstore.replica.ReplicaCommand;
 import io.pekkoraft.internal.eventstore.schema.Decision;
+import io.pekkoraft.internal.eventstore.schema.FencedNodes;
 import io.pekkoraft.internal.eventstore.schema.Head;
 import io.pekkoraft.internal.eventstore.schema.MutationBuilder;
 import io.pekkoraft.internal.eventstore.schema.RequestRules;
 import io.pekkoraft.internal.eventstore.schema.RequestRules.Decided;
 import io.pekkoraft.internal.eventstore.schema.Timelines;
 import io.pekkoraft.internal.eventstore.schema.WriterHandover;
+import io.pekkoraft.internal.placement.plan.Eviction;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -61,6 +64,11 @@ final class WriterSession {
   private int storedFormat;
   private long lastOffset;
   private @Nullable RaftException endReason;
+  private List<Eviction> knownEvictions = List.of();
+  private FencedNodes fenced;
+
+  /** The batch that stores {@link #fenced}. No request begins until it is committed. */
+  private long fencingBatch;
 
   private record Write(
       WriterRequest job, Object result, Optional<Head> head, MutationBuilder.FollowUp followUp) {}
@@ -115,6 +123,7 @@ final class WriterSession {
     this.lastOffset = handover.lastOffset();
     this.activeFormat = activeFormat;
     this.storedFormat = handover.formatVersion();
+    this.fenced = handover.fenced();
     handover.cleanup().ifPresent(pipeline::addStep);
     handover.unswept().forEach(jobs::sweep);
   }
@@ -132,9 +141,27 @@ final class WriterSession {
     return pipeline.hasInFlight();
   }
 
+  void learnEvictions(List<Eviction> evictions) {
+    if (evictions != knownEvictions) {
+      knownEvictions = evictions;
+      ensureFenced(Sender.uidsOf(evictions));
+    }
+  }
+
+  /** Fences the incarnations that are not fenced yet, and returns whether that is committed. */
+  private boolean ensureFenced(List<Long> evicted) {
+    if (!fenced.containsAll(evicted)) {
+      fenced = fenced.with(evicted);
+      beginFormat(activeFormat.getAsInt());
+      pipeline.addStep(fenced.toStep());
+      fencingBatch = pipeline.lastAdded();
+    }
+    return pipeline.lastCommitted() >= fencingBatch;
+  }
+
   /** Decides the ready requests, and starts the reads and proposals that they need. */
   void advance(boolean mayPropose) {
-    while (jobs.hasReady()) {
+    while (jobs.hasReady() && ensureFenced(jobs.peekReady().sender.evicted())) {
       var job = jobs.takeReady();
       if (job.request.waits()) {
         fetches.watch(job);
@@ -184,6 +211,7 @@ final class WriterSession {
     Object result;
     List<Mutations> steps;
     try {
+      fenced.requireAbsent(job.sender);
       result = decision.applyTo(change);
       steps = change.finish();
       if (job.request instanceof Insertion && !steps.isEmpty()) {
@@ -204,15 +232,19 @@ final class WriterSession {
     } else if (steps.isEmpty()) {
       confirmations.waiting.add(new Answer(job, result, null));
     } else {
-      if (format > storedFormat) {
-        pipeline.addStep(WriterHandover.beginFormat(format));
-        storedFormat = format;
-      }
+      beginFormat(format);
       if (lastOffset == inheritedOffset && change.lastOffset() > lastOffset) {
         pipeline.addStep(Timelines.begin(lastOffset + 1, host.currentTimeMillis()));
       }
       lastOffset = change.lastOffset();
       pipeline.add(new Write(job, result, change.head(), change.followUp()), steps, lastOffset);
+    }
+  }
+
+  private void beginFormat(int format) {
+    if (format > storedFormat) {
+      pipeline.addStep(WriterHandover.beginFormat(format));
+      storedFormat = format;
     }
   }
 

@@ -42,6 +42,7 @@ class ProblemTest {
         Arguments.of(new OutcomeUnknown("late"), 504, false),
         Arguments.of(new ResultLost("no serializer"), 500, false),
         Arguments.of(new CommandRefused(Reason.RECOVERY_FAILED, "unreadable"), 503, true),
+        Arguments.of(new CommandRefused(Reason.EVICTED, "evicted"), 503, true),
         Arguments.of(new CommandRefused(Reason.NO_SUCH_INDEX, "too high"), 422, false),
         Arguments.of(new CommandRefused(Reason.TOO_LARGE, "too large"), 413, false));
   }

@@ -11,6 +11,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.PeerId;
 import io.pekkoraft.RaftException;
+import io.pekkoraft.RaftException.CommandRefused;
 import io.pekkoraft.RaftException.NotLeader;
 import io.pekkoraft.RaftException.OutcomeUnknown;
 import io.pekkoraft.internal.common.util.Ask;
@@ -29,6 +30,7 @@ import io.pekkoraft.internal.eventstore.EventRequest.Purge;
 import io.pekkoraft.internal.eventstore.EventRequest.SaveSnapshot;
 import io.pekkoraft.internal.eventstore.EventRequest.SaveState;
 import io.pekkoraft.internal.eventstore.ManualHost;
+import io.pekkoraft.internal.eventstore.Sender;
 import io.pekkoraft.internal.eventstore.SnapshotCriteria;
 import io.pekkoraft.internal.eventstore.schema.InMemoryEventGroup;
 import java.time.Duration;
@@ -53,6 +55,7 @@ class GroupRequestsTest implements EventTransport {
   private final List<PeerId> unreachable = new ArrayList<>();
   private Optional<PeerId> leader = Optional.of(PEERS.get(2));
   private Optional<RaftException> nextReply = Optional.empty();
+  private Optional<RaftException> laterReplies = Optional.empty();
 
   @Override
   public List<PeerId> peers(int group) {
@@ -68,7 +71,9 @@ class GroupRequestsTest implements EventTransport {
   public <R> void send(
       PeerId peer, EventRequest<R> request, Duration timeout, BiConsumer<R, Throwable> callback) {
     asked.add(peer);
-    assertThat(RequestFormat.readRequest(RequestFormat.writeRequest(request))).isEqualTo(request);
+    assertThat(
+            RequestFormat.readRequest(RequestFormat.writeRequest(Sender.LOCAL, request)).request())
+        .isEqualTo(request);
     if (!leader.equals(Optional.of(peer))) {
       callback.accept(null, new NotLeader(leader));
       return;
@@ -77,7 +82,7 @@ class GroupRequestsTest implements EventTransport {
     assertThat(RequestFormat.readResult(request, RequestFormat.writeResult(request, result)))
         .isEqualTo(result);
     callback.accept(result, nextReply.orElse(null));
-    nextReply = Optional.empty();
+    nextReply = laterReplies;
   }
 
   private <R> CompletableFuture<R> ask(EventRequest<R> request) {
@@ -146,6 +151,23 @@ class GroupRequestsTest implements EventTransport {
 
     assertThat(failureOf(sent)).isInstanceOf(OutcomeUnknown.class);
     assertThat(failureOf(refused)).isInstanceOf(NotLeader.class).hasMessageContaining("quorum");
+  }
+
+  @Test
+  @DisplayName("an eviction ends a request at once, and leaves an unknown outcome unknown")
+  void evicted() {
+    var refusal = new CommandRefused(CommandRefused.Reason.EVICTED, "evicted");
+    nextReply = Optional.of(new OutcomeUnknown("lost"));
+    laterReplies = Optional.of(refusal);
+    var repeated = ask(new DeleteEvents("A|1", 1));
+    host.pass(Duration.ofSeconds(1));
+    var refused = ask(new DeleteEvents("A|2", 1));
+    host.pass(Duration.ofSeconds(1));
+
+    assertThat(failureOf(repeated))
+        .isInstanceOf(OutcomeUnknown.class)
+        .hasMessageContaining("evicted");
+    assertThat(failureOf(refused)).isSameAs(refusal);
   }
 
   @Test

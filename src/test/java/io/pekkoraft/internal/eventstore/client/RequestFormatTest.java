@@ -24,15 +24,19 @@ import io.pekkoraft.internal.eventstore.Feed;
 import io.pekkoraft.internal.eventstore.FeedPosition;
 import io.pekkoraft.internal.eventstore.RecordInput;
 import io.pekkoraft.internal.eventstore.RecordOutput;
+import io.pekkoraft.internal.eventstore.Sender;
 import io.pekkoraft.internal.eventstore.SnapshotCriteria;
 import io.pekkoraft.internal.eventstore.TestEvents;
 import io.pekkoraft.internal.eventstore.schema.InMemoryEventGroup;
+import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
 class RequestFormatTest {
+  private static final Sender SENDER = new Sender(-7, List.of(8L, 9L));
+
   private final InMemoryEventGroup store =
       new InMemoryEventGroup(TestEvents.MAX_BATCH_BYTES, () -> 42);
 
@@ -60,13 +64,14 @@ class RequestFormatTest {
 
   private <R> void assertGolden(EventRequest<R> request) {
     var result = store.execute(request);
-    var sent = RequestFormat.writeRequest(request);
+    var sent = RequestFormat.writeRequest(SENDER, request);
     var reply = RequestFormat.writeResult(request, result);
 
     GoldenFile.matching(
         "request/" + new RecordInput(sent).text(),
         new RecordOutput().bytes(Bytes.wrap(sent)).bytes(Bytes.wrap(reply)).toArray());
-    assertThat(RequestFormat.readRequest(sent)).isEqualTo(request);
+    assertThat(RequestFormat.readRequest(sent))
+        .isEqualTo(new RequestFormat.Received(SENDER, request));
     assertThat(RequestFormat.readResult(request, reply)).isEqualTo(result);
   }
 
@@ -81,7 +86,8 @@ class RequestFormatTest {
   @Test
   @DisplayName("an id that is not valid Unicode is refused, so that it can't become another id")
   void invalidId() {
-    assertThatThrownBy(() -> RequestFormat.writeRequest(new Purge("A|" + Character.MIN_SURROGATE)))
+    assertThatThrownBy(
+            () -> RequestFormat.writeRequest(SENDER, new Purge("A|" + Character.MIN_SURROGATE)))
         .isInstanceOf(CommandRefused.class);
   }
 }

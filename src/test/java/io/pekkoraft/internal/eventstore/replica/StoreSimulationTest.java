@@ -3,7 +3,9 @@ package io.pekkoraft.internal.eventstore.replica;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.RaftStatus.FollowerStatus;
+import io.pekkoraft.Seeds;
 import io.pekkoraft.WithoutLogging;
+import io.pekkoraft.internal.eventstore.writer.FencingStories;
 import java.time.Duration;
 import java.util.List;
 import java.util.stream.IntStream;
@@ -21,6 +23,21 @@ class StoreSimulationTest {
     IntStream.iterate(Integer.getInteger("sim.seed", 1), seed -> seed + 1)
         .limit(Integer.getInteger("sim.store.seeds", 3))
         .forEach(StoreStories::chaos);
+  }
+
+  @Test
+  @DisplayName("under random faults, no incarnation writes after its group has fenced it")
+  void fencing() {
+    var counts =
+        IntStream.rangeClosed(1, Seeds.count(4))
+            .mapToObj(FencingStories::chaos)
+            .reduce(FencingStories.Counts::plus)
+            .orElseThrow();
+
+    System.out.println("Fencing: " + counts);
+    assertThat(counts.writes()).isPositive();
+    assertThat(counts.recoveries()).isPositive();
+    assertThat(counts.refusals()).isPositive();
   }
 
   @Test

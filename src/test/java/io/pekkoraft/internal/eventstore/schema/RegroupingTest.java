@@ -61,6 +61,7 @@ class RegroupingTest {
       var regrouping =
           new Regrouping(count, (group, changes) -> target.all.get(group).write(changes));
       for (var group : all) {
+        regrouping.add(FencedNodes.read(group).with(List.of(7L)).toStep());
         group.scan(
             new byte[0],
             new byte[] {-1},

@@ -6,14 +6,17 @@ import io.pekkoraft.Command;
 import io.pekkoraft.RaftException.NotLeader;
 import io.pekkoraft.RaftException.OutcomeUnknown;
 import io.pekkoraft.RaftException.Overloaded;
+import io.pekkoraft.internal.common.util.Ask;
 import io.pekkoraft.internal.common.util.FormatVersions;
 import io.pekkoraft.internal.eventstore.EventRequest;
 import io.pekkoraft.internal.eventstore.ManualHost;
+import io.pekkoraft.internal.eventstore.Sender;
 import io.pekkoraft.internal.eventstore.TestEvents;
 import io.pekkoraft.internal.eventstore.replica.Fence;
 import io.pekkoraft.internal.eventstore.replica.ReplicaCommand;
 import io.pekkoraft.internal.eventstore.replica.StoreView;
 import io.pekkoraft.internal.eventstore.schema.InMemoryEventGroup;
+import io.pekkoraft.internal.placement.plan.Eviction;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -43,8 +46,10 @@ final class ScriptedGroup {
 
   final class Node implements LocalReplica {
     int activeFormat = FormatVersions.SUPPORTED.newest();
+    List<Eviction> evictions = List.of();
     final EventWriter writer =
-        new EventWriter(host, TestEvents.MAX_BATCH_BYTES, DOUBT_TIMEOUT, () -> activeFormat);
+        new EventWriter(
+            host, TestEvents.MAX_BATCH_BYTES, DOUBT_TIMEOUT, () -> activeFormat, () -> evictions);
     boolean isCutOff;
     boolean isStopped;
     boolean isDamaged;
@@ -61,6 +66,12 @@ final class ScriptedGroup {
 
     <R> CompletableFuture<R> submit(EventRequest<R> request) {
       return TestEvents.submit(writer, request);
+    }
+
+    <R> CompletableFuture<R> submit(Sender sender, EventRequest<R> request) {
+      var result = new CompletableFuture<R>();
+      writer.submit(sender, request, Ask.completing(result));
+      return result;
     }
 
     <R> CompletableFuture<R> run(EventRequest<R> request) {

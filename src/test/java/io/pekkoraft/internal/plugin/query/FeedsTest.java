@@ -14,6 +14,7 @@ import io.pekkoraft.internal.eventstore.Feed;
 import io.pekkoraft.internal.eventstore.Feed.Kind;
 import io.pekkoraft.internal.eventstore.FeedPage;
 import io.pekkoraft.internal.eventstore.FeedPosition;
+import io.pekkoraft.internal.eventstore.Sender;
 import io.pekkoraft.internal.eventstore.TestEvents;
 import io.pekkoraft.internal.eventstore.client.EventClient;
 import io.pekkoraft.internal.eventstore.client.RequestFormat;
@@ -70,7 +71,9 @@ class FeedsTest implements EventClient {
     if (outages.getAndDecrement() > 0) {
       return CompletableFuture.failedStage(new NotLeader(Optional.empty()));
     }
-    assertThat(RequestFormat.readRequest(RequestFormat.writeRequest(request))).isEqualTo(request);
+    assertThat(
+            RequestFormat.readRequest(RequestFormat.writeRequest(Sender.LOCAL, request)).request())
+        .isEqualTo(request);
     return TestEvents.submit(
             groups.get(Slices.groupOfSlice(request.slice(), groupCount())), request)
         .thenApply(
