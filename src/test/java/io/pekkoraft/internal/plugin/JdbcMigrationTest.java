@@ -20,6 +20,7 @@ import io.pekkoraft.tool.migration.Migration;
 import io.pekkoraft.tool.migration.MigrationNode;
 import io.pekkoraft.tool.migration.RaftStorage;
 import io.pekkoraft.tool.migration.Storage;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.SQLException;
@@ -89,7 +90,8 @@ class JdbcMigrationTest {
   }
 
   @BeforeEach
-  void emptyTables() throws SQLException {
+  void emptyTables() throws SQLException, IOException {
+    Files.writeString(directory.resolve("node.conf"), "");
     for (var table : JdbcStorage.TABLES) {
       postgres.execute("DELETE FROM " + table + "; DELETE FROM back." + table);
     }

@@ -23,6 +23,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A node checks the mode of its directory, and its event store against its log. */
@@ -55,8 +56,14 @@ class StartChecksTest {
 
   private static void checkpoint(ActorSystem<?> system) throws Exception {
     for (var group : Node.get(system).groups()) {
-      await(group.admin().takeSnapshot(group.admin().peers().first(), Notebook.TIMEOUT));
+      for (var peer : group.admin().peers()) {
+        await(group.admin().takeSnapshot(peer, Notebook.TIMEOUT));
+      }
     }
+  }
+
+  private List<ActorSystem<Void>> startCluster() {
+    return NODES.stream().map(name -> systems.startNode(name, "store", "")).toList();
   }
 
   private Shell.Outcome journal(String command, String... directories) {
@@ -98,8 +105,7 @@ class StartChecksTest {
     assertThat(journal("to-cluster", "n1", "n4").exits(1).err()).contains("has no event store");
     assertThatThrownBy(() -> systems.start("n1", ""))
         .hasMessageContaining("Include pekko-raft-cluster");
-    var nodes = NODES.stream().map(name -> systems.startNode(name, "store", "")).toList();
-    writeFifty(nodes.get(2), "a.bc", "c");
+    writeFifty(startCluster().get(2), "a.bc", "c");
   }
 
   @Test
@@ -131,6 +137,38 @@ class StartChecksTest {
     systems.close();
     assertThatThrownBy(() -> systems.start("older", ""))
         .hasMessageContainingAll("but the log of its group", "Restore a backup");
+  }
+
+  @Test
+  @EnabledIfSystemProperty(named = "store.ahead", matches = "cluster")
+  @DisplayName("in a cluster, a store that is newer than all logs is refilled")
+  void storeAheadInCluster() throws Exception {
+    var first = startCluster().get(0);
+    writeFifty(first, "a", "a");
+    checkpoint(first);
+    systems.close();
+    for (var name : NODES) {
+      copy(name, name + "-older");
+    }
+    var newer = startCluster().get(0);
+    writeFifty(newer, "ab", "b");
+    checkpoint(newer);
+    systems.close();
+    moveStore("n1", "n1-older");
+    for (var name : NODES) {
+      Files.move(directory.resolve(name), directory.resolve(name + "-newer"));
+      Files.move(directory.resolve(name + "-older"), directory.resolve(name));
+    }
+    var witness = Files.createFile(directory.resolve("n1/state/witness"));
+
+    var nodes = startCluster();
+    writeFifty(nodes.get(0), "ac", "c");
+    awaitUntil(
+        () ->
+            Files.notExists(witness)
+                && await(Health.get(nodes.get(0)).ready()).problems().isEmpty());
+    PersistenceSystems.stop(nodes.get(2));
+    writeFifty(nodes.get(0), "acd", "d");
   }
 
   @Test
