@@ -93,7 +93,7 @@ class ArchitectureTest {
       Map.of(
           "org.rocksdb..", List.of("..eventstore.rocksdb"),
           "io.micrometer..", List.of("..metrics"),
-          "org.apache.pekko.cluster..", List.of("..placement.cluster"),
+          "org.apache.pekko.cluster..", List.of("..placement.cluster", "..internal.downing"),
           "org.apache.pekko.http..", List.of("..admin.http", "..admin.console", "..management"),
           "org.pcollections..", List.of(),
           "java.sql..", List.of());

@@ -14,6 +14,7 @@ enum Layer {
   PLUGIN(7, "internal.plugin", "persistence"),
   ENTITY(7, "internal.entity", "sharding.javadsl"),
   EVENT_STORE(6, "internal.eventstore"),
+  DOWNING(6, "internal.downing"),
   PLACEMENT(5, "internal.placement", "sharding"),
   GROUP(4, "internal.group", "javadsl", "health"),
   TRANSPORT(3, "internal.transport", "tls"),

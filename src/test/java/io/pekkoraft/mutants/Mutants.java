@@ -41,6 +41,7 @@ final class Mutants {
             StoreMutants.all(),
             JournalMutants.all(),
             MoveMutants.all(),
+            DowningMutants.all(),
             FoundingMutants.all(),
             RepairMutants.all(),
             QuiescenceMutants.all(),

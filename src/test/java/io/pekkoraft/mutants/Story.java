@@ -3,6 +3,7 @@ package io.pekkoraft.mutants;
 import io.pekkoraft.internal.entity.region.EntityStories;
 import io.pekkoraft.internal.eventstore.replica.StoreStories;
 import io.pekkoraft.internal.eventstore.writer.FencingStories;
+import io.pekkoraft.testkit.DowningStories;
 import io.pekkoraft.testkit.FoundingStories;
 import java.util.function.LongConsumer;
 import java.util.function.LongFunction;
@@ -71,6 +72,11 @@ enum Story implements LongFunction<String> {
   MOVE_STEPS(1, new UnitTests("placement.driver.ReplicaMoveTest")),
   FOUNDING_STEPS(1, new UnitTests("placement.cluster.ClusterFounderTest")),
   RESTARTED_MAJORITY(2, FoundingStories::majorityRestarts),
+
+  FAILED_MEMBER(100, DowningStories::failures),
+  NO_FIRST_LEASE(5, DowningStories::withoutFirstLease),
+  HARMLESS_FAULTS(20, DowningStories::harmlessFaults),
+  LEASE_RULES(1, new UnitTests("downing.rules.LeaseRulesTest")),
 
   REPLACED_PEERS(20, MembershipStories::replacedPeers),
   CHANGE_IN_MINORITY(20, MembershipStories::changeInMinority),

@@ -15,6 +15,8 @@ import io.pekkoraft.internal.common.util.ExtensionKey;
 import io.pekkoraft.internal.common.util.OptionalDependency;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
 import io.pekkoraft.internal.common.util.SettingsReader;
+import io.pekkoraft.internal.downing.Downing;
+import io.pekkoraft.internal.downing.DowningConfigCheck;
 import io.pekkoraft.internal.entity.region.EntityRuntime;
 import io.pekkoraft.internal.eventstore.client.EventClient;
 import io.pekkoraft.internal.eventstore.client.EventRouter;
@@ -78,6 +80,9 @@ public final class Node implements Extension {
     var raft = raftSettings(system);
     var settings = ShardingSettings.create(system);
     var scrubSettings = Scrub.Settings.of(system);
+    if (Placement.isClusterNode(system)) {
+      DowningConfigCheck.run(system.settings().config());
+    }
     DataDirectory.requireNoRestore(
         system.settings().config().getString("pekko-raft.data-dir"), IllegalStateException::new);
 
@@ -114,6 +119,9 @@ public final class Node implements Extension {
 
     // 4. The peers.
     this.groups = placement.start();
+    if (placement instanceof ClusterPlacement started) {
+      Downing.get(system).connect(started);
+    }
 
     // 5. The scrub, backups, health and status.
     this.scrub =

@@ -145,6 +145,10 @@ public final class ClusterPlacement implements Placement {
     return clients;
   }
 
+  public PlacementView view() {
+    return placementView;
+  }
+
   @Override
   public CompletionStage<Done> placed() {
     return placementView.placed();

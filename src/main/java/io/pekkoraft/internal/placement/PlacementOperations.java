@@ -7,6 +7,7 @@ import io.pekkoraft.internal.placement.driver.GroupClients;
 import io.pekkoraft.internal.placement.driver.PlacementGroup;
 import io.pekkoraft.internal.placement.node.PlacementActor;
 import io.pekkoraft.internal.placement.node.PlacementView;
+import io.pekkoraft.internal.placement.plan.Eviction;
 import io.pekkoraft.internal.placement.plan.PlacementRules;
 import io.pekkoraft.internal.placement.plan.PlacementTable;
 import io.pekkoraft.internal.placement.plan.PlacementTable.DataDir;
@@ -219,6 +220,13 @@ public final class PlacementOperations {
             replyTo -> new PlacementActor.TableStored(changedTable, replyTo),
             APPLY_TIMEOUT)
         .exceptionally(timeout -> Done.done());
+  }
+
+  /** Commits an eviction, unless another one was committed since it was decided. */
+  public CompletionStage<Done> evict(Eviction eviction) {
+    return placementGroup
+        .change(table -> table.withEvictionIfNext(eviction))
+        .thenCompose(this::applyLocally);
   }
 
   /**

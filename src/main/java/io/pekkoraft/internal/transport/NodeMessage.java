@@ -108,6 +108,11 @@ public sealed interface NodeMessage {
    */
   record Pong(String from, long uid, long sentAt) implements NodeMessage {}
 
+  /**
+   * A small message to a service, without a reply. The limits and queues of requests do not apply.
+   */
+  record ServiceMessage(String from, String service, byte[] content) implements NodeMessage {}
+
   /** The sender is shutting down and will not answer new requests. */
   record NodeLeaving(String from, long uid) implements NodeMessage {}
 

@@ -17,6 +17,7 @@ import io.pekkoraft.internal.transport.NodeMessage.Pong;
 import io.pekkoraft.internal.transport.NodeMessage.Relayed;
 import io.pekkoraft.internal.transport.NodeMessage.Reply;
 import io.pekkoraft.internal.transport.NodeMessage.RequestId;
+import io.pekkoraft.internal.transport.NodeMessage.ServiceMessage;
 import io.pekkoraft.internal.transport.NodeMessage.ServiceRequest;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
@@ -46,29 +47,21 @@ public final class NodeMessageSerializer extends ManifestSerializer {
   private static final String NODE_LEAVING = "node-leaving/1";
   private static final String PEER_ANNOUNCEMENT = "peer-announcement/1";
   private static final String RELAYED = "relayed/1";
+  private static final String SERVICE_MESSAGE = "service-message/1";
 
   private static final Map<Class<?>, String> MANIFESTS =
-      Map.of(
-          PeerDelivery.class,
-          PEER_DELIVERY,
-          CoalescedMessages.class,
-          COALESCED_MESSAGES,
-          ClientRequest.class,
-          CLIENT_REQUEST,
-          ServiceRequest.class,
-          SERVICE_REQUEST,
-          Reply.class,
-          REPLY,
-          Ping.class,
-          PING,
-          Pong.class,
-          PONG,
-          NodeLeaving.class,
-          NODE_LEAVING,
-          PeerAnnouncement.class,
-          PEER_ANNOUNCEMENT,
-          Relayed.class,
-          RELAYED);
+      Map.ofEntries(
+          Map.entry(PeerDelivery.class, PEER_DELIVERY),
+          Map.entry(CoalescedMessages.class, COALESCED_MESSAGES),
+          Map.entry(ClientRequest.class, CLIENT_REQUEST),
+          Map.entry(ServiceRequest.class, SERVICE_REQUEST),
+          Map.entry(Reply.class, REPLY),
+          Map.entry(Ping.class, PING),
+          Map.entry(Pong.class, PONG),
+          Map.entry(NodeLeaving.class, NODE_LEAVING),
+          Map.entry(PeerAnnouncement.class, PEER_ANNOUNCEMENT),
+          Map.entry(Relayed.class, RELAYED),
+          Map.entry(ServiceMessage.class, SERVICE_MESSAGE));
 
   /**
    * The position of a manifest in this list, counted from 1, is its frame type in the TCP
@@ -85,7 +78,8 @@ public final class NodeMessageSerializer extends ManifestSerializer {
           PONG,
           NODE_LEAVING,
           PEER_ANNOUNCEMENT,
-          RELAYED);
+          RELAYED,
+          SERVICE_MESSAGE);
 
   private final RaftSerializer peerMessageSerializer;
 
@@ -121,6 +115,9 @@ public final class NodeMessageSerializer extends ManifestSerializer {
       out.writeUTF(serviceRequest.service());
       out.writeLong(serviceRequest.timeoutMillis());
       out.write(serviceRequest.content());
+    } else if (object instanceof ServiceMessage message) {
+      out.writeUTF(message.service());
+      out.write(message.content());
     } else if (object instanceof Reply reply) {
       writeId(reply.id(), out);
       out.write(reply.content());
@@ -190,6 +187,7 @@ public final class NodeMessageSerializer extends ManifestSerializer {
               readRest(in));
       case SERVICE_REQUEST ->
           new ServiceRequest(from, readId(in), in.readUTF(), in.readLong(), readRest(in));
+      case SERVICE_MESSAGE -> new ServiceMessage(from, in.readUTF(), readRest(in));
       case REPLY -> new Reply(from, readId(in), readRest(in));
       case PING -> new Ping(from, in.readLong(), in.readLong());
       case PONG -> new Pong(from, in.readLong(), in.readLong());

@@ -10,17 +10,25 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
+import org.apache.pekko.actor.BootstrapSetup;
+import org.apache.pekko.actor.setup.ActorSystemSetup;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 
 /** Starts actor systems as the guide does: by configuration alone. */
 public final class PersistenceSystems implements AutoCloseable {
   private final Path directory;
+  private final ActorSystemSetup setup;
   private final Map<String, Integer> ports = new LinkedHashMap<>();
   private final List<ActorSystem<Void>> systems = new ArrayList<>();
 
   public PersistenceSystems(Path directory) {
+    this(directory, ActorSystemSetup.empty());
+  }
+
+  PersistenceSystems(Path directory, ActorSystemSetup setup) {
     this.directory = directory;
+    this.setup = setup;
   }
 
   /** Starts a system on the data directory with the given name. */
@@ -39,10 +47,12 @@ public final class PersistenceSystems implements AutoCloseable {
         ActorSystem.<Void>create(
             Behaviors.empty(),
             "app",
-            config
-                .withFallback(ConfigFactory.systemProperties())
-                .withFallback(ConfigFactory.defaultReferenceUnresolved())
-                .resolve());
+            setup.and(
+                BootstrapSetup.create(
+                    config
+                        .withFallback(ConfigFactory.systemProperties())
+                        .withFallback(ConfigFactory.defaultReferenceUnresolved())
+                        .resolve())));
     systems.add(system);
     return system;
   }

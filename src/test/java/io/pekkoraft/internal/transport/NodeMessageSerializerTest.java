@@ -78,6 +78,7 @@ class NodeMessageSerializerTest {
         new Ping(FROM, -7, 123_456_789),
         new Pong(FROM, -7, 123_456_789),
         new NodeLeaving(FROM, -7),
+        new NodeMessage.ServiceMessage(FROM, "leases", CONTENT),
         new NodeMessage.Relayed(
             FROM, "pekko://kv@10.0.0.2:7400", 1, new Ping(FROM, -7, 123_456_789)),
         new PeerAnnouncement(FROM, "kv", P1));
@@ -189,7 +190,10 @@ class NodeMessageSerializerTest {
   void rejectsTruncatedMessage(NodeMessage message) throws IOException {
     var manifest = serializer().manifest(message);
     var bytes = serializer().toBinary(message);
-    var hasContent = message instanceof NodeMessage.NodeRequest || message instanceof Reply;
+    var hasContent =
+        message instanceof NodeMessage.NodeRequest
+            || message instanceof Reply
+            || message instanceof NodeMessage.ServiceMessage;
     var contentBytes = hasContent ? CONTENT.length : 0;
     for (var size = 0; size < bytes.length - contentBytes; size++) {
       var part = Arrays.copyOf(bytes, size);

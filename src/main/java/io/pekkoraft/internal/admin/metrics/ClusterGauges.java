@@ -4,6 +4,7 @@ import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.MultiGauge;
 import io.micrometer.core.instrument.MultiGauge.Row;
 import io.micrometer.core.instrument.Tags;
+import io.pekkoraft.internal.downing.Downing;
 import io.pekkoraft.status.ClusterStatus;
 import io.pekkoraft.status.ClusterStatus.GroupState;
 import java.util.Arrays;
@@ -54,6 +55,11 @@ final class ClusterGauges {
             .findFirst()
             .flatMap(ClusterStatus.Node::disk)
             .map(ClusterStatus.Disk::dataBytes));
+  }
+
+  void update(Downing downing) {
+    set(RaftMeter.CLUSTER_EVICTIONS, downing.evictionCount().map(Long::doubleValue));
+    set(RaftMeter.MEMBER_LEASE, downing.remainingLease().map(time -> time.toMillis() / 1e3));
   }
 
   private static Row<Number> inState(String state, long count) {

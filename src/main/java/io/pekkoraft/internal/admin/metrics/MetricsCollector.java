@@ -12,6 +12,7 @@ import io.pekkoraft.RaftStatus;
 import io.pekkoraft.RaftStatus.Role;
 import io.pekkoraft.internal.admin.status.ClusterMonitor;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
+import io.pekkoraft.internal.downing.Downing;
 import io.pekkoraft.internal.group.LocalPeerStatus;
 import io.pekkoraft.internal.group.PeerRegistry;
 import io.pekkoraft.status.ClusterStatus;
@@ -149,6 +150,7 @@ final class MetricsCollector {
 
   private Behavior<Message> update(List<LocalPeerStatus.PeerReport> reports) {
     gauges.update(reports);
+    clusterGauges.update(Downing.get(context.getSystem()));
     maxLeaderChanges.register(
         List.of(Row.of(Tags.empty(), leaderChanges.max(System.nanoTime()))), true);
     timers.startSingleTimer(new Poll(), interval);

@@ -68,6 +68,15 @@ public enum RaftMeter {
       Kind.NODE_GAUGE,
       "Nodes with replicas by state, as this node sees them.",
       "state"),
+  CLUSTER_EVICTIONS(
+      "cluster.evictions",
+      Kind.NODE_GAUGE,
+      "Members that the downing provider has evicted so far."),
+  MEMBER_LEASE(
+      "member.lease",
+      Kind.NODE_GAUGE,
+      Unit.SECONDS,
+      "Time until this node downs itself, unless its lease is renewed."),
   CLUSTER_MOVES("cluster.moves", Kind.NODE_GAUGE, "Replicas that are being moved."),
   CLUSTER_SPLIT(
       "cluster.split", Kind.NODE_GAUGE, "1 while the nodes are in more than one Pekko Cluster."),

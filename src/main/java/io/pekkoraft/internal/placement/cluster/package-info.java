@@ -1,5 +1,2 @@
-/**
- * Keeps the nodes of one placement table in one Pekko Cluster. This is the only package of the
- * library that uses Pekko Cluster; replicas never wait for it.
- */
+/** Keeps the nodes of one placement table in one Pekko Cluster. Replicas never wait for it. */
 package io.pekkoraft.internal.placement.cluster;

@@ -20,6 +20,7 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
+import java.util.function.LongFunction;
 import java.util.function.Supplier;
 import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.javadsl.AbstractBehavior;
@@ -77,12 +78,17 @@ public final class PlacementDriver extends AbstractBehavior<PlacementDriver.Mess
    */
   private final Map<Move, ReplicaMove.StepResult> endedMoves = new HashMap<>();
 
+  /** The version of the table in which this driver has first seen each move. */
+  private final Map<Move, Long> firstVersions = new HashMap<>();
+
   /** The groups that have a leadership transfer in progress. */
   private final Set<String> transferring = new HashSet<>();
 
   /**
    * @param ownTable the table of this node, which becomes the first table of the placement group
    * @param observation returns the current state of the cluster
+   * @param dataDirsWithVersion returns the data directories that have saved at least this version
+   *     of the table
    * @param onTable receives the stored table, to pass it to all nodes
    */
   public record Setup(
@@ -90,6 +96,7 @@ public final class PlacementDriver extends AbstractBehavior<PlacementDriver.Mess
       GroupClients groups,
       PlacementTable ownTable,
       Supplier<Observation> observation,
+      LongFunction<Set<Integer>> dataDirsWithVersion,
       Consumer<PlacementTable> onTable) {}
 
   private record RecentTransfer(int successor, long endedAtNanos) {}
@@ -203,6 +210,7 @@ public final class PlacementDriver extends AbstractBehavior<PlacementDriver.Mess
 
       table = result.table();
       endedMoves.keySet().retainAll(next.moves());
+      firstVersions.keySet().retainAll(next.moves());
     }
     if (!hasPlannedThisTick) {
       hasPlannedThisTick = true;
@@ -271,10 +279,18 @@ public final class PlacementDriver extends AbstractBehavior<PlacementDriver.Mess
       var successors = leaderPlanner().successorsFor(move);
       getContext()
           .pipeToSelf(
-              new ReplicaMove(move, isTargetLost, successors)
+              new ReplicaMove(move, isTargetLost, successors, mayChangeVoters(move))
                   .step(setup.groups().of(move.group()).admin()),
               (result, failure) -> new MoveStepEnded(move, result, failure));
     }
+  }
+
+  /** The voters of the placement group grant leases according to their own tables. */
+  private boolean mayChangeVoters(Move move) {
+    var current = table.orElseThrow();
+    var version = firstVersions.computeIfAbsent(move, first -> current.version());
+    return !move.group().equals(PlacementTable.GROUP)
+        || current.hasQuorumOn(move.group(), setup.dataDirsWithVersion().apply(version));
   }
 
   private Behavior<Message> onMoveStepEnded(MoveStepEnded ended) {

@@ -25,8 +25,10 @@ import java.util.stream.Collectors;
  *
  * @param isTargetLost whether the target data directory is lost, so that its peer will not catch up
  * @param successors the directories that should take over if the old peer leads, the best one first
+ * @param mayChangeVoters false to stop before the step that changes the voters
  */
-record ReplicaMove(Move move, boolean isTargetLost, List<Integer> successors) {
+record ReplicaMove(
+    Move move, boolean isTargetLost, List<Integer> successors, boolean mayChangeVoters) {
   private static final Step WAIT = new Report(StepResult.WAIT);
 
   /** The result of a step. */
@@ -149,6 +151,9 @@ record ReplicaMove(Move move, boolean isTargetLost, List<Integer> successors) {
   }
 
   private Step changeVoters(VersionedConfiguration committed, Map<PeerId, RaftStatus> statuses) {
+    if (!mayChangeVoters) {
+      return WAIT;
+    }
     var configuration = committed.configuration();
     var source = statuses.get(sourcePeer());
     if (source != null && source.isLeader() && configuration.voters().size() > 1) {

@@ -490,6 +490,7 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
                     setup.groups(),
                     table.orElseThrow(),
                     view::observation,
+                    view::dataDirsWithVersion,
                     tableReceiver())),
             RaftDispatchers.BLOCKING);
   }

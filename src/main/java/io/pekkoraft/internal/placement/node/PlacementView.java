@@ -150,6 +150,16 @@ public final class PlacementView implements PeerLocator {
     return observation;
   }
 
+  /** The present data directories that have saved at least this version of the table. */
+  Set<Integer> dataDirsWithVersion(long version) {
+    return directory.stream()
+        .flatMap(nodes -> nodes.present().entrySet().stream())
+        .filter(node -> node.getValue().table().version() >= version)
+        .flatMap(
+            node -> table().flatMap(current -> current.dataDirNumberOf(node.getKey())).stream())
+        .collect(Collectors.toSet());
+  }
+
   /** The groups that have a peer on this node's data directory. */
   public SortedSet<String> ownGroups() {
     return ownDataDir

@@ -455,6 +455,13 @@ public record PlacementTable(
         members);
   }
 
+  /** Ignores an outdated decision, so that the ends of a cut link do not evict each other. */
+  public PlacementTable withEvictionIfNext(Eviction eviction) {
+    return eviction.number() == evictionCount() + 1
+        ? withEviction(eviction.node(), eviction.reason(), eviction.timeMillis())
+        : this;
+  }
+
   /** Evicts an incarnation, unless it is evicted already. */
   public PlacementTable withEviction(
       NodeIncarnation node, Eviction.Reason reason, long timeMillis) {

@@ -12,12 +12,15 @@ import io.pekkoraft.internal.transport.NodeMessage.PeerDelivery;
 import io.pekkoraft.internal.transport.NodeMessage.Ping;
 import io.pekkoraft.internal.transport.NodeMessage.Pong;
 import io.pekkoraft.internal.transport.NodeMessage.Reply;
+import io.pekkoraft.internal.transport.NodeMessage.ServiceMessage;
 import io.pekkoraft.internal.transport.PeerAddresses;
 import io.pekkoraft.internal.transport.liveness.HeartbeatCoalescer.UnansweredHeartbeats;
 import io.pekkoraft.internal.transport.liveness.NodeFailureDetector;
 import io.pekkoraft.internal.transport.request.InboundRequests;
 import io.pekkoraft.internal.transport.request.OutboundRequests;
+import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.AddressFromURIString;
@@ -40,6 +43,7 @@ final class InboundMessageHandler {
   private final InboundRequests inboundRequests;
   private final DropCounters dropCounters;
   private final boolean acceptNewcomers;
+  private final Map<String, Consumer<byte[]>> listeners = new ConcurrentHashMap<>();
   private volatile LocalPeers peers = LocalPeers.NONE;
 
   /**
@@ -61,6 +65,10 @@ final class InboundMessageHandler {
     this.unansweredHeartbeats = unansweredHeartbeats;
     this.dropCounters = dropCounters;
     this.acceptNewcomers = acceptNewcomers;
+  }
+
+  void listen(String service, Consumer<byte[]> listener) {
+    listeners.put(service, listener);
   }
 
   void serve(LocalPeers local) {
@@ -110,6 +118,10 @@ final class InboundMessageHandler {
       inboundRequests.onRequest(from, nodeRequest);
     } else if (message instanceof Reply reply) {
       onReply(from, reply);
+    } else if (message instanceof ServiceMessage told) {
+      listeners
+          .getOrDefault(told.service(), content -> dropCounters.recordUnknownReceiver())
+          .accept(told.content());
     } else if (message instanceof Ping ping) {
       nodeFailureDetector.onPing(from, ping);
     } else if (message instanceof Pong pong) {

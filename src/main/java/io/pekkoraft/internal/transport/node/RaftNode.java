@@ -425,6 +425,19 @@ public final class RaftNode implements Extension {
         (CompletableFuture<?>) outboundRequests.call(node, service, content, timeout);
   }
 
+  /**
+   * Sets the receiver of {@link #tell}. It runs on a thread of the transport, and must not block.
+   */
+  public void listen(String service, Consumer<byte[]> listener) {
+    inboundMessageHandler.listen(service, listener);
+  }
+
+  /** Sends a small message, which overtakes requests and replication, and may be lost. */
+  public void tell(Address node, String service, byte[] content) {
+    nodeTransport.send(
+        node, new NodeMessage.ServiceMessage(nodeTransport.self(), service, content), 0);
+  }
+
   /** Whether another small request to {@code node} would be sent at once. */
   public boolean hasCapacity(Address node) {
     return outboundRequests.hasCapacity(node);

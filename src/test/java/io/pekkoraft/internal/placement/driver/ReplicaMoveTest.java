@@ -46,7 +46,7 @@ class ReplicaMoveTest {
   }
 
   private Step next(Move move) {
-    return new ReplicaMove(move, false, List.of()).next(statuses);
+    return new ReplicaMove(move, false, List.of(), true).next(statuses);
   }
 
   @Test
@@ -65,6 +65,15 @@ class ReplicaMoveTest {
   }
 
   @Test
+  @DisplayName("the voters of the placement group change only when most of them know the move")
+  void unannouncedMove() {
+    givenLearner();
+    for (var move : List.of(new Move("g", 3, 4), Move.adding("g", 4), Move.removing("g", 3))) {
+      assertThat(new ReplicaMove(move, false, List.of(), false).next(statuses)).isEqualTo(WAIT);
+    }
+  }
+
+  @Test
   @DisplayName("a source that leads transfers its leadership first")
   void leadingSource() {
     givenLearner();
@@ -76,7 +85,7 @@ class ReplicaMoveTest {
   @DisplayName("a move to a lost target ends without its learner")
   void lostTarget() {
     var removal = givenLearner().change().remove(peerOn(4));
-    assertThat(new ReplicaMove(new Move("g", 3, 4), true, List.of()).next(statuses))
+    assertThat(new ReplicaMove(new Move("g", 3, 4), true, List.of(), true).next(statuses))
         .isEqualTo(new Change(removal, StepResult.CANCELLED));
   }
 

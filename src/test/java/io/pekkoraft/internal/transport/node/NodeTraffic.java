@@ -5,8 +5,11 @@ import static io.pekkoraft.Futures.awaitUntil;
 import io.pekkoraft.internal.transport.NodeMessage;
 import io.pekkoraft.internal.transport.NodeTransport;
 import java.lang.reflect.Proxy;
+import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.setup.ActorSystemSetup;
 
 /** Counts what the TCP transports of nodes send, and lets a test send messages of its own. */
@@ -15,7 +18,14 @@ public final class NodeTraffic {
   private final Map<String, NodeTransport.Listener> listeners = new ConcurrentHashMap<>();
   private final Map<Class<?>, Long> sent = new ConcurrentHashMap<>();
 
+  private final Set<List<String>> cuts = ConcurrentHashMap.newKeySet();
   private volatile boolean isOpenToAnyone;
+
+  /** Drops all further messages between two nodes. */
+  public void cut(Address one, Address other) {
+    cuts.add(List.of(one.toString(), other.toString()));
+    cuts.add(List.of(other.toString(), one.toString()));
+  }
 
   /** Makes the nodes report an unprotected port, although they listen on loopback. */
   public void pretendOpenPorts() {
@@ -39,6 +49,9 @@ public final class NodeTraffic {
                 listeners.put(tcp.self(), (NodeTransport.Listener) arguments[0]);
               } else if (method.getName().equals("send")) {
                 sent.merge(arguments[1].getClass(), 1L, Long::sum);
+                if (cuts.contains(List.of(tcp.self(), arguments[0].toString()))) {
+                  return null;
+                }
               } else if (method.getName().equals("isOpenToAnyone")) {
                 return isOpenToAnyone;
               }

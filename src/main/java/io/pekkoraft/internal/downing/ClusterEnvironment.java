@@ -1,0 +1,189 @@
+package io.pekkoraft.internal.downing;
+
+import io.pekkoraft.internal.downing.rules.Environment;
+import io.pekkoraft.internal.downing.rules.Environment.ProcessState;
+import io.pekkoraft.internal.downing.rules.LeaseMessage;
+import io.pekkoraft.internal.downing.rules.LeaseMessage.Grant;
+import io.pekkoraft.internal.downing.rules.LeaseMessage.Renewal;
+import io.pekkoraft.internal.downing.rules.MemberState;
+import io.pekkoraft.internal.downing.rules.MemberState.Status;
+import io.pekkoraft.internal.placement.ClusterPlacement;
+import io.pekkoraft.internal.placement.plan.Eviction;
+import io.pekkoraft.internal.placement.plan.Eviction.Reason;
+import io.pekkoraft.internal.placement.plan.NodeIncarnation;
+import io.pekkoraft.internal.placement.plan.PlacementTable;
+import io.pekkoraft.internal.transport.node.RaftNode;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
+import java.util.stream.StreamSupport;
+import org.apache.pekko.actor.Address;
+import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.cluster.Cluster;
+import org.apache.pekko.cluster.Member;
+import org.apache.pekko.cluster.MemberStatus;
+import org.apache.pekko.cluster.UniqueAddress;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** The {@link Environment} of a real node. Not thread-safe. */
+final class ClusterEnvironment implements Environment {
+  private static final Logger LOG = LoggerFactory.getLogger(Downing.class);
+  private static final String SERVICE = "raft-leases";
+  private static final Map<MemberStatus, Status> STATUSES =
+      Map.of(
+          MemberStatus.joining(), Status.JOINING,
+          MemberStatus.weaklyUp(), Status.JOINING,
+          MemberStatus.exiting(), Status.EXITING,
+          MemberStatus.down(), Status.DOWN);
+
+  private final Cluster cluster;
+  private final Downing downing;
+  private final Consumer<byte[]> inbox;
+
+  /**
+   * @param inbox receives the messages for this node, on any thread
+   */
+  ClusterEnvironment(ActorSystem<?> system, Consumer<byte[]> inbox) {
+    this.cluster = Cluster.get(system);
+    this.downing = Downing.get(system);
+    this.inbox = inbox;
+    downing.whenConnected(placement -> placement.node().orElseThrow().listen(SERVICE, inbox));
+  }
+
+  NodeIncarnation self() {
+    return incarnation(cluster.selfUniqueAddress());
+  }
+
+  private static NodeIncarnation incarnation(UniqueAddress node) {
+    return NodeIncarnation.of(node.address(), node.longUid());
+  }
+
+  private ClusterPlacement placement() {
+    return downing.placement().orElseThrow();
+  }
+
+  private RaftNode transport() {
+    return placement().node().orElseThrow();
+  }
+
+  @Override
+  public List<MemberState> members() {
+    var state = cluster.state();
+    // Pekko can't compare the ages of members in different data centers.
+    return StreamSupport.stream(state.getMembers().spliterator(), false)
+        .filter(member -> member.dataCenter().equals(cluster.selfDataCenter()))
+        .sorted(Member.ageOrdering())
+        .map(
+            member ->
+                new MemberState(
+                    incarnation(member.uniqueAddress()),
+                    STATUSES.getOrDefault(member.status(), Status.UP),
+                    !state.getUnreachable().contains(member),
+                    cluster.failureDetector().isAvailable(member.address())))
+        .toList();
+  }
+
+  @Override
+  public void down(NodeIncarnation member) {
+    cluster.down(member.parsedAddress());
+    table()
+        .flatMap(table -> table.evictionOf(member))
+        .ifPresent(
+            eviction ->
+                LOG.warn(
+                    "Member {} is downed. It was evicted because {}.",
+                    member,
+                    eviction.reason().description()));
+  }
+
+  @Override
+  public void downSelf(String reason) {
+    cluster.down(cluster.selfAddress());
+    LOG.error(
+        "Node {} downs itself and shuts down, because {}. Restart it with the same data directory.",
+        self(),
+        reason);
+  }
+
+  @Override
+  public void overrideDetector(Map<NodeIncarnation, Boolean> availability) {
+    var byAddress = new HashMap<String, Boolean>();
+    availability.forEach((member, isAvailable) -> byAddress.put(member.address(), isAvailable));
+    QuorumFailureDetector.override(cluster.system().eventStream(), byAddress);
+  }
+
+  @Override
+  public Optional<PlacementTable> table() {
+    return downing.placement().flatMap(placement -> placement.view().table());
+  }
+
+  @Override
+  public Optional<Integer> ownDataDir() {
+    var view = placement().view();
+    return view.ownDataDir().filter(number -> !view.refused().isDone());
+  }
+
+  @Override
+  public Map<Integer, Long> presentDataDirs() {
+    var table = table().orElseThrow();
+    var present = new HashMap<Integer, Long>();
+    placement()
+        .view()
+        .directory()
+        .orElseThrow()
+        .present()
+        .forEach(
+            (id, node) ->
+                table
+                    .dataDirNumberOf(id)
+                    .ifPresent(number -> present.put(number, node.membership().self())));
+    return present;
+  }
+
+  @Override
+  public CompletionStage<?> evict(long number, NodeIncarnation member, Reason reason) {
+    return placement()
+        .operations()
+        .orElseThrow()
+        .evict(new Eviction(number, member, reason, System.currentTimeMillis()));
+  }
+
+  @Override
+  public long processUid() {
+    return transport().uid();
+  }
+
+  @Override
+  public ProcessState processOf(NodeIncarnation node, long processUid) {
+    var address = node.parsedAddress();
+    if (transport().uidOf(address).equals(Optional.of(processUid))) {
+      return ProcessState.RUNNING;
+    }
+    return transport().hasEnded(address, processUid) ? ProcessState.ENDED : ProcessState.UNKNOWN;
+  }
+
+  @Override
+  public void send(int voter, Renewal renewal) {
+    placement()
+        .view()
+        .of(PlacementTable.GROUP, PlacementTable.peerOn(voter))
+        .ifPresent(node -> send(node, renewal));
+  }
+
+  @Override
+  public void send(NodeIncarnation member, Grant grant) {
+    send(member.parsedAddress(), grant);
+  }
+
+  private void send(Address node, LeaseMessage message) {
+    if (node.equals(cluster.selfAddress())) {
+      inbox.accept(LeaseFormat.write(message));
+    } else {
+      transport().tell(node, SERVICE, LeaseFormat.write(message));
+    }
+  }
+}

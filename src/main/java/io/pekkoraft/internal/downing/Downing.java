@@ -1,0 +1,55 @@
+package io.pekkoraft.internal.downing;
+
+import io.pekkoraft.internal.common.util.ExtensionKey;
+import io.pekkoraft.internal.placement.ClusterPlacement;
+import io.pekkoraft.internal.placement.plan.PlacementTable;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.actor.typed.Extension;
+
+/**
+ * Connects the downing provider, which Pekko starts first, with the rest of the node. Thread-safe.
+ */
+public final class Downing implements Extension {
+  private static final ExtensionKey<Downing> ID = new ExtensionKey<>(system -> new Downing());
+
+  private final CompletableFuture<ClusterPlacement> placement = new CompletableFuture<>();
+  private volatile Optional<Duration> remainingLease = Optional.empty();
+
+  private Downing() {}
+
+  public static Downing get(ActorSystem<?> system) {
+    return ID.apply(system);
+  }
+
+  public void connect(ClusterPlacement started) {
+    placement.complete(started);
+  }
+
+  void whenConnected(Consumer<ClusterPlacement> action) {
+    placement.thenAccept(action);
+  }
+
+  Optional<ClusterPlacement> placement() {
+    return Optional.ofNullable(placement.getNow(null));
+  }
+
+  /** Empty until this node has had a lease, and with another provider. */
+  public Optional<Duration> remainingLease() {
+    return remainingLease;
+  }
+
+  void setRemainingLease(Optional<Duration> latest) {
+    remainingLease = latest;
+  }
+
+  /** The number of evictions in this cluster so far. */
+  public Optional<Long> evictionCount() {
+    return placement()
+        .flatMap(started -> started.view().table())
+        .map(PlacementTable::evictionCount);
+  }
+}

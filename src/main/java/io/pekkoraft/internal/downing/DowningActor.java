@@ -1,0 +1,59 @@
+package io.pekkoraft.internal.downing;
+
+import io.pekkoraft.internal.downing.rules.DowningNode;
+import io.pekkoraft.internal.placement.cluster.DowningSettings;
+import org.apache.pekko.actor.AbstractActorWithTimers;
+import org.apache.pekko.actor.DeadLetterSuppression;
+import org.apache.pekko.actor.typed.javadsl.Adapter;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Runs the {@link DowningNode} for as long as Pekko Cluster runs, on Pekko's internal dispatcher.
+ * It is a classic actor, because a downing provider supplies {@code Props}.
+ */
+final class DowningActor extends AbstractActorWithTimers {
+  private static final Logger LOG = LoggerFactory.getLogger(Downing.class);
+
+  private final Downing downing;
+  private final DowningNode node;
+
+  private record Tick() implements DeadLetterSuppression {}
+
+  private record Received(byte[] content) implements DeadLetterSuppression {}
+
+  DowningActor() {
+    var system = Adapter.toTyped(getContext().getSystem());
+    var self = getSelf();
+    var environment =
+        new ClusterEnvironment(system, content -> self.tell(new Received(content), self));
+    this.downing = Downing.get(system);
+    this.node =
+        new DowningNode(
+            environment.self(),
+            DowningSettings.of(system.settings().config()),
+            environment,
+            System::nanoTime);
+    getTimers().startTimerWithFixedDelay(Tick.class, new Tick(), DowningSettings.TICK_INTERVAL);
+  }
+
+  @Override
+  public Receive createReceive() {
+    return receiveBuilder()
+        .match(Tick.class, tick -> run(node::tick))
+        .match(
+            Received.class,
+            received -> run(() -> node.receive(LeaseFormat.read(received.content()))))
+        .build();
+  }
+
+  /** A restart of this actor would forget when the lease ends. */
+  private void run(Runnable step) {
+    try {
+      step.run();
+      downing.setRemainingLease(node.remainingLease());
+    } catch (RuntimeException e) {
+      LOG.error("A step of the downing provider has failed. Report this as a bug.", e);
+    }
+  }
+}

@@ -1,0 +1,126 @@
+package io.pekkoraft.internal.downing;
+
+import com.typesafe.config.Config;
+import com.typesafe.config.ConfigUtil;
+import io.pekkoraft.internal.common.util.SettingsReader;
+import io.pekkoraft.internal.placement.cluster.DowningSettings;
+import io.pekkoraft.internal.placement.plan.PlacementTable;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Stream;
+import org.slf4j.LoggerFactory;
+
+/** Finds the settings of an application that defeat the {@link QuorumDowningProvider}. */
+public final class DowningConfigCheck {
+  private static final String CLUSTER = "pekko.cluster.";
+
+  /** Pekko's default for its periodic tasks, which the include shortens. */
+  private static final Duration SLOW_INTERVAL = Duration.ofSeconds(1);
+
+  private DowningConfigCheck() {}
+
+  /**
+   * Logs a warning for each setting that delays or prevents a failover.
+   *
+   * @throws IllegalArgumentException if a setting is invalid or unsafe
+   */
+  public static void run(Config config) {
+    warnings(config).forEach(LoggerFactory.getLogger(Downing.class)::warn);
+  }
+
+  static List<String> warnings(Config config) {
+    var cluster = config.getConfig("pekko.cluster");
+    var hasDetector =
+        cluster
+            .getString("failure-detector.implementation-class")
+            .equals(QuorumFailureDetector.class.getName());
+    if (!cluster
+        .getString("downing-provider-class")
+        .equals(QuorumDowningProvider.class.getName())) {
+      return hasDetector
+          ? List.of(
+              CLUSTER
+                  + "downing-provider-class overrides include \"pekko-raft-downing\", so no Raft"
+                  + " quorum decides which members stay. Remove one of the two.")
+          : List.of();
+    }
+    DowningSettings.of(config);
+    require(
+        hasDetector,
+        "failure-detector.implementation-class",
+        "Pekko could remove an exiting member that still runs");
+    require(
+        cluster.getBoolean("run-coordinated-shutdown-when-down"),
+        "run-coordinated-shutdown-when-down",
+        "a downed node would keep its replicas, but grant no leases");
+    require(
+        cluster.getString("multi-data-center.self-data-center").equals("default"),
+        "multi-data-center.self-data-center",
+        "one quorum can't decide for several data centers");
+
+    var warnings = new ArrayList<String>();
+    Stream.concat(
+            Stream.of("min-nr-of-members"),
+            cluster.getObject("role").keySet().stream()
+                .sorted()
+                .map(role -> ConfigUtil.joinPath("role", role, "min-nr-of-members")))
+        .filter(key -> cluster.hasPath(key) && cluster.getInt(key) > 1)
+        .forEach(
+            key ->
+                warnings.add(
+                    warning(
+                        cluster,
+                        key,
+                        "keeps a new shard coordinator from starting any shard while fewer members"
+                            + " run")));
+    if (SettingsReader.durationOrOff(cluster, "down-removal-margin")
+        .filter(margin -> !margin.isZero())
+        .isPresent()) {
+      warnings.add(
+          warning(
+              cluster,
+              "down-removal-margin",
+              "is added to each failover, although pekko-raft.downing.stop-margin has passed by"
+                  + " then"));
+    }
+    Stream.of(
+            "gossip-interval",
+            "leader-actions-interval",
+            "unreachable-nodes-reaper-interval",
+            "sharding.retry-interval")
+        .filter(
+            key -> cluster.hasPath(key) && cluster.getDuration(key).compareTo(SLOW_INTERVAL) >= 0)
+        .forEach(key -> warnings.add(warning(cluster, key, "delays each failover")));
+    Stream.of("sharding.use-lease", "singleton.use-lease")
+        .filter(key -> cluster.hasPath(key) && !cluster.getString(key).isEmpty())
+        .forEach(
+            key ->
+                warnings.add(
+                    warning(cluster, key, "delays each failover until that lease expires")));
+    if (config.getInt("pekko-raft.event-store.replicas") < 3) {
+      warnings.add(
+          "With pekko-raft.event-store.replicas below 3, all members shut down when one voter of"
+              + " the group "
+              + PlacementTable.GROUP
+              + " stops. Use at least 3 replicas.");
+    }
+    return warnings;
+  }
+
+  private static String warning(Config cluster, String key, String effect) {
+    return CLUSTER + key + " = " + cluster.getString(key) + " " + effect + ". Remove the setting.";
+  }
+
+  private static void require(boolean isValid, String key, String harm) {
+    if (!isValid) {
+      throw new IllegalArgumentException(
+          "Downing by a Raft quorum can't work with this value of "
+              + CLUSTER
+              + key
+              + ": "
+              + harm
+              + ". Use include \"pekko-raft-downing\", and do not set the key.");
+    }
+  }
+}

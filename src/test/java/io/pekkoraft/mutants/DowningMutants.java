@@ -1,0 +1,97 @@
+package io.pekkoraft.mutants;
+
+import static io.pekkoraft.mutants.Mutant.edit;
+import static io.pekkoraft.mutants.Mutant.mutant;
+
+import java.util.stream.Stream;
+
+/** Mutants (deliberate mistakes) in downing by a quorum. */
+final class DowningMutants {
+  private static final String ONE_SIDE = "own: a member has stopped before the others take over";
+  private static final String NO_HARM = "own: a healthy member stays";
+
+  private DowningMutants() {}
+
+  static Stream<Mutant> all() {
+    return Stream.of(
+        mutant(
+            "downing: a member stays without a lease",
+            ONE_SIDE,
+            Story.FAILED_MEMBER,
+            edit(
+                "internal/downing/rules/DowningNode.java",
+                "lease.remainingNanos(now) == 0",
+                "false")),
+        mutant(
+            "downing: a member is downed as soon as it is evicted",
+            ONE_SIDE,
+            Story.FAILED_MEMBER,
+            edit(
+                "internal/downing/rules/DowningNode.java",
+                "evicted.get(member.node()) == Reason.PROCESS_ENDED",
+                "isEvicted(member)")),
+        mutant(
+            "downing: one voter grants a member's lease",
+            ONE_SIDE,
+            Story.FAILED_MEMBER,
+            edit(
+                "internal/downing/rules/LeaseQuorum.java",
+                "(values.length - 1) / 2",
+                "values.length - 1")),
+        mutant(
+            "downing: a voter ignores the drift of a member's clock",
+            ONE_SIDE,
+            Story.FAILED_MEMBER,
+            edit(
+                "internal/placement/cluster/DowningSettings.java",
+                "* (1 + maxClockDrift) / (1 - maxClockDrift)",
+                "")),
+        mutant(
+            "downing: an exiting member is removed before its lease ends",
+            ONE_SIDE,
+            Story.FAILED_MEMBER,
+            edit("internal/downing/rules/DowningNode.java", "next.put(member.node(), true);", "")),
+        mutant(
+            "downing: a voter does not wait for a member without a first lease",
+            ONE_SIDE,
+            Story.NO_FIRST_LEASE,
+            edit(
+                "internal/downing/rules/Grantor.java",
+                "settings.maxLeaseNanos() + settings.lease().toNanos()",
+                "0")),
+        mutant(
+            "downing: a restarted voter forgets the leases of members",
+            ONE_SIDE,
+            Story.LEASE_RULES,
+            edit("internal/downing/rules/Grantor.java", "&& now >= unknownGrantsExpireAt", "")),
+        mutant(
+            "downing: a voter renews the lease of an evicted member",
+            ONE_SIDE,
+            Story.LEASE_RULES,
+            edit(
+                "internal/downing/rules/Grantor.java", "if (!evicted.contains(uid))", "if (true)")),
+        mutant(
+            "downing: a member's lease ignores a move of a voter",
+            ONE_SIDE,
+            Story.LEASE_RULES,
+            edit("internal/downing/rules/LeaseQuorum.java", "votersOf(moved)", "votersOf(table)")),
+        mutant(
+            "downing: a member's lease counts from the grant's arrival",
+            ONE_SIDE,
+            Story.LEASE_RULES,
+            edit(
+                "internal/downing/rules/Lease.java",
+                "last.sentAt() + last.leaseNanos()",
+                "now + last.leaseNanos()")),
+        mutant(
+            "downing: a member downs itself after a pause of all",
+            NO_HARM,
+            Story.HARMLESS_FAULTS,
+            edit("internal/downing/rules/DowningNode.java", "lease.onResumed(now);", "")),
+        mutant(
+            "downing: a slow member gets no longer lease",
+            NO_HARM,
+            Story.HARMLESS_FAULTS,
+            edit("internal/downing/rules/Lease.java", "GAPS_PER_LEASE = 4", "GAPS_PER_LEASE = 0")));
+  }
+}
