@@ -115,7 +115,7 @@ class JdbcMigrationTest {
 
       assertThat(in.out())
           .contains("ids: 3, events: 2, snapshots: 1, durable states: 1.", "'83:R'");
-      assertThat(in.err()).contains("100 %  copying");
+      assertThat(in.err()).contains("100 %  copying", "without Pekko Cluster");
       try (var systems = new PersistenceSystems(directory)) {
         var raft = systems.start("data", "");
         assertThat(run(raft, "a", writing("4"))).startsWith("2:1+2", "3:3", "3:recovered", "4:4");

@@ -1,6 +1,7 @@
 package io.pekkoraft.internal.plugin.journal;
 
 import io.pekkoraft.RaftException.CommandRefused;
+import io.pekkoraft.internal.common.pekko.RejectionAwareJournal;
 import io.pekkoraft.internal.common.util.CallOrder;
 import io.pekkoraft.internal.common.util.Causes;
 import io.pekkoraft.internal.eventstore.EventRecord;
@@ -20,17 +21,14 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 import org.apache.pekko.persistence.AtomicWrite;
-import org.apache.pekko.persistence.PersistentEnvelope;
 import org.apache.pekko.persistence.PersistentRepr;
 import org.apache.pekko.persistence.journal.Tagged;
-import org.apache.pekko.persistence.journal.japi.AsyncWriteJournal;
-import scala.collection.immutable.Seq;
 import scala.concurrent.Future;
 import scala.jdk.javaapi.CollectionConverters;
 import scala.jdk.javaapi.OptionConverters;
 
 /** The journal plugin {@code pekko-raft.persistence.journal}. */
-final class ReplicatedJournal extends AsyncWriteJournal {
+final class ReplicatedJournal extends RejectionAwareJournal {
   private final PluginStore store = PluginStore.get(context().system());
   private final SequenceGaps gaps = store.gaps();
 
@@ -40,22 +38,8 @@ final class ReplicatedJournal extends AsyncWriteJournal {
   /** An atomic write, and its position in the call. */
   private record Write(int position, List<EventRecord> events) {}
 
-  /** If an event adapter throws, Pekko rejects the writes without passing them to the plugin. */
   @Override
-  public Seq<AtomicWrite> preparePersistentBatch(Seq<PersistentEnvelope> batch) {
-    try {
-      return super.preparePersistentBatch(batch);
-    } catch (Throwable e) {
-      for (var envelope : CollectionConverters.asJava(batch)) {
-        if (envelope instanceof AtomicWrite write) {
-          skip(write);
-        }
-      }
-      throw e;
-    }
-  }
-
-  private void skip(AtomicWrite rejected) {
+  protected void onRejected(AtomicWrite rejected) {
     gaps.update(rejected.persistenceId(), storedBefore(rejected), rejected.highestSequenceNr());
   }
 
@@ -92,7 +76,7 @@ final class ReplicatedJournal extends AsyncWriteJournal {
     var counted = all.get(all.size() - 1).highestSequenceNr();
     var counters = store.countersOf(id);
     if (writes.isEmpty()) {
-      all.forEach(this::skip);
+      all.forEach(this::onRejected);
       counters.completed(start, true);
       return Future.successful(rejections);
     }

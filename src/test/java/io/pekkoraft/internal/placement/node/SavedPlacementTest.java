@@ -39,7 +39,7 @@ class SavedPlacementTest {
   }
 
   private SavedPlacement readFromDisk() {
-    return new SavedPlacement(PlacementFiles.in(directory.toString()));
+    return new SavedPlacement(PlacementFiles.in(directory.resolve("sharding").toString()));
   }
 
   private PlacementTable withFirstPeerMovedAway() {
