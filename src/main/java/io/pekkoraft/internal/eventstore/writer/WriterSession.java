@@ -22,14 +22,10 @@ import io.pekkoraft.internal.eventstore.schema.RequestRules.Decided;
 import io.pekkoraft.internal.eventstore.schema.Timelines;
 import io.pekkoraft.internal.eventstore.schema.WriterHandover;
 import io.pekkoraft.internal.placement.plan.Eviction;
-import java.util.ArrayDeque;
-import java.util.ArrayList;
-import java.util.Deque;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.function.Consumer;
 import java.util.function.IntSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -43,9 +39,6 @@ import org.jspecify.annotations.Nullable;
 final class WriterSession {
   private static final int MAX_CACHED_HEADS = 4096;
   private static final int MAX_JOBS_PER_READ = 32;
-
-  /** For reads of the store, and separately for reads of the fence. */
-  private static final int MAX_READS_IN_FLIGHT = 2;
 
   private final long number;
   private final LocalReplica replica;
@@ -75,35 +68,6 @@ final class WriterSession {
 
   private record Answer(
       WriterRequest job, @Nullable Object result, @Nullable RuntimeException refusal) {}
-
-  /** Items that are served together, by few operations at a time. */
-  private static final class Stage<T> {
-    final Deque<T> waiting = new ArrayDeque<>();
-    final List<List<T>> inFlight = new ArrayList<>();
-
-    void start(int maxItems, Consumer<List<T>> operation) {
-      while (!waiting.isEmpty() && inFlight.size() < MAX_READS_IN_FLIGHT) {
-        var items = new ArrayList<T>();
-        while (!waiting.isEmpty() && items.size() < maxItems) {
-          items.add(waiting.remove());
-        }
-        inFlight.add(items);
-        operation.accept(items);
-      }
-    }
-
-    /** False if the items were drained meanwhile. */
-    boolean finish(List<T> items) {
-      return inFlight.removeIf(started -> started == items);
-    }
-
-    void drain(Consumer<T> action) {
-      inFlight.forEach(items -> items.forEach(action));
-      inFlight.clear();
-      waiting.forEach(action);
-      waiting.clear();
-    }
-  }
 
   WriterSession(
       Fence claimed,

@@ -1,0 +1,38 @@
+package io.pekkoraft.internal.eventstore.writer;
+
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.List;
+import java.util.function.Consumer;
+
+/** Items that are served together, by few operations at a time. */
+final class Stage<T> {
+  private static final int MAX_IN_FLIGHT = 2;
+
+  final Deque<T> waiting = new ArrayDeque<>();
+  private final List<List<T>> inFlight = new ArrayList<>();
+
+  void start(int maxItems, Consumer<List<T>> operation) {
+    while (!waiting.isEmpty() && inFlight.size() < MAX_IN_FLIGHT) {
+      var items = new ArrayList<T>();
+      while (!waiting.isEmpty() && items.size() < maxItems) {
+        items.add(waiting.remove());
+      }
+      inFlight.add(items);
+      operation.accept(items);
+    }
+  }
+
+  /** False if the items were drained meanwhile. */
+  boolean finish(List<T> items) {
+    return inFlight.removeIf(started -> started == items);
+  }
+
+  void drain(Consumer<T> action) {
+    inFlight.forEach(items -> items.forEach(action));
+    inFlight.clear();
+    waiting.forEach(action);
+    waiting.clear();
+  }
+}
