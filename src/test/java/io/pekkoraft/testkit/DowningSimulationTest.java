@@ -26,6 +26,7 @@ class DowningSimulationTest {
         named("a member that never had a lease is removed", DowningStories::withoutFirstLease),
         named("without the shortcut, a firewall does no harm", DowningStories::firewall),
         named("successors learn an eviction first", DowningStories::uninformedSuccessor),
+        named("a member that an operator downs is evicted", DowningStories::downedByOperator),
         named("one cut link ends one node", DowningStories::cutLink),
         named("harmless faults end no node", DowningStories::harmlessFaults));
   }

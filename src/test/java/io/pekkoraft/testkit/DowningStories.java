@@ -5,6 +5,7 @@ import static io.pekkoraft.testkit.DowningCluster.nanos;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.internal.downing.rules.MemberState.Status;
+import io.pekkoraft.internal.placement.plan.Eviction;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Consumer;
@@ -173,6 +174,20 @@ public final class DowningStories {
           cluster.runFor(4);
           assertThat(cluster.members).as("the members").contains(cluster.on(5));
           requireRemoved(cluster, 5, 3);
+        });
+  }
+
+  /** An operator downs a running member, which Pekko's gossip does not reach. */
+  static void downedByOperator(long seed) {
+    settled(
+        seed,
+        3,
+        cluster -> {
+          cluster.on(4).status = Status.DOWN;
+          cluster.require("the member stops", 2, () -> !cluster.on(4).stays());
+          assertThat(cluster.committed.evictions())
+              .extracting(Eviction::reason)
+              .containsExactly(Eviction.Reason.DOWNED);
         });
   }
 

@@ -19,6 +19,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
@@ -55,6 +56,10 @@ public final class DowningNode {
   private final LongSupplier clock;
   private final Stopwatches<Proposal> proposals = new Stopwatches<>();
   private final Stopwatches<Long> stopped = new Stopwatches<>();
+
+  /** The members that were downed without an eviction, which they still need to be fenced. */
+  private final Set<NodeIncarnation> downed = new TreeSet<>();
+
   private Lease lease;
   private final Grantor grantor;
   private Optional<PlacementTable> table = Optional.empty();
@@ -271,7 +276,12 @@ public final class DowningNode {
                 reason -> due.add(new Proposal(number, member.node(), reason)),
                 () -> healthy.add(member));
       }
+      if (member.status() == Status.DOWN) {
+        downed.add(member.node());
+      }
     }
+    downed.removeIf(evicted::containsKey);
+    downed.forEach(member -> due.add(new Proposal(number, member, Reason.DOWNED)));
     if (due.isEmpty()) {
       victimOfCuts(healthy, now)
           .ifPresent(victim -> due.add(new Proposal(number, victim.node(), Reason.LINK_CUT)));

@@ -15,6 +15,7 @@ public record Eviction(long number, NodeIncarnation node, Reason reason, long ti
     SECOND_CLUSTER("it was in a second Pekko Cluster"),
     PROCESS_ENDED("its process has ended"),
     LEASE_EXPIRED("it has not renewed its lease"),
+    DOWNED("Pekko Cluster has marked it as down"),
     LINK_CUT("it and another member could not reach each other");
 
     private final String description;
