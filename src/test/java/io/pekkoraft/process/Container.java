@@ -161,13 +161,18 @@ final class Container {
     return Host.shell("ip netns exec %s curl -sS 127.0.0.1:8400%s", node, path);
   }
 
-  /** Runs the preStop hook, sends SIGTERM, and waits for the end. */
+  /** Runs the preStop hook, and then {@link #terminate}. */
   void stop() throws Exception {
     var hook =
         new ArrayList<>(
             List.of("nsenter", "--net", "--mount", "--root", "--wd", "--target=" + process.pid()));
     spec.at("/lifecycle/preStop/exec/command").forEach(word -> hook.add(word.asText()));
     assertThat(start(hook).waitFor()).as("the exit code of the hook").isZero();
+    terminate();
+  }
+
+  /** Sends SIGTERM, and waits for the end. */
+  void terminate() throws InterruptedException {
     process.destroy();
     cluster.report("%s has ended with code %d", name(), process.waitFor());
   }

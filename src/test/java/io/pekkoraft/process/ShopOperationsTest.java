@@ -107,6 +107,10 @@ class ShopOperationsTest {
       }
       node.launch();
       cluster.poll(() -> node.admin("/health/ready"), ShopNode.Response::isOk);
+      assertThat(node.admin("/raft/placement").json().get("dataDirs"))
+          .filteredOn(dataDir -> dataDir.get("replicas").asInt() > 0)
+          .extracting(dataDir -> dataDir.get("state").asText())
+          .containsExactly("up", "up", "up");
     }
     cluster.start(3);
     cluster.poll(() -> cluster.node(1).ctl("may-stop", "n2"), outcome -> outcome.exitCode() == 0);

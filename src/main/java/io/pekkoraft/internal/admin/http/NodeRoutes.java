@@ -109,7 +109,7 @@ public final class NodeRoutes extends AllDirectives {
     if (!names.contains(node) && !node.equals(status.self())) {
       return Problem.of(
               StatusCodes.UNPROCESSABLE_CONTENT,
-              "There is no storing node " + node + ". Choose one of " + names + ".")
+              "There is no node " + node + ". Choose one of " + names + ".")
           .response();
     }
     var reason = StopRules.whyNotStop(status, node);
