@@ -89,9 +89,13 @@ final class DowningMutants {
             Story.HARMLESS_FAULTS,
             edit("internal/downing/rules/DowningNode.java", "lease.onResumed(now);", "")),
         mutant(
-            "downing: a slow member gets no longer lease",
-            NO_HARM,
-            Story.HARMLESS_FAULTS,
-            edit("internal/downing/rules/Lease.java", "GAPS_PER_LEASE = 4", "GAPS_PER_LEASE = 0")));
+                "downing: a slow member gets no longer lease",
+                NO_HARM,
+                Story.HARMLESS_FAULTS,
+                edit(
+                    "internal/downing/rules/Lease.java",
+                    "GAPS_PER_LEASE = 4",
+                    "GAPS_PER_LEASE = 0"))
+            .withFirstSeed(8));
   }
 }
