@@ -68,7 +68,7 @@ final class NodeCommand implements Runnable {
       names = "--plain",
       description =
           "With --sharding: also runs shows on plain Pekko Cluster Sharding over the replicated"
-              + " journal, and turns Pekko's split brain resolver on.")
+              + " journal, and lets a Raft quorum down failed nodes.")
   private boolean plain;
 
   @Override

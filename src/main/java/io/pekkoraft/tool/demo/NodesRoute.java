@@ -203,7 +203,7 @@ final class NodesRoute extends AdminDirectives {
     return running > 0
         ? "Another node is not running either. A group with two replicas on stopped nodes has no"
             + " quorum: it sells no seats until one of these nodes starts. No sold seat is lost."
-            + " The split brain resolver may stop further nodes."
+            + " Nodes that reach no quorum of the placement group restart."
         : "No other node is running. A show is available again when a quorum of its group has"
             + " started.";
   }

@@ -22,7 +22,9 @@ final class TicketOfficeConfig {
     var cluster = cluster(seeds, arguments.id().value());
     // A node has at most one replica of a group.
     var replicas = Math.min(seeds.size(), ConfigFactory.load().getInt(REPLICAS));
-    return (arguments.plain() ? cluster.withFallback(plainShows()) : cluster)
+    // Cluster Sharding restarts the entities of a failed node only after the node was downed.
+    var downing = ConfigFactory.parseResources("pekko-raft-downing.conf");
+    return (arguments.plain() ? cluster.withFallback(downing) : cluster)
         .withFallback(ConfigFactory.parseMap(Map.of(REPLICAS, replicas)))
         .withFallback(ConfigFactory.parseResources("ticket-office-node.conf"));
   }
@@ -40,16 +42,5 @@ final class TicketOfficeConfig {
             seeds.stream().map(Address::toString).toList(),
             "pekko-raft.event-store.node-name",
             nodeName));
-  }
-
-  /**
-   * The settings of {@link PlainTicketOffice}: Pekko's split brain resolver, because Cluster
-   * Sharding restarts the entities of a failed node only after the node was downed.
-   */
-  static Config plainShows() {
-    return ConfigFactory.parseMap(
-        Map.of(
-            "pekko.cluster.downing-provider-class",
-            "org.apache.pekko.cluster.sbr.SplitBrainResolverProvider"));
   }
 }

@@ -76,7 +76,6 @@ final class TicketOfficeNodes {
 
   private static Config sharedConfig(Config config) {
     return ConfigFactory.defaultOverrides()
-        .withFallback(TicketOfficeConfig.plainShows())
         .withFallback(ConfigFactory.parseResources("ticket-office-demo.conf"))
         .withFallback(config);
   }

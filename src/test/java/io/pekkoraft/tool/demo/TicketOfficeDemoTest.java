@@ -158,6 +158,11 @@ class TicketOfficeDemoTest {
     assertThat(outage.at("/replicated/seconds").doubleValue()).isLessThan(40);
     assertThat(outage.at("/replicated/shows").intValue()).isPositive();
     assertThat(node(http, victim).get("state").textValue()).isEqualTo("down");
+    var plain =
+        awaitValue(
+            () -> http.get("/demo/outages").json().at("/outages/0/plain"),
+            json -> json.get("state").asText().equals("ended"));
+    assertThat(plain.get("seconds").doubleValue()).isLessThan(40);
 
     post(http, "/demo/nodes/" + victim + "/start").is(204);
     post(http, "/demo/nodes/" + victim + "/start").isProblem(409);

@@ -11,23 +11,18 @@ import java.util.TreeMap;
  * of the ticket office is an entity. The benchmark compares two variants: entities that Raft
  * replicates, and plain entities of Pekko Cluster Sharding over the replicated journal.
  *
- * <p>Arguments: the number of rounds, and {@code stable-after} of Pekko's split brain resolver, 20s
- * by default.
+ * <p>The argument is the number of rounds.
  */
 public final class OutageBenchmark {
   private OutageBenchmark() {}
 
   public static void main(String[] args) throws Exception {
     var rounds = args.length > 0 ? Integer.parseInt(args[0]) : 6;
-    var stableAfter = args.length > 1 ? args[1] : "20s";
-    var setting = "pekko.cluster.split-brain-resolver.stable-after";
     var outagesByVariant = new TreeMap<String, List<Double>>();
     for (var round = 0; round < rounds; round++) {
       var killed = "n" + (round % 3 + 1);
       var data = Files.createTempDirectory(Files.createDirectories(Path.of("target")), "outage");
-      var outages =
-          TicketOfficeProcesses.measureOutages(
-              data, killed, List.of("-D" + setting + "=" + stableAfter));
+      var outages = TicketOfficeProcesses.measureOutages(data, killed);
       print("%s is killed; outages in seconds: %s", killed, outages);
       outages.forEach(
           (variant, seconds) -> {
@@ -40,7 +35,6 @@ public final class OutageBenchmark {
                 .add(seconds);
           });
     }
-    print("stable-after = %s", stableAfter);
     outagesByVariant.forEach(OutageBenchmark::printMedian);
     System.exit(0);
   }

@@ -49,7 +49,7 @@ final class TicketOfficeProcesses implements AutoCloseable {
 
   private TicketOfficeProcesses() {}
 
-  private void startAll(Path data, List<String> jvmOptions) throws IOException {
+  private void startAll(Path data) throws IOException {
     if (!Files.exists(JAR)) {
       throw new IOException(JAR + " is missing. Build it with mvn install -DskipTests.");
     }
@@ -64,14 +64,12 @@ final class TicketOfficeProcesses implements AutoCloseable {
       arguments.addAll(List.of("--id", id, "--cluster", cluster));
       arguments.addAll(List.of("--http", "127.0.0.1:" + httpPorts.get(id)));
       arguments.addAll(List.of("--data", data.resolve(id).toString()));
-      nodes.put(id, start(jvmOptions, arguments, Redirect.to(data.resolve(id + ".log").toFile())));
+      nodes.put(id, start(arguments, Redirect.to(data.resolve(id + ".log").toFile())));
     }
   }
 
-  private Process start(List<String> jvmOptions, List<String> arguments, Redirect output)
-      throws IOException {
+  private Process start(List<String> arguments, Redirect output) throws IOException {
     var command = new ArrayList<>(List.of("java", "-Xmx512m", "-XX:+UseSerialGC"));
-    command.addAll(jvmOptions);
     command.addAll(List.of("-jar", JAR.toString()));
     command.addAll(arguments);
     return new ProcessBuilder(command).redirectErrorStream(true).redirectOutput(output).start();
@@ -80,13 +78,11 @@ final class TicketOfficeProcesses implements AutoCloseable {
   /**
    * Starts a new ticket office, kills a node, and waits until all shows have sold a seat again.
    *
-   * @param jvmOptions the JVM options of each node
    * @return the duration of the outage in seconds, by variant
    */
-  static Map<String, Double> measureOutages(Path data, String nodeToKill, List<String> jvmOptions)
-      throws Exception {
+  static Map<String, Double> measureOutages(Path data, String nodeToKill) throws Exception {
     try (var office = new TicketOfficeProcesses()) {
-      office.startAll(data, jvmOptions);
+      office.startAll(data);
       var allPorts = Set.copyOf(office.httpPorts.values());
       office.sellInEachShow(allPorts); // Waits until the peers are placed.
       TimeUnit.SECONDS.sleep(3); // Lets the nodes finish their start.
