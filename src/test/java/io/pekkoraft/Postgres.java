@@ -18,7 +18,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 
-/** A PostgreSQL server of the test's own, on the loopback interface and without a password. */
+/** A PostgreSQL server of the test's own, without a password. */
 public final class Postgres implements AutoCloseable {
   private static final File VERSIONS = new File("/usr/lib/postgresql");
 
@@ -30,13 +30,22 @@ public final class Postgres implements AutoCloseable {
   private final Path directory = Files.createTempDirectory("postgres");
   private final Thread atExit = new Thread(this::stop);
 
-  private Postgres() throws IOException {}
+  private final String host;
+
+  private Postgres(String host) throws IOException {
+    this.host = host;
+  }
 
   /**
    * Starts a server with an empty database. Skips the test if PostgreSQL is missing, except in CI.
    */
   public static Postgres start() throws IOException {
-    var server = new Postgres();
+    return start("127.0.0.1");
+  }
+
+  /** Starts a server that trusts the subnet of {@code host}, which must be a test's own network. */
+  public static Postgres start(String host) throws IOException {
+    var server = new Postgres(host);
     if (IS_ROOT) {
       Files.setOwner(
           server.directory,
@@ -53,7 +62,8 @@ public final class Postgres implements AutoCloseable {
         "--encoding=UTF8",
         "--no-locale",
         "--no-sync");
-    server.run("pg_ctl", "start", "-o", "-h 127.0.0.1 -k '' -F -p " + server.port);
+    Files.writeString(server.directory.resolve("data/pg_hba.conf"), "host all all samenet trust\n");
+    server.run("pg_ctl", "start", "-o", "-h " + host + " -k '' -F -p " + server.port);
     Runtime.getRuntime().addShutdownHook(server.atExit);
     return server;
   }
@@ -69,7 +79,7 @@ public final class Postgres implements AutoCloseable {
 
   /** The JDBC URL, which includes the user. */
   public String url() {
-    return "jdbc:postgresql://127.0.0.1:" + port + "/postgres?user=postgres";
+    return "jdbc:postgresql://" + host + ":" + port + "/postgres?user=postgres";
   }
 
   public Connection connect() throws SQLException {

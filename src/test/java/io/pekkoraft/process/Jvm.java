@@ -54,6 +54,8 @@ final class Jvm {
                 "-XX:+UnlockDiagnosticVMOptions",
                 "-XX:-BytecodeVerificationRemote",
                 "-XX:-UsePerfData",
+                // On two cores, Pekko's ask would otherwise start a thread for each reply.
+                "-Djava.util.concurrent.ForkJoinPool.common.parallelism=2",
                 "-XX:SharedArchiveFile=" + ARCHIVE));
     var eventLoops = System.getProperty(FourEventLoops.SETTING);
     if (eventLoops != null) {

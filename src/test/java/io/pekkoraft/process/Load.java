@@ -5,10 +5,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.internal.common.util.Slices;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
+import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -23,6 +25,12 @@ import java.util.stream.Stream;
  * Each reply tells how many units are sold, so it shows a lost or repeated write at once.
  */
 final class Load implements AutoCloseable {
+  /** Bounds for cold JVMs on a busy machine. Pekko's split brain resolver needs 45 s for either. */
+  static final Duration OUTAGE_AFTER_KILL = Duration.ofSeconds(10);
+
+  /** Includes the longest lease, which a new member has. */
+  static final Duration OUTAGE_AFTER_SILENCE = Duration.ofSeconds(30);
+
   /** Sales are counted modulo this number, so a delivery may be repeated after a timeout. */
   private static final int DELIVERY = 1_000_000_000;
 
@@ -75,6 +83,23 @@ final class Load implements AutoCloseable {
     } finally {
       isAtFullSpeed = false;
     }
+  }
+
+  /** Reads all products, without waiting for the timeouts of requests that went to a dead node. */
+  void requireAnswersWithin(Duration limit, ShopNode node) throws Exception {
+    var began = System.nanoTime();
+    var silent = new ConcurrentSkipListSet<>(sold().keySet());
+    cluster.poll(
+        () -> {
+          for (var product : silent) {
+            threads.submit(() -> node.get("/products/" + product).isOk() && silent.remove(product));
+          }
+          cluster.runFor(Duration.ofMillis(PAUSE_MILLIS));
+          return silent.isEmpty() || System.nanoTime() - began > limit.toNanos();
+        },
+        done -> done);
+    assertThat(silent).as("the products without an answer after %s", limit).isEmpty();
+    cluster.report("all products answer after %.1f s", (System.nanoTime() - began) / 1e9);
   }
 
   /** The number of sales so far whose outcome is unknown. */

@@ -15,6 +15,9 @@ import java.util.stream.Collectors;
  * arrive, so that the sender gets no error.
  */
 final class Network {
+  /** The address under which the nodes reach the test. No fault affects it. */
+  static final String BRIDGE = "10.77.0.254";
+
   private final List<String> namespaces = new ArrayList<>();
 
   /**
@@ -52,7 +55,7 @@ final class Network {
   Network() {
     assertThat(ProcessHandle.current().pid()).as("the process id in namespaces of its own").isOne();
     Host.shell("mount -t tmpfs none /run; ip link set lo up; ip link add br0 type bridge");
-    Host.shell("ip link set br0 address 02:00:00:00:00:fe up; ip addr add 10.77.0.254/24 dev br0");
+    Host.shell("ip link set br0 address 02:00:00:00:00:fe up; ip addr add %s/24 dev br0", BRIDGE);
   }
 
   /** The namespace, and its port on the bridge, have the name of the node. */

@@ -13,6 +13,7 @@ import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.IntFunction;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
@@ -26,19 +27,10 @@ import shop.Shop;
  * and logs stay in {@code target/processes/NAME}.
  */
 final class ShopCluster implements AutoCloseable {
-  /**
-   * With Pekko's defaults, each crash would cost a test 45 s, and each product the start of a
-   * shard.
-   */
+  /** With Pekko's defaults, each product would cost a test the start of a shard. */
   private static final String SHORTER_WAITS =
       """
-      pekko.cluster {
-        split-brain-resolver { stable-after = 5s, down-all-when-unstable = off }
-        down-removal-margin = 1s
-        sharding.number-of-shards = 12
-        gossip-interval = 500ms
-        leader-actions-interval = 300ms
-      }
+      pekko.cluster.sharding.number-of-shards = 12
       pekko.management.cluster.bootstrap.contact-point-discovery {
         stable-margin = 1s
         exponential-backoff-max = 2s
@@ -52,6 +44,7 @@ final class ShopCluster implements AutoCloseable {
   private final Map<Integer, ShopNode> nodes = new ConcurrentSkipListMap<>();
   private final StringBuilder settings = new StringBuilder(SHORTER_WAITS);
   private final Thread killAtExit = new Thread(() -> nodes.values().forEach(ShopNode::kill));
+  private String application = Files.readString(ShopNode.RESOURCES.resolve("application.conf"));
 
   /** A cluster on the loopback address. No node runs yet. */
   static ShopCluster create(String name, Class<?> main, int groups) throws Exception {
@@ -76,7 +69,8 @@ final class ShopCluster implements AutoCloseable {
     set("pekko-raft.event-store.allow-ephemeral-storage = on"); // The build may run in a container.
     var first = nodes(1, 2, 3).stream();
     if (hasRaftEntities()) {
-      set("pekko { extensions = [], cluster.downing-provider-class = \"\" }");
+      exclude("pekko-raft-downing");
+      set("pekko.extensions = []");
       set("pekko.cluster.seed-nodes = " + first.map(ShopNode::seedNode).toList());
     } else {
       set(
@@ -104,6 +98,15 @@ final class ShopCluster implements AutoCloseable {
   /** Overrides settings of the sample on each node, from its next start. */
   void set(String hocon) {
     settings.append(hocon).append('\n');
+  }
+
+  /** Removes the sample's includes of files whose names begin with {@code prefix}. */
+  void exclude(String prefix) {
+    application = application.replaceAll("(?m)^include \"" + prefix + ".*", "");
+  }
+
+  String application() {
+    return application;
   }
 
   String settings() {
@@ -173,9 +176,10 @@ final class ShopCluster implements AutoCloseable {
    * Waits for a condition at a pace that does not load the nodes. Fails if a node ends by itself.
    */
   <T> T poll(Callable<T> value, Predicate<? super T> condition) throws Exception {
+    var pause = new AtomicLong();
     return awaitValue(
         () -> {
-          runFor(Duration.ofMillis(300));
+          runFor(Duration.ofMillis(pause.getAndSet(300)));
           return value.call();
         },
         condition);
@@ -186,7 +190,9 @@ final class ShopCluster implements AutoCloseable {
     var began = System.nanoTime();
     awaitUntil(
         () -> {
-          nodes.values().forEach(ShopNode::requireNoExit);
+          for (var node : nodes.values()) {
+            node.checkExit();
+          }
           return System.nanoTime() - began >= duration.toNanos();
         });
   }

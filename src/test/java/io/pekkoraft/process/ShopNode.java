@@ -18,15 +18,17 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
  * A process of the shop. Changes of its settings, options and class path apply at its next start.
  */
 final class ShopNode {
-  private static final Path RESOURCES = Path.of("samples/src/main/resources").toAbsolutePath();
+  static final Path RESOURCES = Path.of("samples/src/main/resources").toAbsolutePath();
 
   /** Cluster Bootstrap and Discovery, which the build copies there. */
   private static final String SAMPLE_LIB = "target/sample-lib/*";
@@ -54,6 +56,15 @@ final class ShopNode {
   private Process process;
 
   private volatile boolean takesLoad;
+  private OnExit onExit = OnExit.FAIL;
+  private boolean wasRestarted;
+
+  /** What the test does when the process ends by itself. */
+  private enum OnExit {
+    FAIL,
+    IGNORE,
+    RESTART
+  }
 
   /**
    * @param status 0 if the node has not answered
@@ -124,7 +135,6 @@ final class ShopNode {
   private String config() {
     var own =
         """
-        include required(file("%s/application.conf"))
         NODE = %d
         shop { host = "%s", port = %d }
         pekko { remote.artery.canonical.port = %d, management.http.port = %d }
@@ -132,16 +142,8 @@ final class ShopNode {
         pekko-raft.http { host = ${shop.host}, port = %d, admin-token = "%s" }
         """
             .formatted(
-                RESOURCES,
-                number,
-                ip(),
-                shopPort,
-                arteryPort,
-                managementPort,
-                dataDir(),
-                adminPort,
-                TOKEN);
-    return own + cluster.settings() + String.join("\n", settings);
+                number, ip(), shopPort, arteryPort, managementPort, dataDir(), adminPort, TOKEN);
+    return cluster.application() + own + cluster.settings() + String.join("\n", settings);
   }
 
   /** Starts the process unless it runs, and does not wait for it. */
@@ -224,10 +226,48 @@ final class ShopNode {
     return code;
   }
 
-  void requireNoExit() {
-    assertThat(process == null || process.isAlive())
+  void allowExit() {
+    onExit = OnExit.IGNORE;
+  }
+
+  void forbidExit() {
+    onExit = OnExit.FAIL;
+  }
+
+  /** Restarts the process whenever it ends by itself. */
+  void supervise() {
+    onExit = OnExit.RESTART;
+    wasRestarted = false;
+  }
+
+  /** Whether the process has ended by itself since the last call of {@link #supervise}. */
+  boolean wasRestarted() {
+    return wasRestarted;
+  }
+
+  void checkExit() throws IOException {
+    if (process == null || process.isAlive()) {
+      return;
+    }
+    assertThat(onExit)
         .withFailMessage("%s has ended by itself; see %s", this, log())
-        .isTrue();
+        .isNotEqualTo(OnExit.FAIL);
+    awaitExit();
+    if (onExit == OnExit.RESTART) {
+      wasRestarted = true;
+      launch();
+    }
+  }
+
+  /** The uids of up to five members that are up, as Cluster Bootstrap reports them on this node. */
+  Set<String> members() throws IOException, InterruptedException {
+    var response = send("GET", managementPort, "/bootstrap/seed-nodes", "");
+    return !response.isOk()
+        ? Set.of()
+        : response.json().findParents("nodeUid").stream()
+            .filter(member -> member.get("status").asText().equals("Up"))
+            .map(member -> member.get("nodeUid").asText())
+            .collect(Collectors.toSet());
   }
 
   Shell.Outcome ctl(String... arguments) {

@@ -72,6 +72,7 @@ class ShopOperationsTest {
 
     cluster.kill(victim);
 
+    load.requireAnswersWithin(Load.OUTAGE_AFTER_KILL, cluster.node(3));
     if (await(backup).exitCode() == 0) {
       Shell.run("backup", "verify", first.toString()).exits(0);
     } else {

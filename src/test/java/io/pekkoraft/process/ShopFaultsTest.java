@@ -1,0 +1,260 @@
+package io.pekkoraft.process;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.pekkoraft.FourEventLoops;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.sql.DriverManager;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Random;
+import java.util.Set;
+import java.util.stream.IntStream;
+import org.h2.tools.Server;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Test;
+import shop.WitnessedShop;
+
+/**
+ * The reference application under a supervisor, on five nodes of which n4 and n5 have no disk. The
+ * view is in a database that outlives the nodes, so the projection continues from stored offsets.
+ * The test fails as soon as a node ends that the present fault does not concern. {@code
+ * -Dprocess.minutes=10} causes a random fault every 30 s instead of a partition and a kill.
+ */
+@Processes
+@FourEventLoops
+class ShopFaultsTest {
+  private static final int MINUTES = Integer.getInteger("process.minutes", 0);
+  private static final Duration PERIOD = Duration.ofSeconds(30);
+
+  private static final int[] ALL = {1, 2, 3, 4, 5};
+
+  @Test
+  @DisplayName(
+      "kills, pauses and partitions lose no sale, end no healthy node, and leave one cluster with"
+          + " an exact view")
+  void faults() throws Exception {
+    Network.runIsolated(ShopFaultsTest.class);
+  }
+
+  public static void main(String[] args) throws Exception {
+    var network = new Network();
+    var database = Server.createTcpServer("-tcpAllowOthers").start();
+    try (var view = DriverManager.getConnection("jdbc:h2:mem:view");
+        var cluster = new ShopCluster("faults", WitnessedShop.class, 16, network::addHost);
+        var load = new Load(cluster)) {
+      var story = new Story(network, cluster, load, cluster.directory().resolve("witness"));
+      cluster.set(
+          "shop.database = \"jdbc:h2:tcp://%s:%d/mem:view\""
+              .formatted(Network.BRIDGE, database.getPort()));
+      cluster.set("shop.witness = \"%s\"".formatted(story.witness()));
+      cluster.set("pekko-raft.event-store.role = disk");
+      cluster.nodes(1, 2, 3).forEach(node -> node.set("pekko.cluster.roles = [disk]"));
+
+      story.coldStart(ALL);
+      var catalog = Catalog.write(cluster);
+      story.harmlessFaults();
+      load.audit();
+      assertThat(view.createStatement().executeQuery("SELECT * FROM sales").next()).isTrue();
+
+      if (MINUTES > 0) {
+        story.randomFaults(new Random(Long.getLong("process.seed", 1)));
+        story.partition(1, 4, 5); // most of the members, but no quorum
+      } else {
+        story.partition(story.oldest());
+        story.kill(story.oldest());
+      }
+      load.audit();
+
+      load.atFullSpeed(() -> cluster.kill(ALL));
+      story.coldStart(MINUTES > 0 ? ALL : new int[] {1, 2, 3});
+      catalog.audit();
+      cluster.node(2).stop(); // Now each quorum needs n1.
+      load.audit();
+      story.requireOneSingleton();
+    } finally {
+      database.stop();
+    }
+  }
+
+  private enum Fault {
+    KILL,
+    PAUSE,
+    SILENT_HOST,
+    CUT_LINK
+  }
+
+  private record Story(Network network, ShopCluster cluster, Load load, Path witness) {
+    /** Requests arrive from the moment in which a node listens. */
+    void coldStart(int... numbers) throws Exception {
+      for (var node : cluster.nodes(numbers)) {
+        node.launch();
+        node.admit();
+      }
+      load.awaitSales();
+      awaitOneCluster(numbers);
+    }
+
+    void harmlessFaults() throws Exception {
+      var members = awaitOneCluster(ALL);
+      cluster.report("3 %% of the packets are lost");
+      network.drop(cluster.nodes(ALL), cluster.nodes(ALL), "numgen random mod 100 < 3");
+      cluster.runFor(Duration.ofSeconds(MINUTES > 0 ? 40 : 6));
+      network.heal();
+
+      var term = placementTerm();
+      for (var number : MINUTES > 0 ? ALL : new int[] {1, 2, 3}) {
+        pauseBriefly(number);
+      }
+      assertThat(placementTerm()).as("the term of the placement group").isGreaterThan(term);
+      pauseBriefly(ALL);
+      load.awaitSales();
+      assertThat(awaitOneCluster(ALL)).isEqualTo(members);
+    }
+
+    private void pauseBriefly(int... numbers) throws Exception {
+      cluster.report("%s pause for 2 s", cluster.nodes(numbers));
+      cluster.signal("STOP", numbers);
+      cluster.runFor(Duration.ofSeconds(2));
+      cluster.signal("CONT", numbers);
+      cluster.runFor(Duration.ofMillis(500));
+    }
+
+    private long placementTerm() throws Exception {
+      return cluster
+          .poll(
+              () -> cluster.node(1).admin("/raft/status?group=raft-placement"),
+              ShopNode.Response::isOk)
+          .json()
+          .get("term")
+          .asLong();
+    }
+
+    /**
+     * A fault waits until the nodes are back from the previous one; later ones make up the time.
+     */
+    void randomFaults(Random random) throws Exception {
+      var faults = new ArrayList<>(List.of(Fault.values()));
+      var began = Instant.now();
+      for (var i = 0; i < Duration.ofMinutes(MINUTES).dividedBy(PERIOD); i++) {
+        if (i % faults.size() == 0) {
+          Collections.shuffle(faults, random);
+        }
+        var victim = random.nextBoolean() ? oldest() : 1 + random.nextInt(ALL.length);
+        switch (faults.get(i % faults.size())) {
+          case KILL -> kill(victim);
+          case PAUSE -> pause(victim);
+          case SILENT_HOST -> partition(victim);
+          case CUT_LINK -> cutLink(victim, except(victim)[random.nextInt(ALL.length - 1)]);
+        }
+        cluster.runFor(Duration.between(Instant.now(), began.plus(PERIOD.multipliedBy(i + 1))));
+      }
+    }
+
+    void kill(int victim) throws Exception {
+      load.atFullSpeed(() -> cluster.kill(victim));
+      cluster.node(victim).launch();
+      load.requireAnswersWithin(Load.OUTAGE_AFTER_KILL, cluster.anyNode());
+      recover();
+    }
+
+    /** A singleton that wakes up after its eviction may run briefly beside its successor. */
+    private void pause(int victim) throws Exception {
+      var node = cluster.node(victim);
+      node.supervise();
+      load.atFullSpeed(() -> cluster.signal("STOP", victim));
+      cluster.report("%s pauses", node);
+      awaitServiceWithout(victim);
+      requireOneSingleton();
+      cluster.signal("CONT", victim);
+      cluster.poll(node::wasRestarted, restarted -> restarted);
+      Files.writeString(witness, "");
+      recover();
+    }
+
+    /** Clients still reach both sides. */
+    void partition(int... victims) throws Exception {
+      var nodes = cluster.nodes(victims);
+      nodes.forEach(ShopNode::supervise);
+      load.atFullSpeed(() -> network.cut(nodes, cluster.nodes(except(victims))));
+      cluster.report("%s are cut off", nodes);
+      awaitServiceWithout(victims);
+      cluster.poll(
+          () -> nodes.stream().filter(node -> !node.wasRestarted()).toList(), List::isEmpty);
+      load.awaitSales();
+      recover();
+    }
+
+    void cutLink(int one, int other) throws Exception {
+      var ends = cluster.nodes(one, other);
+      ends.forEach(ShopNode::supervise);
+      load.atFullSpeed(() -> network.cut(cluster.nodes(one), cluster.nodes(other)));
+      cluster.report("the link between %s is cut", ends);
+      cluster.poll(() -> ends.stream().anyMatch(ShopNode::wasRestarted), ended -> ended);
+      awaitServiceWithout(ends.get(0).wasRestarted() ? one : other);
+      recover();
+      assertThat(ends).filteredOn(ShopNode::wasRestarted).hasSize(1);
+    }
+
+    private void awaitServiceWithout(int... victims) throws Exception {
+      var others = except(victims);
+      load.requireAnswersWithin(Load.OUTAGE_AFTER_SILENCE, cluster.node(others[0]));
+      awaitOneCluster(others);
+    }
+
+    private void recover() throws Exception {
+      network.heal();
+      awaitOneCluster(ALL);
+      cluster.nodes(ALL).forEach(ShopNode::forbidExit);
+      requireOneSingleton();
+    }
+
+    /** Waits until these nodes serve, and Pekko tells each that they are the only members. */
+    private Set<String> awaitOneCluster(int... numbers) throws Exception {
+      var agreed =
+          cluster.poll(
+              () -> {
+                var views = new HashSet<Set<String>>();
+                for (var node : cluster.nodes(numbers)) {
+                  views.add(node.members());
+                }
+                return List.copyOf(views);
+              },
+              views -> views.size() == 1 && views.get(0).size() == numbers.length);
+      cluster.start(numbers);
+      return agreed.get(0);
+    }
+
+    void requireOneSingleton() throws Exception {
+      assertThat(singletons())
+          .as("the singletons in the order of their activity")
+          .doesNotHaveDuplicates();
+    }
+
+    /** The node of the singletons, including the shard coordinator. */
+    int oldest() throws Exception {
+      var singletons = singletons();
+      return Integer.parseInt(singletons.get(singletons.size() - 1).split(" ")[0]);
+    }
+
+    /** Waits until a singleton runs. */
+    private List<String> singletons() throws Exception {
+      var before = witness.toFile().length();
+      cluster.poll(witness.toFile()::length, length -> length > before);
+      var lines = Files.readAllLines(witness);
+      return IntStream.range(0, lines.size())
+          .filter(i -> i == 0 || !lines.get(i).equals(lines.get(i - 1)))
+          .mapToObj(lines::get)
+          .toList();
+    }
+
+    private static int[] except(int... victims) {
+      return IntStream.of(ALL).filter(n -> IntStream.of(victims).noneMatch(v -> v == n)).toArray();
+    }
+  }
+}
