@@ -36,6 +36,7 @@ public final class ClusterJoiner {
   private final Stopwatches<Step> steps = new Stopwatches<>();
   private final Stopwatches<Address> unreachable = new Stopwatches<>();
   private List<Address> joinTargets = List.of();
+  private boolean areTargetsMembers;
   private Duration pause = FIRST_PAUSE;
   private long lastAttemptNanos;
 
@@ -154,8 +155,16 @@ public final class ClusterJoiner {
 
   private void joinOrFound(ClusterRules rules, boolean founds, long nowNanos) {
     var self = rules.directory().self();
-    if (!self.hasJoined()) {
-      join(founds ? List.of(self.address()) : nodesToJoin(rules), nowNanos);
+    if (self.hasJoined()) {
+      return;
+    }
+    if (founds) {
+      join(List.of(self.address()), nowNanos);
+    } else if (rules.mainCluster().isEmpty()) {
+      // The list omits this node, so that it forms no cluster on its own.
+      join(rules.seeds().stream().filter(seed -> !seed.equals(self.address())).toList(), nowNanos);
+    } else {
+      joinMembers(addresses(rules.mainCluster()), nowNanos);
     }
   }
 
@@ -163,7 +172,7 @@ public final class ClusterJoiner {
   private void joinSeedNodes(Address self, long nowNanos) {
     var seeds = cluster.seedNodes();
     if (seeds.isEmpty()) {
-      join(
+      joinMembers(
           cluster.discovered().members().stream().filter(node -> !node.equals(self)).toList(),
           nowNanos);
     } else if (seeds.indexOf(self) != 0 || !joinTargets.isEmpty() && !joinTargets.equals(seeds)) {
@@ -172,27 +181,27 @@ public final class ClusterJoiner {
     }
   }
 
-  /** The list omits this node, so that it forms no cluster on its own. */
-  private static List<Address> nodesToJoin(ClusterRules rules) {
-    var main = addresses(rules.mainCluster());
-    return main.isEmpty()
-        ? rules.seeds().stream()
-            .filter(seed -> !seed.equals(rules.directory().self().address()))
-            .toList()
-        : main;
-  }
-
   private static List<Address> addresses(List<NodeReport> nodes) {
     return nodes.stream().map(NodeReport::address).toList();
   }
 
+  /** Any member can answer, so hearing of further or fewer ones is no reason for a new attempt. */
+  private void joinMembers(List<Address> members, long nowNanos) {
+    attempt(members, areTargetsMembers && !Collections.disjoint(members, joinTargets), nowNanos);
+    areTargetsMembers |= !members.isEmpty();
+  }
+
   private void join(List<Address> nodes, long nowNanos) {
-    var isRetry = nodes.equals(joinTargets);
+    attempt(nodes, nodes.equals(joinTargets), nowNanos);
+  }
+
+  private void attempt(List<Address> nodes, boolean isRetry, long nowNanos) {
     if (nodes.isEmpty() || isRetry && nowNanos - lastAttemptNanos < pause.toNanos()) {
       return;
     }
     pause = isRetry ? Collections.min(List.of(pause.multipliedBy(2), MAX_PAUSE)) : FIRST_PAUSE;
     joinTargets = nodes;
+    areTargetsMembers = false;
     lastAttemptNanos = nowNanos;
     cluster.join(nodes);
   }

@@ -70,6 +70,23 @@ class ClusterJoinerTest {
   }
 
   @Test
+  @DisplayName("a slow node that hears changing members does not cancel each attempt to join")
+  void changingMembers() {
+    var one = node(1).seeing(node(2).inCluster(2, 3));
+    var both = node(1).seeing(node(2).inCluster(2, 3), node(3).inCluster(2, 3));
+    runForAMinute(node(1).seeing());
+    cluster.joins.clear();
+
+    for (var second = 0; second < 10; second++) {
+      joiner.tick(second % 2 == 0 ? one : both, table, now + Duration.ofSeconds(second).toNanos());
+    }
+
+    assertThat(cluster.joins)
+        .as("the attempts after 0, 1, 3 and 7 s")
+        .containsExactly(nodes(2), nodes(2, 3), nodes(2, 3), nodes(2, 3));
+  }
+
+  @Test
   @DisplayName("without the first seed node, exactly one node of a majority forms the cluster")
   void firstSeedDead() {
     runForAMinute(node(3).reaching(2, 3).seeing(node(2).reaching(2, 3)));
