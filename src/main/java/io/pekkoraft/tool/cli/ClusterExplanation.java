@@ -50,7 +50,8 @@ final class ClusterExplanation {
         cluster.nodes().stream()
             .flatMap(node -> node.disk().stream())
             .allMatch(disk -> disk.damage().isEmpty());
-    return stuck.isEmpty() && isSound ? ExitCode.OK : ExitCode.FAILED;
+    var isSplit = cluster.condition() == ClusterStatus.Condition.SPLIT;
+    return stuck.isEmpty() && isSound && !isSplit ? ExitCode.OK : ExitCode.FAILED;
   }
 
   private void printText(CtlCommand ctl) {

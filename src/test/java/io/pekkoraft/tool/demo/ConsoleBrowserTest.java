@@ -285,6 +285,7 @@ class ConsoleBrowserTest {
     assertThat(Shell.run("ctl", "-e", proxy.url(), "status").out())
         .startsWith("The Pekko Cluster is split")
         .containsPattern("n3 +second-cluster");
+    Shell.run("ctl", "-e", proxy.url(), "explain").exits(1);
   }
 
   @Test

@@ -5,6 +5,7 @@ import io.micrometer.core.instrument.MultiGauge;
 import io.micrometer.core.instrument.MultiGauge.Row;
 import io.micrometer.core.instrument.Tags;
 import io.pekkoraft.internal.downing.Downing;
+import io.pekkoraft.sharding.PlacementStatus.State;
 import io.pekkoraft.status.ClusterStatus;
 import io.pekkoraft.status.ClusterStatus.GroupState;
 import java.util.Arrays;
@@ -36,7 +37,9 @@ final class ClusterGauges {
                         state.name().toLowerCase(Locale.ROOT),
                         status.groups().stream().filter(group -> group.state() == state).count()))
             .toList());
-    var up = status.nodes().stream().filter(node -> !node.isDown() && node.replicas() > 0);
+    var up =
+        status.nodes().stream()
+            .filter(node -> node.state() == State.UP || !node.isDown() && node.replicas() > 0);
     setRows(
         RaftMeter.CLUSTER_NODES,
         List.of(inState("up", up.count()), inState("down", status.downNodes().size())));

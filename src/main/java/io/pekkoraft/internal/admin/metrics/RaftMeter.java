@@ -64,10 +64,7 @@ public enum RaftMeter {
   CLUSTER_GROUPS(
       "cluster.groups", Kind.NODE_GAUGE, "Groups by state, as this node sees them.", "state"),
   CLUSTER_NODES(
-      "cluster.nodes",
-      Kind.NODE_GAUGE,
-      "Nodes with replicas by state, as this node sees them.",
-      "state"),
+      "cluster.nodes", Kind.NODE_GAUGE, "Nodes by state, as this node sees them.", "state"),
   CLUSTER_EVICTIONS(
       "cluster.evictions",
       Kind.NODE_GAUGE,

@@ -1,0 +1,43 @@
+package io.pekkoraft.internal.placement.cluster;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.typesafe.config.ConfigFactory;
+import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
+import org.apache.pekko.cluster.sharding.typed.javadsl.ClusterSharding;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Test;
+
+class ClusterAdapterTest {
+  private static final ActorTestKit KIT =
+      ActorTestKit.create(
+          ConfigFactory.parseString(
+              """
+              pekko.actor.provider = cluster
+              pekko.remote.artery.canonical { hostname = 127.0.0.1, port = 0 }
+              pekko.discovery.method = config
+              pekko.management.cluster.bootstrap.new-cluster-enabled = off
+              """));
+
+  private final PekkoCluster cluster = PekkoCluster.of(KIT.system(), "");
+
+  @AfterAll
+  static void stop() {
+    KIT.shutdownTestKit();
+  }
+
+  @Test
+  @DisplayName("the library founds no cluster where Cluster Bootstrap forbids it")
+  void forbidden() {
+    assertThat(cluster.leavesFoundingToBootstrap()).isTrue();
+  }
+
+  @Test
+  @DisplayName("an application needs membership once it has started Cluster Sharding")
+  void sharding() {
+    assertThat(cluster.needsMembership()).isFalse();
+    ClusterSharding.get(KIT.system());
+    assertThat(cluster.needsMembership()).isTrue();
+  }
+}
