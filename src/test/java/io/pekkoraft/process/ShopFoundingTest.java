@@ -1,0 +1,44 @@
+package io.pekkoraft.process;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.pekkoraft.FreePorts;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
+import shop.Shop;
+
+/**
+ * Cluster Bootstrap requires three contact points. {@code FoundingStories} simulates this case in
+ * each build.
+ */
+@Processes
+@EnabledIfSystemProperty(named = "process.founding", matches = "true")
+class ShopFoundingTest {
+  @Test
+  @DisplayName("two of three nodes that return with new addresses serve, and the third joins them")
+  void newAddresses() throws Exception {
+    try (var cluster = ShopCluster.create("founding", Shop.class, 2)) {
+      cluster.start(1, 2, 3);
+      cluster.poll(
+          () -> cluster.node(1).post("/products/tea/receive/7", ""), ShopNode.Response::isOk);
+      var stock = cluster.poll(() -> cluster.node(1).get("/products/tea"), ShopNode.Response::isOk);
+
+      cluster.kill(1, 2, 3);
+      cluster
+          .nodes(1, 2, 3)
+          .forEach(node -> node.set("pekko.remote.artery.canonical.port = " + FreePorts.next()));
+      cluster.start(2, 3);
+
+      assertThat(cluster.poll(() -> cluster.node(2).get("/products/tea"), ShopNode.Response::isOk))
+          .isEqualTo(stock);
+      var status = cluster.node(2).ctl("status").out();
+      cluster.report("%s", status);
+      assertThat(status).containsPattern("n1 .* a new one was founded");
+      cluster.start(1);
+      cluster.poll(
+          () -> cluster.node(1).ctl("status").out(),
+          out -> out.startsWith("All groups are available"));
+    }
+  }
+}
