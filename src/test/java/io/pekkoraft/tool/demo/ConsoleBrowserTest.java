@@ -54,6 +54,15 @@ class ConsoleBrowserTest {
   private static final String BUSY_MACHINE =
       "pekko-raft.election-timeout { min = 800ms, max = 1600ms }";
 
+  /** A downing provider would end a second cluster and the last node before the page shows them. */
+  private static final String WITHOUT_DOWNING =
+      """
+      include "pekko-raft-cluster"
+      include "pekko-raft-persistence"
+      pekko.cluster.jmx.multi-mbeans-in-same-jvm = on
+      pekko.coordinated-shutdown.run-by-actor-system-terminate = off
+      """;
+
   private Browser browser;
   private final Map<String, ActorSystem<?>> nodes = new TreeMap<>();
   private PrefixProxy proxy;
@@ -94,7 +103,7 @@ class ConsoleBrowserTest {
               .withFallback(TicketOfficeConfig.cluster(seeds, name))
               .withFallback(ConfigFactory.parseString(BUSY_MACHINE))
               .withFallback(placeOf(name))
-              .withFallback(ConfigFactory.parseResources("ticket-office-demo.conf"))
+              .withFallback(ConfigFactory.parseString(WITHOUT_DOWNING))
               .withFallback(ConfigFactory.defaultReferenceUnresolved())
               .resolve();
       nodes.put(name, ActorSystem.create(Behaviors.empty(), "shop", config));
