@@ -22,8 +22,6 @@ import java.util.UUID;
  * with whose namespaces they end. The cluster has three machines in three zones, and three volumes.
  */
 final class ControlPlane {
-  static final String ADDRESS = "10.77.0.254";
-
   private static final ObjectMapper JSON = new ObjectMapper();
   private static final HttpClient HTTP =
       HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
@@ -64,11 +62,11 @@ final class ControlPlane {
         --disable-admission-plugins=TaintNodesByCondition
         --feature-gates=PodTopologyLabelsAdmission=true
         """
-            .formatted(ADDRESS));
+            .formatted(Network.BRIDGE));
     awaitUntil(() -> Files.exists(directory.resolve("apiserver.key")));
     kubectl(
         "config set-cluster test --server=https://%s --certificate-authority=%s",
-        ADDRESS, certificate());
+        Network.BRIDGE, certificate());
     kubectl("config set-credentials admin --token=%s", token);
     kubectl("config set-context test --cluster=test --user=admin");
     kubectl("config use-context test");

@@ -38,7 +38,7 @@ final class Kubelet {
     this.cluster = cluster;
     this.hosts = cluster.directory().resolve("hosts");
     publish("localhost " + Host.run("uname", "-n"), "127.0.0.1");
-    publish("kubernetes.default.svc", ControlPlane.ADDRESS);
+    publish("kubernetes.default.svc", Network.BRIDGE);
     inBackground(this::watch);
   }
 
