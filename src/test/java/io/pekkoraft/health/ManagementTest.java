@@ -7,19 +7,14 @@ import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.javadsl.RaftGroup;
 import io.pekkoraft.tool.demo.KeyValue;
-import java.nio.file.Path;
 import java.time.Duration;
-import java.util.concurrent.CompletableFuture;
-import org.apache.pekko.actor.AbstractExtensionId;
 import org.apache.pekko.actor.ExtendedActorSystem;
-import org.apache.pekko.actor.Extension;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.management.HealthCheckSettings;
 import org.apache.pekko.management.javadsl.HealthChecks;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 
 /** The health checks that reference.conf adds to Pekko Management. */
 class ManagementTest {
@@ -29,33 +24,6 @@ class ManagementTest {
   @AfterEach
   void shutdown() {
     kit.shutdownTestKit();
-  }
-
-  /** Runs the check at the moment at which Cluster Bootstrap starts Pekko Management. */
-  public static final class EarlyProbe extends AbstractExtensionId<Extension> {
-    static final CompletableFuture<Boolean> READY = new CompletableFuture<>();
-
-    @Override
-    public Extension createExtension(ExtendedActorSystem system) {
-      READY.complete(new ReadinessCheck(system).get().toCompletableFuture().join());
-      return new Extension() {};
-    }
-  }
-
-  @Test
-  @DisplayName("a node with the replicated journal is not ready before the journal starts")
-  void beforeJournal(@TempDir Path data) throws Exception {
-    var config =
-        ConfigFactory.parseString(
-            """
-            include "pekko-raft-persistence"
-            pekko.extensions = ["%s"]
-            pekko-raft { data-dir = "%s", event-store.groups = 1 }
-            """
-                .formatted(EarlyProbe.class.getName(), data));
-    ActorTestKit.create(config.withFallback(ConfigFactory.defaultReferenceUnresolved()).resolve())
-        .shutdownTestKit();
-    assertThat(await(EarlyProbe.READY)).isFalse();
   }
 
   @Test

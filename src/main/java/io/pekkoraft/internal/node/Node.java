@@ -241,7 +241,7 @@ public final class Node implements Extension {
   }
 
   /** Keeps the health checks from passing before the node is built. */
-  static void reportStarting(ActorSystem<?> system) {
+  private static void reportStarting(ActorSystem<?> system) {
     var problem = ReadinessProblem.local("The event store is starting.");
     Health.get(system).require("entities", () -> List.of(problem));
   }

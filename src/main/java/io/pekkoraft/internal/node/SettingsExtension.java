@@ -5,12 +5,8 @@ import io.pekkoraft.internal.common.util.FormerSettings;
 import org.apache.pekko.actor.AbstractExtensionId;
 import org.apache.pekko.actor.ExtendedActorSystem;
 import org.apache.pekko.actor.Extension;
-import org.apache.pekko.actor.typed.javadsl.Adapter;
 
-/**
- * Fails the start of an actor system that has {@link FormerSettings}, and announces the replicated
- * journal to the health checks, which Pekko Management may serve before the journal starts.
- */
+/** Fails the start of an actor system that has {@link FormerSettings}. */
 public final class SettingsExtension extends AbstractExtensionId<Extension> {
   @Override
   public Extension createExtension(ExtendedActorSystem system) {
@@ -20,11 +16,6 @@ public final class SettingsExtension extends AbstractExtensionId<Extension> {
   private static Extension start(ExtendedActorSystem system) {
     var config = system.settings().config();
     FormerSettings.refuse(config);
-    if (config
-        .getStringList("pekko.actor.typed.library-extensions")
-        .contains(PluginExtension.class.getName())) {
-      Node.reportStarting(Adapter.toTyped(system));
-    }
     return new Extension() {};
   }
 }
