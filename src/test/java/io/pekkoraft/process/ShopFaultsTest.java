@@ -166,15 +166,27 @@ class ShopFaultsTest {
     /** A singleton that wakes up after its eviction may run briefly beside its successor. */
     private void pause(int victim) throws Exception {
       var node = cluster.node(victim);
+      var members = new HashSet<>(awaitOneCluster(ALL));
       node.supervise();
       load.atFullSpeed(() -> cluster.signal("STOP", victim));
       cluster.report("%s pauses", node);
-      awaitServiceWithout(victim);
+      members.removeAll(awaitServiceWithout(victim));
+      var downed = members.iterator().next() + " is downed";
+      cluster.poll(() -> isLogged(downed), found -> found);
       requireOneSingleton();
       cluster.signal("CONT", victim);
       cluster.poll(node::wasRestarted, restarted -> restarted);
       Files.writeString(witness, "");
       recover();
+    }
+
+    private boolean isLogged(String text) throws Exception {
+      for (var node : cluster.nodes(ALL)) {
+        if (Files.readString(node.log()).contains(text)) {
+          return true;
+        }
+      }
+      return false;
     }
 
     /** Clients still reach both sides. */
@@ -201,10 +213,10 @@ class ShopFaultsTest {
       assertThat(ends).filteredOn(ShopNode::wasRestarted).hasSize(1);
     }
 
-    private void awaitServiceWithout(int... victims) throws Exception {
+    private Set<String> awaitServiceWithout(int... victims) throws Exception {
       var others = except(victims);
       load.requireAnswersWithin(Load.OUTAGE_AFTER_SILENCE, cluster.node(others[0]));
-      awaitOneCluster(others);
+      return awaitOneCluster(others);
     }
 
     private void recover() throws Exception {
@@ -214,7 +226,7 @@ class ShopFaultsTest {
       requireOneSingleton();
     }
 
-    /** Waits until these nodes serve, and Pekko tells each that they are the only members. */
+    /** Waits until these nodes serve, and Pekko tells each that they are the reachable members. */
     private Set<String> awaitOneCluster(int... numbers) throws Exception {
       var agreed =
           cluster.poll(

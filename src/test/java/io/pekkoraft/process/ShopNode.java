@@ -259,7 +259,7 @@ final class ShopNode {
     }
   }
 
-  /** The uids of up to five members that are up, as Cluster Bootstrap reports them on this node. */
+  /** The uids of up to five members that are up and reachable, by this node's Cluster Bootstrap. */
   Set<String> members() throws IOException, InterruptedException {
     var response = send("GET", managementPort, "/bootstrap/seed-nodes", "");
     return !response.isOk()

@@ -4,6 +4,7 @@ import static io.pekkoraft.Futures.await;
 import static io.pekkoraft.Futures.awaitUntil;
 import static io.pekkoraft.Futures.awaitValue;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assertions.assertTimeout;
 
 import io.pekkoraft.FullTier;
 import io.pekkoraft.internal.downing.Downing;
@@ -16,13 +17,19 @@ import io.pekkoraft.tool.demo.NetworkPartition;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.IdentityHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.apache.pekko.actor.ActorRef;
+import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.CoordinatedShutdown;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.Behavior;
@@ -30,6 +37,7 @@ import org.apache.pekko.actor.typed.PostStop;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.cluster.Cluster;
 import org.apache.pekko.cluster.MemberStatus;
+import org.apache.pekko.cluster.sharding.ShardCoordinator.AbstractShardAllocationStrategy;
 import org.apache.pekko.cluster.sharding.typed.javadsl.ClusterSharding;
 import org.apache.pekko.cluster.sharding.typed.javadsl.Entity;
 import org.apache.pekko.cluster.sharding.typed.javadsl.EntityTypeKey;
@@ -39,6 +47,9 @@ import org.apache.pekko.cluster.typed.SingletonActor;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import scala.collection.immutable.IndexedSeq;
+import scala.concurrent.Future;
+import scala.jdk.javaapi.CollectionConverters;
 
 /** Pekko's Cluster Sharding and a singleton with {@code include "pekko-raft-downing"}. */
 @FullTier
@@ -54,6 +65,32 @@ class QuorumDowningTest {
 
   private final List<String> singletonEvents = new CopyOnWriteArrayList<>();
 
+  private final Allocation allocation = new Allocation();
+
+  /** Spreads the shards evenly, and rebalances only on request. */
+  private static final class Allocation extends AbstractShardAllocationStrategy {
+    private final AtomicReference<Address> nodeToEmpty = new AtomicReference<>();
+
+    @Override
+    public Future<ActorRef> allocateShard(
+        ActorRef requester, String shard, Map<ActorRef, IndexedSeq<String>> regions) {
+      return Future.successful(
+          Collections.min(
+              regions.keySet(), Comparator.comparing(region -> regions.get(region).size())));
+    }
+
+    @Override
+    public Future<Set<String>> rebalance(
+        Map<ActorRef, IndexedSeq<String>> regions, Set<String> inProgress) {
+      var node = nodeToEmpty.getAndSet(null);
+      return Future.successful(
+          regions.keySet().stream()
+              .filter(region -> region.path().address().equals(node))
+              .flatMap(region -> CollectionConverters.asJava(regions.get(region)).stream())
+              .collect(Collectors.toSet()));
+    }
+  }
+
   private ActorSystem<?> start(PersistenceSystems systems, String name, String role) {
     var system =
         systems.startNode(
@@ -62,9 +99,12 @@ class QuorumDowningTest {
             """
             include "pekko-raft-downing"
             pekko.remote.artery.advanced.test-mode = on
+            pekko.cluster.sharding.rebalance-interval = 500ms
             """);
     ClusterSharding.get(system)
-        .init(Entity.of(KEY, entity -> new Notebook("Note|" + entity.getEntityId())));
+        .init(
+            Entity.of(KEY, entity -> new Notebook("Note|" + entity.getEntityId()))
+                .withAllocationStrategy(allocation));
     ClusterSingleton.get(system)
         .init(
             SingletonActor.of(singleton(), "singleton")
@@ -153,7 +193,11 @@ class QuorumDowningTest {
       running.forEach(other -> cut(isolated, other));
       cut(cutOff, client);
       running.remove(cutOff);
-      awaitAllEntities(client);
+      allocation.nodeToEmpty.set(isolated.address());
+      assertTimeout(
+          Duration.ofSeconds(55),
+          () -> awaitAllEntities(client),
+          "A rebalance from the failed node has held its shards.");
       assertThat(awaitValue(() -> singletonEvents, events -> events.size() >= 3))
           .containsExactly("started", "stopped", "started");
       for (var evicted : List.of(isolated, cutOff)) {
