@@ -11,18 +11,24 @@ import java.util.IntSummaryStatistics;
 import java.util.List;
 import java.util.TreeMap;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import shop.SweepingShop;
 
 /**
  * Measures the outage of Cluster Sharding on three nodes for {@code docs/benchmarks.md}. Runs only
- * when it is named. {@code -Dprocess.downing} selects from {@code quorum,resolver,tuned-resolver}.
+ * when it is named. {@code -Dprocess.downing} selects from {@code quorum,resolver,tuned-resolver},
+ * and {@code -Dprocess.faults} from {@code KILL,SILENT_HOST}.
  */
 @Processes
 class ShardingOutageBenchmark {
   private static final int ROUNDS = Integer.getInteger("process.rounds", 5);
   private static final int SHARDS = Integer.getInteger("process.shards", 100);
+  private static final List<Fault> FAULTS =
+      Stream.of(System.getProperty("process.faults", "KILL,SILENT_HOST").split(","))
+          .map(Fault::valueOf)
+          .toList();
   private static final int WARM_UP_SWEEPS = 3;
 
   /**
@@ -83,7 +89,7 @@ class ShardingOutageBenchmark {
                 default -> throw new IllegalArgumentException("Unknown process.downing: " + name);
               });
         }
-        for (var fault : Fault.values()) {
+        for (var fault : FAULTS) {
           // A new member has a longer lease for up to 30 s.
           var settling =
               Duration.ofSeconds(database == null && fault == Fault.SILENT_HOST ? 30 : 2);
