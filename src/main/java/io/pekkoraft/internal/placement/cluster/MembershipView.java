@@ -61,7 +61,7 @@ public record MembershipView(PekkoCluster cluster, NodeDirectory directory, Plac
   private String joinAdvice() {
     if (!rules().mainCluster().isEmpty()) {
       return "A restarted node rejoins only while all other members are reachable: start or down"
-                 + " them.";
+          + " them.";
     }
     if (cluster.hasOtherDowningProvider() || cluster.leavesFoundingToBootstrap()) {
       return seedAdvice(cluster);
@@ -76,7 +76,7 @@ public record MembershipView(PekkoCluster cluster, NodeDirectory directory, Plac
   static String seedAdvice(PekkoCluster cluster) {
     return cluster.seedNodes().isEmpty()
         ? "Without pekko.cluster.seed-nodes, a new cluster needs Cluster Bootstrap: check its"
-              + " new-cluster-enabled and required-contact-point-nr."
+            + " new-cluster-enabled and required-contact-point-nr."
         : "Check pekko.cluster.seed-nodes; a new cluster needs the first seed node.";
   }
 }

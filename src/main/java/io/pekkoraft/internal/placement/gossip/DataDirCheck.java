@@ -92,8 +92,8 @@ public final class DataDirCheck {
             + dataDir.id()
             + (savedAddress.isEmpty()
                 ? " was restored from a backup. This node starts its replicas when it finds another"
-                      + " node of the same restore. If this lasts, check pekko.cluster.seed-nodes,"
-                      + " or Cluster Bootstrap's discovery."
+                    + " node of the same restore. If this lasts, check pekko.cluster.seed-nodes,"
+                    + " or Cluster Bootstrap's discovery."
                 : " was last used at "
                     + savedAddress
                     + ". This node starts its replicas when another node confirms that the data"
