@@ -42,6 +42,16 @@ public record EntityEnvironment(
         new CallOrder(executor));
   }
 
+  /** Pekko's {@code snapshot-is-optional}, as the replicated snapshot store would have it. */
+  boolean isSnapshotOptional() {
+    var config = system.settings().config();
+    var own = "pekko-raft.persistence.snapshot-store.snapshot-is-optional";
+    return config.getBoolean(
+        config.hasPath(own)
+            ? own
+            : "pekko.persistence.snapshot-store-plugin-fallback.snapshot-is-optional");
+  }
+
   /** Submits a request, and continues on the {@link #executor} with its result or its failure. */
   <R> void submit(EventRequest<R> request, Consumer<R> onResult, Consumer<Throwable> onFailure) {
     events.submit(

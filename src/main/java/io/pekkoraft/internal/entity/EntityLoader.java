@@ -18,6 +18,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import org.apache.pekko.Done;
 
 /**
@@ -61,10 +62,14 @@ final class EntityLoader {
   }
 
   void start() {
+    load(EntityInstance::snapshotCriteria);
+  }
+
+  private void load(Function<EntityInstance<?, ?, ?>, SnapshotCriteria> selection) {
     SnapshotCriteria criteria;
     try {
       instance = ApplicationCode.call(() -> EntityInstance.create(type, id, environment));
-      criteria = ApplicationCode.call(instance::snapshotCriteria);
+      criteria = ApplicationCode.call(() -> selection.apply(instance));
     } catch (ApplicationFailure e) {
       fail(
           new CommandFailed("Entity " + id + " can't be created: " + e.getMessage(), e.getCause()));
@@ -117,6 +122,13 @@ final class EntityLoader {
             return null;
           });
     } catch (ApplicationFailure e) {
+      // Unlike Pekko, never ignore a snapshot that stands for deleted events.
+      if (!restored.isDone()
+          && environment.isSnapshotOptional()
+          && page.deletedTo() == page.erasedAt()) {
+        loadWithoutSnapshot(e);
+        return;
+      }
       fail(
           new CommandRefused(
               CommandRefused.Reason.RECOVERY_FAILED,
@@ -136,6 +148,19 @@ final class EntityLoader {
       reportIfSlow();
       onLoaded.accept(instance);
     }
+  }
+
+  private void loadWithoutSnapshot(ApplicationFailure cause) {
+    restored.complete(Done.done());
+    environment.report(
+        type,
+        EntityLog.Problem.SNAPSHOT_FAILED,
+        "The snapshot of entity "
+            + id
+            + " can't be read, so all its events are replayed: "
+            + cause.getMessage(),
+        cause.getCause());
+    load(created -> SnapshotCriteria.NONE);
   }
 
   private void readPage(long from) {

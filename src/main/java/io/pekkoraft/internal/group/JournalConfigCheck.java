@@ -45,7 +45,8 @@ final class JournalConfigCheck implements Extension {
     if (checkedPluginIds.contains(pluginId)) {
       return;
     }
-    if (pluginId.equals("pekko-raft.persistence.journal")) {
+    if (config.hasPath(pluginId + ".class")
+        && config.getString(pluginId + ".class").startsWith("io.pekkoraft.internal.plugin.")) {
       throw new IllegalArgumentException(
           "pekko-raft.wal.journal-plugin-id names the replicated journal, which itself needs the"
               + " peers' journal. Remove the setting, or name another plugin.");

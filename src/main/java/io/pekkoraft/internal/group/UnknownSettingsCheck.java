@@ -18,7 +18,8 @@ final class UnknownSettingsCheck {
   /** The sections whose keys {@code reference.conf} does not list. */
   private static final Pattern FREE_FORM =
       Pattern.compile(
-          "pekko-raft\\.([^.]*dispatcher|leadership\\.priorities|demo|persistence"
+          "pekko-raft\\.([^.]*dispatcher|leadership\\.priorities|demo"
+              + "|persistence(?!\\.namespace)"
               + "|local-journal\\.event-adapters|local-journal\\.event-adapter-bindings)\\.");
 
   /**

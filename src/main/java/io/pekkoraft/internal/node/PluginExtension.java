@@ -1,7 +1,7 @@
 package io.pekkoraft.internal.node;
 
 import io.pekkoraft.internal.common.pekko.RefusedStart;
-import io.pekkoraft.internal.plugin.PluginStore;
+import io.pekkoraft.internal.plugin.Plugins;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.ExtensionId;
 
@@ -24,7 +24,7 @@ public final class PluginExtension extends ExtensionId<Node> {
   }
 
   private static Node start(ActorSystem<?> system) {
-    var plugins = PluginStore.get(system); // Checks their settings before a file is created.
+    var plugins = Plugins.get(system); // Checks their settings before a file is created.
     var node = Node.get(system);
     plugins.connect(node.client());
     return node;

@@ -1,9 +1,9 @@
 package io.pekkoraft.internal.plugin;
 
+import com.typesafe.config.Config;
 import io.pekkoraft.internal.common.util.Causes;
-import io.pekkoraft.internal.common.util.ExtensionKey;
+import io.pekkoraft.internal.common.util.Namespace;
 import io.pekkoraft.internal.common.util.PersistenceIds;
-import io.pekkoraft.internal.common.util.SettingsReader;
 import io.pekkoraft.internal.eventstore.EventRequest;
 import io.pekkoraft.internal.eventstore.FeedPage;
 import io.pekkoraft.internal.eventstore.Payload;
@@ -11,71 +11,66 @@ import io.pekkoraft.internal.eventstore.client.EventClient;
 import io.pekkoraft.internal.eventstore.client.PayloadCodec;
 import io.pekkoraft.internal.group.EntityTraffic;
 import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 import org.apache.pekko.actor.ClassicActorSystemProvider;
-import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.DispatcherSelector;
-import org.apache.pekko.actor.typed.Extension;
-import org.apache.pekko.actor.typed.javadsl.Adapter;
-import org.jspecify.annotations.Nullable;
+import scala.util.Try;
 
-/** The event store as the plugins of one actor system share it. Thread-safe. */
-public final class PluginStore implements Extension {
-  private static final ExtensionKey<PluginStore> ID = new ExtensionKey<>(PluginStore::new);
-  private static final String DISPATCHER =
-      "pekko.persistence.dispatchers.default-replay-dispatcher";
+/** The event store as one plugin uses it, with the settings of its section. Thread-safe. */
+public final class PluginStore {
+  private static final String DISPATCHER = "replay-dispatcher";
 
-  private final EntityTraffic traffic;
-  private final Duration timeout;
+  private final Plugins shared;
+  private final Try<Namespace> namespace;
   private final Executor executor;
-  private final PayloadCodec codec;
-  private final SequenceGaps gaps = new SequenceGaps();
 
-  private volatile @Nullable EventClient client;
-
-  private PluginStore(ActorSystem<?> system) {
-    this.timeout = system.settings().config().getDuration("pekko-raft.persistence.timeout");
-    if (timeout.isNegative() || timeout.isZero()) {
-      throw new IllegalArgumentException(
-          "pekko-raft.persistence.timeout must be positive, but is "
-              + SettingsReader.text(timeout)
-              + ".");
-    }
-    this.executor = system.dispatchers().lookup(DispatcherSelector.fromConfig(DISPATCHER));
-    this.codec = new PayloadCodec(system);
-    this.traffic = EntityTraffic.get(system);
+  private PluginStore(Plugins shared, Config section, String path) {
+    this.shared = shared;
+    this.namespace = Try.apply(() -> shared.sections.namespaceOf(path, section));
+    var defaults =
+        shared.system.settings().config().getConfig("pekko.persistence.journal-plugin-fallback");
+    var dispatcher = section.withFallback(defaults).getString(DISPATCHER);
+    this.executor = shared.system.dispatchers().lookup(DispatcherSelector.fromConfig(dispatcher));
   }
 
+  /** Takes the arguments that Pekko passes to a plugin. */
+  public static PluginStore of(ClassicActorSystemProvider system, Config section, String path) {
+    return new PluginStore(Plugins.get(system), section, path);
+  }
+
+  /** For the default journal. */
   public static PluginStore get(ClassicActorSystemProvider system) {
-    return ID.apply(Adapter.toTyped(system.classicSystem()));
+    var config = system.classicSystem().settings().config();
+    return of(system, config.getConfig(PluginSections.JOURNAL), PluginSections.JOURNAL);
   }
 
-  /** Called once, while the actor system starts. */
-  public void connect(EventClient client) {
-    this.client = client;
+  /**
+   * Requests carry qualified names.
+   *
+   * @throws IllegalArgumentException if the section was passed at run time, and is refused. If the
+   *     plugin's constructor threw instead, its actors would get no answer
+   */
+  public Namespace namespace() {
+    return namespace.get();
   }
 
   public EventClient client() {
-    var connected = client;
-    if (connected == null) {
-      throw new IllegalStateException(
-          "The event store has not started with this actor system. Include pekko-raft-persistence"
-              + " in its configuration, load that with ConfigFactory.load, and add to Pekko's lists"
-              + " of library-extensions with += instead of replacing them.");
-    }
-    return connected;
+    return shared.client();
   }
 
   /** How long a request is repeated. */
   public Duration timeout() {
-    return timeout;
+    return shared.timeout;
   }
 
   /** Deserializes a payload of an entry. A query reads many ids, so the error names the entry. */
   public Object decode(FeedPage.Entry entry, Payload payload) {
     try {
-      return codec.decode(payload);
+      return shared.codec.decode(payload);
     } catch (Exception e) { // Serializers also throw undeclared checked exceptions.
       throw new IllegalStateException(
           "Event or revision "
@@ -89,21 +84,41 @@ public final class PluginStore implements Extension {
   }
 
   public SequenceGaps gaps() {
-    return gaps;
+    return shared.gaps;
   }
 
-  public PayloadCodec codec() {
-    return codec;
+  /** Runs a step that serializes. A slow serializer must not hold up the plugin's one actor. */
+  public <R> CompletionStage<R> offActor(Supplier<CompletionStage<R>> step) {
+    return CompletableFuture.supplyAsync(step, shared.serializers).thenCompose(stage -> stage);
+  }
+
+  /** See {@link PayloadCodec#encodeAsync}. */
+  public CompletionStage<Payload> encode(Object value) {
+    return bounded(shared.codec.encodeAsync(value));
+  }
+
+  /** See {@link PayloadCodec#decodeAsync}. */
+  public CompletionStage<Object> decode(Payload payload) {
+    return bounded(shared.codec.decodeAsync(payload));
+  }
+
+  /** An {@code AsyncSerializer} that never answers would hold up all later calls for its id. */
+  private <R> CompletionStage<R> bounded(CompletableFuture<R> result) {
+    return result.isDone()
+        ? result
+        : result
+            .orTimeout(shared.timeout.toMillis(), TimeUnit.MILLISECONDS)
+            .whenCompleteAsync((value, failure) -> {}, executor);
   }
 
   /** See {@link EventClient#ask}. Callbacks must not run serializers or other application code. */
   public <R> CompletionStage<R> ask(EventRequest<R> request) {
-    return client().ask(request, timeout);
+    return client().ask(request, shared.timeout);
   }
 
   /** The counters for the writes of a persistence id. */
   public EntityTraffic.Counters countersOf(String persistenceId) {
-    return traffic.of(PersistenceIds.typeOf(persistenceId));
+    return shared.traffic.of(PersistenceIds.typeOf(persistenceId));
   }
 
   /** For deserialization, and for callbacks of the application. */

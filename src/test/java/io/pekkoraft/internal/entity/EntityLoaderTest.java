@@ -2,6 +2,7 @@ package io.pekkoraft.internal.entity;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.internal.eventstore.EventGroup;
 import io.pekkoraft.internal.eventstore.EventRequest;
 import io.pekkoraft.internal.eventstore.EventRequest.DeleteEvents;
@@ -32,7 +33,7 @@ class EntityLoaderTest implements EventGroup {
 
   private final InMemoryEventGroup store = new InMemoryEventGroup(1 << 20, () -> 1);
   private final Queue<Runnable> tasks = new ArrayDeque<>();
-  private final EntityEnvironment environment =
+  private EntityEnvironment environment =
       new EntityEnvironment(KIT.system(), this, tasks::add, () -> 0);
   private final List<String> states = new ArrayList<>();
   private final List<Throwable> failures = new ArrayList<>();
@@ -154,5 +155,29 @@ class EntityLoaderTest implements EventGroup {
 
     assertThat(states.size()).isEqualTo(20);
     assertThat(failures).hasSize(1);
+  }
+
+  @Test
+  @DisplayName(
+      "snapshot-is-optional replaces an unreadable snapshot by its events, if all are there")
+  void optionalSnapshot() {
+    run("Text|1", "a");
+    store.execute(new SaveSnapshot("Text|1", TestEvents.snapshot(1, 300_000)));
+    run("Text|1", "refused by default");
+    var kit =
+        ActorTestKit.create(
+            ConfigFactory.parseString(
+                "pekko-raft.persistence.snapshot-store.snapshot-is-optional = on"));
+    try {
+      environment = new EntityEnvironment(kit.system(), this, tasks::add, () -> 0);
+      run("Text|1", "b");
+      store.execute(new DeleteEvents("Text|1", 1));
+      run("Text|1", "refused without event 1");
+    } finally {
+      kit.shutdownTestKit();
+    }
+
+    assertThat(states).containsExactly("a", "ab");
+    assertThat(failures).hasSize(2);
   }
 }

@@ -9,6 +9,7 @@ import io.pekkoraft.internal.eventstore.EventRequest.Purge;
 import io.pekkoraft.internal.eventstore.EventRequest.SaveSnapshot;
 import io.pekkoraft.internal.eventstore.SnapshotRecord;
 import io.pekkoraft.internal.eventstore.TestEvents;
+import io.pekkoraft.internal.eventstore.client.PayloadCodec;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
@@ -156,7 +157,10 @@ class HolesTest {
   @DisplayName("an actor goes on from a snapshot that is ahead of its journal")
   void snapshotAhead() throws Exception {
     var store = PluginStore.get(system);
-    await(store.ask(new SaveSnapshot(id, new SnapshotRecord(9, 0, store.codec().encode("old")))));
+    await(
+        store.ask(
+            new SaveSnapshot(
+                id, new SnapshotRecord(9, 0, new PayloadCodec(system).encode("old")))));
 
     assertThat(await(Notebook.write(system, id, "a"))).isEqualTo("olda");
     expect(spawn(), List.of("b"), "stored 11");
@@ -170,7 +174,13 @@ class HolesTest {
     var store = PluginStore.get(system);
     var event =
         new EventRecord(
-            1, 0, "other node", store.codec().encode("a"), "", Optional.empty(), Set.of());
+            1,
+            0,
+            "other node",
+            new PayloadCodec(system).encode("a"),
+            "",
+            Optional.empty(),
+            Set.of());
     await(store.ask(new Append(id, 0, List.of(event))));
 
     expect(writer, List.of("b"), "failed");

@@ -46,7 +46,7 @@ public final class ApplicationCode {
 
     private final boolean deterministic;
 
-    ApplicationFailure(Throwable thrown) {
+    public ApplicationFailure(Throwable thrown) {
       super(truncated(describe(thrown)), thrown);
       this.deterministic = isDeterministic(thrown) && !IoErrors.caused(thrown);
     }

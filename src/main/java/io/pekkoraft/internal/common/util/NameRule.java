@@ -34,7 +34,7 @@ public record NameRule(String subject, int maxLength) {
     return !name.isEmpty() && name.length() <= maxLength && !name.equals(".") && !name.equals("..");
   }
 
-  private static boolean isAllowed(char c) {
+  static boolean isAllowed(char c) {
     return c < 128 && Character.isLetterOrDigit(c) || c == '.' || c == '-' || c == '_';
   }
 }

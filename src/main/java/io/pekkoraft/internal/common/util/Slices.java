@@ -10,9 +10,9 @@ public final class Slices {
 
   private Slices() {}
 
-  /** The slice of a persistence id, from 0 to 1023. */
+  /** The slice of a qualified persistence id, from 0 to 1023; the same in each namespace. */
   public static int sliceOf(String persistenceId) {
-    return Math.abs(persistenceId.hashCode() % COUNT);
+    return Math.abs(Namespace.local(persistenceId).hashCode() % COUNT);
   }
 
   /**

@@ -9,6 +9,7 @@ import io.pekkoraft.internal.common.digest.ReadBackComparison;
 import io.pekkoraft.internal.common.pekko.JacksonSerializers;
 import io.pekkoraft.internal.common.util.ApplicationCode;
 import io.pekkoraft.internal.common.util.ApplicationCode.ApplicationFailure;
+import io.pekkoraft.internal.common.util.Causes;
 import io.pekkoraft.internal.eventstore.Payload;
 import io.pekkoraft.internal.raft.serialization.Deserializer;
 import java.io.IOException;
@@ -16,13 +17,19 @@ import java.io.UncheckedIOException;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Supplier;
 import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.serialization.AsyncSerializer;
 import org.apache.pekko.serialization.DisabledJavaSerializer;
 import org.apache.pekko.serialization.Serialization;
 import org.apache.pekko.serialization.Serialization$;
 import org.apache.pekko.serialization.SerializationExtension;
 import org.apache.pekko.serialization.Serializers;
+import scala.concurrent.ExecutionContext;
 import scala.jdk.javaapi.OptionConverters;
 
 /** Serializes events and states, which may contain {@code ActorRef}s. Thread-safe. */
@@ -43,29 +50,38 @@ public final class PayloadCodec {
    * @throws CommandRefused if either fails
    */
   public Payload encode(Object value) {
-    try {
-      return ApplicationCode.call(
-          () ->
-              Serialization$.MODULE$.withTransportInformation(
-                  serialization.system(), () -> write(value)));
-    } catch (ApplicationFailure e) {
-      throw new CommandRefused(
-          CommandRefused.Reason.NOT_SERIALIZABLE,
-          value.getClass().getName()
-              + " can't be serialized and read back ("
-              + e.getMessage()
-              + "). Make it a record that implements CborSerializable, or bind a serializer to its"
-              + " class.",
-          e.getCause());
-    }
+    return await(encodeAsync(value));
   }
 
-  private Payload write(Object value) {
+  /** Like {@link #encode}, but does not wait for an {@code AsyncSerializer}, and does not throw. */
+  public CompletableFuture<Payload> encodeAsync(Object value) {
+    return start(() -> withTransportInformation(() -> write(value)))
+        .exceptionally(
+            failure -> {
+              var described = new ApplicationFailure(Causes.unwrapped(failure));
+              throw new CommandRefused(
+                  CommandRefused.Reason.NOT_SERIALIZABLE,
+                  value.getClass().getName()
+                      + " can't be serialized and read back ("
+                      + described.getMessage()
+                      + "). Make it a record that implements CborSerializable, or bind a serializer"
+                      + " to its class.",
+                  described.getCause());
+            });
+  }
+
+  private CompletionStage<Payload> write(Object value) {
     var serializer = serialization.findSerializerFor(value);
-    var bytes = serializer.toBinary(value);
     var manifest = Serializers.manifestFor(serializer, value);
+    if (serializer instanceof AsyncSerializer async) {
+      return toJava(async.toBinaryAsync(value))
+          .thenApply(bytes -> new Payload(serializer.identifier(), manifest, Bytes.wrap(bytes)))
+          .thenCompose(payload -> decodeAsync(payload).thenApply(readBack -> payload));
+    }
+    var bytes = serializer.toBinary(value);
     deserializer.requireReadable(bytes, serializer, manifest);
-    return new Payload(serializer.identifier(), manifest, Bytes.wrap(bytes));
+    return CompletableFuture.completedFuture(
+        new Payload(serializer.identifier(), manifest, Bytes.wrap(bytes)));
   }
 
   /** Describes how a value comes back from its payload, if it differs in a way that can be seen. */
@@ -76,9 +92,49 @@ public final class PayloadCodec {
 
   /** Deserializes a value, or throws the exception of its serializer. */
   public Object decode(Payload payload) {
+    return await(decodeAsync(payload));
+  }
+
+  /** Like {@link #decode}, but does not wait for an {@code AsyncSerializer}, and does not throw. */
+  public CompletableFuture<Object> decodeAsync(Payload payload) {
     var bytes = new byte[payload.bytes().size()];
     payload.bytes().buffer().get(bytes);
-    return deserializer.read(bytes, payload.serializerId(), payload.manifest());
+    var serializer = serialization.serializerByIdentity().get(payload.serializerId());
+    return start(
+        () ->
+            serializer.isDefined() && serializer.get() instanceof AsyncSerializer async
+                ? toJava(
+                    withTransportInformation(
+                        () -> async.fromBinaryAsync(bytes, payload.manifest())))
+                : CompletableFuture.completedFuture(
+                    deserializer.read(bytes, payload.serializerId(), payload.manifest())));
+  }
+
+  private <R> R withTransportInformation(Supplier<R> call) {
+    return Serialization$.MODULE$.withTransportInformation(serialization.system(), call::get);
+  }
+
+  /** Turns whatever the call throws into a failed result. */
+  private static <R> CompletableFuture<R> start(Supplier<CompletionStage<R>> call) {
+    return CompletableFuture.completedFuture(call).thenCompose(Supplier::get);
+  }
+
+  /** Scala's own conversion would run all dependent stages in the common pool. */
+  private static <R> CompletionStage<R> toJava(scala.concurrent.Future<R> future) {
+    var result = new CompletableFuture<R>();
+    future.onComplete(
+        outcome -> outcome.fold(result::completeExceptionally, result::complete),
+        ExecutionContext.fromExecutor(Runnable::run));
+    return result;
+  }
+
+  /** Throws the original exception, even a checked one. */
+  private static <R> R await(CompletableFuture<R> result) {
+    try {
+      return result.join();
+    } catch (CompletionException e) {
+      return new scala.util.Failure<R>(Causes.unwrapped(e)).get();
+    }
   }
 
   /** The payload as JSON, with all digits of its numbers; empty unless Jackson has written it. */
@@ -111,10 +167,14 @@ public final class PayloadCodec {
     }
     try {
       return ApplicationCode.call(
-          () ->
-              serialization.findSerializerFor(value) instanceof DisabledJavaSerializer
-                  ? OptionalInt.empty() // This serializer would log a security warning.
-                  : OptionalInt.of(serialization.serialize(value).get().length));
+          () -> {
+            var serializer = serialization.findSerializerFor(value);
+            // The first would log a security warning, and the second may call a remote service.
+            return serializer instanceof DisabledJavaSerializer
+                    || serializer instanceof AsyncSerializer
+                ? OptionalInt.empty()
+                : OptionalInt.of(serialization.serialize(value).get().length);
+          });
     } catch (ApplicationFailure e) {
       unmeasurable.add(value.getClass());
       return OptionalInt.empty();

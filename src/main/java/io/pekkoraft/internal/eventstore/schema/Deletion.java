@@ -73,7 +73,7 @@ final class Deletion {
   private Optional<States.Stored> erase() {
     var state = States.read(id, head, view);
     garbage.offer(
-        Keys.indexEntry(Index.IDS, "", head.firstOffset()),
+        Keys.indexEntry(Index.IDS, Index.name(id, ""), head.firstOffset()),
         0,
         state.map(stored -> stored.dependentKeys(id)).orElse(List.of()));
     head = head.erased(Snapshots.newestSequenceNr(keys, view));

@@ -40,7 +40,7 @@ final class Events {
       var keys = new ArrayList<byte[]>();
       keys.add(Keys.indexEntry(Index.EVENTS_BY_TYPE, Index.typeOf(persistenceId), offset));
       for (var tag : new TreeSet<>(event.tags())) {
-        keys.add(Keys.indexEntry(Index.EVENTS_BY_TAG, tag, offset));
+        keys.add(Keys.indexEntry(Index.EVENTS_BY_TAG, Index.name(persistenceId, tag), offset));
       }
       return keys;
     }
@@ -66,7 +66,7 @@ final class Events {
       change.put(keys.event(event.sequenceNr()), stored.encode());
       stored.indexKeys(id).forEach(key -> change.put(key, entry));
       if (newHead.firstOffset() == 0) {
-        change.put(Keys.indexEntry(Index.IDS, "", stored.offset()), entry);
+        change.put(Keys.indexEntry(Index.IDS, Index.name(id, ""), stored.offset()), entry);
       }
       newHead = newHead.appended(event.sequenceNr(), stored.offset());
     }

@@ -1,5 +1,7 @@
 package io.pekkoraft.internal.eventstore.schema;
 
+import io.pekkoraft.internal.common.util.Namespace;
+import io.pekkoraft.internal.common.util.PersistenceIds;
 import io.pekkoraft.internal.eventstore.RecordOutput;
 
 /**
@@ -35,8 +37,13 @@ enum Index {
     return new RecordOutput().text(persistenceId).number(number).toArray();
   }
 
-  /** Like Pekko's {@code PersistenceId.extractEntityType}: empty for an id without a separator. */
+  /** The name under which an id is indexed for a tag. Each namespace has its own names. */
+  static String name(String persistenceId, String tag) {
+    return Namespace.of(persistenceId).qualify(tag);
+  }
+
+  /** The name for the entity type, which is empty for an id without a separator. */
   static String typeOf(String persistenceId) {
-    return persistenceId.substring(0, Math.max(0, persistenceId.indexOf('|')));
+    return name(persistenceId, PersistenceIds.typeOf(Namespace.local(persistenceId)));
   }
 }

@@ -51,7 +51,8 @@ final class States {
       var byType = Keys.indexEntry(Index.STATES_BY_TYPE, Index.typeOf(persistenceId), offset);
       return tag.isEmpty()
           ? List.of(byType)
-          : List.of(byType, Keys.indexEntry(Index.STATES_BY_TAG, tag, offset));
+          : List.of(
+              byType, Keys.indexEntry(Index.STATES_BY_TAG, Index.name(persistenceId, tag), offset));
     }
 
     /** The index keys and the pieces. */

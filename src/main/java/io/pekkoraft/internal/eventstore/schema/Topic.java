@@ -18,14 +18,15 @@ public record Topic(Kind kind, String name) {
 
   /** Visits each topic of a write at least once. */
   public static void forEachOf(IdRequest<?> write, Consumer<Topic> visitor) {
-    var type = Index.typeOf(write.persistenceId());
+    var id = write.persistenceId();
+    var type = Index.typeOf(id);
     if (write instanceof Append append) {
-      visitor.accept(new Topic(Kind.IDS, ""));
-      visitor.accept(new Topic(Kind.EVENTS_BY_ID, write.persistenceId()));
+      visitor.accept(new Topic(Kind.IDS, Index.name(id, "")));
+      visitor.accept(new Topic(Kind.EVENTS_BY_ID, id));
       visitor.accept(new Topic(Kind.EVENTS_BY_TYPE, type));
       for (var event : append.events()) {
         new TreeSet<>(event.tags())
-            .forEach(tag -> visitor.accept(new Topic(Kind.EVENTS_BY_TAG, tag)));
+            .forEach(tag -> visitor.accept(new Topic(Kind.EVENTS_BY_TAG, Index.name(id, tag))));
       }
     } else {
       visitor.accept(new Topic(Kind.STATES_BY_TYPE, type));

@@ -1,5 +1,6 @@
 package io.pekkoraft.internal.eventstore.schema;
 
+import io.pekkoraft.internal.common.util.PersistenceIds;
 import io.pekkoraft.internal.eventstore.EventRequest.ListTypes;
 import io.pekkoraft.internal.eventstore.replica.StoreView;
 import java.util.List;
@@ -50,7 +51,7 @@ final class TypeScan {
 
   private boolean visit(byte[] key, byte[] head) {
     var id = Keys.idOf(key);
-    var type = Index.typeOf(id);
+    var type = PersistenceIds.typeOf(id);
     if (type.isEmpty()) {
       return ++skipped < MAX_SKIPPED;
     }

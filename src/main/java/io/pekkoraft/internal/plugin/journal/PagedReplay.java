@@ -4,10 +4,10 @@ import io.pekkoraft.internal.eventstore.EventPage;
 import io.pekkoraft.internal.eventstore.EventRecord;
 import io.pekkoraft.internal.eventstore.EventRequest.Replay;
 import io.pekkoraft.internal.eventstore.SequenceConflict;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
-import java.util.function.Consumer;
 import java.util.function.Function;
 
 /**
@@ -19,7 +19,7 @@ import java.util.function.Function;
 record PagedReplay(
     Function<Replay, CompletionStage<EventPage>> read,
     Executor executor,
-    Consumer<EventRecord> consumer) {
+    Function<List<EventRecord>, CompletionStage<?>> consumer) {
 
   CompletionStage<Void> run(Replay range) {
     return read.apply(range).thenComposeAsync(page -> begin(range, page), executor);
@@ -40,7 +40,10 @@ record PagedReplay(
   }
 
   private CompletionStage<Void> deliver(Replay range, EventPage page) {
-    page.events().forEach(consumer);
+    return consumer.apply(page.events()).thenCompose(done -> continueAfter(range, page));
+  }
+
+  private CompletionStage<Void> continueAfter(Replay range, EventPage page) {
     var left = range.max() - page.events().size();
     if (!page.hasMore() || left == 0) {
       return CompletableFuture.completedStage(null);

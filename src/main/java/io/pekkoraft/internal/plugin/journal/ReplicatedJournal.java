@@ -1,9 +1,11 @@
 package io.pekkoraft.internal.plugin.journal;
 
+import com.typesafe.config.Config;
 import io.pekkoraft.RaftException.CommandRefused;
 import io.pekkoraft.internal.common.pekko.RejectionAwareJournal;
 import io.pekkoraft.internal.common.util.CallOrder;
 import io.pekkoraft.internal.common.util.Causes;
+import io.pekkoraft.internal.common.util.Stages;
 import io.pekkoraft.internal.eventstore.EventRecord;
 import io.pekkoraft.internal.eventstore.EventRequest.Append;
 import io.pekkoraft.internal.eventstore.EventRequest.DeleteEvents;
@@ -14,6 +16,7 @@ import io.pekkoraft.internal.eventstore.SequenceConflict;
 import io.pekkoraft.internal.plugin.PluginStore;
 import io.pekkoraft.internal.plugin.SequenceGaps;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -29,22 +32,32 @@ import scala.jdk.javaapi.OptionConverters;
 
 /** The journal plugin {@code pekko-raft.persistence.journal}. */
 final class ReplicatedJournal extends RejectionAwareJournal {
-  private final PluginStore store = PluginStore.get(context().system());
-  private final SequenceGaps gaps = store.gaps();
+  private final PluginStore store;
+  private final SequenceGaps gaps;
 
   /** A restarted actor asks for its highest sequence number while its last write is under way. */
-  private final CallOrder order = new CallOrder(store.executor());
+  private final CallOrder order;
 
   /** An atomic write, and its position in the call. */
   private record Write(int position, List<EventRecord> events) {}
 
+  ReplicatedJournal(Config section, String path) {
+    this.store = PluginStore.of(context().system(), section, path);
+    this.gaps = store.gaps();
+    this.order = new CallOrder(store.executor());
+  }
+
+  private String idOf(AtomicWrite write) {
+    return store.namespace().qualify(write.persistenceId());
+  }
+
   @Override
   protected void onRejected(AtomicWrite rejected) {
-    gaps.update(rejected.persistenceId(), storedBefore(rejected), rejected.highestSequenceNr());
+    gaps.update(idOf(rejected), storedBefore(rejected), rejected.highestSequenceNr());
   }
 
   private long storedBefore(AtomicWrite write) {
-    return gaps.storedAt(write.persistenceId(), write.lowestSequenceNr() - 1);
+    return gaps.storedAt(idOf(write), write.lowestSequenceNr() - 1);
   }
 
   /** The writes of one call belong to one persistence id. */
@@ -52,47 +65,57 @@ final class ReplicatedJournal extends RejectionAwareJournal {
   public Future<Iterable<Optional<Exception>>> doAsyncWriteMessages(
       Iterable<AtomicWrite> messages) {
     var start = System.nanoTime();
-    var rejections = new ArrayList<Optional<Exception>>();
-    var writes = new ArrayList<Write>();
     var all = new ArrayList<AtomicWrite>();
     messages.forEach(all::add);
-    for (var message : all) {
-      try {
-        writes.add(
-            new Write(
-                rejections.size(),
-                CollectionConverters.asJava(message.payload()).stream()
-                    .map(this::toRecord)
-                    .toList()));
-        rejections.add(Optional.empty());
-      } catch (CommandRefused notSerializable) {
-        rejections.add(Optional.of(notSerializable));
-      }
-    }
-    if (rejections.isEmpty()) {
+    var rejections = new ArrayList<>(Collections.nCopies(all.size(), Optional.<Exception>empty()));
+    if (all.isEmpty()) {
       return Future.successful(rejections);
     }
-    var id = all.get(0).persistenceId();
-    var counted = all.get(all.size() - 1).highestSequenceNr();
+    var id = idOf(all.get(0));
     var counters = store.countersOf(id);
-    if (writes.isEmpty()) {
-      all.forEach(this::onRejected);
-      counters.completed(start, true);
-      return Future.successful(rejections);
-    }
     return PluginStore.toScala(
         order
-            .run(
-                id,
-                () ->
-                    append(id, storedBefore(all.get(0)), writes, rejections)
-                        .thenAccept(stored -> gaps.update(id, stored, counted)))
+            .run(id, () -> store.offActor(() -> write(id, all, rejections)))
             .whenComplete(
                 (done, failure) ->
                     counters.completed(
                         start,
                         failure != null || rejections.stream().anyMatch(Optional::isPresent)))
             .thenApply(done -> rejections));
+  }
+
+  private CompletionStage<Void> write(
+      String id, List<AtomicWrite> all, List<Optional<Exception>> rejections) {
+    var expected = storedBefore(all.get(0));
+    var counted = all.get(all.size() - 1).highestSequenceNr();
+    return Stages.mapAll(all, this::serialize)
+        .thenCompose(
+            serialized -> {
+              var writes = new ArrayList<Write>();
+              for (var i = 0; i < serialized.size(); i++) {
+                rejections.set(i, serialized.get(i).rejection());
+                if (rejections.get(i).isEmpty()) {
+                  writes.add(new Write(i, serialized.get(i).events()));
+                }
+              }
+              return writes.isEmpty()
+                  ? CompletableFuture.completedStage(expected)
+                  : append(id, expected, writes, rejections);
+            })
+        .thenAccept(stored -> gaps.update(id, stored, counted));
+  }
+
+  private record Serialized(List<EventRecord> events, Optional<Exception> rejection) {}
+
+  private CompletionStage<Serialized> serialize(AtomicWrite write) {
+    return Stages.mapAll(CollectionConverters.asJava(write.payload()), this::toRecord)
+        .thenApply(events -> new Serialized(events, Optional.empty()))
+        .exceptionallyCompose(
+            failure ->
+                Causes.unwrapped(failure) instanceof CommandRefused refused
+                    ? CompletableFuture.completedStage(
+                        new Serialized(List.of(), Optional.of(refused)))
+                    : CompletableFuture.failedStage(failure));
   }
 
   /**
@@ -127,7 +150,8 @@ final class ReplicatedJournal extends RejectionAwareJournal {
 
   /** The bound is lowered to the highest number, so that a delayed attempt spares later events. */
   @Override
-  public Future<Void> doAsyncDeleteMessagesTo(String persistenceId, long toSequenceNr) {
+  public Future<Void> doAsyncDeleteMessagesTo(String localId, long toSequenceNr) {
+    var persistenceId = store.namespace().qualify(localId);
     return PluginStore.toScala(
         order.run(
             persistenceId,
@@ -150,7 +174,8 @@ final class ReplicatedJournal extends RejectionAwareJournal {
 
   /** Pekko passes the number of the snapshot from which the actor recovers. */
   @Override
-  public Future<Long> doAsyncReadHighestSequenceNr(String persistenceId, long fromSequenceNr) {
+  public Future<Long> doAsyncReadHighestSequenceNr(String localId, long fromSequenceNr) {
+    var persistenceId = store.namespace().qualify(localId);
     return PluginStore.toScala(
         order.run(
             persistenceId,
@@ -176,39 +201,61 @@ final class ReplicatedJournal extends RejectionAwareJournal {
       Consumer<PersistentRepr> replay) {
     var pages =
         new PagedReplay(
-            store::ask, store.executor(), event -> replay.accept(toRepr(persistenceId, event)));
+            store::ask, store.executor(), events -> deliver(persistenceId, events, replay));
     return PluginStore.toScala(
-        pages.run(new Replay(persistenceId, fromSequenceNr, toSequenceNr, max)));
+        pages.run(
+            new Replay(
+                store.namespace().qualify(persistenceId), fromSequenceNr, toSequenceNr, max)));
   }
 
-  private EventRecord toRecord(PersistentRepr repr) {
-    var event = repr.payload();
-    Set<String> tags = Set.of();
-    if (event instanceof Tagged tagged) {
-      event = tagged.payload();
-      tags = Set.copyOf(CollectionConverters.asJava(tagged.tags()));
+  /** Deserializes the events at once, and delivers them in order, up to the first failure. */
+  private CompletionStage<Void> deliver(
+      String localId, List<EventRecord> events, Consumer<PersistentRepr> replay) {
+    CompletionStage<Void> delivered = CompletableFuture.completedFuture(null);
+    for (var event : events) {
+      delivered =
+          delivered.thenAcceptBoth(toRepr(localId, event), (done, repr) -> replay.accept(repr));
     }
-    return new EventRecord(
-        repr.sequenceNr(),
-        repr.timestamp(),
-        repr.writerUuid(),
-        store.codec().encode(event),
-        repr.manifest(),
-        OptionConverters.toJava(repr.metadata()).map(store.codec()::encode),
-        tags);
+    return delivered;
   }
 
-  private PersistentRepr toRepr(String persistenceId, EventRecord event) {
-    var repr =
-        PersistentRepr.apply(
-                store.codec().decode(event.payload()),
-                event.sequenceNr(),
-                persistenceId,
-                event.adapterManifest(),
-                /* deleted= */ false,
-                /* sender= */ null,
-                event.writer())
-            .withTimestamp(event.timestamp());
-    return event.metadata().map(store.codec()::decode).map(repr::withMetadata).orElse(repr);
+  private CompletionStage<EventRecord> toRecord(PersistentRepr repr) {
+    var event = repr.payload() instanceof Tagged tagged ? tagged.payload() : repr.payload();
+    Set<String> tags =
+        repr.payload() instanceof Tagged tagged
+            ? Set.copyOf(CollectionConverters.asJava(tagged.tags()))
+            : Set.of();
+    return store
+        .encode(event)
+        .thenCombine(
+            Stages.mapIfPresent(OptionConverters.toJava(repr.metadata()), store::encode),
+            (payload, metadata) ->
+                new EventRecord(
+                    repr.sequenceNr(),
+                    repr.timestamp(),
+                    repr.writerUuid(),
+                    payload,
+                    repr.manifest(),
+                    metadata,
+                    tags));
+  }
+
+  private CompletionStage<PersistentRepr> toRepr(String localId, EventRecord event) {
+    return store
+        .decode(event.payload())
+        .thenApply(
+            value ->
+                PersistentRepr.apply(
+                        value,
+                        event.sequenceNr(),
+                        localId,
+                        event.adapterManifest(),
+                        /* deleted= */ false,
+                        /* sender= */ null,
+                        event.writer())
+                    .withTimestamp(event.timestamp()))
+        .thenCombine(
+            Stages.mapIfPresent(event.metadata(), store::decode),
+            (repr, metadata) -> metadata.map(repr::withMetadata).orElse(repr));
   }
 }

@@ -1,10 +1,12 @@
 package io.pekkoraft.internal.plugin.query;
 
+import com.typesafe.config.Config;
 import io.pekkoraft.internal.common.util.Slices;
 import io.pekkoraft.internal.eventstore.EventRequest.Describe;
 import io.pekkoraft.internal.eventstore.Feed;
 import io.pekkoraft.internal.eventstore.Feed.Kind;
 import io.pekkoraft.internal.eventstore.FeedPage.Entry;
+import io.pekkoraft.internal.plugin.PluginSections;
 import io.pekkoraft.internal.plugin.PluginStore;
 import io.pekkoraft.internal.plugin.query.Feeds.Element;
 import io.pekkoraft.internal.plugin.query.Feeds.Mode;
@@ -35,11 +37,11 @@ final class ReplicatedReadJournal implements RaftReadJournal {
   private final Persistence persistence;
   private final EventAdapters adapters;
 
-  ReplicatedReadJournal(ExtendedActorSystem system) {
+  ReplicatedReadJournal(ExtendedActorSystem system, Config section, String path) {
     this.system = system;
-    this.store = PluginStore.get(system);
+    this.store = PluginStore.of(system, section, path);
     this.persistence = Persistence.get(system);
-    this.adapters = persistence.adaptersFor("pekko-raft.persistence.journal");
+    this.adapters = persistence.adaptersFor(PluginSections.writePluginOf(section));
   }
 
   @Override
@@ -98,7 +100,7 @@ final class ReplicatedReadJournal implements RaftReadJournal {
 
   @Override
   public int sliceForPersistenceId(String persistenceId) {
-    return Slices.sliceOf(persistenceId);
+    return persistence.sliceForPersistenceId(persistenceId);
   }
 
   @Override
@@ -110,7 +112,7 @@ final class ReplicatedReadJournal implements RaftReadJournal {
   public CompletionStage<Optional<Long>> currentLastSequenceNumberByPersistenceId(
       String persistenceId) {
     return store
-        .ask(new Describe(persistenceId))
+        .ask(new Describe(store.namespace().qualify(persistenceId)))
         .thenApply(
             id -> Optional.of(id.highestSequenceNr()).filter(highest -> id.exists() && highest > 0))
         .whenCompleteAsync((result, failure) -> {}, store.executor());

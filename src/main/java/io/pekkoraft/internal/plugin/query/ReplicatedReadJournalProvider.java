@@ -1,5 +1,6 @@
 package io.pekkoraft.internal.plugin.query;
 
+import com.typesafe.config.Config;
 import io.pekkoraft.persistence.javadsl.RaftReadJournal;
 import org.apache.pekko.actor.ExtendedActorSystem;
 import org.apache.pekko.persistence.Persistence;
@@ -10,8 +11,10 @@ import org.apache.pekko.persistence.query.scaladsl.ReadJournal;
 public final class ReplicatedReadJournalProvider implements ReadJournalProvider {
   private final ScalaReadJournal forScala;
 
-  public ReplicatedReadJournalProvider(ExtendedActorSystem system) {
-    forScala = new ScalaReadJournal(new ReplicatedReadJournal(system), Persistence.get(system));
+  public ReplicatedReadJournalProvider(ExtendedActorSystem system, Config section, String path) {
+    forScala =
+        new ScalaReadJournal(
+            new ReplicatedReadJournal(system, section, path), Persistence.get(system));
   }
 
   @Override

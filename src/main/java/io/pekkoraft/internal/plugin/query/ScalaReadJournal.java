@@ -1,6 +1,5 @@
 package io.pekkoraft.internal.plugin.query;
 
-import io.pekkoraft.internal.common.util.Slices;
 import io.pekkoraft.internal.plugin.PluginStore;
 import io.pekkoraft.persistence.scaladsl.RaftReadJournal;
 import java.time.Instant;
@@ -71,7 +70,7 @@ record ScalaReadJournal(ReplicatedReadJournal journal, Persistence persistence)
 
   @Override
   public int sliceForPersistenceId(String persistenceId) {
-    return Slices.sliceOf(persistenceId);
+    return persistence.sliceForPersistenceId(persistenceId);
   }
 
   @Override

@@ -1,6 +1,8 @@
 package io.pekkoraft.internal.plugin.snapshot;
 
+import com.typesafe.config.Config;
 import io.pekkoraft.internal.common.util.CallOrder;
+import io.pekkoraft.internal.common.util.Stages;
 import io.pekkoraft.internal.eventstore.EventRequest.DeleteSnapshots;
 import io.pekkoraft.internal.eventstore.EventRequest.LoadSnapshot;
 import io.pekkoraft.internal.eventstore.EventRequest.SaveSnapshot;
@@ -26,11 +28,16 @@ import scala.runtime.BoxedUnit;
 
 /** The snapshot store plugin {@code pekko-raft.persistence.snapshot-store}. */
 final class ReplicatedSnapshotStore extends SnapshotStore {
-  private final PluginStore store = PluginStore.get(context().system());
-  private final CallOrder order = new CallOrder(store.executor());
+  private final PluginStore store;
+  private final CallOrder order;
 
   /** Of the save that has just failed, until Pekko asks to clean up after it. */
   private @Nullable SnapshotMetadata failedSave;
+
+  ReplicatedSnapshotStore(Config section, String path) {
+    this.store = PluginStore.of(context().system(), section, path);
+    this.order = new CallOrder(store.executor());
+  }
 
   @Override
   public PartialFunction<Object, BoxedUnit> receivePluginInternal() {
@@ -42,7 +49,8 @@ final class ReplicatedSnapshotStore extends SnapshotStore {
 
   @Override
   public Future<Optional<SelectedSnapshot>> doLoadAsync(
-      String persistenceId, SnapshotSelectionCriteria criteria) {
+      String localId, SnapshotSelectionCriteria criteria) {
+    var persistenceId = store.namespace().qualify(localId);
     return PluginStore.toScala(
         order
             .run(
@@ -51,22 +59,29 @@ final class ReplicatedSnapshotStore extends SnapshotStore {
                     store.ask(
                         new LoadSnapshot(
                             persistenceId, bounded(criteria, criteria.maxSequenceNr()))))
-            .thenApplyAsync(
-                found -> found.map(snapshot -> selected(persistenceId, snapshot)),
+            .thenComposeAsync(
+                found -> Stages.mapIfPresent(found, snapshot -> selected(localId, snapshot)),
                 store.executor()));
   }
 
   @Override
   public Future<Void> doSaveAsync(SnapshotMetadata metadata, Object state) {
-    var snapshot =
-        new SnapshotRecord(
-            metadata.sequenceNr(),
-            metadata.timestamp(),
-            store.codec().encode(state),
-            OptionConverters.toJava(metadata.metadata()).map(store.codec()::encode));
-    var id = metadata.persistenceId();
+    var id = store.namespace().qualify(metadata.persistenceId());
     var required = store.gaps().requiredAt(id, metadata.sequenceNr());
-    return write(id, () -> store.ask(new SaveSnapshot(id, snapshot, required)));
+    // The serializer does not wait for earlier calls, because a classic actor may change its state.
+    var snapshot = store.offActor(() -> toRecord(metadata, state));
+    return write(
+        id,
+        () -> snapshot.thenCompose(record -> store.ask(new SaveSnapshot(id, record, required))));
+  }
+
+  private CompletionStage<SnapshotRecord> toRecord(SnapshotMetadata of, Object state) {
+    return store
+        .encode(state)
+        .thenCombine(
+            Stages.mapIfPresent(OptionConverters.toJava(of.metadata()), store::encode),
+            (payload, metadata) ->
+                new SnapshotRecord(of.sequenceNr(), of.timestamp(), payload, metadata));
   }
 
   /**
@@ -83,13 +98,13 @@ final class ReplicatedSnapshotStore extends SnapshotStore {
     }
     var criteria =
         new SnapshotCriteria(metadata.sequenceNr(), metadata.sequenceNr(), 0, Long.MAX_VALUE);
-    return write(
-        metadata.persistenceId(),
-        () -> store.ask(new DeleteSnapshots(metadata.persistenceId(), criteria)));
+    var id = store.namespace().qualify(metadata.persistenceId());
+    return write(id, () -> store.ask(new DeleteSnapshots(id, criteria)));
   }
 
   @Override
-  public Future<Void> doDeleteAsync(String persistenceId, SnapshotSelectionCriteria criteria) {
+  public Future<Void> doDeleteAsync(String localId, SnapshotSelectionCriteria criteria) {
+    var persistenceId = store.namespace().qualify(localId);
     return write(
         persistenceId,
         () ->
@@ -117,10 +132,15 @@ final class ReplicatedSnapshotStore extends SnapshotStore {
         criteria.minSequenceNr(), maxSequenceNr, criteria.minTimestamp(), criteria.maxTimestamp());
   }
 
-  private SelectedSnapshot selected(String persistenceId, SnapshotRecord snapshot) {
-    var metadata = OptionConverters.toScala(snapshot.metadata().map(store.codec()::decode));
-    return new SelectedSnapshot(
-        new SnapshotMetadata(persistenceId, snapshot.sequenceNr(), snapshot.timestamp(), metadata),
-        store.codec().decode(snapshot.payload()));
+  private CompletionStage<SelectedSnapshot> selected(String localId, SnapshotRecord snapshot) {
+    return Stages.mapIfPresent(snapshot.metadata(), store::decode)
+        .thenApply(
+            metadata ->
+                new SnapshotMetadata(
+                    localId,
+                    snapshot.sequenceNr(),
+                    snapshot.timestamp(),
+                    OptionConverters.toScala(metadata)))
+        .thenCombine(store.decode(snapshot.payload()), SelectedSnapshot::new);
   }
 }

@@ -1,9 +1,8 @@
 package io.pekkoraft.internal.plugin.state;
 
-import io.pekkoraft.RaftException.CommandRefused;
 import io.pekkoraft.internal.common.util.CallOrder;
 import io.pekkoraft.internal.common.util.Causes;
-import io.pekkoraft.internal.common.util.Slices;
+import io.pekkoraft.internal.common.util.Stages;
 import io.pekkoraft.internal.eventstore.EventRequest.DeleteState;
 import io.pekkoraft.internal.eventstore.EventRequest.Describe;
 import io.pekkoraft.internal.eventstore.EventRequest.LoadState;
@@ -63,43 +62,47 @@ public final class ReplicatedDurableStateStore
 
   /** A deleted state keeps its revision, from which its entity counts on. */
   @Override
-  public CompletionStage<GetObjectResult<Object>> getObject(String persistenceId) {
+  public CompletionStage<GetObjectResult<Object>> getObject(String localId) {
+    var persistenceId = store.namespace().qualify(localId);
     return run(persistenceId, () -> store.ask(new LoadState(persistenceId)))
-        .thenApply(
+        .thenCompose(
             state ->
-                new GetObjectResult<>(
-                    state.flatMap(StateRecord::payload).map(store.codec()::decode),
-                    state.map(StateRecord::revision).orElse(0L)));
+                Stages.mapIfPresent(state.flatMap(StateRecord::payload), store::decode)
+                    .thenApply(
+                        value ->
+                            new GetObjectResult<>(
+                                value, state.map(StateRecord::revision).orElse(0L))));
   }
 
   @Override
   public CompletionStage<Done> upsertObject(
-      String persistenceId, long revision, Object value, String tag) {
+      String localId, long revision, Object value, String tag) {
+    var persistenceId = store.namespace().qualify(localId);
     var counters = store.countersOf(persistenceId);
     var start = System.nanoTime();
-    try {
-      var state =
-          new StateRecord(
-              revision,
-              0,
-              newWriteId(),
-              Optional.of(store.codec().encode(value)),
-              Objects.requireNonNullElse(tag, ""));
-      return run(
-          persistenceId,
-          () ->
-              store
-                  .ask(new SaveState(persistenceId, state))
-                  .whenComplete((done, failure) -> counters.completed(start, failure != null)));
-    } catch (CommandRefused notSerializable) {
-      counters.completed(start, true);
-      return CompletableFuture.failedStage(notSerializable);
-    }
+    var state =
+        store
+            .encode(value)
+            .thenApply(
+                payload ->
+                    new StateRecord(
+                        revision,
+                        0,
+                        newWriteId(),
+                        Optional.of(payload),
+                        Objects.requireNonNullElse(tag, "")));
+    return run(
+        persistenceId,
+        () ->
+            state
+                .thenCompose(record -> store.ask(new SaveState(persistenceId, record)))
+                .whenComplete((done, failure) -> counters.completed(start, failure != null)));
   }
 
   @Override
   @Deprecated
-  public CompletionStage<Done> deleteObject(String persistenceId) {
+  public CompletionStage<Done> deleteObject(String localId) {
+    var persistenceId = store.namespace().qualify(localId);
     return run(
         persistenceId,
         () ->
@@ -116,7 +119,8 @@ public final class ReplicatedDurableStateStore
    * @param revision the stored revision plus one, as {@code DurableStateBehavior} passes it
    */
   @Override
-  public CompletionStage<Done> deleteObject(String persistenceId, long revision) {
+  public CompletionStage<Done> deleteObject(String localId, long revision) {
+    var persistenceId = store.namespace().qualify(localId);
     return run(persistenceId, () -> delete(persistenceId, revision));
   }
 
@@ -151,7 +155,7 @@ public final class ReplicatedDurableStateStore
 
   @Override
   public int sliceForPersistenceId(String persistenceId) {
-    return Slices.sliceOf(persistenceId);
+    return persistence.sliceForPersistenceId(persistenceId);
   }
 
   @Override

@@ -1,5 +1,6 @@
 package io.pekkoraft.internal.plugin.state;
 
+import com.typesafe.config.Config;
 import io.pekkoraft.internal.plugin.PluginStore;
 import org.apache.pekko.actor.ExtendedActorSystem;
 import org.apache.pekko.persistence.Persistence;
@@ -11,9 +12,11 @@ public final class ReplicatedDurableStateStoreProvider implements DurableStateSt
   private final Persistence persistence;
   private final ReplicatedDurableStateStore store;
 
-  public ReplicatedDurableStateStoreProvider(ExtendedActorSystem system) {
+  public ReplicatedDurableStateStoreProvider(
+      ExtendedActorSystem system, Config section, String path) {
     this.persistence = Persistence.get(system);
-    this.store = new ReplicatedDurableStateStore(PluginStore.get(system), persistence);
+    this.store =
+        new ReplicatedDurableStateStore(PluginStore.of(system, section, path), persistence);
   }
 
   @Override

@@ -1,6 +1,5 @@
 package io.pekkoraft.internal.plugin.state;
 
-import io.pekkoraft.internal.common.util.Slices;
 import io.pekkoraft.internal.plugin.PluginStore;
 import org.apache.pekko.Done;
 import org.apache.pekko.NotUsed;
@@ -76,7 +75,7 @@ public record ScalaDurableStateStore(ReplicatedDurableStateStore store, Persiste
 
   @Override
   public int sliceForPersistenceId(String persistenceId) {
-    return Slices.sliceOf(persistenceId);
+    return persistence.sliceForPersistenceId(persistenceId);
   }
 
   @Override

@@ -1,5 +1,6 @@
 package io.pekkoraft.internal.raft.persistence;
 
+import io.pekkoraft.internal.common.pekko.RecoveryPermitMailbox;
 import java.util.Optional;
 import java.util.function.Consumer;
 import org.apache.pekko.actor.Props;
@@ -29,7 +30,8 @@ public record JournalEraser(PeerPersistence persistence) {
    * This is an inner class, because the constructor of the superclass calls {@link
    * #journalPluginId} before the fields of this class are set.
    */
-  private final class PersistentEraser extends AbstractPersistentActor {
+  private final class PersistentEraser extends AbstractPersistentActor
+      implements RecoveryPermitMailbox.Exempt {
     private final Consumer<Optional<Throwable>> onDone;
 
     private PersistentEraser(Consumer<Optional<Throwable>> onDone) {

@@ -3,6 +3,7 @@ package io.pekkoraft.internal.raft.persistence;
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.internal.common.pekko.JournalReplay;
+import io.pekkoraft.internal.common.pekko.RecoveryPermitMailbox;
 import io.pekkoraft.internal.raft.protocol.SelfMessage;
 import io.pekkoraft.internal.raft.protocol.SelfMessage.EntriesNotRead;
 import io.pekkoraft.internal.raft.protocol.SelfMessage.PersistenceFailed;
@@ -121,7 +122,8 @@ public record PeerPersistence(String persistenceId, String journalPluginId, long
    * This is an inner class, because the constructor of the superclass calls {@link
    * #journalPluginId} before the fields of this class are set.
    */
-  private final class PersistentPersistence extends AbstractPersistentActor {
+  private final class PersistentPersistence extends AbstractPersistentActor
+      implements RecoveryPermitMailbox.Exempt {
     private final ActorRef<SelfMessage> peer;
     private final LongSupplier journalLoss;
     private final RecoveredState state = new RecoveredState();

@@ -22,7 +22,8 @@ class PagedReplayTest {
         new PagedReplay(
             range -> CompletableFuture.completedStage(store.execute(range)),
             Runnable::run,
-            event -> store.execute(new DeleteEvents("A|1", 2999)));
+            events ->
+                CompletableFuture.completedStage(store.execute(new DeleteEvents("A|1", 2999))));
 
     assertThat(failureOf(pages.run(replay("A|1", 1)).toCompletableFuture()))
         .hasMessageContaining("deleted during their replay");
@@ -38,7 +39,7 @@ class PagedReplayTest {
         new PagedReplay(
             range -> CompletableFuture.completedStage(store.execute(range)),
             Runnable::run,
-            event -> {});
+            CompletableFuture::completedStage);
 
     assertThat(failureOf(pages.run(replay("A|1", 4)).toCompletableFuture()))
         .hasMessageContaining("was deleted after its snapshot 3");
