@@ -20,12 +20,4 @@ public record RestoreResult(
   public RestoreResult {
     peers = Collections.unmodifiableMap(new TreeMap<>(peers));
   }
-
-  /**
-   * Whether projections continue from the offsets that they had at the time of the backup.
-   * Otherwise queries refuse all earlier offsets, and projections must start again.
-   */
-  public boolean keepsOffsets() {
-    return groups == backup.entityGroups();
-  }
 }

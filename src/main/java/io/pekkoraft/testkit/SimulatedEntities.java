@@ -106,7 +106,7 @@ public final class SimulatedEntities {
             system,
             groups,
             cluster.settings(),
-            () -> 1 + cluster.time().toMillis(),
+            () -> 1000 * (1 + cluster.time().toMillis()),
             FormatVersions.SUPPORTED::newest,
             List::of)) {
       var environment =

@@ -1,7 +1,6 @@
 package io.pekkoraft.guide;
 
 import io.pekkoraft.CborSerializable;
-import io.pekkoraft.persistence.RaftOffset;
 import io.pekkoraft.persistence.javadsl.RaftReadJournal;
 import java.time.Duration;
 import java.util.List;
@@ -11,6 +10,7 @@ import org.apache.pekko.NotUsed;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.persistence.query.Offset;
 import org.apache.pekko.persistence.query.PersistenceQuery;
+import org.apache.pekko.persistence.query.Sequence;
 import org.apache.pekko.persistence.query.typed.EventEnvelope;
 import org.apache.pekko.persistence.state.DurableStateStoreRegistry;
 import org.apache.pekko.persistence.state.javadsl.DurableStateUpdateStore;
@@ -36,7 +36,7 @@ final class BankTotal {
             .getDurableStateStoreFor(DurableStateUpdateStore.class, "pekko-raft.persistence.state");
   }
 
-  record Total(long cents, RaftOffset offset) implements CborSerializable {}
+  record Total(long cents, long offset) implements CborSerializable {}
 
   CompletionStage<Long> cents() {
     return store.getObject(ID).thenApply(stored -> stored.value().map(Total::cents).orElse(0L));
@@ -49,7 +49,7 @@ final class BankTotal {
   }
 
   private Source<GetObjectResult<Total>, NotUsed> followFrom(GetObjectResult<Total> stored) {
-    var offset = stored.value().<Offset>map(Total::offset).orElse(Offset.noOffset());
+    var offset = Offset.sequence(stored.value().map(Total::offset).orElse(0L));
     return journal
         .<Account.Changed>eventsBySlices("Account", 0, 1023, offset)
         .groupedWithin(1000, Duration.ofMillis(100))
@@ -60,7 +60,8 @@ final class BankTotal {
       GetObjectResult<Total> stored, List<EventEnvelope<Account.Changed>> batch) {
     var before = stored.value().map(Total::cents).orElse(0L);
     var change = batch.stream().mapToLong(envelope -> envelope.event().cents()).sum();
-    var total = new Total(before + change, (RaftOffset) batch.get(batch.size() - 1).offset());
+    var last = (Sequence) batch.get(batch.size() - 1).offset();
+    var total = new Total(before + change, last.value());
     var revision = stored.revision() + 1;
     return store
         .upsertObject(ID, revision, total, "")

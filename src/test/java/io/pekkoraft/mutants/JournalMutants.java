@@ -38,8 +38,8 @@ final class JournalMutants {
             FEED,
             Story.WRITER,
             edit(
-                "internal/eventstore/writer/WriterSession.java",
-                "this.lastOffset = handover.lastOffset();",
+                "internal/eventstore/writer/Watermark.java",
+                "clock.observe(Math.max(lastCommitted, ceiling));",
                 "")),
         mutant(
             "the writer takes a batch of its successor for its own",
@@ -63,16 +63,16 @@ final class JournalMutants {
             Story.FEEDS,
             edit(
                 "internal/eventstore/schema/FeedScan.java",
-                "readTo = reference.offset() - 1;",
-                "readTo = reference.offset();")),
+                "readTo = entry.offset() - 1;",
+                "readTo = entry.offset();")),
         mutant(
             "a feed skips the rest of a long index",
             FEED,
             Story.FEEDS,
             edit(
                 "internal/eventstore/schema/FeedScan.java",
-                "references.size() == MAX_INDEX_ENTRIES",
-                "false")),
+                "readTo = Math.min(readTo, references.pollLastEntry().getKey() - 1);",
+                "references.pollLastEntry();")),
         mutant(
             "a feed shows deleted events until they are swept",
             DELETION,
@@ -87,7 +87,7 @@ final class JournalMutants {
             Story.FEEDS,
             edit(
                 "internal/eventstore/schema/FeedScan.java",
-                "!positions.apply(seen.offset()).equals(seen)",
+                "OffsetGaps.contain(view, seen)",
                 "false")),
         mutant(
             "a deletion leaves the event at which its batch was full",

@@ -6,26 +6,20 @@ import io.pekkoraft.Bytes;
 import io.pekkoraft.internal.eventstore.EventRecord;
 import io.pekkoraft.internal.eventstore.EventRequest.Append;
 import io.pekkoraft.internal.eventstore.EventRequest.Describe;
-import io.pekkoraft.internal.eventstore.EventRequest.Fetch;
 import io.pekkoraft.internal.eventstore.Feed;
 import io.pekkoraft.internal.eventstore.FeedPage;
-import io.pekkoraft.internal.eventstore.FeedPosition;
 import io.pekkoraft.internal.eventstore.Payload;
 import io.pekkoraft.internal.eventstore.TestEvents;
 import io.pekkoraft.internal.eventstore.replica.StoreView;
-import io.pekkoraft.internal.eventstore.schema.MutationBuilder;
-import io.pekkoraft.internal.eventstore.schema.RequestRules;
 import io.pekkoraft.internal.placement.Placement;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Function;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
@@ -118,26 +112,6 @@ final class EventOracle {
 
   /** Reads through an index, in which an event that was stored twice has two entries. */
   private static List<FeedPage.Entry> feed(StoreView view) {
-    Function<Fetch, FeedPage> read =
-        fetch ->
-            (FeedPage)
-                RequestRules.decideSome(List.of(fetch), view)
-                    .get(0)
-                    .decision()
-                    .applyTo(new MutationBuilder(0, 0, TestEvents.MAX_BATCH_BYTES));
-    var first =
-        new Fetch(
-            0,
-            new Feed(Feed.Kind.EVENTS_BY_TYPE, TYPE),
-            FeedPosition.START,
-            1,
-            Long.MAX_VALUE,
-            false);
-    return Stream.iterate(
-            read.apply(first),
-            Objects::nonNull,
-            page -> page.isAtEnd() ? null : read.apply(first.after(page)))
-        .flatMap(page -> page.entries().stream())
-        .toList();
+    return TestEvents.entries(view, new Feed(Feed.Kind.EVENTS_BY_TYPE, TYPE));
   }
 }

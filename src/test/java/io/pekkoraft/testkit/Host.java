@@ -9,12 +9,15 @@ import io.pekkoraft.health.Health;
 import io.pekkoraft.health.HealthReport;
 import io.pekkoraft.internal.common.util.Ask;
 import io.pekkoraft.internal.eventstore.EventRequest;
+import io.pekkoraft.internal.eventstore.TestEvents;
 import io.pekkoraft.internal.eventstore.client.EventClient;
 import io.pekkoraft.internal.eventstore.client.EventRouter;
+import io.pekkoraft.internal.eventstore.reader.Readers;
 import io.pekkoraft.internal.eventstore.replica.NodeStore;
 import io.pekkoraft.internal.eventstore.replica.ReplicaStateMachine;
 import io.pekkoraft.internal.eventstore.replica.StoreView;
 import io.pekkoraft.internal.eventstore.schema.WriteTime;
+import io.pekkoraft.internal.eventstore.writer.ActorHost;
 import io.pekkoraft.internal.eventstore.writer.EventWriters;
 import io.pekkoraft.internal.group.SimulatedRuntime;
 import io.pekkoraft.internal.placement.ClusterPlacement;
@@ -71,6 +74,8 @@ final class Host {
   private PekkoClusterModel cluster;
   private ClusterPlacement placement;
   private EventClient client;
+  private Duration clockSkew = Duration.ZERO;
+  private Readers readers;
 
   private final class Volume implements PlacementStorage {
     private final String id = Integer.toHexString(hosts.random().nextInt());
@@ -151,10 +156,11 @@ final class Host {
             system,
             names,
             raft,
-            () -> hosts.time().toMillis(),
+            () -> TestEvents.START_MICROS + hosts.time().plus(clockSkew).toNanos() / 1000,
             placement::formatVersion,
             placement::evictions);
     client = new EventRouter(system, placement, writers);
+    readers = null;
     placement.start();
     placement.refused().thenAccept(hosts.world()::fail);
   }
@@ -231,6 +237,27 @@ final class Host {
 
   <R> CompletableFuture<R> ask(EventRequest<R> request) {
     return request(() -> client.ask(request, REQUEST_TIMEOUT));
+  }
+
+  void setClockSkew(Duration skew) {
+    hosts.record(this + " has a clock that is ahead by " + skew);
+    clockSkew = skew;
+  }
+
+  /** The budget is so small that readers often lose what they have read ahead. */
+  <R> CompletableFuture<R> read(Function<Readers, CompletionStage<R>> call) {
+    return request(
+        () -> {
+          if (readers == null) {
+            readers =
+                new Readers(
+                    client,
+                    new ActorHost(process.system(), "readers", () -> 0),
+                    REQUEST_TIMEOUT,
+                    24 << 10);
+          }
+          return call.apply(readers);
+        });
   }
 
   /** Reads this host's own replica of a group. */

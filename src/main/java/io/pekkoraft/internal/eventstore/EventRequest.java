@@ -14,7 +14,7 @@ public sealed interface EventRequest<R> {
   /** The slice whose group serves the request. */
   int slice();
 
-  /** Whether the writer may hold the request: see {@link Fetch}. */
+  /** Whether the writer may hold the request: see {@link Watch}. */
   default boolean waits() {
     return false;
   }
@@ -200,25 +200,58 @@ public sealed interface EventRequest<R> {
   }
 
   /**
-   * Reads a page of a feed. Both bounds are inclusive offsets.
+   * Reads a page of a feed: the entries with offsets above {@code after}, up to {@code to}. It is
+   * linearizable only if the group ends before {@code to}; otherwise it does not wake the group.
    *
    * @param slice any slice of the group
-   * @param seen the request fails with a {@link SequenceConflict} unless the group has assigned
-   *     this position
-   * @param waits whether the writer holds the request for a while if there is no entry yet. Such a
-   *     read returns committed entries, but is not linearizable, so that it does not wake the group
+   * @param numbers only for {@link Feed.Kind#EVENTS_BY_ID}
+   * @param seen the request fails with a {@link SequenceConflict} unless this offset is imported,
+   *     or belongs to the group's history
+   * @param maxBytes of the page. Its first entry may always have {@link FeedPage#MAX_BYTES}
    */
-  record Fetch(int slice, Feed feed, FeedPosition seen, long from, long to, boolean waits)
+  record Fetch(
+      int slice, Feed feed, SequenceRange numbers, long seen, long after, long to, int maxBytes)
       implements EventRequest<FeedPage> {
-    @Override
-    public Fetch withoutWaiting() {
-      return new Fetch(slice, feed, seen, from, to, false);
+    /** Reads to the end of the group. */
+    public Fetch(int slice, Feed feed, long after) {
+      this(slice, feed, SequenceRange.ALL, 0, after, Long.MAX_VALUE, FeedPage.MAX_BYTES);
     }
 
-    /** The request for the next page. */
-    public Fetch after(FeedPage page) {
-      return new Fetch(
-          slice, feed, page.readTo(), Math.max(from, page.readTo().offset() + 1), to, waits);
+    /** The request for the page that follows; empty after the last. */
+    public Optional<Fetch> next(FeedPage page) {
+      var bytes = Math.max(FeedPage.MAX_BYTES, page.nextBytes());
+      return page.readTo() >= to
+          ? Optional.empty()
+          : Optional.of(new Fetch(slice, feed, numbers, seen, page.readTo(), to, bytes));
+    }
+  }
+
+  /**
+   * Reads the progress of a group from its writer's memory.
+   *
+   * @param slice any slice of the group
+   * @param after the result names the topics of the writes above this offset
+   * @param atLeast the watermark to wait for, or {@link #NEXT_WRITE}. It advances the clocks, so it
+   *     must not be in the future
+   * @param waits whether the writer holds the request for a while. The result may still fall short.
+   *     Only a request that does not wait is linearizable
+   */
+  record Watch(int slice, long after, long atLeast, boolean waits)
+      implements EventRequest<GroupProgress> {
+    /** Waits for a write above {@code after}, and does not wake the group. */
+    public static final long NEXT_WRITE = -1;
+
+    public static Watch end(int slice) {
+      return new Watch(slice, Long.MAX_VALUE, 0, false);
+    }
+
+    public static Watch until(int slice, long watermark) {
+      return new Watch(slice, Long.MAX_VALUE, watermark, true);
+    }
+
+    @Override
+    public Watch withoutWaiting() {
+      return new Watch(slice, after, atLeast, false);
     }
   }
 }

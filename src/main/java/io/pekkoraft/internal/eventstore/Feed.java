@@ -4,21 +4,22 @@ import io.pekkoraft.internal.common.util.Slices;
 import java.util.Objects;
 
 /**
- * What a query reads: the entries of one kind and name, within a range of slices. In each group,
- * they are ordered by their offsets.
+ * What a query reads: the entries of one kind and name, within a range of slices. They are ordered
+ * by their offsets.
  *
- * @param name the entity type, tag or persistence id; empty for {@link Kind#IDS}
+ * @param name the entity type, tag or persistence id; empty for {@link Kind#IDS} and {@link
+ *     Kind#ALL_EVENTS}
  * @param maxSlice inclusive
  */
 public record Feed(Kind kind, String name, int minSlice, int maxSlice) {
-  /** The names are part of requests, and the ordinals of stored offsets. */
+  /** The names are part of requests. */
   public enum Kind {
     EVENTS_BY_TYPE,
     EVENTS_BY_TAG,
     STATES_BY_TYPE,
     STATES_BY_TAG,
     IDS,
-    /** Its offsets are sequence numbers. */
+    ALL_EVENTS,
     EVENTS_BY_ID
   }
 

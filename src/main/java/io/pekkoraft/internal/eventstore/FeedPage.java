@@ -7,9 +7,16 @@ import java.util.Optional;
  * Consecutive entries of a feed in one group.
  *
  * @param readTo the feed has no further entries up to here
- * @param end the highest offset that was assigned when the page was read
+ * @param end the group's last offset when the page was read
+ * @param nextBytes the size of the entry that did not fit, or 0
  */
-public record FeedPage(List<Entry> entries, FeedPosition readTo, long end) {
+public record FeedPage(List<Entry> entries, long readTo, long end, int nextBytes) {
+  /** A larger entry is returned only to a request that has room for it. */
+  public static final int MAX_BYTES = 256 << 10;
+
+  /** An estimate of the objects of one entry. */
+  public static final int ENTRY_OVERHEAD_BYTES = 320;
+
   /**
    * An event, the last change of a durable state, or a persistence id.
    *
@@ -17,16 +24,16 @@ public record FeedPage(List<Entry> entries, FeedPosition readTo, long end) {
    * @param payload empty for a deleted state, and for an id
    */
   public record Entry(
-      FeedPosition position,
+      long offset,
       String persistenceId,
       long number,
       long timestamp,
       Optional<Payload> payload,
       String adapterManifest,
       Optional<Payload> metadata) {
-    public static Entry of(FeedPosition position, String persistenceId, EventRecord event) {
+    public static Entry of(long offset, String persistenceId, EventRecord event) {
       return new Entry(
-          position,
+          offset,
           persistenceId,
           event.sequenceNr(),
           event.timestamp(),
@@ -34,9 +41,29 @@ public record FeedPage(List<Entry> entries, FeedPosition readTo, long end) {
           event.adapterManifest(),
           event.metadata());
     }
-  }
 
-  public boolean isAtEnd() {
-    return readTo.offset() >= end;
+    public static Entry of(long offset, String persistenceId, StateRecord state) {
+      return new Entry(
+          offset,
+          persistenceId,
+          state.revision(),
+          state.timestamp(),
+          state.payload(),
+          "",
+          Optional.empty());
+    }
+
+    /** An estimate of its size on the heap. */
+    public int bytes() {
+      return ENTRY_OVERHEAD_BYTES
+          + persistenceId.length()
+          + adapterManifest.length()
+          + sizeOf(payload)
+          + sizeOf(metadata);
+    }
+
+    private static int sizeOf(Optional<Payload> payload) {
+      return payload.map(present -> present.manifest().length() + present.bytes().size()).orElse(0);
+    }
   }
 }

@@ -11,6 +11,7 @@ import io.pekkoraft.internal.admin.status.RolloutLatch;
 import io.pekkoraft.internal.common.files.DataDirectory;
 import io.pekkoraft.internal.common.files.FormatMarker;
 import io.pekkoraft.internal.common.util.Ask;
+import io.pekkoraft.internal.common.util.EpochMicros;
 import io.pekkoraft.internal.common.util.ExtensionKey;
 import io.pekkoraft.internal.common.util.OptionalDependency;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
@@ -107,12 +108,7 @@ public final class Node implements Extension {
     var names = IntStream.range(0, settings.groups()).mapToObj(Placement::groupName).toList();
     var writers =
         EventWriters.start(
-            system,
-            names,
-            raft,
-            System::currentTimeMillis,
-            placement::formatVersion,
-            placement::evictions);
+            system, names, raft, EpochMicros::now, placement::formatVersion, placement::evictions);
     this.client = new EventRouter(system, placement, writers);
     this.entities = new EntityRuntime(system, settings, placement, writers);
     system.systemActorOf(LeadershipLog.create(names), "raft-leadership-log", RaftDispatchers.PEERS);

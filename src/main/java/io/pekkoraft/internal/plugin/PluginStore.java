@@ -9,6 +9,7 @@ import io.pekkoraft.internal.eventstore.FeedPage;
 import io.pekkoraft.internal.eventstore.Payload;
 import io.pekkoraft.internal.eventstore.client.EventClient;
 import io.pekkoraft.internal.eventstore.client.PayloadCodec;
+import io.pekkoraft.internal.eventstore.reader.Readers;
 import io.pekkoraft.internal.group.EntityTraffic;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
@@ -62,6 +63,10 @@ public final class PluginStore {
     return shared.client();
   }
 
+  public Readers readers() {
+    return shared.readers();
+  }
+
   /** How long a request is repeated. */
   public Duration timeout() {
     return shared.timeout;
@@ -78,7 +83,10 @@ public final class PluginStore {
               + " of "
               + entry.persistenceId()
               + " can't be deserialized on this node: "
-              + e,
+              + e
+              + ". To step over it, continue from Offset.sequence("
+              + entry.offset()
+              + ").",
           e);
     }
   }

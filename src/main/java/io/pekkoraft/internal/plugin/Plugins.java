@@ -5,6 +5,8 @@ import io.pekkoraft.internal.common.util.RaftDispatchers;
 import io.pekkoraft.internal.common.util.SettingsReader;
 import io.pekkoraft.internal.eventstore.client.EventClient;
 import io.pekkoraft.internal.eventstore.client.PayloadCodec;
+import io.pekkoraft.internal.eventstore.reader.Readers;
+import io.pekkoraft.internal.eventstore.writer.ActorHost;
 import io.pekkoraft.internal.group.EntityTraffic;
 import java.time.Duration;
 import java.util.concurrent.Executor;
@@ -18,6 +20,8 @@ import org.jspecify.annotations.Nullable;
 public final class Plugins implements Extension {
   private static final ExtensionKey<Plugins> ID = new ExtensionKey<>(Plugins::new);
 
+  private static final String READER_MEMORY = "pekko-raft.persistence.reader-memory";
+
   final ActorSystem<?> system;
   final Duration timeout;
   final PluginSections sections;
@@ -25,6 +29,8 @@ public final class Plugins implements Extension {
   final EntityTraffic traffic;
   final Executor serializers;
   final SequenceGaps gaps = new SequenceGaps();
+  private final long readerBytes;
+  private volatile @Nullable Readers readers;
   private volatile @Nullable EventClient client;
 
   private Plugins(ActorSystem<?> system) {
@@ -35,6 +41,11 @@ public final class Plugins implements Extension {
           "pekko-raft.persistence.timeout must be positive, but is "
               + SettingsReader.text(timeout)
               + ".");
+    }
+    this.readerBytes = system.settings().config().getBytes(READER_MEMORY);
+    if (readerBytes < 1 << 20) {
+      throw new IllegalArgumentException(
+          READER_MEMORY + " must be at least 1 MiB, but is " + readerBytes + " bytes.");
     }
     this.sections = new PluginSections(system.settings().config());
     this.codec = new PayloadCodec(system);
@@ -48,7 +59,14 @@ public final class Plugins implements Extension {
 
   /** Called once, while the actor system starts. */
   public void connect(EventClient client) {
+    var host = new ActorHost(system, "raft-readers", System::currentTimeMillis);
+    this.readers = new Readers(client, host, timeout, readerBytes);
     this.client = client;
+  }
+
+  Readers readers() {
+    client(); // Throws unless connected.
+    return readers;
   }
 
   EventClient client() {

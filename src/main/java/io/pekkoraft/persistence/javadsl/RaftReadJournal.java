@@ -1,6 +1,11 @@
 package io.pekkoraft.persistence.javadsl;
 
+import java.util.concurrent.CompletionStage;
+import org.apache.pekko.NotUsed;
 import org.apache.pekko.annotation.DoNotInherit;
+import org.apache.pekko.persistence.query.EventEnvelope;
+import org.apache.pekko.persistence.query.Offset;
+import org.apache.pekko.persistence.query.Sequence;
 import org.apache.pekko.persistence.query.javadsl.CurrentEventsByPersistenceIdQuery;
 import org.apache.pekko.persistence.query.javadsl.CurrentEventsByTagQuery;
 import org.apache.pekko.persistence.query.javadsl.CurrentLastSequenceNumberByPersistenceIdQuery;
@@ -13,6 +18,7 @@ import org.apache.pekko.persistence.query.typed.javadsl.CurrentEventsBySliceQuer
 import org.apache.pekko.persistence.query.typed.javadsl.EventTimestampQuery;
 import org.apache.pekko.persistence.query.typed.javadsl.EventsBySliceQuery;
 import org.apache.pekko.persistence.query.typed.javadsl.LoadEventQuery;
+import org.apache.pekko.stream.javadsl.Source;
 
 /**
  * Persistence Query for the events of persistent actors and of {@code RaftEntity}s, on any node.
@@ -22,14 +28,14 @@ import org.apache.pekko.persistence.query.typed.javadsl.LoadEventQuery;
  * PersistenceQuery.get(system).getReadJournalFor(RaftReadJournal.class, RaftReadJournal.Identifier())
  * }</pre>
  *
- * <p>The events of one persistence id arrive in order; those of different ids have no order. A
- * current query includes all that was acknowledged before it began, and fails with a {@link
- * io.pekkoraft.RaftException} if a group does not answer within {@code
- * pekko-raft.persistence.timeout}. A live query waits instead.
+ * <p>All queries deliver events in the same order. A current query includes all that was
+ * acknowledged before it began, and fails with a {@link io.pekkoraft.RaftException} if a group does
+ * not answer within {@code pekko-raft.persistence.timeout}. A live query waits instead.
  *
- * <p>Queries by tag and by slices take {@code Offset.noOffset()}, or the {@link
- * io.pekkoraft.persistence.RaftOffset} of an envelope, and begin after it. Any other offset fails
- * the stream with an {@link IllegalArgumentException}.
+ * <p>Offsets are {@link Sequence}s, and valid for any query, which begins after them. {@code
+ * Offset.noOffset()} and 0 stand for the beginning, and {@code Offset.timestamp} for a time by the
+ * nodes' clocks. An offset of another type, or of a history that a restore has discarded, fails the
+ * stream with an {@link IllegalArgumentException}.
  */
 @DoNotInherit
 public interface RaftReadJournal
@@ -49,4 +55,17 @@ public interface RaftReadJournal
   static String Identifier() {
     return "pekko-raft.persistence.query";
   }
+
+  /** Like {@link #eventsByTag}, for the events of all persistence ids. */
+  Source<EventEnvelope, NotUsed> allEvents(Offset offset);
+
+  /** Like {@link #currentEventsByTag}, for the events of all persistence ids. */
+  Source<EventEnvelope, NotUsed> currentAllEvents(Offset offset);
+
+  /**
+   * The offset from which a query starts now, whatever the clocks say: it leaves out the writes
+   * that were acknowledged before this call, and has all that begin after its result. Fails like a
+   * current query.
+   */
+  CompletionStage<Sequence> currentOffset();
 }

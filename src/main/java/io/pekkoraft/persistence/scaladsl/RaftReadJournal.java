@@ -1,6 +1,10 @@
 package io.pekkoraft.persistence.scaladsl;
 
+import org.apache.pekko.NotUsed;
 import org.apache.pekko.annotation.DoNotInherit;
+import org.apache.pekko.persistence.query.EventEnvelope;
+import org.apache.pekko.persistence.query.Offset;
+import org.apache.pekko.persistence.query.Sequence;
 import org.apache.pekko.persistence.query.scaladsl.CurrentEventsByPersistenceIdQuery;
 import org.apache.pekko.persistence.query.scaladsl.CurrentEventsByTagQuery;
 import org.apache.pekko.persistence.query.scaladsl.CurrentLastSequenceNumberByPersistenceIdQuery;
@@ -13,6 +17,8 @@ import org.apache.pekko.persistence.query.typed.scaladsl.CurrentEventsBySliceQue
 import org.apache.pekko.persistence.query.typed.scaladsl.EventTimestampQuery;
 import org.apache.pekko.persistence.query.typed.scaladsl.EventsBySliceQuery;
 import org.apache.pekko.persistence.query.typed.scaladsl.LoadEventQuery;
+import org.apache.pekko.stream.scaladsl.Source;
+import scala.concurrent.Future;
 
 /**
  * The {@linkplain io.pekkoraft.persistence.javadsl.RaftReadJournal read journal} with Pekko's Scala
@@ -40,4 +46,17 @@ public interface RaftReadJournal
   static String Identifier() {
     return "pekko-raft.persistence.query";
   }
+
+  /** Like {@link #eventsByTag}, for the events of all persistence ids. */
+  Source<EventEnvelope, NotUsed> allEvents(Offset offset);
+
+  /** Like {@link #currentEventsByTag}, for the events of all persistence ids. */
+  Source<EventEnvelope, NotUsed> currentAllEvents(Offset offset);
+
+  /**
+   * The offset from which a query starts now, whatever the clocks say: it leaves out the writes
+   * that were acknowledged before this call, and has all that begin after its result. Fails like a
+   * current query.
+   */
+  Future<Sequence> currentOffset();
 }

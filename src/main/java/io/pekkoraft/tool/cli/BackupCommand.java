@@ -266,14 +266,8 @@ final class BackupCommand {
               + result.replicas()
               + " }.");
       out.println(
-          result.keepsOffsets()
-              ? "Projections continue from their offsets. An offset that is newer than the backup"
-                  + " is refused."
-              : "Projections start again, because the number of groups has changed from "
-                  + result.backup().entityGroups()
-                  + " to "
-                  + result.groups()
-                  + ". Their offsets are refused: clear each offset and what was built from it.");
+          "Projections continue from their offsets. An offset that is newer than the backup"
+              + " is refused.");
     }
   }
 }

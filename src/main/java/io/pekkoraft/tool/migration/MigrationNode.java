@@ -3,7 +3,6 @@ package io.pekkoraft.tool.migration;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import com.typesafe.config.ConfigResolveOptions;
-import io.pekkoraft.internal.plugin.query.OffsetSerializer;
 import io.pekkoraft.tls.ArteryTls;
 import java.util.List;
 import org.apache.pekko.actor.AddressFromURIString;
@@ -19,12 +18,7 @@ public record MigrationNode(ActorSystem<Void> system) implements AutoCloseable {
 
   /** Other settings may name classes of the application, such as serializers and extensions. */
   private static final List<String> ADOPTED_SETTINGS =
-      List.of(
-          "pekko-raft",
-          "pekko.remote",
-          SEED_NODES,
-          "pekko.cluster.roles",
-          "pekko.actor.serialization-identifiers.\"" + OffsetSerializer.class.getName() + "\"");
+      List.of("pekko-raft", "pekko.remote", SEED_NODES, "pekko.cluster.roles");
 
   /**
    * @param application the unresolved settings of the application's node

@@ -8,14 +8,13 @@ import io.pekkoraft.internal.eventstore.EventRecord;
 import io.pekkoraft.internal.eventstore.EventRequest;
 import io.pekkoraft.internal.eventstore.EventRequest.Append;
 import io.pekkoraft.internal.eventstore.EventRequest.DeleteEvents;
-import io.pekkoraft.internal.eventstore.EventRequest.Fetch;
 import io.pekkoraft.internal.eventstore.EventRequest.LoadSnapshot;
 import io.pekkoraft.internal.eventstore.EventRequest.LoadState;
 import io.pekkoraft.internal.eventstore.EventRequest.Replay;
 import io.pekkoraft.internal.eventstore.EventRequest.SaveSnapshot;
 import io.pekkoraft.internal.eventstore.EventRequest.SaveState;
+import io.pekkoraft.internal.eventstore.EventRequest.Watch;
 import io.pekkoraft.internal.eventstore.Feed;
-import io.pekkoraft.internal.eventstore.FeedPosition;
 import io.pekkoraft.internal.eventstore.IdSummary;
 import io.pekkoraft.internal.eventstore.SequenceConflict;
 import io.pekkoraft.internal.eventstore.SnapshotCriteria;
@@ -26,17 +25,14 @@ import io.pekkoraft.internal.eventstore.client.IdListing;
 import io.pekkoraft.internal.eventstore.replica.ReplicaStateMachine;
 import io.pekkoraft.internal.eventstore.schema.InMemoryEventGroup;
 import io.pekkoraft.internal.node.Node;
-import io.pekkoraft.internal.plugin.query.OffsetCursor;
-import io.pekkoraft.internal.plugin.query.OffsetSerializer;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Base64;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletionException;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.apache.pekko.Done;
-import org.apache.pekko.actor.ExtendedActorSystem;
 import org.apache.pekko.actor.typed.ActorSystem;
 
 /** The replicated event store, through any node. */
@@ -49,7 +45,6 @@ public final class RaftStorage implements Storage {
   private final EventClient client;
   private final Duration timeout;
   private final int maxBatchBytes;
-  private final OffsetSerializer offsets;
 
   /** Waits until each group has a leader. */
   public RaftStorage(ActorSystem<?> system) {
@@ -58,7 +53,6 @@ public final class RaftStorage implements Storage {
     this.client = node.client();
     this.timeout = system.settings().config().getDuration("pekko-raft.persistence.timeout");
     this.maxBatchBytes = ReplicaStateMachine.maxBatchBytes(RaftSettings.create(system));
-    this.offsets = new OffsetSerializer((ExtendedActorSystem) system.classicSystem());
   }
 
   @Override
@@ -181,19 +175,14 @@ public final class RaftStorage implements Storage {
 
   @Override
   public ProjectionOffset endOf(Feed feed) {
-    var offset =
-        OffsetCursor.offsetAt(
-            feed,
-            client.groupCount(),
-            group -> {
-              var slice = Slices.firstSliceOf(group, client.groupCount());
-              return ask(new Fetch(
-                      slice, feed, FeedPosition.START, Long.MAX_VALUE, Long.MAX_VALUE, false))
-                  .readTo();
-            });
-    return new ProjectionOffset(
-        Base64.getEncoder().encodeToString(offsets.toBinary(offset)),
-        offsets.identifier() + ":" + offsets.manifest(offset));
+    var end =
+        IntStream.range(0, client.groupCount())
+            .mapToLong(
+                group ->
+                    ask(Watch.end(Slices.firstSliceOf(group, client.groupCount()))).lastOffset())
+            .max()
+            .orElseThrow();
+    return new ProjectionOffset(Long.toString(end), "SEQ");
   }
 
   private <R> R ask(EventRequest<R> request) {

@@ -7,10 +7,15 @@ import io.pekkoraft.internal.common.util.Ask;
 import io.pekkoraft.internal.common.util.Causes;
 import io.pekkoraft.internal.common.util.Slices;
 import io.pekkoraft.internal.eventstore.EventRequest.Append;
+import io.pekkoraft.internal.eventstore.EventRequest.Fetch;
 import io.pekkoraft.internal.eventstore.EventRequest.Replay;
 import io.pekkoraft.internal.eventstore.replica.StoreView;
+import io.pekkoraft.internal.eventstore.schema.MutationBuilder;
+import io.pekkoraft.internal.eventstore.schema.RequestRules;
 import io.pekkoraft.internal.placement.plan.Eviction;
 import io.pekkoraft.internal.placement.plan.NodeIncarnation;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
@@ -22,6 +27,9 @@ import java.util.stream.LongStream;
 public final class TestEvents {
   /** The smallest limit that the settings allow. */
   public static final int MAX_BATCH_BYTES = 63 << 10;
+
+  /** Where simulated wall clocks begin: in 2027, in microseconds since 1970. */
+  public static final long START_MICROS = 1_800_000_000_000_000L;
 
   private TestEvents() {}
 
@@ -86,5 +94,21 @@ public final class TestEvents {
         .filter(id -> Slices.groupOf(id, groups) == group)
         .findFirst()
         .orElseThrow();
+  }
+
+  /** All pages of a feed in one group. */
+  public static List<FeedPage> pages(StoreView view, Feed feed) {
+    var pages = new ArrayList<FeedPage>();
+    for (var next = Optional.of(new Fetch(0, feed, 0)); next.isPresent(); ) {
+      var decision = RequestRules.decideSome(List.of(next.get()), view).get(0).decision();
+      var page = (FeedPage) decision.applyTo(new MutationBuilder(0, 0, 0, MAX_BATCH_BYTES));
+      pages.add(page);
+      next = next.get().next(page);
+    }
+    return pages;
+  }
+
+  public static List<FeedPage.Entry> entries(StoreView view, Feed feed) {
+    return pages(view, feed).stream().flatMap(page -> page.entries().stream()).toList();
   }
 }

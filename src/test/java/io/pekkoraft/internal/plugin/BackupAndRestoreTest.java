@@ -167,12 +167,11 @@ class BackupAndRestoreTest {
   }
 
   @Test
-  @DisplayName("after a restore into other groups, queries start again, as the command says")
+  @DisplayName("after a restore into other groups, offsets keep their meaning")
   void otherGroups() throws Exception {
     var outcome =
         restore(backup, shared.resolve("five"), "--groups", 5, "--replicas", 1, "--peers", "x");
-    assertThat(outcome.exits(0).out())
-        .contains("groups = 5, replicas = 1", "Projections start again");
+    assertThat(outcome.exits(0).out()).contains("groups = 5, replicas = 1", "Projections continue");
 
     var unaware = systems.start("five", SETTINGS + "pekko-raft.event-store.replicas = 1");
     assertThatThrownBy(() -> await(Node.get(unaware).ready()))
@@ -183,11 +182,15 @@ class BackupAndRestoreTest {
         systems.start("five", SETTINGS + "pekko-raft.event-store { groups = 5, replicas = 1 }");
     var sum = RaftGroup.spawn(system, "sum", PeerId.setOf("x"), SumMachine::new);
     assertThat(await(sum.read(new SumMachine.Get()))).isEqualTo(42);
-    assertThatThrownBy(() -> notesAfter(system, withinBackup))
-        .hasMessageContaining("with 3 groups");
+    await(Notebook.write(system, "Note|1", "d"));
+    assertThatThrownBy(() -> notesAfter(system, afterBackup))
+        .hasMessageContaining("can't continue");
+    assertThat(notesAfter(system, withinBackup))
+        .extracting(EventEnvelope::event)
+        .containsExactly("C", "D");
     assertThat(notesAfter(system, Offset.noOffset()))
         .extracting(EventEnvelope::event)
-        .containsExactlyInAnyOrder("A", ".", "B", "C");
+        .containsExactly("A", ".", "B", "C", "D");
     PersistenceSystems.stop(system);
   }
 

@@ -10,7 +10,6 @@ import io.pekkoraft.FreePorts;
 import io.pekkoraft.FullTier;
 import io.pekkoraft.Postgres;
 import io.pekkoraft.internal.eventstore.Feed;
-import io.pekkoraft.persistence.RaftOffset;
 import io.pekkoraft.persistence.javadsl.RaftReadJournal;
 import io.pekkoraft.tool.cli.Shell;
 import io.pekkoraft.tool.migration.Item;
@@ -25,7 +24,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.SQLException;
 import java.util.ArrayList;
-import java.util.Base64;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -124,7 +122,7 @@ class JdbcMigrationTest {
         await(states(raft).upsertObject("s", 3, "three", ""));
         await(states(raft).upsertObject("gone", 1, "one", ""));
         await(states(raft).deleteObject("gone", 2));
-        var end = new RaftOffset(Base64.getDecoder().decode(in.out().split("'")[1]));
+        var end = Offset.sequence(Long.parseLong(in.out().split("'")[1]));
         assertThat(tagged(raft, RaftReadJournal.Identifier(), Offset.noOffset()))
             .containsExactly("2", "3", "4");
         assertThat(tagged(raft, RaftReadJournal.Identifier(), end)).containsExactly("4");

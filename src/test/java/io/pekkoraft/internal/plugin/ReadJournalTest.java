@@ -10,11 +10,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.pekkoraft.RaftStatus;
 import io.pekkoraft.internal.common.util.Slices;
 import io.pekkoraft.internal.eventstore.EventRequest.DeleteEvents;
-import io.pekkoraft.internal.eventstore.Feed;
-import io.pekkoraft.internal.eventstore.FeedPosition;
 import io.pekkoraft.internal.eventstore.TestEvents;
 import io.pekkoraft.internal.placement.LocalPlacement;
-import io.pekkoraft.internal.plugin.query.OffsetCursor;
 import io.pekkoraft.internal.plugin.state.ScalaDurableStateStore;
 import io.pekkoraft.persistence.javadsl.RaftReadJournal;
 import io.pekkoraft.sharding.javadsl.RaftSharding;
@@ -31,7 +28,6 @@ import org.apache.pekko.persistence.query.EventEnvelope;
 import org.apache.pekko.persistence.query.PersistenceQuery;
 import org.apache.pekko.persistence.query.UpdatedDurableState;
 import org.apache.pekko.persistence.state.DurableStateStoreRegistry;
-import org.apache.pekko.serialization.SerializationExtension;
 import org.apache.pekko.stream.javadsl.Sink;
 import org.apache.pekko.stream.javadsl.SinkQueueWithCancel;
 import org.apache.pekko.stream.javadsl.Source;
@@ -187,18 +183,5 @@ class ReadJournalTest {
 
     assertThatThrownBy(() -> all(journal.currentEventsByTag("a", noOffset())))
         .hasMessageContaining("1 of Broken|1 can't be deserialized");
-  }
-
-  @Test
-  @DisplayName(
-      "the first offset of a query over 17 groups can't be saved, and the error has the remedy")
-  void tooManyGroups() {
-
-    var offset =
-        OffsetCursor.offsetAt(
-            new Feed(Feed.Kind.EVENTS_BY_TAG, "a"), 17, group -> new FeedPosition(1, 0));
-
-    assertThatThrownBy(() -> SerializationExtension.get(system).serialize(offset).get())
-        .hasMessageContainingAll("at most 16 groups", "max-offset-length = 264");
   }
 }

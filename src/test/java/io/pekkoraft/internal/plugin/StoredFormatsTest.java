@@ -16,7 +16,6 @@ import io.pekkoraft.internal.common.util.Sha256;
 import io.pekkoraft.internal.entity.region.Account;
 import io.pekkoraft.internal.node.Node;
 import io.pekkoraft.javadsl.RaftGroup;
-import io.pekkoraft.persistence.RaftOffset;
 import io.pekkoraft.persistence.javadsl.RaftReadJournal;
 import io.pekkoraft.sharding.Entity;
 import io.pekkoraft.sharding.javadsl.RaftSharding;
@@ -41,6 +40,7 @@ import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.persistence.query.EventEnvelope;
 import org.apache.pekko.persistence.query.Offset;
 import org.apache.pekko.persistence.query.PersistenceQuery;
+import org.apache.pekko.persistence.query.Sequence;
 import org.apache.pekko.persistence.state.DurableStateStoreRegistry;
 import org.apache.pekko.persistence.state.javadsl.DurableStateUpdateStore;
 import org.apache.pekko.stream.javadsl.Sink;
@@ -197,7 +197,7 @@ class StoredFormatsTest {
       await(Notebook.write(app.system, "Note|1", "a", ".", "b"));
       Files.writeString(
           directory.resolve("offset"),
-          app.notesAfter(Offset.noOffset()).get(2).offset().toString());
+          Long.toString(((Sequence) app.notesAfter(Offset.noOffset()).get(2).offset()).value()));
       await(app.states().upsertObject("State|1", 1, LARGE, "states"));
       app.deposit("kept", 5);
       app.deposit("deleted", 9);
@@ -255,9 +255,11 @@ class StoredFormatsTest {
   private void assertContent(String name, long sum) throws Exception {
     try (var app = new Application(directory, name)) {
       assertThat(await(Notebook.write(app.system, "Note|1", "d"))).isEqualTo("a.bd");
-      assertThat(app.notesAfter(RaftOffset.parse(Files.readString(directory.resolve("offset")))))
+      assertThat(
+              app.notesAfter(
+                  Offset.sequence(Long.parseLong(Files.readString(directory.resolve("offset"))))))
           .extracting(EventEnvelope::event)
-          .containsExactlyInAnyOrder("C", "D");
+          .containsExactly("C", "D");
       assertThat(await(app.states().getObject("State|1")).value()).contains(LARGE);
       assertThat(app.deposit("kept", 1)).isEqualTo(8);
       assertThat(app.deposit("deleted", 1)).isEqualTo(1);

@@ -7,6 +7,7 @@ import io.pekkoraft.internal.common.util.Causes;
 import io.pekkoraft.internal.common.util.ExtensionKey;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
 import io.pekkoraft.internal.group.SnapshotExports;
+import io.pekkoraft.internal.transport.node.ClockedCalls;
 import io.pekkoraft.internal.transport.node.RaftNode;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
@@ -69,7 +70,8 @@ public final class BackupNode implements Extension {
   private Optional<RaftNode> node() {
     var node = RaftNode.find(system);
     if (node.isPresent() && isServing.compareAndSet(false, true)) {
-      node.get().serve(SERVICE, (content, timeout) -> Optional.of(serve(content)));
+      new ClockedCalls(node.get(), SERVICE)
+          .serve((content, timeout) -> Optional.of(serve(content)));
     }
     return node;
   }
@@ -144,9 +146,8 @@ public final class BackupNode implements Extension {
           .thenCompose(this::handle)
           .orTimeout(timeout.toMillis(), TimeUnit.MILLISECONDS);
     }
-    return node()
-        .orElseThrow()
-        .call(address.get(), SERVICE, AdminJson.write(request), timeout)
+    return new ClockedCalls(node().orElseThrow(), SERVICE)
+        .call(address.get(), AdminJson.write(request), timeout)
         .thenApply(StatusReply::getValue)
         .orTimeout(timeout.toMillis(), TimeUnit.MILLISECONDS);
   }

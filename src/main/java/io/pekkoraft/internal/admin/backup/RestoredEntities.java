@@ -150,22 +150,22 @@ final class RestoredEntities {
 
   private void copy(
       BackupDirectory backup, BiConsumer<Integer, Mutations> target, LongConsumer progress) {
+    var keepsGroups = plan.groups() == plan.backup().entityGroups();
     var regrouping = new Regrouping(plan.groups(), target);
     for (var group : IntStream.range(0, plan.backup().entityGroups()).toArray()) {
       backup.readPages(
           group,
           page -> {
-            if (plan.keepsOffsets()) {
+            if (keepsGroups) {
               target.accept(group, page);
             } else {
               regrouping.add(page);
             }
             progress.accept(Integer.BYTES + page.size());
           });
-      regrouping.endOldGroup();
     }
-    if (!plan.keepsOffsets()) {
-      regrouping.finish(System.currentTimeMillis());
+    if (!keepsGroups) {
+      regrouping.finish();
     }
   }
 }

@@ -9,7 +9,7 @@ import java.util.List;
  */
 public final class FormerSettings {
   private static final String ROOT = "pekko-raft";
-  private static final String SERIALIZER_IDS = "pekko.actor.serialization-identifiers";
+
   private static final List<Former> ALL =
       List.of(
           new Former(
@@ -30,10 +30,9 @@ public final class FormerSettings {
           renamed(ROOT, "sharding.capacity", "event-store.capacity"),
           renamed(ROOT, "sharding.lost-after", "event-store.lost-after"),
           renamed(ROOT, "sharding.moves-per-store", "event-store.moves-per-node"),
-          renamed(
-              SERIALIZER_IDS,
-              "\"io.pekkoraft.internal.persistence.OffsetSerializer\"",
-              "\"io.pekkoraft.internal.plugin.query.OffsetSerializer\""));
+          new Former(
+              ROOT + ".persistence.query.max-offset-length",
+              "remove it. An offset is now one number"));
 
   private record Former(String path, String remedy) {}
 

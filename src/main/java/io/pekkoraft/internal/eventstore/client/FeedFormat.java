@@ -1,25 +1,30 @@
 package io.pekkoraft.internal.eventstore.client;
 
+import io.pekkoraft.Bytes;
 import io.pekkoraft.internal.eventstore.FeedPage;
 import io.pekkoraft.internal.eventstore.FeedPage.Entry;
-import io.pekkoraft.internal.eventstore.FeedPosition;
+import io.pekkoraft.internal.eventstore.Payload;
 import io.pekkoraft.internal.eventstore.RecordInput;
 import io.pekkoraft.internal.eventstore.RecordOutput;
+import java.nio.ByteBuffer;
 
 /** A page of a feed between nodes. */
 final class FeedFormat {
   private FeedFormat() {}
 
   static void writePage(RecordOutput out, FeedPage page) {
-    write(out.list(page.entries(), FeedFormat::writeEntry), page.readTo()).number(page.end());
+    out.list(page.entries(), FeedFormat::writeEntry)
+        .number(page.readTo())
+        .number(page.end())
+        .number(page.nextBytes());
   }
 
   static FeedPage readPage(RecordInput in) {
-    return new FeedPage(in.list(FeedFormat::readEntry), position(in), in.number());
+    return new FeedPage(in.list(FeedFormat::readEntry), in.number(), in.number(), in.integer());
   }
 
   private static void writeEntry(RecordOutput out, Entry entry) {
-    write(out, entry.position())
+    out.number(entry.offset())
         .text(entry.persistenceId())
         .number(entry.number())
         .number(entry.timestamp())
@@ -30,20 +35,20 @@ final class FeedFormat {
 
   private static Entry readEntry(RecordInput in) {
     return new Entry(
-        position(in),
+        in.number(),
         in.text(),
         in.number(),
         in.number(),
-        in.optional(RecordInput::payload),
+        in.optional(FeedFormat::readPayload),
         in.text(),
-        in.optional(RecordInput::payload));
+        in.optional(FeedFormat::readPayload));
   }
 
-  private static RecordOutput write(RecordOutput out, FeedPosition position) {
-    return out.number(position.offset()).number(position.timeline());
-  }
-
-  private static FeedPosition position(RecordInput in) {
-    return new FeedPosition(in.number(), in.integer());
+  /** Copies the bytes, so that one entry does not keep its whole page in memory. */
+  private static Payload readPayload(RecordInput in) {
+    var shared = in.payload();
+    var copy = ByteBuffer.allocate(shared.bytes().size());
+    shared.bytes().copyTo(copy);
+    return new Payload(shared.serializerId(), shared.manifest(), Bytes.wrap(copy.array()));
   }
 }

@@ -26,6 +26,7 @@ import io.pekkoraft.internal.eventstore.EventRequest.Purge;
 import io.pekkoraft.internal.eventstore.EventRequest.Replay;
 import io.pekkoraft.internal.eventstore.EventRequest.SaveSnapshot;
 import io.pekkoraft.internal.eventstore.EventRequest.SaveState;
+import io.pekkoraft.internal.eventstore.EventRequest.Watch;
 import io.pekkoraft.internal.eventstore.RecordInput;
 import io.pekkoraft.internal.eventstore.RecordOutput;
 import io.pekkoraft.internal.eventstore.Sender;
@@ -93,6 +94,7 @@ public final class RequestFormat {
           new Kind<>("replay/1", Replay.class, PAGE),
           new Kind<>(
               "fetch/1", Fetch.class, new Format<>(FeedFormat::writePage, FeedFormat::readPage)),
+          new Kind<>("watch/1", Watch.class),
           new Kind<>("describe/1", Describe.class),
           new Kind<>("load-snapshot/1", LoadSnapshot.class),
           new Kind<>("save-snapshot/1", SaveSnapshot.class, DONE),

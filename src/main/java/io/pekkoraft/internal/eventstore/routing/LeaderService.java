@@ -2,6 +2,7 @@ package io.pekkoraft.internal.eventstore.routing;
 
 import io.pekkoraft.PeerId;
 import io.pekkoraft.internal.placement.Placement;
+import io.pekkoraft.internal.transport.node.ClockedCalls;
 import io.pekkoraft.internal.transport.node.RaftNode;
 import io.pekkoraft.internal.transport.request.NodeService;
 import java.time.Duration;
@@ -29,7 +30,7 @@ public abstract class LeaderService implements PeerLinks, NodeService {
   }
 
   protected final void startServing() {
-    node.ifPresent(own -> own.serve(name, this));
+    node.ifPresent(own -> new ClockedCalls(own, name).serve(this));
   }
 
   /** Until then, this node may be configured for another number of groups than the cluster has. */
@@ -61,6 +62,6 @@ public abstract class LeaderService implements PeerLinks, NodeService {
 
   protected final CompletionStage<StatusReply<byte[]>> callOn(
       Address other, byte[] content, Duration timeout) {
-    return node.orElseThrow().call(other, name, content, timeout);
+    return new ClockedCalls(node.orElseThrow(), name).call(other, content, timeout);
   }
 }

@@ -1,28 +1,27 @@
 package io.pekkoraft.internal.eventstore.schema;
 
+import io.pekkoraft.internal.common.util.Namespace;
 import io.pekkoraft.internal.common.util.Slices;
 import io.pekkoraft.internal.eventstore.EventRequest.Fetch;
-import io.pekkoraft.internal.eventstore.EventRequest.Replay;
 import io.pekkoraft.internal.eventstore.Feed;
 import io.pekkoraft.internal.eventstore.FeedPage;
 import io.pekkoraft.internal.eventstore.FeedPage.Entry;
-import io.pekkoraft.internal.eventstore.FeedPosition;
-import io.pekkoraft.internal.eventstore.Payload;
+import io.pekkoraft.internal.eventstore.Offsets;
 import io.pekkoraft.internal.eventstore.RecordInput;
 import io.pekkoraft.internal.eventstore.SequenceConflict;
 import io.pekkoraft.internal.eventstore.replica.StoreView;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 
 /** Reads one page of a feed: first a stretch of its index, then the records that it refers to. */
 final class FeedScan {
   /** Also counts the index entries of other slices and of deleted events. */
   static final int MAX_INDEX_ENTRIES = 512;
-
-  private static final int MAX_BYTES = 256 << 10;
 
   private record Reference(long offset, String persistenceId, long number) {}
 
@@ -30,117 +29,141 @@ final class FeedScan {
 
   private final Fetch request;
   private final StoreView view;
+  private final long end;
   private final Map<String, Id> ids = new LinkedHashMap<>();
+  private final TreeMap<Long, Reference> references = new TreeMap<>();
+  private final List<Entry> entries = new ArrayList<>();
+  private long readTo;
+  private long bytes;
+  private int nextBytes;
 
   private FeedScan(Fetch request, StoreView view) {
     this.request = request;
     this.view = view;
+    this.end = WriterHandover.lastOffset(view);
+    this.readTo = request.to();
   }
 
   static FeedPage read(Fetch request, StoreView view) {
-    var scan = new FeedScan(request, view);
-    return switch (request.feed().kind()) {
-      case EVENTS_BY_TYPE -> scan.read(Index.EVENTS_BY_TYPE);
-      case EVENTS_BY_TAG -> scan.read(Index.EVENTS_BY_TAG);
-      case STATES_BY_TYPE -> scan.read(Index.STATES_BY_TYPE);
-      case STATES_BY_TAG -> scan.read(Index.STATES_BY_TAG);
-      case IDS -> scan.read(Index.IDS);
-      case EVENTS_BY_ID -> scan.replay(request.feed().name());
-    };
+    return new FeedScan(request, view).read();
   }
 
-  private FeedPage replay(String id) {
-    var head = Head.read(view, id);
-    var page =
-        Events.replay(new Replay(id, request.from(), request.to(), Long.MAX_VALUE), head, view);
-    var entries =
-        page.events().stream()
-            .map(event -> Entry.of(new FeedPosition(event.sequenceNr(), 0), id, event))
-            .toList();
-    var readTo =
-        page.hasMore() ? page.nextSequenceNr() - 1 : Math.min(request.to(), head.highest());
-    return new FeedPage(entries, new FeedPosition(readTo, 0), head.highest());
-  }
-
-  private FeedPage read(Index index) {
-    var end = WriterHandover.lastOffset(view);
+  private FeedPage read() {
     var seen = request.seen();
-    if (seen.offset() > end) {
-      throw new SequenceConflict(
-          "it is at position " + seen.offset() + " of a group that ends at " + end);
+    if (!Offsets.isImported(seen) && (seen > end || OffsetGaps.contain(view, seen))) {
+      throw new SequenceConflict("offset " + seen + " belongs to another history");
     }
-    var readTo = Math.min(request.to(), end);
-    var references = references(index, readTo);
-    if (references.size() == MAX_INDEX_ENTRIES) {
-      readTo = references.get(MAX_INDEX_ENTRIES - 1).offset();
+    var name = request.feed().name();
+    switch (request.feed().kind()) {
+      case EVENTS_BY_TYPE -> collect(Index.EVENTS_BY_TYPE, name);
+      case EVENTS_BY_TAG -> collect(Index.EVENTS_BY_TAG, name);
+      case STATES_BY_TYPE -> collect(Index.STATES_BY_TYPE, name);
+      case STATES_BY_TAG -> collect(Index.STATES_BY_TAG, name);
+      case IDS -> collect(Index.IDS, name);
+      case ALL_EVENTS -> collectAllTypes(Namespace.of(name));
+      case EVENTS_BY_ID -> replay(name);
     }
-    var positions = Timelines.read(view, seen.offset(), readTo);
-    if (!positions.apply(seen.offset()).equals(seen)) {
-      throw new SequenceConflict("its position " + seen.offset() + " belongs to another history");
-    }
-    var entries = new ArrayList<Entry>();
-    var bytes = 0;
-    for (var reference : references) {
-      var entry = load(reference, positions.apply(reference.offset()));
-      bytes += entry.map(FeedScan::sizeOf).orElse(0);
-      if (bytes > MAX_BYTES && !entries.isEmpty()) {
-        readTo = reference.offset() - 1;
+    for (var reference : references.values()) {
+      if (!load(reference).map(this::offer).orElse(true)) {
         break;
       }
-      entry.ifPresent(entries::add);
     }
-    return new FeedPage(entries, positions.apply(readTo), end);
+    return new FeedPage(entries, readTo, end, nextBytes);
   }
 
-  private List<Reference> references(Index index, long to) {
-    var name = request.feed().name();
-    var references = new ArrayList<Reference>();
-    if (request.from() <= to) {
+  /** Adds an entry, or ends the page before it. */
+  private boolean offer(Entry entry) {
+    bytes += entry.bytes();
+    if (bytes > Math.max(request.maxBytes(), entries.isEmpty() ? FeedPage.MAX_BYTES : 0)) {
+      readTo = entry.offset() - 1;
+      nextBytes = entry.bytes();
+      return false;
+    }
+    return entries.add(entry);
+  }
+
+  private void replay(String id) {
+    var head = Head.read(view, id);
+    var from = Math.max(request.numbers().from(), head.deletedTo() + 1);
+    var to = Math.min(request.numbers().to(), head.highest());
+    if (to == request.numbers().to()) {
+      readTo = Long.MAX_VALUE; // No later event is in the range.
+    }
+    if (from <= to) {
+      var keys = new Keys(id);
       view.scan(
-          Keys.indexEntry(index, name, request.from()),
-          Keys.indexEntry(index, name, to + 1),
+          keys.event(from),
+          Keys.after(keys.event(to)),
           (key, value) -> {
-            var in = new RecordInput(value);
-            references.add(new Reference(Keys.numberOf(key), in.text(), in.number()));
-            return references.size() < MAX_INDEX_ENTRIES;
+            var entry = entryOf(id, value);
+            if (entry.offset() > request.to()) {
+              readTo = request.to();
+              return false;
+            }
+            return offer(entry);
           });
     }
-    return references;
   }
 
-  private Optional<Entry> load(Reference reference, FeedPosition position) {
+  /** Merges the indexes of the entity types, so that a write needs no further key. */
+  private void collectAllTypes(Namespace namespace) {
+    var index = new byte[] {(byte) Index.EVENTS_BY_TYPE.kind()};
+    var found = new ArrayDeque<String>();
+    for (var from = index; ; ) {
+      view.scan(from, Keys.endOf(index), (key, value) -> !found.add(Keys.nameOf(key)));
+      var type = found.poll();
+      if (type == null) {
+        return;
+      }
+      if (namespace.contains(type)) {
+        collect(Index.EVENTS_BY_TYPE, type);
+      }
+      from = Keys.indexEntry(Index.EVENTS_BY_TYPE, type, Long.MAX_VALUE);
+    }
+  }
+
+  /** Adds index entries to the references, of which only the lowest are kept. */
+  private void collect(Index index, String name) {
+    var limit = Math.min(MAX_INDEX_ENTRIES, 1 + request.maxBytes() / FeedPage.ENTRY_OVERHEAD_BYTES);
+    var to = Math.min(readTo, end);
+    if (request.after() < to) {
+      view.scan(
+          Keys.indexEntry(index, name, request.after() + 1),
+          Keys.indexEntry(index, name, to + 1),
+          (key, value) -> {
+            var offset = Keys.numberOf(key);
+            var in = new RecordInput(value);
+            references.put(offset, new Reference(offset, in.text(), in.number()));
+            if (references.size() > limit) {
+              readTo = Math.min(readTo, references.pollLastEntry().getKey() - 1);
+            }
+            return offset <= readTo;
+          });
+    }
+  }
+
+  private Optional<Entry> load(Reference reference) {
     var name = reference.persistenceId();
     if (!request.feed().contains(Slices.sliceOf(name))) {
       return Optional.empty();
     }
     if (request.feed().kind() == Feed.Kind.IDS) {
-      return Optional.of(new Entry(position, name, 0, 0, Optional.empty(), "", Optional.empty()));
+      return Optional.of(
+          new Entry(reference.offset(), name, 0, 0, Optional.empty(), "", Optional.empty()));
     }
     if (request.feed().isOfStates()) {
       var state = States.Stored.decode(view.get(new Keys(name).state()).orElseThrow()).load(view);
-      return Optional.of(
-          new Entry(
-              position,
-              name,
-              state.revision(),
-              state.timestamp(),
-              state.payload(),
-              "",
-              Optional.empty()));
+      return Optional.of(Entry.of(reference.offset(), name, state));
     }
     var id = ids.computeIfAbsent(name, absent -> new Id(new Keys(name), Head.read(view, name)));
     if (reference.number() <= id.head().deletedTo()) {
       return Optional.empty(); // Its keys are not swept yet.
     }
-    var stored = view.get(id.keys().event(reference.number())).orElseThrow();
-    return Optional.of(Entry.of(position, name, Events.Stored.decode(stored).event()));
+    return Optional.of(entryOf(name, view.get(id.keys().event(reference.number())).orElseThrow()));
   }
 
-  private static int sizeOf(Entry entry) {
-    return entry.persistenceId().length() + sizeOf(entry.payload()) + sizeOf(entry.metadata());
-  }
-
-  private static int sizeOf(Optional<Payload> payload) {
-    return payload.map(present -> present.manifest().length() + present.bytes().size()).orElse(0);
+  private Entry entryOf(String id, byte[] event) {
+    var stored = Events.Stored.decode(event);
+    return Entry.of(stored.offset(), id, stored.event());
   }
 }

@@ -95,12 +95,6 @@ public record Head(
         highest, to, sweptTo, erasedAt, firstOffset, revision, exists, mayHaveSnapshots);
   }
 
-  Head withOffsetRaisedBy(long distance) {
-    var raised = firstOffset == 0 ? 0 : firstOffset + distance;
-    return new Head(
-        highest, deletedTo, sweptTo, erasedAt, raised, revision, exists, mayHaveSnapshots);
-  }
-
   Head withSweptTo(long sequenceNr) {
     return new Head(
         highest, deletedTo, sequenceNr, erasedAt, firstOffset, revision, exists, mayHaveSnapshots);

@@ -49,7 +49,8 @@ public final class InMemoryEventGroup implements EventGroup, StoreView {
   /** Returns the result, or throws the refusal. */
   public <R> R execute(EventRequest<R> request) {
     var change =
-        new MutationBuilder(WriterHandover.lastOffset(this), wallClock.getAsLong(), maxStepBytes);
+        new MutationBuilder(
+            WriterHandover.lastOffset(this), request.slice(), wallClock.getAsLong(), maxStepBytes);
     @SuppressWarnings("unchecked") // The rules give each request a result of its type.
     var result = (R) RequestRules.decide(request, this).decision().applyTo(change);
     var batch = Mutations.builder();

@@ -20,17 +20,19 @@ import java.util.Arrays;
  * p slice blob index      a piece of a {@link Blob}
  * g slice id              the id has deleted keys that are still to be swept
  * index name offset       persistence id and sequence number: see {@link Index}
- * l ~offset               the timeline that begins at the offset: see {@link Timelines}
+ * l ~offset               the end of the gap after the offset: see {@link OffsetGaps}
+ * c                       the ceiling: no writer has promised a watermark above it and n
  * f                       the {@link FencedNodes}
  * n                       the last offset that the group has assigned
  * u                       the blob whose pieces are being written
  * v                       the newest format version in which keys and values were written
  * </pre>
  *
- * <p>{@link Regrouping} must know each kind of key, and each value that has an offset.
+ * <p>{@link Regrouping} must know each kind of key.
  */
 final class Keys {
   static final int MAX_NAME_BYTES = 4096;
+  static final byte[] CEILING = {'c'};
   static final byte[] FENCED_NODES = {'f'};
   static final byte[] LAST_OFFSET = {'n'};
   static final byte[] UNFINISHED_BLOB = {'u'};
@@ -92,8 +94,8 @@ final class Keys {
         .array();
   }
 
-  static byte[] timeline(long firstOffset) {
-    return ByteBuffer.allocate(1 + Long.BYTES).put((byte) 'l').putLong(~firstOffset).array();
+  static byte[] offsetGap(long after) {
+    return ByteBuffer.allocate(1 + Long.BYTES).put((byte) 'l').putLong(~after).array();
   }
 
   /** The persistence id in the key of a head or a sweep mark. */
@@ -106,9 +108,9 @@ final class Keys {
     return ByteBuffer.wrap(key).getLong(key.length - Long.BYTES);
   }
 
-  /** The key of an index entry, with another offset. */
-  static byte[] withNumber(byte[] key, long number) {
-    return ByteBuffer.wrap(key.clone()).putLong(key.length - Long.BYTES, number).array();
+  /** The name in the key of an index entry. */
+  static String nameOf(byte[] key) {
+    return new String(key, ID_START, key.length - ID_START - Long.BYTES, UTF_8);
   }
 
   /** The slice in a key that has one. */

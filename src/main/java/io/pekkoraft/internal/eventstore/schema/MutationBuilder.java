@@ -3,6 +3,7 @@ package io.pekkoraft.internal.eventstore.schema;
 import io.pekkoraft.Bytes;
 import io.pekkoraft.RaftException.CommandRefused;
 import io.pekkoraft.internal.eventstore.EventRequest.Sweep;
+import io.pekkoraft.internal.eventstore.Offsets;
 import io.pekkoraft.internal.eventstore.Payload;
 import io.pekkoraft.internal.eventstore.RecordOutput;
 import io.pekkoraft.internal.eventstore.replica.Mutations;
@@ -22,6 +23,8 @@ public final class MutationBuilder {
   /** With 256 pieces at most, the deletion of a blob needs less than 6 KiB of a batch. */
   static final int PIECE_BYTES = 32 << 10;
 
+  private final long floor;
+  private final int slice;
   private final long now;
   private final int maxBytes;
   private final List<Mutations> steps = new ArrayList<>(1);
@@ -40,12 +43,14 @@ public final class MutationBuilder {
   }
 
   /**
-   * @param lastOffset the last offset that earlier changes have used
+   * @param floor the change's offsets are above it
    * @param now in milliseconds since 1970
    * @param maxBytes the maximum size of a step
    */
-  public MutationBuilder(long lastOffset, long now, int maxBytes) {
-    this.lastOffset = lastOffset;
+  public MutationBuilder(long floor, int slice, long now, int maxBytes) {
+    this.floor = floor;
+    this.slice = slice;
+    this.lastOffset = floor;
     this.now = now;
     this.maxBytes = maxBytes;
   }
@@ -69,6 +74,9 @@ public final class MutationBuilder {
     }
     if (atomic.size() > 0) {
       steps.add(atomic.build());
+      if (lastOffset == floor) {
+        nextOffset(); // A deletion, too, has a place in the order.
+      }
     }
     return steps;
   }
@@ -91,7 +99,8 @@ public final class MutationBuilder {
   }
 
   long nextOffset() {
-    return ++lastOffset;
+    lastOffset = Offsets.next(lastOffset, slice);
+    return lastOffset;
   }
 
   long timestampFor(long requested) {

@@ -10,19 +10,15 @@ import java.util.function.BiConsumer;
 
 /**
  * Distributes the keys of all groups over another number of groups. Each key goes to the group of
- * its slice. The offsets of each old group are raised above those of the groups before it, so they
- * stay unique and keep the order of each persistence id. The new groups begin a new timeline, and
- * therefore refuse the positions of all readers.
+ * its slice. Offsets stay as they are, so readers continue.
  */
 public final class Regrouping {
   private final int groups;
   private final BiConsumer<Integer, Mutations> target;
   private final Map<Integer, Mutations.Builder> pending = new TreeMap<>();
 
-  /** The sum of the last offsets of the old groups that have ended. */
-  private long base;
-
   private long lastOffset;
+  private long ceiling;
   private int formatVersion;
 
   /**
@@ -33,25 +29,17 @@ public final class Regrouping {
     this.target = target;
   }
 
-  /** Takes the next keys of the current old group, in ascending order. */
+  /** Takes the next keys of an old group, in ascending order. */
   public void add(Mutations puts) {
     puts.forEach(this::move, key -> {});
     pending.forEach((group, changes) -> target.accept(group, changes.build()));
     pending.clear();
   }
 
-  public void endOldGroup() {
-    base += lastOffset;
-    lastOffset = 0;
-  }
-
-  /**
-   * @param now in milliseconds since 1970
-   */
-  public void finish(long now) {
+  public void finish() {
     for (var group = 0; group < groups; group++) {
-      var changes = Mutations.builder().addAll(Timelines.begin(1, now));
-      WriterHandover.putLastOffset(changes, base);
+      var changes = Mutations.builder().addAll(WriterHandover.raiseCeiling(ceiling));
+      WriterHandover.putLastOffset(changes, lastOffset);
       if (formatVersion > 0) {
         changes.addAll(WriterHandover.beginFormat(formatVersion));
       }
@@ -61,21 +49,15 @@ public final class Regrouping {
 
   private void move(byte[] key, byte[] value) {
     switch (key[0]) {
-      case 'h' -> put(key, Head.decode(value).withOffsetRaisedBy(base).encode());
-      case 'e' -> {
-        var stored = Events.Stored.decode(value);
-        put(key, new Events.Stored(base + stored.offset(), stored.event()).encode());
-      }
-      case 'd' -> put(key, States.Stored.decode(value).withOffsetRaisedBy(base).encode());
-      // A blob keeps its number: its key has the slice, and new numbers are above all old ones.
-      case 's', 'p', 'g' -> put(key, value);
+      case 'h', 'e', 'd', 's', 'p', 'g' -> put(key, value);
       case 'u' -> {
         var unfinished = Blob.read(new RecordInput(value));
         unfinished.pieceKeys().forEach(changesOf(unfinished.slice())::delete);
       }
-      case 'n' -> lastOffset = new RecordInput(value).number();
+      case 'n' -> lastOffset = Math.max(lastOffset, new RecordInput(value).number());
+      case 'c' -> ceiling = Math.max(ceiling, new RecordInput(value).number());
       case 'v' -> formatVersion = Math.max(formatVersion, WriterHandover.supportedVersion(value));
-      case 'l' -> {}
+      case 'l' -> {} // A gap of one old group has offsets of the others.
       case 'f' -> {} // The new groups belong to a new cluster, which has other nodes.
       default -> moveIndexEntry(key, value);
     }
@@ -85,8 +67,7 @@ public final class Regrouping {
     if (Arrays.stream(Index.values()).noneMatch(index -> index.kind() == key[0])) {
       throw new IllegalArgumentException("A key has the unknown kind " + key[0] + ".");
     }
-    changesOf(Slices.sliceOf(new RecordInput(value).text()))
-        .put(Keys.withNumber(key, base + Keys.numberOf(key)), value);
+    changesOf(Slices.sliceOf(new RecordInput(value).text())).put(key, value);
   }
 
   private void put(byte[] key, byte[] value) {

@@ -38,10 +38,6 @@ final class States {
           .toArray();
     }
 
-    Stored withOffsetRaisedBy(long distance) {
-      return new Stored(offset + distance, revision, timestamp, writeId, tag, blob);
-    }
-
     StateRecord load(StoreView view) {
       return new StateRecord(
           revision, timestamp, writeId, blob.map(present -> present.load(view)), tag);

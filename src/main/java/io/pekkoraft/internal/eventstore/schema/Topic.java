@@ -16,12 +16,18 @@ public record Topic(Kind kind, String name) {
     return feed.kind() == Kind.STATES_BY_TAG ? TAGGED_STATES : new Topic(feed.kind(), feed.name());
   }
 
+  /** The same on all nodes. If two topics share it, a reader fetches in vain. */
+  public int hash() {
+    return 31 * name.hashCode() + kind.name().hashCode();
+  }
+
   /** Visits each topic of a write at least once. */
   public static void forEachOf(IdRequest<?> write, Consumer<Topic> visitor) {
     var id = write.persistenceId();
     var type = Index.typeOf(id);
     if (write instanceof Append append) {
       visitor.accept(new Topic(Kind.IDS, Index.name(id, "")));
+      visitor.accept(new Topic(Kind.ALL_EVENTS, Index.name(id, "")));
       visitor.accept(new Topic(Kind.EVENTS_BY_ID, id));
       visitor.accept(new Topic(Kind.EVENTS_BY_TYPE, type));
       for (var event : append.events()) {

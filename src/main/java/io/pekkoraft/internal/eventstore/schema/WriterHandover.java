@@ -14,12 +14,14 @@ import java.util.Optional;
  * What a writer takes over from the writers before it.
  *
  * @param formatVersion the newest that they have written; 0 in an empty group
+ * @param ceiling they have promised no watermark above it and {@code lastOffset}
  * @param cleanup deletes the pieces of an unfinished blob; it must be the writer's first step
  * @param unswept the ids that need a {@link Sweep}
  */
 public record WriterHandover(
     int formatVersion,
     long lastOffset,
+    long ceiling,
     Optional<Mutations> cleanup,
     List<String> unswept,
     FencedNodes fenced) {
@@ -41,6 +43,7 @@ public record WriterHandover(
     return new WriterHandover(
         formatVersion,
         lastOffset(view),
+        numberAt(Keys.CEILING, view),
         view.get(Keys.UNFINISHED_BLOB).map(WriterHandover::deletionOfBlob),
         unswept,
         FencedNodes.read(view));
@@ -61,7 +64,17 @@ public record WriterHandover(
 
   /** Returns the highest offset in the view. Later changes have higher ones. */
   static long lastOffset(StoreView view) {
-    return view.get(Keys.LAST_OFFSET).map(value -> new RecordInput(value).number()).orElse(0L);
+    return numberAt(Keys.LAST_OFFSET, view);
+  }
+
+  public static Mutations raiseCeiling(long ceiling) {
+    return Mutations.builder()
+        .put(Keys.CEILING, new RecordOutput().number(ceiling).toArray())
+        .build();
+  }
+
+  private static long numberAt(byte[] key, StoreView view) {
+    return view.get(key).map(value -> new RecordInput(value).number()).orElse(0L);
   }
 
   public static void putLastOffset(Mutations.Builder batch, long offset) {

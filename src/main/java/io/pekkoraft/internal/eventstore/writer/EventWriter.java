@@ -31,6 +31,7 @@ public final class EventWriter implements EventGroup {
   private static final Duration POLL_INTERVAL = Duration.ofMillis(50);
 
   private final WriterHost host;
+  private final HybridClock clock;
   private final int maxBatchBytes;
   private final Duration doubtTimeout;
   private final IntSupplier activeFormat;
@@ -69,11 +70,13 @@ public final class EventWriter implements EventGroup {
    */
   public EventWriter(
       WriterHost host,
+      HybridClock clock,
       int maxBatchBytes,
       Duration doubtTimeout,
       IntSupplier activeFormat,
       Supplier<List<Eviction>> evictions) {
     this.host = new AdvancingHost(host);
+    this.clock = clock;
     this.maxBatchBytes = maxBatchBytes;
     this.doubtTimeout = doubtTimeout;
     this.activeFormat = activeFormat;
@@ -109,7 +112,7 @@ public final class EventWriter implements EventGroup {
         });
   }
 
-  /** Ends the epoch. Held fetches do not touch the fence, and would not notice. Thread-safe. */
+  /** Ends the epoch. Held watches do not touch the fence, and would not notice. Thread-safe. */
   public void leadershipLost() {
     host.execute(
         () -> {
@@ -121,8 +124,8 @@ public final class EventWriter implements EventGroup {
   }
 
   /**
-   * Proposes no further batch for a while. Writes wait meanwhile; reads of other ids go on.
-   * Thread-safe.
+   * Commits the writes that have offsets, and then nothing for a while. Other writes wait
+   * meanwhile; reads of other ids go on. Thread-safe.
    *
    * @param limit the pause ends by itself after this time
    * @param onDrained runs when no batch is in flight, unless the pause ends first; must not block
@@ -206,12 +209,27 @@ public final class EventWriter implements EventGroup {
                 onStoreAhead(found.lastBatch());
                 return;
               }
-              var handover = found.handover();
-              claim = null;
-              epoch =
-                  new WriterSession(
-                      fence, handover, replica, host, jobs, maxBatchBytes, activeFormat);
+              beginEpoch(fence, found.handover());
             }));
+  }
+
+  private void beginEpoch(Fence fence, WriterHandover handover) {
+    var own = claim;
+    Runnable begin =
+        () -> {
+          if (claim == own) {
+            claim = null;
+            epoch =
+                new WriterSession(
+                    fence, handover, replica, host, clock, jobs, maxBatchBytes, activeFormat);
+          }
+        };
+    var delay = Watermark.delayOfSuccessor(clock, handover);
+    if (delay.isZero()) {
+      begin.run();
+    } else {
+      host.schedule(delay, begin);
+    }
   }
 
   /**

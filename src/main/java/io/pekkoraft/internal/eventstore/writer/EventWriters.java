@@ -4,6 +4,7 @@ import io.pekkoraft.PeerId;
 import io.pekkoraft.RaftEvent.RoleChanged;
 import io.pekkoraft.RaftSettings;
 import io.pekkoraft.RaftStatus;
+import io.pekkoraft.internal.common.util.LogicalClock;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
 import io.pekkoraft.internal.eventstore.replica.ReplicaStateMachine;
 import io.pekkoraft.internal.placement.plan.Eviction;
@@ -26,24 +27,30 @@ public final class EventWriters {
    * once.
    *
    * @param groups the names of the groups, which run a {@link ReplicaStateMachine}
-   * @param wallClock returns milliseconds since 1970
+   * @param wallMicros returns microseconds since 1970
    * @return the writers, in the order of {@code groups}
    */
   public static List<EventWriter> start(
       ActorSystem<?> system,
       List<String> groups,
       RaftSettings raft,
-      LongSupplier wallClock,
+      LongSupplier wallMicros,
       IntSupplier activeFormat,
       Supplier<List<Eviction>> evictions) {
     var timeout = raft.client().timeout();
+    var clock = new HybridClock(LogicalClock.get(system), wallMicros);
     var writers = new LinkedHashMap<String, EventWriter>();
     for (var group : groups) {
-      var host = new ActorHost(system, "raft-writer-" + group, wallClock);
+      var host = new ActorHost(system, "raft-writer-" + group, () -> wallMicros.getAsLong() / 1000);
       writers.put(
           group,
           new EventWriter(
-              host, ReplicaStateMachine.maxBatchBytes(raft), timeout, activeFormat, evictions));
+              host,
+              clock,
+              ReplicaStateMachine.maxBatchBytes(raft),
+              timeout,
+              activeFormat,
+              evictions));
     }
     var leaders = new LinkedHashMap<String, PeerId>(); // A test may run several peers of a group.
     Behavior<RoleChanged> listener =

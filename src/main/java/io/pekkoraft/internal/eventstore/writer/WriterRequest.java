@@ -30,7 +30,7 @@ final class WriterRequest {
     this.sender = sender;
     this.request = request;
     this.callback = (BiConsumer<Object, Throwable>) callback;
-    // Idle readers must not fill the queue. Each has one fetch, which is held for a limited time.
+    // Idle readers must not fill the queue. A watch is held for a limited time.
     this.bytes =
         request.waits()
             ? 0

@@ -5,9 +5,11 @@ import io.pekkoraft.RaftException.CommandRefused;
 import io.pekkoraft.RaftException.NotLeader;
 import io.pekkoraft.RaftException.OutcomeUnknown;
 import io.pekkoraft.RaftException.Overloaded;
+import io.pekkoraft.internal.eventstore.EventRequest.Fetch;
 import io.pekkoraft.internal.eventstore.EventRequest.IdRequest;
 import io.pekkoraft.internal.eventstore.EventRequest.Insertion;
 import io.pekkoraft.internal.eventstore.EventRequest.Load;
+import io.pekkoraft.internal.eventstore.EventRequest.Watch;
 import io.pekkoraft.internal.eventstore.FeedPage;
 import io.pekkoraft.internal.eventstore.Sender;
 import io.pekkoraft.internal.eventstore.replica.Fence;
@@ -17,11 +19,12 @@ import io.pekkoraft.internal.eventstore.schema.Decision;
 import io.pekkoraft.internal.eventstore.schema.FencedNodes;
 import io.pekkoraft.internal.eventstore.schema.Head;
 import io.pekkoraft.internal.eventstore.schema.MutationBuilder;
+import io.pekkoraft.internal.eventstore.schema.OffsetGaps;
 import io.pekkoraft.internal.eventstore.schema.RequestRules;
 import io.pekkoraft.internal.eventstore.schema.RequestRules.Decided;
-import io.pekkoraft.internal.eventstore.schema.Timelines;
 import io.pekkoraft.internal.eventstore.schema.WriterHandover;
 import io.pekkoraft.internal.placement.plan.Eviction;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -51,11 +54,16 @@ final class WriterSession {
 
   private final Stage<WriterRequest> reads = new Stage<>();
   private final Stage<Answer> confirmations = new Stage<>();
-  private final HeldFetches fetches;
-  private final long inheritedOffset;
+  private final Watermark watermark;
+  private final Watches watches;
+
+  /** The writes that came during a pause. They get their offsets after it. */
+  private final List<WriterRequest> deferred = new ArrayList<>();
+
   private final IntSupplier activeFormat;
   private int storedFormat;
-  private long lastOffset;
+  private boolean isPaused;
+  private boolean hasWritten;
   private @Nullable RaftException endReason;
   private List<Eviction> knownEvictions = List.of();
   private FencedNodes fenced;
@@ -64,7 +72,11 @@ final class WriterSession {
   private long fencingBatch;
 
   private record Write(
-      WriterRequest job, Object result, Optional<Head> head, MutationBuilder.FollowUp followUp) {}
+      WriterRequest job,
+      Object result,
+      Optional<Head> head,
+      MutationBuilder.FollowUp followUp,
+      long lastOffset) {}
 
   private record Answer(
       WriterRequest job, @Nullable Object result, @Nullable RuntimeException refusal) {}
@@ -74,6 +86,7 @@ final class WriterSession {
       WriterHandover handover,
       LocalReplica replica,
       WriterHost host,
+      HybridClock clock,
       JobQueue jobs,
       int maxBatchBytes,
       IntSupplier activeFormat) {
@@ -82,9 +95,8 @@ final class WriterSession {
     this.host = host;
     this.jobs = jobs;
     this.pipeline = new BatchPipeline<>(claimed, maxBatchBytes);
-    this.fetches = new HeldFetches(host, jobs);
-    this.inheritedOffset = handover.lastOffset();
-    this.lastOffset = handover.lastOffset();
+    this.watermark = new Watermark(clock, handover);
+    this.watches = new Watches(host, jobs, watermark, pipeline::lastCommitted);
     this.activeFormat = activeFormat;
     this.storedFormat = handover.formatVersion();
     this.fenced = handover.fenced();
@@ -102,7 +114,7 @@ final class WriterSession {
   }
 
   boolean hasInFlight() {
-    return pipeline.hasInFlight();
+    return pipeline.hasInFlight() || !hasEnded() && watermark.hasUncommitted();
   }
 
   void learnEvictions(List<Eviction> evictions) {
@@ -116,24 +128,36 @@ final class WriterSession {
   private boolean ensureFenced(List<Long> evicted) {
     if (!fenced.containsAll(evicted)) {
       fenced = fenced.with(evicted);
-      beginFormat(activeFormat.getAsInt());
-      pipeline.addStep(fenced.toStep());
-      fencingBatch = pipeline.lastAdded();
+      fencingBatch = addStep(fenced.toStep());
     }
     return pipeline.lastCommitted() >= fencingBatch;
   }
 
+  /** Adds a step that belongs to no request, and returns the number of its batch. */
+  private long addStep(Mutations step) {
+    beginFormat(activeFormat.getAsInt());
+    pipeline.addStep(step);
+    return pipeline.lastAdded();
+  }
+
   /** Decides the ready requests, and starts the reads and proposals that they need. */
-  void advance(boolean mayPropose) {
+  void advance(boolean mayWrite) {
+    isPaused = !mayWrite;
+    if (mayWrite) {
+      deferred.forEach(jobs::repeat);
+      deferred.clear();
+    }
     while (jobs.hasReady() && ensureFenced(jobs.peekReady().sender.evicted())) {
       var job = jobs.takeReady();
-      if (job.request.waits()) {
-        fetches.watch(job);
+      if (job.request.waits() && replica.isRunning()) {
+        watches.hold(job);
+        continue;
       }
       decideFromCache(job)
           .ifPresentOrElse(decision -> apply(job, decision), () -> reads.waiting.add(job));
     }
-    if (mayPropose) {
+    watches.advance(this::addStep);
+    if (mayWrite || watermark.hasUncommitted()) {
       pipeline.send(this::propose);
     }
     reads.start(MAX_JOBS_PER_READ, this::read);
@@ -141,6 +165,9 @@ final class WriterSession {
   }
 
   private Optional<Decision<?>> decideFromCache(WriterRequest job) {
+    if (job.request instanceof Watch watch) {
+      return Optional.of(change -> watches.progress(watch));
+    }
     return job.request instanceof IdRequest<?> request
         ? Optional.ofNullable(heads.get(request.persistenceId()))
             .flatMap(head -> RequestRules.decideFromHead(request, head))
@@ -168,10 +195,12 @@ final class WriterSession {
   }
 
   private void apply(WriterRequest job, Decision<?> decision) {
-    var isUnchanged = job.request.waits() && fetches.unwatch(job);
+    var floor = watermark.floor();
     // An earlier writer may have learned of an upgrade before this node.
     var format = Math.max(storedFormat, activeFormat.getAsInt());
-    var change = new MutationBuilder(lastOffset, host.currentTimeMillis(), pipeline.maxStepBytes());
+    var change =
+        new MutationBuilder(
+            floor, job.request.slice(), host.currentTimeMillis(), pipeline.maxStepBytes());
     Object result;
     List<Mutations> steps;
     try {
@@ -185,23 +214,22 @@ final class WriterSession {
       confirmations.waiting.add(new Answer(job, null, refusal));
       return;
     }
-    if (job.request.waits() && replica.isRunning()) {
-      if (isUnchanged) {
-        fetches.answerOrHold(job, (FeedPage) result);
-      } else {
-        jobs.end(job, result, null);
-      }
-    } else if (job.request instanceof Load) {
+    if (job.request instanceof Load
+        || job.request instanceof Fetch fetch && fetch.to() <= ((FeedPage) result).end()) {
       jobs.end(job, result, null);
     } else if (steps.isEmpty()) {
       confirmations.waiting.add(new Answer(job, result, null));
+    } else if (isPaused) {
+      deferred.add(job);
     } else {
       beginFormat(format);
-      if (lastOffset == inheritedOffset && change.lastOffset() > lastOffset) {
-        pipeline.addStep(Timelines.begin(lastOffset + 1, host.currentTimeMillis()));
+      if (!hasWritten) {
+        hasWritten = true;
+        pipeline.addStep(OffsetGaps.step(watermark.lastCommitted(), floor));
       }
-      lastOffset = change.lastOffset();
-      pipeline.add(new Write(job, result, change.head(), change.followUp()), steps, lastOffset);
+      var last = change.lastOffset();
+      watermark.assigned(floor, last);
+      pipeline.add(new Write(job, result, change.head(), change.followUp(), last), steps, last);
     }
   }
 
@@ -260,6 +288,7 @@ final class WriterSession {
   /** Settles the batches whose outcome follows from a committed state of the fence. */
   void learn(Fence fence) {
     pipeline.takeCommitted(fence).forEach(this::committed);
+    watermark.batchCommitted(pipeline.lastCommitted());
     if (fence.epoch() > number) {
       end(superseded());
       if (fence.lastBatchOf(number).isPresent()) {
@@ -272,7 +301,8 @@ final class WriterSession {
 
   private void committed(Write write) {
     cache(write.job(), write.head());
-    fetches.committed((IdRequest<?>) write.job().request, reads.waiting::add);
+    watermark.committed(write.lastOffset());
+    watches.committed((IdRequest<?>) write.job().request, write.lastOffset());
     if (write.followUp() == MutationBuilder.FollowUp.REPEAT) {
       jobs.repeat(write.job());
       return;
@@ -291,7 +321,8 @@ final class WriterSession {
       retry(pipeline.takeUnsent());
       confirmations.drain(answer -> jobs.retry(answer.job(), endReason));
       reads.drain(job -> jobs.retry(job, endReason));
-      fetches.drain(job -> jobs.retry(job, endReason));
+      watches.drain(job -> jobs.retry(job, endReason));
+      deferred.forEach(job -> jobs.retry(job, endReason));
     }
   }
 

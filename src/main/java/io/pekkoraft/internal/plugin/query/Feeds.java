@@ -1,51 +1,45 @@
 package io.pekkoraft.internal.plugin.query;
 
-import io.pekkoraft.RaftException.NotLeader;
-import io.pekkoraft.RaftException.OutcomeUnknown;
-import io.pekkoraft.RaftException.Overloaded;
-import io.pekkoraft.internal.common.util.Causes;
+import io.pekkoraft.internal.common.util.EpochMicros;
 import io.pekkoraft.internal.common.util.Slices;
-import io.pekkoraft.internal.eventstore.EventRequest.Fetch;
 import io.pekkoraft.internal.eventstore.Feed;
-import io.pekkoraft.internal.eventstore.FeedPage;
 import io.pekkoraft.internal.eventstore.FeedPage.Entry;
-import io.pekkoraft.internal.eventstore.FeedPosition;
 import io.pekkoraft.internal.eventstore.IdSummary;
+import io.pekkoraft.internal.eventstore.Offsets;
 import io.pekkoraft.internal.eventstore.SequenceConflict;
+import io.pekkoraft.internal.eventstore.SequenceRange;
 import io.pekkoraft.internal.eventstore.client.EventClient;
 import io.pekkoraft.internal.eventstore.client.IdListing;
+import io.pekkoraft.internal.eventstore.reader.FeedQuery;
+import io.pekkoraft.internal.eventstore.reader.FeedReader;
+import io.pekkoraft.internal.eventstore.reader.Readers;
 import io.pekkoraft.internal.plugin.PluginStore;
-import io.pekkoraft.internal.plugin.query.OffsetCursor.Progress;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
+import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import org.apache.pekko.NotUsed;
 import org.apache.pekko.japi.Pair;
 import org.apache.pekko.persistence.query.Offset;
+import org.apache.pekko.persistence.query.Sequence;
+import org.apache.pekko.persistence.query.TimestampOffset;
 import org.apache.pekko.stream.javadsl.Source;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
-import scala.util.Failure;
-import scala.util.Success;
-import scala.util.Try;
 
 /**
- * Turns feeds into streams. A stream has at most one fetch under way for each group, and sends the
- * next on demand. Each fetch says where to continue, so any leader can serve it.
+ * Turns feeds into streams.
  *
  * @param timeout for each request
  */
-public record Feeds(EventClient client, Duration timeout) {
-  private static final Logger LOG = LoggerFactory.getLogger(Feeds.class);
+public record Feeds(Readers readers, EventClient client, Duration timeout) {
+
   private static final int IDS_PER_PAGE = 1000;
 
   public static Feeds of(PluginStore store) {
-    return new Feeds(store.client(), store.timeout());
+    return new Feeds(store.readers(), store.client(), store.timeout());
   }
 
   public enum Mode {
@@ -57,7 +51,7 @@ public record Feeds(EventClient client, Duration timeout) {
   public record Element<T>(Offset offset, Entry entry, T value) {}
 
   /**
-   * Merges the feed's groups. Nothing is emitted until each has accepted the offset.
+   * Reads a feed in the one order, after a {@link Sequence} or from a {@link TimestampOffset}.
    *
    * @param decode returns the values of an entry, the same ones each time
    */
@@ -66,27 +60,35 @@ public record Feeds(EventClient client, Duration timeout) {
     return Source.single(feed)
         .flatMapConcat(
             materialized -> {
-              var cursor = new OffsetCursor(feed, client.groupCount(), start);
-              var groups = cursor.groups();
-              return Source.from(groups)
-                  .flatMapMerge(
-                      groups.size(),
-                      group -> firstFetch(feed, group, cursor.progressOf(group), mode))
-                  .grouped(groups.size())
-                  .mapConcat(fetches -> fetches)
-                  .flatMapMerge(groups.size(), fetch -> pages(fetch, mode))
-                  .mapConcat(FeedPage::entries)
-                  .mapConcat(entry -> elements(cursor, entry, decode.apply(entry)));
+              var query = queryOf(feed, start, mode == Mode.LIVE);
+              var entries =
+                  feed.isOfStates() && !query.isLive()
+                      ? new CurrentStates(client, timeout, query).completing(entries(query))
+                      : entries(query);
+              return entries.mapConcat(
+                  entry -> elements(entry, decode.apply(entry), query.after()));
             });
+  }
+
+  private static FeedQuery queryOf(Feed feed, Offset start, boolean isLive) {
+    if (start instanceof Sequence sequence) {
+      return FeedQuery.resuming(feed, Math.max(0, sequence.value()), isLive);
+    } else if (start instanceof TimestampOffset time) {
+      return new FeedQuery(
+          feed, SequenceRange.ALL, Offsets.at(EpochMicros.of(time.timestamp()) - 1), 0, isLive);
+    } else if (Offset.noOffset().equals(start)) {
+      return FeedQuery.resuming(feed, 0, isLive);
+    }
+    throw refusal(feed, start + " comes from another read journal");
   }
 
   /** The events of one persistence id. Both bounds are inclusive. */
   Source<Entry, NotUsed> eventsOf(String persistenceId, long from, long to, Mode mode) {
-    var feed = new Feed(Feed.Kind.EVENTS_BY_ID, persistenceId);
-    var first =
-        new Fetch(
-            Slices.sliceOf(persistenceId), feed, FeedPosition.START, from, to, mode == Mode.LIVE);
-    return from > to ? Source.empty() : pages(first, mode).mapConcat(FeedPage::entries);
+    var slice = Slices.sliceOf(persistenceId);
+    var feed = new Feed(Feed.Kind.EVENTS_BY_ID, persistenceId, slice, slice);
+    return Math.max(1, from) > to
+        ? Source.empty()
+        : entries(new FeedQuery(feed, new SequenceRange(from, to), 0, 0, mode == Mode.LIVE));
   }
 
   /** At most {@code limit} of the ids that pass the filter, in the order of {@link IdListing}. */
@@ -109,108 +111,60 @@ public record Feeds(EventClient client, Duration timeout) {
         .take(limit);
   }
 
-  /** Fetches an empty range, which checks the position and returns the group's end. */
-  private Source<Fetch, NotUsed> firstFetch(Feed feed, int group, Progress progress, Mode mode) {
-    var slice = Slices.firstSliceOf(group, client.groupCount());
-    var seen = progress.position();
-    return pages(new Fetch(slice, feed, seen, seen.offset() + 1, seen.offset(), false), mode)
-        .map(
-            page ->
-                bounded(
-                    new Fetch(
-                        slice,
-                        feed,
-                        seen,
-                        progress.nextOffset(),
-                        Long.MAX_VALUE,
-                        mode == Mode.LIVE),
-                    page,
-                    mode));
+  private Source<Entry, NotUsed> entries(FeedQuery query) {
+    return Source.<List<Entry>, NotUsed>fromMaterializer(
+            (materializer, attributes) -> chunks(readers.open(query)))
+        .mapMaterializedValue(unused -> NotUsed.getInstance())
+        .mapConcat(chunk -> chunk);
   }
 
-  /**
-   * A current query leaves out later events. It must follow a state that changes meanwhile, because
-   * the state's earlier entry is gone.
-   */
-  private static Fetch bounded(Fetch fetch, FeedPage page, Mode mode) {
-    return mode == Mode.LIVE || fetch.feed().isOfStates()
-        ? fetch
-        : new Fetch(
-            fetch.slice(),
-            fetch.feed(),
-            fetch.seen(),
-            fetch.from(),
-            Math.min(fetch.to(), page.end()),
-            false);
+  private static Source<List<Entry>, NotUsed> chunks(FeedReader reader) {
+    return Source.unfoldAsync(reader, Feeds::nextChunk)
+        .watchTermination(
+            (unused, ended) -> {
+              ended.whenComplete((done, failure) -> reader.close());
+              return unused;
+            });
   }
 
-  private Source<FeedPage, NotUsed> pages(Fetch first, Mode mode) {
-    return Source.<Optional<Fetch>, Try<FeedPage>>unfoldAsync(
-            Optional.of(first),
-            next -> {
-              if (next.isEmpty()) {
-                return CompletableFuture.completedFuture(Optional.empty());
+  private static CompletionStage<Optional<Pair<FeedReader, List<Entry>>>> nextChunk(
+      FeedReader reader) {
+    var next = new CompletableFuture<Optional<Pair<FeedReader, List<Entry>>>>();
+    reader
+        .next()
+        .whenComplete(
+            (chunk, failure) -> {
+              if (failure instanceof SequenceConflict) {
+                next.completeExceptionally(
+                    refusal(
+                        reader.query().feed(),
+                        failure.getMessage()
+                            + ". It comes from another cluster, is newer than the backup from which"
+                            + " this one was restored, or was lost with a quorum"));
+              } else if (failure != null) {
+                next.completeExceptionally(failure);
+              } else {
+                next.complete(
+                    chunk.isEmpty() ? Optional.empty() : Optional.of(Pair.create(reader, chunk)));
               }
-              var fetch = next.get();
-              return client
-                  .ask(fetch, timeout)
-                  .handle(
-                      (page, failure) -> {
-                        if (failure == null) {
-                          return Optional.of(
-                              Pair.create(following(fetch, page, mode), new Success<>(page)));
-                        }
-                        requireRepeatable(fetch.feed(), Causes.unwrapped(failure), mode);
-                        return Optional.of(
-                            Pair.create(next, new Failure<>(Causes.unwrapped(failure))));
-                      });
-            })
-        .mapConcat(fetched -> pageOrWarn(first.feed(), fetched));
+            });
+    return next;
   }
 
-  /** Runs in the stream, so that a query that has ended does not warn about its last request. */
-  private static List<FeedPage> pageOrWarn(Feed feed, Try<FeedPage> fetched) {
-    if (fetched.isSuccess()) {
-      return List.of(fetched.get());
-    }
-    LOG.warn(
-        "The live query for \"{}\" keeps waiting. {}",
-        feed.name(),
-        fetched.failed().get().getMessage());
-    return List.of();
+  private static IllegalArgumentException refusal(Feed feed, String reason) {
+    return new IllegalArgumentException(
+        "The query for \""
+            + feed.name()
+            + "\" can't continue: "
+            + reason
+            + ". Clear the offset and what was built from it, and read from the beginning.");
   }
 
-  private static Optional<Fetch> following(Fetch fetch, FeedPage page, Mode mode) {
-    var isLast = page.readTo().offset() >= fetch.to() || (mode == Mode.CURRENT && page.isAtEnd());
-    return isLast ? Optional.empty() : Optional.of(bounded(fetch.after(page), page, mode));
-  }
-
-  /** A live stream outlasts any outage: a projection that restarts may apply an event twice. */
-  private static void requireRepeatable(Feed feed, Throwable failure, Mode mode) {
-    if (failure instanceof SequenceConflict) {
-      throw OffsetCursor.refusal(
-          feed,
-          failure.getMessage()
-              + ", so it comes from another cluster, or is newer than the backup from which this"
-              + " one was restored");
-    }
-    var isOutage =
-        failure instanceof NotLeader
-            || failure instanceof Overloaded
-            || failure instanceof OutcomeUnknown;
-    if (mode == Mode.CURRENT || !isOutage) {
-      throw new CompletionException(failure);
-    }
-  }
-
-  private <T> List<Element<T>> elements(OffsetCursor cursor, Entry entry, List<T> values) {
-    var group = Slices.groupOf(entry.persistenceId(), client.groupCount());
-    var before = cursor.progressOf(group);
-    var delivered = before.position().equals(entry.position()) ? before.parts() : 0;
+  /** Gives each value its offset, and leaves out those up to {@code start}. */
+  static <T> List<Element<T>> elements(Entry entry, List<T> values, long start) {
     var elements = new ArrayList<Element<T>>(values.size());
-    for (var part = delivered; part < values.size(); part++) {
-      var offset =
-          cursor.advance(group, new Progress(entry.position(), (part + 1) % values.size()));
+    for (var part = Offsets.partsUpTo(start, entry.offset()); part < values.size(); part++) {
+      var offset = Offset.sequence(Offsets.ofPart(entry.offset(), part, values.size()));
       elements.add(new Element<>(offset, entry, values.get(part)));
     }
     return elements;

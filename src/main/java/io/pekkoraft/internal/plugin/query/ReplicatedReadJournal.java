@@ -23,6 +23,7 @@ import org.apache.pekko.persistence.Persistence;
 import org.apache.pekko.persistence.journal.EventAdapters;
 import org.apache.pekko.persistence.query.EventEnvelope;
 import org.apache.pekko.persistence.query.Offset;
+import org.apache.pekko.persistence.query.Sequence;
 import org.apache.pekko.persistence.typed.PersistenceId;
 import org.apache.pekko.stream.javadsl.Sink;
 import org.apache.pekko.stream.javadsl.Source;
@@ -141,6 +142,25 @@ final class ReplicatedReadJournal implements RaftReadJournal {
                                 persistenceId + " has no event " + sequenceNr + "."))));
   }
 
+  @Override
+  public Source<EventEnvelope, NotUsed> allEvents(Offset offset) {
+    return events(new Feed(Kind.ALL_EVENTS, ""), offset, Mode.LIVE).map(this::envelope);
+  }
+
+  @Override
+  public Source<EventEnvelope, NotUsed> currentAllEvents(Offset offset) {
+    return events(new Feed(Kind.ALL_EVENTS, ""), offset, Mode.CURRENT).map(this::envelope);
+  }
+
+  @Override
+  public CompletionStage<Sequence> currentOffset() {
+    return store
+        .readers()
+        .currentOffset()
+        .thenApply(Sequence::new)
+        .whenCompleteAsync((result, failure) -> {}, store.executor());
+  }
+
   private Source<Entry, NotUsed> entryAt(String persistenceId, long sequenceNr) {
     return Feeds.of(store).eventsOf(persistenceId, sequenceNr, sequenceNr, Mode.CURRENT);
   }
@@ -167,9 +187,7 @@ final class ReplicatedReadJournal implements RaftReadJournal {
   }
 
   private List<Element<Object>> numbered(Entry entry) {
-    return adapted(entry).stream()
-        .map(event -> new Element<>(Offset.sequence(entry.number()), entry, event))
-        .toList();
+    return Feeds.elements(entry, adapted(entry), 0);
   }
 
   private List<Object> adapted(Entry entry) {

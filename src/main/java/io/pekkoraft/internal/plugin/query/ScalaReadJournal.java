@@ -7,6 +7,7 @@ import org.apache.pekko.NotUsed;
 import org.apache.pekko.persistence.Persistence;
 import org.apache.pekko.persistence.query.EventEnvelope;
 import org.apache.pekko.persistence.query.Offset;
+import org.apache.pekko.persistence.query.Sequence;
 import org.apache.pekko.stream.scaladsl.Source;
 import scala.Option;
 import scala.collection.immutable.Range;
@@ -96,5 +97,20 @@ record ScalaReadJournal(ReplicatedReadJournal journal, Persistence persistence)
   public <E> Future<org.apache.pekko.persistence.query.typed.EventEnvelope<E>> loadEnvelope(
       String persistenceId, long sequenceNr) {
     return PluginStore.toScala(journal.loadEnvelope(persistenceId, sequenceNr));
+  }
+
+  @Override
+  public Source<EventEnvelope, NotUsed> allEvents(Offset offset) {
+    return journal.allEvents(offset).asScala();
+  }
+
+  @Override
+  public Source<EventEnvelope, NotUsed> currentAllEvents(Offset offset) {
+    return journal.currentAllEvents(offset).asScala();
+  }
+
+  @Override
+  public Future<Sequence> currentOffset() {
+    return PluginStore.toScala(journal.currentOffset());
   }
 }

@@ -6,6 +6,7 @@ import io.pekkoraft.PeerId;
 import io.pekkoraft.RaftSettings;
 import io.pekkoraft.internal.common.util.Ask;
 import io.pekkoraft.internal.common.util.ExtensionKey;
+import io.pekkoraft.internal.common.util.LogicalClock;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
 import io.pekkoraft.internal.common.util.ShutdownPhases;
 import io.pekkoraft.internal.raft.persistence.DiskState;
@@ -78,6 +79,7 @@ public final class RaftNode implements Extension {
   private final Scheduler scheduler;
   private final ExecutionContextExecutor dispatcher;
   private final Address address;
+  private final LogicalClock clock;
   private final NodeSettings settings;
   private final NodeTransport directTransport;
   private final NodeTransport nodeTransport;
@@ -93,6 +95,7 @@ public final class RaftNode implements Extension {
 
   private RaftNode(ActorSystem<?> system) {
     this.scheduler = system.scheduler();
+    this.clock = LogicalClock.get(system);
     this.dispatcher = system.dispatchers().lookup(RaftDispatchers.PEERS);
     this.settings = NodeSettings.of(system.settings().config());
     var classic = (ExtendedActorSystem) system.classicSystem();
@@ -308,6 +311,10 @@ public final class RaftNode implements Extension {
   /** The uid of this node, which changes with each start. */
   public long uid() {
     return nodeTransport.uid();
+  }
+
+  LogicalClock clock() {
+    return clock;
   }
 
   /** Sets the receiver of messages from other nodes. */

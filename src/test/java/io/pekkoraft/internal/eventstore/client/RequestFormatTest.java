@@ -20,8 +20,9 @@ import io.pekkoraft.internal.eventstore.EventRequest.LoadState;
 import io.pekkoraft.internal.eventstore.EventRequest.Purge;
 import io.pekkoraft.internal.eventstore.EventRequest.SaveSnapshot;
 import io.pekkoraft.internal.eventstore.EventRequest.SaveState;
+import io.pekkoraft.internal.eventstore.EventRequest.Watch;
 import io.pekkoraft.internal.eventstore.Feed;
-import io.pekkoraft.internal.eventstore.FeedPosition;
+import io.pekkoraft.internal.eventstore.GroupProgress;
 import io.pekkoraft.internal.eventstore.RecordInput;
 import io.pekkoraft.internal.eventstore.RecordOutput;
 import io.pekkoraft.internal.eventstore.Sender;
@@ -47,7 +48,7 @@ class RequestFormatTest {
             TestEvents.append("A|1", 1, 2),
             new Describe("A|1"),
             TestEvents.replay("A|1", 1),
-            new Fetch(0, new Feed(Feed.Kind.EVENTS_BY_TAG, "a"), FeedPosition.START, 1, 9, true),
+            new Fetch(0, new Feed(Feed.Kind.EVENTS_BY_TAG, "a"), 0),
             new SaveSnapshot("A|1", TestEvents.snapshot(1, 3)),
             new LoadSnapshot("A|1", SnapshotCriteria.ALL),
             new DeleteSnapshots("A|1", new SnapshotCriteria(1, 2, 3, 4)),
@@ -60,10 +61,14 @@ class RequestFormatTest {
             new DeleteEntity("A|1", 2),
             new Purge("A|1"))
         .forEach(this::assertGolden);
+    assertGolden(Watch.until(1, 2), new GroupProgress(5, 4, 3, Optional.of(List.of(-6))));
   }
 
   private <R> void assertGolden(EventRequest<R> request) {
-    var result = store.execute(request);
+    assertGolden(request, store.execute(request));
+  }
+
+  private <R> void assertGolden(EventRequest<R> request, R result) {
     var sent = RequestFormat.writeRequest(SENDER, request);
     var reply = RequestFormat.writeResult(request, result);
 

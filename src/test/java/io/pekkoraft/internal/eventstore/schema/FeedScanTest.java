@@ -11,11 +11,11 @@ import io.pekkoraft.internal.eventstore.EventRequest.SaveState;
 import io.pekkoraft.internal.eventstore.Feed;
 import io.pekkoraft.internal.eventstore.Feed.Kind;
 import io.pekkoraft.internal.eventstore.FeedPage;
-import io.pekkoraft.internal.eventstore.FeedPosition;
+import io.pekkoraft.internal.eventstore.SequenceRange;
+import io.pekkoraft.internal.eventstore.TestEvents;
+import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
 import java.util.function.Function;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
@@ -23,11 +23,7 @@ class FeedScanTest {
   private final InMemoryEventGroup store = new InMemoryEventGroup(1 << 20, () -> 1);
 
   private List<List<Long>> pagesOf(Feed feed) {
-    var first = new Fetch(0, feed, FeedPosition.START, 1, Long.MAX_VALUE, false);
-    return Stream.iterate(
-            store.execute(first),
-            Objects::nonNull,
-            page -> page.isAtEnd() ? null : store.execute(first.after(page)))
+    return TestEvents.pages(store, feed).stream()
         .map(page -> page.entries().stream().map(FeedPage.Entry::number).toList())
         .toList();
   }
@@ -38,7 +34,7 @@ class FeedScanTest {
   void unswept() {
 
     store.execute(append("A|1", 1, 2000));
-    var change = new MutationBuilder(2000, 1, 1 << 20);
+    var change = new MutationBuilder(2000, 0, 1, 1 << 20);
     RequestRules.decide(new DeleteEvents("A|1", 1999), store).decision().applyTo(change);
     change.finish().forEach(store::write);
 
@@ -61,21 +57,35 @@ class FeedScanTest {
   @DisplayName("a position beyond the end, or of another history, is refused")
   void foreignPosition() {
     store.execute(append("A|1", 1, 3));
-    store.write(Timelines.begin(2, 7));
-    Function<FeedPosition, FeedPage> after =
+    var feed = new Feed(Kind.EVENTS_BY_TAG, "a");
+    var offsets = TestEvents.entries(store, feed).stream().map(FeedPage.Entry::offset).toList();
+    store.write(OffsetGaps.step(offsets.get(0), offsets.get(1)));
+    Function<Long, FeedPage> after =
         seen ->
-            store.execute(
-                new Fetch(
-                    0,
-                    new Feed(Kind.EVENTS_BY_TAG, "a"),
-                    seen,
-                    seen.offset() + 1,
-                    Long.MAX_VALUE,
-                    false));
+            store.execute(new Fetch(0, feed, SequenceRange.ALL, seen, seen, Long.MAX_VALUE, 9999));
 
-    assertThat(after.apply(new FeedPosition(2, 7)).entries()).hasSize(1);
-    assertThatThrownBy(() -> after.apply(new FeedPosition(2, 8)))
+    assertThat(after.apply(7L).entries()).as("after an imported offset").hasSize(3);
+    assertThat(after.apply(offsets.get(0)).entries()).hasSize(2);
+    assertThat(after.apply(offsets.get(2)).entries()).isEmpty();
+    assertThatThrownBy(() -> after.apply(offsets.get(1))).hasMessageContaining("another history");
+    assertThatThrownBy(() -> after.apply(offsets.get(2) + 1))
         .hasMessageContaining("another history");
-    assertThatThrownBy(() -> after.apply(new FeedPosition(4, 7))).hasMessageContaining("ends at 3");
+  }
+
+  @Test
+  @DisplayName("the feed of all events merges the types of its namespace, over several pages")
+  void allEvents() {
+    var expected = new ArrayList<String>();
+    for (var number = 1; number <= 300; number++) {
+      for (var id : List.of("Long|1", "untyped", "B|1", "A|1")) {
+        store.execute(append(id, number, number));
+        expected.add(id + number);
+      }
+    }
+    store.execute(append("@other:A|1", 1, 1));
+
+    assertThat(TestEvents.entries(store, new Feed(Kind.ALL_EVENTS, "")))
+        .map(entry -> entry.persistenceId() + entry.number())
+        .isEqualTo(expected);
   }
 }

@@ -5,14 +5,12 @@ import static io.pekkoraft.internal.eventstore.TestEvents.keyKinds;
 import static io.pekkoraft.internal.eventstore.TestEvents.snapshot;
 import static io.pekkoraft.internal.eventstore.TestEvents.state;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.pekkoraft.internal.common.util.Slices;
 import io.pekkoraft.internal.eventstore.EventRequest;
 import io.pekkoraft.internal.eventstore.EventRequest.DeleteEntity;
 import io.pekkoraft.internal.eventstore.EventRequest.DeleteEvents;
 import io.pekkoraft.internal.eventstore.EventRequest.Describe;
-import io.pekkoraft.internal.eventstore.EventRequest.Fetch;
 import io.pekkoraft.internal.eventstore.EventRequest.Load;
 import io.pekkoraft.internal.eventstore.EventRequest.LoadState;
 import io.pekkoraft.internal.eventstore.EventRequest.Purge;
@@ -20,13 +18,11 @@ import io.pekkoraft.internal.eventstore.EventRequest.SaveSnapshot;
 import io.pekkoraft.internal.eventstore.EventRequest.SaveState;
 import io.pekkoraft.internal.eventstore.Feed;
 import io.pekkoraft.internal.eventstore.Feed.Kind;
-import io.pekkoraft.internal.eventstore.FeedPosition;
-import io.pekkoraft.internal.eventstore.SequenceConflict;
+import io.pekkoraft.internal.eventstore.TestEvents;
 import io.pekkoraft.internal.eventstore.replica.Mutations;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.TreeMap;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -69,9 +65,8 @@ class RegroupingTest {
               regrouping.add(Mutations.builder().put(key, value).build());
               return true;
             });
-        regrouping.endOldGroup();
       }
-      regrouping.finish(99);
+      regrouping.finish();
       return target;
     }
 
@@ -79,12 +74,7 @@ class RegroupingTest {
     Map<String, List<Long>> read(Feed feed) {
       var numbers = new TreeMap<String, List<Long>>();
       for (var group : all) {
-        var first = new Fetch(0, feed, FeedPosition.START, 1, Long.MAX_VALUE, false);
-        Stream.iterate(
-                group.execute(first),
-                Objects::nonNull,
-                page -> page.isAtEnd() ? null : group.execute(first.after(page)))
-            .flatMap(page -> page.entries().stream())
+        TestEvents.entries(group, feed)
             .forEach(
                 entry ->
                     numbers
@@ -134,7 +124,7 @@ class RegroupingTest {
     assertSameContent(regrouped, old);
 
     IDS.forEach(id -> regrouped.execute(new Purge(id)));
-    assertThat(regrouped.all()).allSatisfy(group -> assertThat(keyKinds(group)).isEqualTo("ln"));
+    assertThat(regrouped.all()).allSatisfy(group -> assertThat(keyKinds(group)).isEqualTo("cn"));
   }
 
   @Test
@@ -142,7 +132,7 @@ class RegroupingTest {
   void unfinishedBlob() {
     var old = new Groups(1);
     var store = old.all().get(0);
-    var change = new MutationBuilder(0, 1, 1 << 20);
+    var change = new MutationBuilder(0, 0, 1, 1 << 20);
     RequestRules.decide(new SaveSnapshot("A|1", snapshot(1, LARGE)), store)
         .decision()
         .applyTo(change);
@@ -150,17 +140,19 @@ class RegroupingTest {
     assertThat(keyKinds(store)).isEqualTo("ppu");
 
     assertThat(old.regrouped(2).all())
-        .allSatisfy(group -> assertThat(keyKinds(group)).isEqualTo("ln"));
+        .allSatisfy(group -> assertThat(keyKinds(group)).isEqualTo("cn"));
   }
 
   @Test
-  @DisplayName("a position of the old groups is refused")
-  void oldPosition() {
+  @DisplayName("entries keep their offsets")
+  void sameOffsets() {
     var old = new Groups(1);
     old.writeRound(1);
-    var first = new Fetch(0, FEEDS.get(0), FeedPosition.START, 1, 5, false);
-    var next = first.after(old.execute(first));
+    var back = old.regrouped(3).regrouped(1);
 
-    assertThatThrownBy(() -> old.regrouped(2).execute(next)).isInstanceOf(SequenceConflict.class);
+    FEEDS.forEach(
+        feed ->
+            assertThat(TestEvents.entries(back.all().get(0), feed))
+                .isEqualTo(TestEvents.entries(old.all().get(0), feed)));
   }
 }

@@ -99,7 +99,7 @@ public final class FencingStories {
                   system,
                   List.of(self.group()),
                   RaftSettings.create(system),
-                  () -> 1 + cluster.time().toMillis(),
+                  () -> 1000 * (1 + cluster.time().toMillis()),
                   FormatVersions.SUPPORTED::newest,
                   () -> known)
               .get(0);

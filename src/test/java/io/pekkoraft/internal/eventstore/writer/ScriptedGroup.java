@@ -8,6 +8,7 @@ import io.pekkoraft.RaftException.OutcomeUnknown;
 import io.pekkoraft.RaftException.Overloaded;
 import io.pekkoraft.internal.common.util.Ask;
 import io.pekkoraft.internal.common.util.FormatVersions;
+import io.pekkoraft.internal.common.util.LogicalClock;
 import io.pekkoraft.internal.eventstore.EventRequest;
 import io.pekkoraft.internal.eventstore.ManualHost;
 import io.pekkoraft.internal.eventstore.Sender;
@@ -47,9 +48,19 @@ final class ScriptedGroup {
   final class Node implements LocalReplica {
     int activeFormat = FormatVersions.SUPPORTED.newest();
     List<Eviction> evictions = List.of();
+    long skewMicros;
+    final HybridClock clock =
+        new HybridClock(
+            new LogicalClock(),
+            () -> TestEvents.START_MICROS + 1000 * host.currentTimeMillis() + skewMicros);
     final EventWriter writer =
         new EventWriter(
-            host, TestEvents.MAX_BATCH_BYTES, DOUBT_TIMEOUT, () -> activeFormat, () -> evictions);
+            host,
+            clock,
+            TestEvents.MAX_BATCH_BYTES,
+            DOUBT_TIMEOUT,
+            () -> activeFormat,
+            () -> evictions);
     boolean isCutOff;
     boolean isStopped;
     boolean isDamaged;

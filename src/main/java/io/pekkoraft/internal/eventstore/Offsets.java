@@ -1,0 +1,86 @@
+package io.pekkoraft.internal.eventstore;
+
+import io.pekkoraft.internal.common.util.Slices;
+
+/**
+ * The positions in the one order over all groups. Each write has at least one offset, and each
+ * event its own. The layout is part of the format on disk:
+ *
+ * <pre>
+ * bits
+ *  51  microseconds since 2025, by a hybrid logical clock
+ *  10  the slice of the write, which makes the offset unique and names its group
+ *   2  all set; a query numbers the parts of a split event here
+ * </pre>
+ *
+ * <p>Offsets below {@link #IMPORT_LIMIT} come from another journal, and have no such fields.
+ */
+public final class Offsets {
+  public static final long IMPORT_LIMIT = 1L << 53;
+
+  private static final long EPOCH_MICROS = 1_735_689_600_000_000L;
+  private static final int SLICE_SHIFT = 2;
+  private static final int TIME_SHIFT = 12;
+  private static final int ALL_PARTS = 3;
+
+  /** In 2095. A wall clock beyond it counts as standing still, so that no offset overflows. */
+  private static final long MAX_MICROS = EPOCH_MICROS + (63L << 45);
+
+  private Offsets() {}
+
+  /**
+   * The highest offset of a microsecond.
+   *
+   * @param micros since 1970
+   */
+  public static long at(long micros) {
+    var time = Math.max(EPOCH_MICROS, Math.min(micros, MAX_MICROS)) - EPOCH_MICROS;
+    return Math.max(IMPORT_LIMIT, ((time + 1) << TIME_SHIFT) - 1);
+  }
+
+  /** The time of an offset that is not imported, in microseconds since 1970. */
+  public static long microsOf(long offset) {
+    return EPOCH_MICROS + (offset >> TIME_SHIFT);
+  }
+
+  /** The offset of a slice in the microsecond after that of {@code floor}. */
+  public static long next(long floor, int slice) {
+    return ((Math.max(floor, IMPORT_LIMIT) >> TIME_SHIFT) + 1) << TIME_SHIFT
+        | (long) slice << SLICE_SHIFT
+        | ALL_PARTS;
+  }
+
+  public static int sliceOf(long offset) {
+    return (int) ((offset >> SLICE_SHIFT) % Slices.COUNT);
+  }
+
+  /** Also true for 0, the position before all entries. */
+  public static boolean isImported(long offset) {
+    return offset < IMPORT_LIMIT;
+  }
+
+  /**
+   * The offset of one of the parts into which an adapter splits an event. Where the bits do not
+   * suffice, it is an earlier one: a resumed query then repeats parts, and loses none.
+   *
+   * @param part from 0
+   */
+  public static long ofPart(long offset, int part, int parts) {
+    if (part == parts - 1) {
+      return offset;
+    }
+    return isImported(offset) ? offset - 1 : Math.min(offset - ALL_PARTS + part, offset - 1);
+  }
+
+  /** The offset of the event to which a part belongs. */
+  public static long ofWhole(long offset) {
+    return isImported(offset) ? offset : offset | ALL_PARTS;
+  }
+
+  /**
+   * How many parts of the event at {@code offset} a query skips that begins after {@code start}.
+   */
+  public static int partsUpTo(long start, long offset) {
+    return start < offset && ofWhole(start) == offset ? (int) (start & ALL_PARTS) + 1 : 0;
+  }
+}

@@ -1,0 +1,158 @@
+package io.pekkoraft.internal.eventstore.reader;
+
+import io.pekkoraft.internal.eventstore.EventRequest.Fetch;
+import io.pekkoraft.internal.eventstore.FeedPage;
+import io.pekkoraft.internal.eventstore.FeedPage.Entry;
+import io.pekkoraft.internal.eventstore.SequenceRange;
+import io.pekkoraft.internal.eventstore.schema.Topic;
+import java.util.Deque;
+import java.util.LinkedList;
+
+/** The position of a reader in one group, and the entries that it has read ahead. */
+final class Cursor {
+  /** Pages double from this size, so a reader that stalls early has fetched little. */
+  private static final int FIRST_PAGE_BYTES = 8 << 10;
+
+  final FeedReader reader;
+  final GroupWatch group;
+
+  private final Readers readers;
+  private final Deque<Entry> buffer = new LinkedList<>(); // It shrinks when it is cleared.
+
+  /** The entries up to this offset are delivered or in the buffer. */
+  private long readTo;
+
+  /** The feed has no entry between this offset and the group's watermark. */
+  private long changedTo;
+
+  private long lastDelivered;
+  private SequenceRange numbers;
+  private int pageBytes = FIRST_PAGE_BYTES;
+  private int nextBytes;
+  private boolean isFetching;
+  private boolean wasDropped;
+
+  Cursor(Readers readers, FeedReader reader, GroupWatch group) {
+    this.readers = readers;
+    this.reader = reader;
+    this.group = group;
+    this.readTo = reader.query().after();
+    this.numbers = reader.query().numbers();
+    this.changedTo = group.lastOffset();
+  }
+
+  int topic() {
+    return Topic.of(reader.query().feed()).hash();
+  }
+
+  /** Call it before the group's watermark moves. */
+  void changedUpTo(long offset) {
+    readTo = completeTo();
+    changedTo = Math.max(changedTo, offset);
+  }
+
+  private long fetchableTo() {
+    return Math.min(changedTo, reader.end());
+  }
+
+  private boolean isBehind() {
+    return readTo < fetchableTo();
+  }
+
+  private long completeTo() {
+    return isBehind() ? readTo : Math.max(readTo, group.watermark());
+  }
+
+  /** The group will deliver no further entry up to this offset. */
+  long bound() {
+    return hasEntry() ? buffer.getFirst().offset() - 1 : completeTo();
+  }
+
+  /** An upper bound of the committed entries that are still to be delivered; 0 if there is none. */
+  long pendingTo() {
+    return hasEntry() || isBehind() ? fetchableTo() : 0;
+  }
+
+  boolean hasEntry() {
+    return !buffer.isEmpty();
+  }
+
+  int bytesOfEntry() {
+    return buffer.getFirst().bytes();
+  }
+
+  Entry take() {
+    var entry = buffer.remove();
+    readers.budget.add(-entry.bytes());
+    lastDelivered = entry.offset();
+    numbers = numbers.after(entry.number());
+    return entry;
+  }
+
+  /** Keeps the offset of the next entry, so that the merge knows when it is due. */
+  void dropBuffer() {
+    pageBytes = FIRST_PAGE_BYTES;
+    if (hasEntry()) {
+      readTo = bound();
+      wasDropped = true;
+      nextBytes = bytesOfEntry();
+      buffer.forEach(entry -> readers.budget.add(-entry.bytes()));
+      buffer.clear();
+    }
+  }
+
+  /**
+   * @param isNext whether no other cursor has a lower bound. A large or dropped entry is not read
+   *     ahead
+   */
+  void refill(boolean isNext) {
+    var isLarge = nextBytes > FeedPage.MAX_BYTES;
+    if (!isFetching && !hasEntry() && isBehind() && (isNext || !isLarge && !wasDropped)) {
+      wasDropped = false;
+      isFetching = true;
+      (isLarge ? readers.largeFetches : group.fetches).add(this);
+    }
+  }
+
+  void fetch(Runnable onDone) {
+    var bytes = Math.min(pageBytes, readers.budget.maxPageBytes());
+    pageBytes = 2 * bytes;
+    var request =
+        new Fetch(
+            group.slice,
+            reader.query().feed(),
+            numbers,
+            lastDelivered,
+            readTo,
+            fetchableTo(),
+            Math.max(bytes, nextBytes));
+    readers.ask(
+        request,
+        (page, failure) -> {
+          isFetching = false;
+          if (failure == null) {
+            received(page);
+          } else if (FeedReader.isOutage(failure)) {
+            group.failed(failure);
+          } else {
+            reader.failed(failure);
+          }
+          onDone.run();
+        });
+  }
+
+  private void received(FeedPage page) {
+    if (!reader.hasEnded()) {
+      buffer.addAll(page.entries());
+      buffer.forEach(entry -> readers.budget.add(entry.bytes()));
+      readTo = page.readTo();
+      nextBytes = page.nextBytes();
+      reader.advance();
+    }
+  }
+
+  void close() {
+    group.unsubscribe(this);
+    readers.largeFetches.remove(this);
+  }
+}

@@ -1,0 +1,221 @@
+package io.pekkoraft.internal.eventstore.reader;
+
+import io.pekkoraft.RaftException.NotLeader;
+import io.pekkoraft.RaftException.OutcomeUnknown;
+import io.pekkoraft.RaftException.Overloaded;
+import io.pekkoraft.internal.common.util.Ask;
+import io.pekkoraft.internal.eventstore.EventRequest;
+import io.pekkoraft.internal.eventstore.EventRequest.Fetch;
+import io.pekkoraft.internal.eventstore.EventRequest.Watch;
+import io.pekkoraft.internal.eventstore.FeedPage.Entry;
+import io.pekkoraft.internal.eventstore.Offsets;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Merges the groups of one feed by offset. An entry is delivered once no group can have an earlier
+ * one. The reader sends requests only while its consumer waits. The public methods are thread-safe.
+ */
+public final class FeedReader {
+  /** The consumer holds this much outside the budget, or one larger entry. */
+  private static final int CHUNK_BYTES = 16 << 10;
+
+  private static final long CAUGHT_UP = Long.MAX_VALUE;
+  private static final Comparator<Cursor> NEXT_FIRST =
+      Comparator.comparingLong(Cursor::bound).thenComparing(cursor -> !cursor.hasEntry());
+
+  private final Readers readers;
+  private final FeedQuery query;
+  private final List<GroupWatch> groups;
+  private final List<Cursor> cursors = new ArrayList<>();
+
+  /** The requests that must be answered before the first entry. */
+  private int checks;
+
+  private long end;
+  private @Nullable CompletableFuture<List<Entry>> demand;
+  private boolean hasEnded;
+  private @Nullable Throwable failure;
+  private volatile long behindSinceMillis = CAUGHT_UP;
+
+  FeedReader(Readers readers, FeedQuery query, List<GroupWatch> groups) {
+    this.readers = readers;
+    this.query = query;
+    this.groups = groups;
+    this.end = query.isLive() ? Long.MAX_VALUE : 0;
+  }
+
+  public FeedQuery query() {
+    return query;
+  }
+
+  /**
+   * Returns the next entries; none at the end. Call it again only after it has completed. It fails
+   * with a {@link io.pekkoraft.internal.eventstore.SequenceConflict} if the reader has seen an
+   * offset of another history. Callbacks must not block.
+   */
+  public CompletionStage<List<Entry>> next() {
+    var entries = new CompletableFuture<List<Entry>>();
+    readers.host.execute(
+        () -> {
+          demand = entries;
+          advance();
+        });
+    return entries;
+  }
+
+  public void close() {
+    readers.host.execute(() -> finish(null));
+  }
+
+  /** The age of the entries that the consumer works on or waits for; zero if it has all. */
+  public Duration lag() {
+    return Duration.ofMillis(Math.max(0, readers.host.currentTimeMillis() - behindSinceMillis));
+  }
+
+  long end() {
+    return end;
+  }
+
+  boolean hasEnded() {
+    return hasEnded;
+  }
+
+  void start() {
+    for (var group : groups) {
+      var cursor = new Cursor(readers, this, group);
+      cursors.add(cursor);
+      group.subscribe(cursor);
+      if (!query.isLive()) {
+        check(
+            new Watch(group.slice, group.lastOffset(), 0, false),
+            progress -> {
+              end = Math.max(end, progress.lastOffset());
+              group.learn(progress);
+            });
+      }
+    }
+    var seen = query.seen();
+    if (!Offsets.isImported(seen)) {
+      check(
+          new Fetch(Offsets.sliceOf(seen), query.feed(), query.numbers(), seen, seen, seen, 0),
+          page -> {});
+    }
+  }
+
+  private <R> void check(EventRequest<R> request, Consumer<R> onResult) {
+    checks++;
+    readers.ask(
+        request,
+        (result, cause) -> {
+          if (cause == null) {
+            onResult.accept(result);
+          } else {
+            failed(cause);
+            if (!hasEnded) {
+              check(request, onResult);
+            }
+          }
+          checks--;
+          advance();
+        });
+  }
+
+  void advance() {
+    if (demand != null && checks == 0 && !hasEnded) {
+      var chunk = takeChunk();
+      if (chunk.isEmpty()) {
+        requestMore();
+      } else {
+        var written = chunk.get(0).timestamp(); // An id has none.
+        behindSinceMillis = written > 0 ? written : readers.host.currentTimeMillis();
+        reply(chunk);
+      }
+    }
+    if (!hasEnded) {
+      readers.budget.usedBy(this);
+    } else if (demand != null) {
+      reply(List.of());
+    }
+  }
+
+  private List<Entry> takeChunk() {
+    var chunk = new ArrayList<Entry>();
+    var bytes = 0L;
+    for (var next = nextCursor(); next.hasEntry(); next = nextCursor()) {
+      bytes += next.bytesOfEntry();
+      if (bytes > CHUNK_BYTES && !chunk.isEmpty()) {
+        break;
+      }
+      chunk.add(next.take());
+    }
+    return chunk;
+  }
+
+  private Cursor nextCursor() {
+    return Collections.min(cursors, NEXT_FIRST);
+  }
+
+  /** Asks for entries and for watermarks at the same time, which saves a round trip. */
+  private void requestMore() {
+    var next = nextCursor();
+    var pendingTo = cursors.stream().mapToLong(Cursor::pendingTo).max().orElseThrow();
+    if (pendingTo == 0) {
+      behindSinceMillis = CAUGHT_UP;
+      if (!query.isLive() || next.bound() == Long.MAX_VALUE) {
+        finish(null);
+      }
+      return;
+    }
+    behindSinceMillis = Math.min(behindSinceMillis, readers.host.currentTimeMillis());
+    for (var cursor : cursors) {
+      cursor.refill(cursor == next);
+      if (cursor.group.watermark() < pendingTo) {
+        cursor.group.raiseWatermark(pendingTo, this);
+      }
+    }
+  }
+
+  private void reply(List<Entry> entries) {
+    var waiting = demand;
+    demand = null;
+    Ask.completing(waiting).accept(entries, failure);
+  }
+
+  /** A live reader outlasts any outage: a projection that restarts may apply an event twice. */
+  void failed(Throwable cause) {
+    if (query.isLive() && isOutage(cause)) {
+      advance();
+    } else {
+      finish(cause);
+    }
+  }
+
+  static boolean isOutage(Throwable cause) {
+    return cause instanceof NotLeader
+        || cause instanceof Overloaded
+        || cause instanceof OutcomeUnknown;
+  }
+
+  void dropBuffers() {
+    cursors.forEach(Cursor::dropBuffer);
+  }
+
+  private void finish(@Nullable Throwable cause) {
+    if (!hasEnded) {
+      hasEnded = true;
+      failure = cause;
+      cursors.forEach(Cursor::close);
+      readers.budget.evict(this);
+      readers.closed(this);
+      advance();
+    }
+  }
+}

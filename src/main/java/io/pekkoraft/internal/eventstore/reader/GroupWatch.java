@@ -1,0 +1,134 @@
+package io.pekkoraft.internal.eventstore.reader;
+
+import io.pekkoraft.internal.eventstore.EventRequest.Watch;
+import io.pekkoraft.internal.eventstore.GroupProgress;
+import java.time.Duration;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
+/**
+ * What a node knows of one group. While it has live readers, one watch waits at the writer for the
+ * next write. Only the cursors of that write's topics then fetch; for all others, the feed is
+ * complete up to the watermark. So an idle reader causes no request.
+ */
+final class GroupWatch {
+  static final int MAX_FETCHES = 4;
+
+  /** After writes that concern no reader, so that a busy group does not answer for each batch. */
+  private static final Duration PAUSE = Duration.ofMillis(10);
+
+  final int slice;
+  final FetchQueue fetches = new FetchQueue(MAX_FETCHES);
+
+  private final Readers readers;
+  private final Map<Integer, Set<Cursor>> byTopic = new LinkedHashMap<>();
+  private final Set<FeedReader> awaitingWatermark = new LinkedHashSet<>();
+  private int liveCursors;
+  private long lastOffset;
+  private long watermark;
+  private long wantedWatermark;
+  private boolean isAwaitingWrite;
+  private boolean isRaising;
+
+  GroupWatch(Readers readers, int slice) {
+    this.readers = readers;
+    this.slice = slice;
+  }
+
+  /** The cursors know of all writes up to this offset. */
+  long watermark() {
+    return watermark;
+  }
+
+  long lastOffset() {
+    return lastOffset;
+  }
+
+  void subscribe(Cursor cursor) {
+    byTopic.computeIfAbsent(cursor.topic(), topic -> new LinkedHashSet<>()).add(cursor);
+    liveCursors += cursor.reader.query().isLive() ? 1 : 0;
+    if (!isAwaitingWrite) {
+      awaitWrite();
+    }
+  }
+
+  void unsubscribe(Cursor cursor) {
+    byTopic.computeIfPresent(
+        cursor.topic(),
+        (topic, cursors) -> cursors.remove(cursor) && cursors.isEmpty() ? null : cursors);
+    liveCursors -= cursor.reader.query().isLive() ? 1 : 0;
+    awaitingWatermark.remove(cursor.reader);
+    fetches.remove(cursor);
+  }
+
+  private void awaitWrite() {
+    isAwaitingWrite = liveCursors > 0;
+    if (isAwaitingWrite) {
+      readers.ask(
+          new Watch(slice, lastOffset, Watch.NEXT_WRITE, true),
+          (progress, failure) -> {
+            if (failure != null) {
+              failed(failure);
+              if (liveCursors > 0) {
+                Readers.warnOfOutage(failure);
+              }
+            } else if (learn(progress)) {
+              awaitWrite();
+              return;
+            }
+            readers.host.schedule(PAUSE, this::awaitWrite);
+          });
+    }
+  }
+
+  /** Advances the reader after the next answer, which may still be below {@code offset}. */
+  void raiseWatermark(long offset, FeedReader reader) {
+    awaitingWatermark.add(reader);
+    wantedWatermark = Math.max(wantedWatermark, offset);
+    if (!isRaising) {
+      isRaising = true;
+      readers.ask(
+          new Watch(slice, lastOffset, wantedWatermark, true),
+          (progress, failure) -> {
+            isRaising = false;
+            if (failure == null) {
+              learn(progress);
+            } else {
+              failed(failure);
+            }
+          });
+    }
+  }
+
+  /**
+   * Takes the answer to a watch after an earlier value of {@link #lastOffset}. Answers may come in
+   * any order, and from deposed writers.
+   *
+   * @return whether it concerns a reader
+   */
+  boolean learn(GroupProgress progress) {
+    var woken = new LinkedHashSet<>(awaitingWatermark);
+    awaitingWatermark.clear();
+    for (var topic : progress.topics().orElseGet(() -> List.copyOf(byTopic.keySet()))) {
+      for (var cursor : byTopic.getOrDefault(topic, Set.of())) {
+        cursor.changedUpTo(progress.lastOffset());
+        woken.add(cursor.reader);
+      }
+    }
+    lastOffset = Math.max(lastOffset, progress.lastOffset());
+    watermark = Math.max(watermark, progress.watermark());
+    woken.forEach(FeedReader::advance);
+    return !woken.isEmpty();
+  }
+
+  /** Reports a failed request to all readers, so that those in a queue do not time out in turn. */
+  void failed(Throwable failure) {
+    byTopic.values().stream()
+        .flatMap(Set::stream)
+        .toList()
+        .forEach(cursor -> cursor.reader.failed(failure));
+  }
+}

@@ -1,0 +1,133 @@
+package io.pekkoraft.internal.eventstore.writer;
+
+import io.pekkoraft.internal.eventstore.EventRequest.IdRequest;
+import io.pekkoraft.internal.eventstore.EventRequest.Watch;
+import io.pekkoraft.internal.eventstore.GroupProgress;
+import io.pekkoraft.internal.eventstore.replica.Mutations;
+import io.pekkoraft.internal.eventstore.schema.Topic;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.function.LongSupplier;
+import java.util.function.ToLongFunction;
+
+/**
+ * Holds the {@link Watch}es of the reading nodes, and remembers the topics of the latest writes for
+ * them. Their number does not depend on the number of queries.
+ */
+final class Watches {
+  /** An answer after this time shows the reader that the leader is still there. */
+  static final Duration MAX_HOLD = Duration.ofSeconds(2);
+
+  static final int MAX_CHANGES = 2048;
+
+  private record Change(long offset, int topic) {}
+
+  private final WriterHost host;
+  private final JobQueue jobs;
+  private final Watermark watermark;
+  private final LongSupplier lastBatch;
+  private final Set<WriterRequest> held = new LinkedHashSet<>();
+
+  /** The newest first. */
+  private final Deque<Change> changes = new ArrayDeque<>();
+
+  /** The changes above this offset are remembered: none, until a reader asks. */
+  private long rememberedAfter = Long.MAX_VALUE;
+
+  private boolean isTimerSet;
+
+  Watches(WriterHost host, JobQueue jobs, Watermark watermark, LongSupplier lastBatch) {
+    this.host = host;
+    this.jobs = jobs;
+    this.watermark = watermark;
+    this.lastBatch = lastBatch;
+  }
+
+  void hold(WriterRequest job) {
+    held.add(job);
+    if (watchOf(job).atLeast() == Watch.NEXT_WRITE) {
+      rememberedAfter = Math.min(rememberedAfter, watermark.lastCommitted());
+    }
+    if (!isTimerSet) {
+      isTimerSet = true;
+      host.schedule(
+          MAX_HOLD,
+          () -> {
+            isTimerSet = false;
+            drain(this::answer);
+          });
+    }
+  }
+
+  void committed(IdRequest<?> write, long offset) {
+    if (offset > rememberedAfter) {
+      Topic.forEachOf(
+          write,
+          topic -> {
+            changes.addFirst(new Change(offset, topic.hash()));
+            if (changes.size() > MAX_CHANGES) {
+              rememberedAfter = changes.removeLast().offset();
+            }
+          });
+    }
+  }
+
+  /**
+   * Answers the watches whose condition holds, and raises the watermark for the others.
+   *
+   * @param propose see {@link Watermark#raiseTo}
+   */
+  void advance(ToLongFunction<Mutations> propose) {
+    for (var waiting = held.iterator(); waiting.hasNext(); ) {
+      var job = waiting.next();
+      var watch = watchOf(job);
+      watermark.raiseTo(watch.atLeast(), propose);
+      var isDue =
+          watch.atLeast() == Watch.NEXT_WRITE
+              ? watermark.lastCommitted() > watch.after()
+              : watermark.promise() >= watch.atLeast();
+      if (isDue) {
+        waiting.remove();
+        answer(job);
+      }
+    }
+  }
+
+  GroupProgress progress(Watch watch) {
+    return new GroupProgress(
+        watermark.promise(),
+        watermark.lastCommitted(),
+        lastBatch.getAsLong(),
+        topicsAfter(watch.after()));
+  }
+
+  private Optional<List<Integer>> topicsAfter(long offset) {
+    return offset < Math.min(rememberedAfter, watermark.lastCommitted())
+        ? Optional.empty()
+        : Optional.of(
+            changes.stream()
+                .takeWhile(change -> change.offset() > offset)
+                .map(Change::topic)
+                .distinct()
+                .toList());
+  }
+
+  void drain(Consumer<WriterRequest> action) {
+    held.forEach(action);
+    held.clear();
+  }
+
+  private void answer(WriterRequest job) {
+    jobs.end(job, progress(watchOf(job)), null);
+  }
+
+  private static Watch watchOf(WriterRequest job) {
+    return (Watch) job.request;
+  }
+}

@@ -1,0 +1,103 @@
+package io.pekkoraft.internal.eventstore.writer;
+
+import io.pekkoraft.internal.eventstore.Offsets;
+import io.pekkoraft.internal.eventstore.replica.Mutations;
+import io.pekkoraft.internal.eventstore.schema.WriterHandover;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.function.ToLongFunction;
+
+/**
+ * A writer's promise to readers: the group commits no further write up to this offset.
+ *
+ * <p>The writer keeps it by staying below its uncommitted writes, and by advancing its clock. Its
+ * successors keep it because they begin above the last committed offset and the committed ceiling,
+ * and it does not exceed both. So it holds with any clocks, and also if the writer is already
+ * deposed.
+ */
+final class Watermark {
+  /** How far a new ceiling is ahead. A longer lead saves batches, and delays a successor. */
+  static final long LEAD_MICROS = 250_000;
+
+  private final HybridClock clock;
+
+  /** The floors of the uncommitted writes, the oldest first. */
+  private final Deque<Long> uncommitted = new ArrayDeque<>();
+
+  private long lastAssigned;
+  private long lastCommitted;
+  private long ceiling;
+  private long proposedCeiling;
+  private long ceilingBatch;
+
+  Watermark(HybridClock clock, WriterHandover handover) {
+    this.clock = clock;
+    this.lastAssigned = handover.lastOffset();
+    this.lastCommitted = handover.lastOffset();
+    this.ceiling = handover.ceiling();
+    this.proposedCeiling = ceiling;
+    clock.observe(Math.max(lastCommitted, ceiling));
+  }
+
+  /**
+   * How long a successor waits for the ceiling. Otherwise its offsets would be ahead of time, and a
+   * later write on another node could get a lower one, although their clocks agree.
+   */
+  static Duration delayOfSuccessor(HybridClock clock, WriterHandover handover) {
+    var micros =
+        handover.ceiling() > handover.lastOffset() ? clock.microsUntil(handover.ceiling()) : 0;
+    return Duration.ofNanos(1000 * Math.max(0, Math.min(micros, LEAD_MICROS)));
+  }
+
+  /** The next write takes its offsets above this one. */
+  long floor() {
+    return clock.now();
+  }
+
+  void assigned(long floor, long lastOffset) {
+    uncommitted.add(floor);
+    lastAssigned = lastOffset;
+    clock.observe(lastOffset);
+  }
+
+  /** Writes commit in the order of their offsets. */
+  void committed(long lastOffset) {
+    uncommitted.remove();
+    lastCommitted = lastOffset;
+  }
+
+  void batchCommitted(long number) {
+    if (number >= ceilingBatch) {
+      ceiling = proposedCeiling;
+    }
+  }
+
+  boolean hasUncommitted() {
+    return !uncommitted.isEmpty();
+  }
+
+  long lastCommitted() {
+    return lastCommitted;
+  }
+
+  long promise() {
+    var kept = uncommitted.isEmpty() ? clock.now() : uncommitted.getFirst();
+    var promised = Math.min(kept, Math.max(lastCommitted, ceiling));
+    clock.observe(promised);
+    return promised;
+  }
+
+  /**
+   * Moves the watermark towards an offset. One new ceiling at a time is under way.
+   *
+   * @param propose adds a step to the pipeline, and returns the number of its batch
+   */
+  void raiseTo(long offset, ToLongFunction<Mutations> propose) {
+    clock.observe(offset);
+    if (offset > Math.max(lastAssigned, ceiling) && proposedCeiling == ceiling) {
+      proposedCeiling = Math.max(offset, Offsets.at(Offsets.microsOf(clock.now()) + LEAD_MICROS));
+      ceilingBatch = propose.applyAsLong(WriterHandover.raiseCeiling(proposedCeiling));
+    }
+  }
+}

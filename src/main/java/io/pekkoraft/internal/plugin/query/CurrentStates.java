@@ -1,0 +1,103 @@
+package io.pekkoraft.internal.plugin.query;
+
+import io.pekkoraft.internal.common.util.Namespace;
+import io.pekkoraft.internal.common.util.Slices;
+import io.pekkoraft.internal.eventstore.EventRequest.Fetch;
+import io.pekkoraft.internal.eventstore.EventRequest.LoadState;
+import io.pekkoraft.internal.eventstore.Feed;
+import io.pekkoraft.internal.eventstore.FeedPage;
+import io.pekkoraft.internal.eventstore.FeedPage.Entry;
+import io.pekkoraft.internal.eventstore.StateRecord;
+import io.pekkoraft.internal.eventstore.client.EventClient;
+import io.pekkoraft.internal.eventstore.reader.FeedQuery;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import org.apache.pekko.NotUsed;
+import org.apache.pekko.japi.Pair;
+import org.apache.pekko.stream.javadsl.Source;
+
+/**
+ * Completes one run of a current query for durable states. A state has only one entry, so a change
+ * during the query moves it beyond the query's end. To follow it there would never end under steady
+ * writes. Instead, the missed ids are listed at the end, without waiting for the consumer, and each
+ * is loaded once.
+ */
+final class CurrentStates {
+  private final EventClient client;
+  private final Duration timeout;
+  private final Feed feed;
+  private final Set<String> delivered = ConcurrentHashMap.newKeySet();
+
+  /**
+   * The missed states have this offset, so that a query which continues from them skips nothing.
+   */
+  private volatile long position;
+
+  private volatile long readTo;
+
+  CurrentStates(EventClient client, Duration timeout, FeedQuery query) {
+    this.client = client;
+    this.timeout = timeout;
+    this.feed = query.feed();
+    this.position = query.seen();
+    this.readTo = query.after();
+  }
+
+  Source<Entry, NotUsed> completing(Source<Entry, NotUsed> ordered) {
+    return ordered.map(this::remember).concatLazy(Source.lazySource(this::missed));
+  }
+
+  private Entry remember(Entry entry) {
+    delivered.add(entry.persistenceId());
+    position = entry.offset();
+    readTo = entry.offset();
+    return entry;
+  }
+
+  private Source<Entry, NotUsed> missed() {
+    var groups = client.groupCount();
+    return Source.range(
+            Slices.groupOfSlice(feed.minSlice(), groups),
+            Slices.groupOfSlice(feed.maxSlice(), groups))
+        .flatMapConcat(
+            group ->
+                Source.unfoldAsync(
+                    Optional.of(new Fetch(Slices.firstSliceOf(group, groups), feed, readTo)),
+                    this::nextPage))
+        .mapConcat(FeedPage::entries)
+        .filter(entry -> entry.number() > 1 && delivered.add(entry.persistenceId()))
+        .map(Entry::persistenceId)
+        .grouped(Integer.MAX_VALUE)
+        .mapConcat(ids -> ids)
+        .mapAsync(1, this::load)
+        .mapConcat(found -> found);
+  }
+
+  private CompletionStage<Optional<Pair<Optional<Fetch>, FeedPage>>> nextPage(
+      Optional<Fetch> next) {
+    return next.isEmpty()
+        ? CompletableFuture.completedFuture(Optional.empty())
+        : client
+            .ask(next.get(), timeout)
+            .thenApply(page -> Optional.of(Pair.create(next.get().next(page), page)));
+  }
+
+  private CompletionStage<List<Entry>> load(String id) {
+    return client
+        .ask(new LoadState(id), timeout)
+        .thenApply(
+            found ->
+                found.filter(this::isInFeed).map(state -> Entry.of(position, id, state)).stream()
+                    .toList());
+  }
+
+  private boolean isInFeed(StateRecord state) {
+    return feed.kind() != Feed.Kind.STATES_BY_TAG
+        || state.tag().equals(Namespace.local(feed.name()));
+  }
+}
