@@ -27,8 +27,9 @@
     <scala.binary.version>2.13</scala.binary.version>
 
     <pekko.version>1.7.0</pekko.version>
-    <netty.version>4.2.21.Final</netty.version>
     <netty-4.1.version>4.1.135.Final</netty-4.1.version>
+    <!-- Applications see the older line, so that the library does not lift theirs. See the profile `checkout`. -->
+    <netty.version>${netty-4.1.version}</netty.version>
     <bouncycastle.version>1.87</bouncycastle.version>
     <pekko-http.version>1.3.0</pekko-http.version>
     <pekko-persistence-jdbc.version>1.1.1</pekko-persistence-jdbc.version>
@@ -87,18 +88,17 @@
   </dependencyManagement>
 
   <dependencies>
-    <!-- Dependencies of the library. -->
+    <!-- What an application gets with the library. -->
     <dependency>
-      <groupId>org.apache.pekko</groupId>
-      <artifactId>pekko-actor-typed_${scala.binary.version}</artifactId>
+      <!-- Stores the events of entities. -->
+      <groupId>org.rocksdb</groupId>
+      <artifactId>rocksdbjni</artifactId>
+      <version>${rocksdb.version}</version>
     </dependency>
     <dependency>
-      <groupId>org.apache.pekko</groupId>
-      <artifactId>pekko-persistence_${scala.binary.version}</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>org.apache.pekko</groupId>
-      <artifactId>pekko-serialization-jackson_${scala.binary.version}</artifactId>
+      <groupId>io.netty</groupId>
+      <artifactId>netty-handler</artifactId>
+      <version>${netty.version}</version>
     </dependency>
     <dependency>
       <groupId>org.jspecify</groupId>
@@ -106,18 +106,44 @@
       <version>${jspecify.version}</version>
     </dependency>
 
-    <!-- Dependencies of optional features. Applications add them: see docs/guide/getting-started.md. -->
+    <!-- The application brings Pekko. Any version named here would mix with its versions of Pekko, Scala and Jackson. -->
+    <dependency>
+      <groupId>org.apache.pekko</groupId>
+      <artifactId>pekko-actor-typed_${scala.binary.version}</artifactId>
+      <optional>true</optional>
+    </dependency>
+    <dependency>
+      <groupId>org.apache.pekko</groupId>
+      <artifactId>pekko-persistence_${scala.binary.version}</artifactId>
+      <optional>true</optional>
+    </dependency>
+    <dependency>
+      <groupId>org.apache.pekko</groupId>
+      <artifactId>pekko-persistence-typed_${scala.binary.version}</artifactId>
+      <optional>true</optional>
+    </dependency>
+    <dependency>
+      <groupId>org.apache.pekko</groupId>
+      <artifactId>pekko-persistence-query_${scala.binary.version}</artifactId>
+      <optional>true</optional>
+    </dependency>
     <dependency>
       <groupId>org.apache.pekko</groupId>
       <artifactId>pekko-remote_${scala.binary.version}</artifactId>
       <optional>true</optional>
     </dependency>
     <dependency>
-      <groupId>io.netty</groupId>
-      <artifactId>netty-handler</artifactId>
-      <version>${netty.version}</version>
+      <groupId>org.apache.pekko</groupId>
+      <artifactId>pekko-serialization-jackson_${scala.binary.version}</artifactId>
       <optional>true</optional>
     </dependency>
+    <dependency>
+      <groupId>org.apache.pekko</groupId>
+      <artifactId>pekko-cluster-sharding-typed_${scala.binary.version}</artifactId>
+      <optional>true</optional>
+    </dependency>
+
+    <!-- Dependencies of optional features. Applications add them: see docs/guide/getting-started.md. -->
     <dependency>
       <groupId>io.netty</groupId>
       <artifactId>netty-transport-native-epoll</artifactId>
@@ -130,18 +156,6 @@
       <groupId>org.bouncycastle</groupId>
       <artifactId>bcpkix-jdk18on</artifactId>
       <version>${bouncycastle.version}</version>
-      <optional>true</optional>
-    </dependency>
-    <dependency>
-      <groupId>org.apache.pekko</groupId>
-      <artifactId>pekko-cluster-sharding-typed_${scala.binary.version}</artifactId>
-      <optional>true</optional>
-    </dependency>
-    <dependency>
-      <!-- Stores the events of entities. -->
-      <groupId>org.rocksdb</groupId>
-      <artifactId>rocksdbjni</artifactId>
-      <version>${rocksdb.version}</version>
       <optional>true</optional>
     </dependency>
     <dependency>
@@ -185,17 +199,6 @@
       <groupId>ch.qos.logback</groupId>
       <artifactId>logback-classic</artifactId>
       <version>${logback.version}</version>
-      <optional>true</optional>
-    </dependency>
-    <dependency>
-      <!-- Entities use its handlers, effects and adapters. -->
-      <groupId>org.apache.pekko</groupId>
-      <artifactId>pekko-persistence-typed_${scala.binary.version}</artifactId>
-      <optional>true</optional>
-    </dependency>
-    <dependency>
-      <groupId>org.apache.pekko</groupId>
-      <artifactId>pekko-persistence-query_${scala.binary.version}</artifactId>
       <optional>true</optional>
     </dependency>
 
@@ -288,6 +291,14 @@
   </dependencies>
 
   <profiles>
+    <profile>
+      <!-- Active in this build, but not in the POM of a repository: the library uses Netty 4.2 where it finds it. -->
+      <id>checkout</id>
+      <activation><file><exists>${basedir}/src/main/java/io/pekkoraft</exists></file></activation>
+      <properties>
+        <netty.version>4.2.21.Final</netty.version>
+      </properties>
+    </profile>
     <profile>
       <!-- mvn -Pfull verify adds mutants, processes, the browser and more seeds. CI runs it. -->
       <id>full</id>

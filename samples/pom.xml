@@ -8,7 +8,7 @@
   <properties>
     <maven.compiler.release>17</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
-    <pekko.version>1.7.0</pekko.version>
+    <pekko.version>1.2.1</pekko.version>
     <pekko-raft.version>0.1.0-SNAPSHOT</pekko-raft.version>
   </properties>
 
@@ -41,14 +41,8 @@
       <artifactId>pekko-persistence-typed_2.13</artifactId>
     </dependency>
     <dependency>
-      <groupId>org.rocksdb</groupId>
-      <artifactId>rocksdbjni</artifactId>
-      <version>11.8.1</version>
-    </dependency>
-    <dependency>
-      <groupId>io.netty</groupId>
-      <artifactId>netty-handler</artifactId>
-      <version>4.2.21.Final</version>
+      <groupId>org.apache.pekko</groupId>
+      <artifactId>pekko-serialization-jackson_2.13</artifactId>
     </dependency>
     <dependency>
       <!-- Only for TLS with PEM files, as on Kubernetes. -->
@@ -62,11 +56,6 @@
       <groupId>org.apache.pekko</groupId>
       <artifactId>pekko-management-cluster-bootstrap_2.13</artifactId>
       <version>1.1.1</version>
-    </dependency>
-    <dependency>
-      <groupId>org.apache.pekko</groupId>
-      <artifactId>pekko-discovery_2.13</artifactId>
-      <version>1.1.3</version>
     </dependency>
     <dependency>
       <groupId>org.apache.pekko</groupId>

@@ -6,6 +6,7 @@ import static io.pekkoraft.internal.common.util.SettingsReader.read;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigException;
 import com.typesafe.config.ConfigUtil;
+import io.pekkoraft.internal.common.files.DataDirectory;
 import io.pekkoraft.internal.common.util.FormerSettings;
 import io.pekkoraft.internal.common.util.InternalLimits;
 import io.pekkoraft.internal.common.util.SettingsReader;
@@ -82,7 +83,7 @@ public record RaftSettings(
   /** Reads the settings of an actor system. */
   public static RaftSettings create(ActorSystem<?> system) {
     Objects.requireNonNull(system, "system must not be null");
-    return create(system.settings().config().getConfig("pekko-raft"));
+    return create(DataDirectory.settingsOf(system));
   }
 
   /**
@@ -96,7 +97,7 @@ public record RaftSettings(
    */
   public static RaftSettings create(ActorSystem<?> system, Config overrides) {
     FormerSettings.refuseInSection(overrides);
-    var defaults = system.settings().config().getConfig("pekko-raft");
+    var defaults = DataDirectory.settingsOf(system);
     for (var entry : overrides.withoutPath("leadership.priorities").entrySet()) {
       if (!defaults.hasPath(entry.getKey())) {
         throw new IllegalArgumentException(

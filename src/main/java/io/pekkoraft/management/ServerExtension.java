@@ -4,6 +4,7 @@ import io.pekkoraft.internal.admin.http.RaftHttp;
 import io.pekkoraft.internal.common.pekko.RefusedStart;
 import io.pekkoraft.internal.common.util.Causes;
 import io.pekkoraft.internal.common.util.OptionalDependency;
+import io.pekkoraft.internal.common.util.TestPlugins;
 import java.util.concurrent.CompletionException;
 import org.apache.pekko.actor.AbstractExtensionId;
 import org.apache.pekko.actor.ExtendedActorSystem;
@@ -29,7 +30,7 @@ public final class ServerExtension extends AbstractExtensionId<Extension> {
   private static Extension start(ExtendedActorSystem classic) {
     var config = classic.settings().config();
     var port = config.getString(PORT);
-    if (!port.equals("off")) {
+    if (!port.equals("off") && !TestPlugins.areUsedBy(classic)) {
       if (!port.matches("[0-9]{1,5}") || Integer.parseInt(port) > 65_535) {
         throw new IllegalArgumentException(
             PORT + " = " + port + ": it must be a port from 1 to 65535, 0 for any, or off.");

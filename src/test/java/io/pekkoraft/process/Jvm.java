@@ -54,6 +54,8 @@ final class Jvm {
                 "-XX:+UnlockDiagnosticVMOptions",
                 "-XX:-BytecodeVerificationRemote",
                 "-XX:-UsePerfData",
+                // The Pekko Discovery in target/sample-lib is older than the Pekko of this build.
+                "-Dpekko.fail-mixed-versions=off",
                 // On two cores, Pekko's ask would otherwise start a thread for each reply.
                 "-Djava.util.concurrent.ForkJoinPool.common.parallelism=2",
                 "-XX:SharedArchiveFile=" + ARCHIVE));

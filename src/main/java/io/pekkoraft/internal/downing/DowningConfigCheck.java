@@ -54,10 +54,6 @@ public final class DowningConfigCheck {
         cluster.getBoolean("run-coordinated-shutdown-when-down"),
         "run-coordinated-shutdown-when-down",
         "a downed node would keep its replicas, but grant no leases");
-    require(
-        cluster.getString("multi-data-center.self-data-center").equals("default"),
-        "multi-data-center.self-data-center",
-        "one quorum can't decide for several data centers");
 
     var warnings = new ArrayList<String>();
     Stream.concat(

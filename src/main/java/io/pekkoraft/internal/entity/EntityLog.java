@@ -1,6 +1,7 @@
 package io.pekkoraft.internal.entity;
 
 import io.pekkoraft.internal.common.util.ExtensionKey;
+import io.pekkoraft.internal.common.util.LogLevels;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
@@ -56,9 +57,9 @@ public final class EntityLog implements Extension {
             ? message
             : message + " (" + last.suppressedSince() + " similar lines were left out.)";
     try {
-      LOG.atLevel(problem.level).setCause(cause).log(line);
+      LogLevels.log(LOG, problem.level, "{}", line, cause);
     } catch (RuntimeException unprintableCause) { // The cause is an object of the application.
-      LOG.atLevel(problem.level).log(line);
+      LogLevels.log(LOG, problem.level, "{}", line);
     }
   }
 }

@@ -2,6 +2,7 @@ package io.pekkoraft.internal.group;
 
 import io.pekkoraft.PeerId;
 import io.pekkoraft.RaftSettings;
+import io.pekkoraft.internal.common.files.DataDirectory;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
 import io.pekkoraft.internal.raft.persistence.JournalEraser;
 import io.pekkoraft.internal.raft.persistence.PeerEvent;
@@ -102,7 +103,7 @@ public final class PeerStorage {
       if (!other.equals(self) && hasJournalOf(system, group, other)) {
         throw new IllegalArgumentException(
             "The data directory ["
-                + system.settings().config().getString("pekko-raft.data-dir")
+                + DataDirectory.of(system)
                 + "] belongs to peer "
                 + other
                 + " of group "

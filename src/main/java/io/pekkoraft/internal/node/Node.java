@@ -13,7 +13,6 @@ import io.pekkoraft.internal.common.files.FormatMarker;
 import io.pekkoraft.internal.common.util.Ask;
 import io.pekkoraft.internal.common.util.EpochMicros;
 import io.pekkoraft.internal.common.util.ExtensionKey;
-import io.pekkoraft.internal.common.util.OptionalDependency;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
 import io.pekkoraft.internal.common.util.SettingsReader;
 import io.pekkoraft.internal.downing.Downing;
@@ -76,16 +75,14 @@ public final class Node implements Extension {
     reportStarting(system);
 
     // 1. The checks that need no open file.
-    OptionalDependency.CLUSTER_TYPED.requireFor("The replicated journal and entities");
-    OptionalDependency.PERSISTENCE_TYPED.requireFor("The replicated journal and entities");
     var raft = raftSettings(system);
     var settings = ShardingSettings.create(system);
     var scrubSettings = Scrub.Settings.of(system);
     if (Placement.isClusterNode(system)) {
+      requireDefaultDataCenter(system);
       DowningConfigCheck.run(system.settings().config());
     }
-    DataDirectory.requireNoRestore(
-        system.settings().config().getString("pekko-raft.data-dir"), IllegalStateException::new);
+    DataDirectory.requireNoRestore(DataDirectory.of(system), IllegalStateException::new);
 
     // 2. The data directory.
     var setup =
@@ -96,8 +93,7 @@ public final class Node implements Extension {
             ? new ClusterPlacement(system, setup)
             : new LocalPlacement(system, setup);
     if (!Placement.isClusterNode(system) && NodeStore.get(system).hasFiles()) {
-      FormatMarker.claim(
-          system.settings().config().getString("pekko-raft.data-dir"), FormatMarker.Mode.ONE_JVM);
+      FormatMarker.claim(DataDirectory.of(system), FormatMarker.Mode.ONE_JVM);
     }
     if (Placement.hasDataDir(system)) {
       NodeStore.get(system).quarantine().ifPresent(it -> it.enableIf(this::hasOtherReplicas));
@@ -156,8 +152,25 @@ public final class Node implements Extension {
     return system.hasExtension(ID) ? Optional.of(get(system)) : Optional.empty();
   }
 
+  /**
+   * A starting node can't know whether there are others, but of two data centers, one has a name.
+   */
+  private static void requireDefaultDataCenter(ActorSystem<?> system) {
+    var key = "pekko.cluster.multi-data-center.self-data-center";
+    var name = system.settings().config().getString(key);
+    if (!name.equals("default")) {
+      throw new IllegalArgumentException(
+          key
+              + " = "
+              + name
+              + ": Pekko Raft does not support Pekko's data centers, because each of them manages"
+              + " its members alone. Remove the setting. To spread the replicas over sites, set"
+              + " pekko-raft.event-store.zone.");
+    }
+  }
+
   private static RaftSettings raftSettings(ActorSystem<?> system) {
-    var config = system.settings().config().getConfig("pekko-raft");
+    var config = DataDirectory.settingsOf(system);
     var after = SettingsReader.durationOrOff(config, "quiescence.after").orElse(QUIESCENT_AFTER);
     return RaftSettings.create(
         config.withValue(

@@ -1,8 +1,18 @@
 package io.pekkoraft.internal.node;
 
+import io.pekkoraft.internal.common.files.DataDirectory;
 import io.pekkoraft.internal.common.pekko.RefusedStart;
+import io.pekkoraft.internal.common.util.OptionalDependency;
+import io.pekkoraft.internal.common.util.TestPlugins;
+import io.pekkoraft.internal.placement.Placement;
+import io.pekkoraft.internal.placement.cluster.PekkoCluster;
 import io.pekkoraft.internal.plugin.Plugins;
+import io.pekkoraft.sharding.ShardingSettings;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import org.apache.pekko.Done;
 import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.actor.typed.Extension;
 import org.apache.pekko.actor.typed.ExtensionId;
 
 /**
@@ -10,7 +20,7 @@ import org.apache.pekko.actor.typed.ExtensionId;
  * pekko-raft-persistence.conf} loads this extension, because a node must run its replicas even if
  * no persistent actor runs on it.
  */
-public final class PluginExtension extends ExtensionId<Node> {
+public final class PluginExtension extends ExtensionId<Extension> {
   private static final PluginExtension ID = new PluginExtension();
 
   /** Pekko finds the id by this method. */
@@ -19,14 +29,36 @@ public final class PluginExtension extends ExtensionId<Node> {
   }
 
   @Override
-  public Node createExtension(ActorSystem<?> system) {
-    return RefusedStart.guard(system, () -> start(system));
+  public Extension createExtension(ActorSystem<?> system) {
+    return TestPlugins.areUsedBy(system)
+        ? new Extension() {}
+        : RefusedStart.guard(system, () -> start(system));
   }
 
   private static Node start(ActorSystem<?> system) {
+    OptionalDependency.PERSISTENCE_QUERY.requireFor("The plugins of pekko-raft-persistence");
     var plugins = Plugins.get(system); // Checks their settings before a file is created.
     var node = Node.get(system);
     plugins.connect(node.client());
+    if (system.settings().config().getBoolean(DataDirectory.TEMPORARY)) {
+      awaitIfAlone(system, node);
+    }
     return node;
+  }
+
+  /** The first election can take longer than the 3 s for which Pekko's test kit awaits a reply. */
+  private static void awaitIfAlone(ActorSystem<?> system, Node node) {
+    if (Placement.isClusterNode(system)) {
+      var cluster = PekkoCluster.of(system, "");
+      if (!cluster.seedNodes().isEmpty() || ShardingSettings.create(system).replicas() > 1) {
+        return;
+      }
+      cluster.join(List.of(system.address()));
+    }
+    node.ready()
+        .toCompletableFuture()
+        .copy()
+        .completeOnTimeout(Done.done(), 30, TimeUnit.SECONDS)
+        .join();
   }
 }

@@ -2,6 +2,7 @@ package io.pekkoraft.internal.node;
 
 import io.pekkoraft.internal.common.pekko.RefusedStart;
 import io.pekkoraft.internal.common.util.FormerSettings;
+import io.pekkoraft.internal.common.util.TestPlugins;
 import io.pekkoraft.internal.placement.ClusterPlacement;
 import io.pekkoraft.internal.placement.Placement;
 import io.pekkoraft.internal.placement.cluster.PekkoCluster;
@@ -34,7 +35,9 @@ public final class RejoinExtension extends AbstractExtensionId<Extension> {
   private static Extension start(ExtendedActorSystem classic) {
     FormerSettings.refuse(classic.settings().config()); // This extension precedes all others.
     var system = Adapter.toTyped(classic);
-    if (Placement.isClusterNode(system) && ClusterPlacement.hasSavedTable(system)) {
+    if (Placement.isClusterNode(system)
+        && !TestPlugins.areUsedBy(system)
+        && ClusterPlacement.hasSavedTable(system)) {
       var cluster = PekkoCluster.of(system, "");
       if (!cluster.hasOtherDowningProvider()) {
         leaveFoundingToPlacement(system, cluster);

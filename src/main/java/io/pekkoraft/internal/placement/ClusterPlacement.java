@@ -3,6 +3,7 @@ package io.pekkoraft.internal.placement;
 import com.typesafe.config.Config;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.health.ReadinessProblem;
+import io.pekkoraft.internal.common.files.DataDirectory;
 import io.pekkoraft.internal.common.util.FormatVersions;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
 import io.pekkoraft.internal.group.PeerFactory;
@@ -92,7 +93,7 @@ public final class ClusterPlacement implements Placement {
   }
 
   private static Config configOf(ActorSystem<?> system) {
-    return system.settings().config().getConfig("pekko-raft");
+    return DataDirectory.settingsOf(system);
   }
 
   private static PekkoCluster checkedCluster(ActorSystem<?> system, Placement.Setup entities) {

@@ -3,6 +3,7 @@ package io.pekkoraft.internal.placement;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.StateMachine;
 import io.pekkoraft.health.ReadinessProblem;
+import io.pekkoraft.internal.common.files.DataDirectory;
 import io.pekkoraft.internal.common.files.FormatMarker;
 import io.pekkoraft.internal.common.util.Causes;
 import io.pekkoraft.internal.common.util.FormatVersions;
@@ -82,8 +83,7 @@ public final class LocalPlacement implements Placement {
   private CompletionStage<PlacementTable> activate(PlacementTable table) {
     return CompletableFuture.supplyAsync(
         () -> {
-          FormatMarker.raiseIfMarked(
-              system.settings().config().getString("pekko-raft.data-dir"), table.formatVersion());
+          FormatMarker.raiseIfMarked(DataDirectory.of(system), table.formatVersion());
           formatVersion = table.formatVersion();
           return table;
         },

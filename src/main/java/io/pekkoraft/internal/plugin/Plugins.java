@@ -3,6 +3,7 @@ package io.pekkoraft.internal.plugin;
 import io.pekkoraft.internal.common.util.ExtensionKey;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
 import io.pekkoraft.internal.common.util.SettingsReader;
+import io.pekkoraft.internal.common.util.TestPlugins;
 import io.pekkoraft.internal.eventstore.client.EventClient;
 import io.pekkoraft.internal.eventstore.client.PayloadCodec;
 import io.pekkoraft.internal.eventstore.reader.Readers;
@@ -71,6 +72,12 @@ public final class Plugins implements Extension {
 
   EventClient client() {
     var connected = client;
+    if (connected == null && TestPlugins.areUsedBy(system)) {
+      throw new IllegalStateException(
+          "This actor system opens no event store, because it uses Pekko's plugins for tests."
+              + " Replace the other plugins and the read journal too, or replace none and include"
+              + " \"pekko-raft-test\".");
+    }
     if (connected == null) {
       throw new IllegalStateException(
           "The event store has not started with this actor system. Include pekko-raft-persistence"

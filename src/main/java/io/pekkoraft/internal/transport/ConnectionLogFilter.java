@@ -1,5 +1,6 @@
 package io.pekkoraft.internal.transport;
 
+import io.pekkoraft.internal.common.util.SupportedStack;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
@@ -25,6 +26,8 @@ public final class ConnectionLogFilter extends Slf4jLoggingFilter {
   /** Called by Pekko through reflection. */
   public ConnectionLogFilter(ActorSystem.Settings settings, EventStream events) {
     super(settings, events);
+    // Remoting loads the serializers before any extension could explain why they fail.
+    SupportedStack.require();
   }
 
   @Override

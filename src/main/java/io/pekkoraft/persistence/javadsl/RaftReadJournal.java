@@ -1,5 +1,6 @@
 package io.pekkoraft.persistence.javadsl;
 
+import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import org.apache.pekko.NotUsed;
 import org.apache.pekko.annotation.DoNotInherit;
@@ -8,7 +9,6 @@ import org.apache.pekko.persistence.query.Offset;
 import org.apache.pekko.persistence.query.Sequence;
 import org.apache.pekko.persistence.query.javadsl.CurrentEventsByPersistenceIdQuery;
 import org.apache.pekko.persistence.query.javadsl.CurrentEventsByTagQuery;
-import org.apache.pekko.persistence.query.javadsl.CurrentLastSequenceNumberByPersistenceIdQuery;
 import org.apache.pekko.persistence.query.javadsl.CurrentPersistenceIdsQuery;
 import org.apache.pekko.persistence.query.javadsl.EventsByPersistenceIdQuery;
 import org.apache.pekko.persistence.query.javadsl.EventsByTagQuery;
@@ -44,13 +44,18 @@ public interface RaftReadJournal
         PagedPersistenceIdsQuery,
         EventsByPersistenceIdQuery,
         CurrentEventsByPersistenceIdQuery,
-        CurrentLastSequenceNumberByPersistenceIdQuery,
         EventsByTagQuery,
         CurrentEventsByTagQuery,
         EventsBySliceQuery,
         CurrentEventsBySliceQuery,
         EventTimestampQuery,
         LoadEventQuery {
+  /**
+   * The highest sequence number of a persistence id; empty if it has none. Since Pekko 1.2, the
+   * read journal is also a {@code CurrentLastSequenceNumberByPersistenceIdQuery}.
+   */
+  CompletionStage<Optional<Long>> currentLastSequenceNumberByPersistenceId(String persistenceId);
+
   /** The plugin id, which {@code include "pekko-raft-persistence"} defines. */
   static String Identifier() {
     return "pekko-raft.persistence.query";

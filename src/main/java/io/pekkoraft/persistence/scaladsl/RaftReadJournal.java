@@ -7,7 +7,6 @@ import org.apache.pekko.persistence.query.Offset;
 import org.apache.pekko.persistence.query.Sequence;
 import org.apache.pekko.persistence.query.scaladsl.CurrentEventsByPersistenceIdQuery;
 import org.apache.pekko.persistence.query.scaladsl.CurrentEventsByTagQuery;
-import org.apache.pekko.persistence.query.scaladsl.CurrentLastSequenceNumberByPersistenceIdQuery;
 import org.apache.pekko.persistence.query.scaladsl.CurrentPersistenceIdsQuery;
 import org.apache.pekko.persistence.query.scaladsl.EventsByPersistenceIdQuery;
 import org.apache.pekko.persistence.query.scaladsl.EventsByTagQuery;
@@ -18,6 +17,7 @@ import org.apache.pekko.persistence.query.typed.scaladsl.EventTimestampQuery;
 import org.apache.pekko.persistence.query.typed.scaladsl.EventsBySliceQuery;
 import org.apache.pekko.persistence.query.typed.scaladsl.LoadEventQuery;
 import org.apache.pekko.stream.scaladsl.Source;
+import scala.Option;
 import scala.concurrent.Future;
 
 /**
@@ -35,13 +35,18 @@ public interface RaftReadJournal
         PagedPersistenceIdsQuery,
         EventsByPersistenceIdQuery,
         CurrentEventsByPersistenceIdQuery,
-        CurrentLastSequenceNumberByPersistenceIdQuery,
         EventsByTagQuery,
         CurrentEventsByTagQuery,
         EventsBySliceQuery,
         CurrentEventsBySliceQuery,
         EventTimestampQuery,
         LoadEventQuery {
+  /**
+   * The highest sequence number of a persistence id, as a {@code Long}; empty if it has none. Since
+   * Pekko 1.2, the read journal is also a {@code CurrentLastSequenceNumberByPersistenceIdQuery}.
+   */
+  Future<Option<Object>> currentLastSequenceNumberByPersistenceId(String persistenceId);
+
   /** The plugin id, which {@code include "pekko-raft-persistence"} defines. */
   static String Identifier() {
     return "pekko-raft.persistence.query";

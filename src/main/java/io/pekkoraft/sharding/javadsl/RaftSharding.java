@@ -48,7 +48,6 @@ public class RaftSharding implements Extension {
   }
 
   protected RaftSharding(ActorSystem<?> system) {
-    OptionalDependency.CLUSTER_TYPED.requireFor("Entities");
     OptionalDependency.PERSISTENCE_TYPED.requireFor("Entities");
     this.system = system;
   }

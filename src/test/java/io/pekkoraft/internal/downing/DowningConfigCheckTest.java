@@ -42,7 +42,6 @@ class DowningConfigCheckTest {
   @ParameterizedTest
   @DisplayName("an unsafe or invalid setting is refused")
   @CsvSource({
-    "pekko.cluster.multi-data-center.self-data-center, east",
     "pekko.cluster.run-coordinated-shutdown-when-down, off",
     "pekko.cluster.failure-detector.implementation-class, other",
     "pekko-raft.downing.lease, 1s",

@@ -172,6 +172,15 @@ class StartChecksTest {
   }
 
   @Test
+  @DisplayName("a node in a named data center is refused before it creates a file")
+  void dataCenter() {
+    var west = "pekko.cluster.multi-data-center.self-data-center = west";
+    assertThatThrownBy(() -> systems.startNode("n1", "store", west))
+        .hasMessageContainingAll(west, "event-store.zone");
+    assertThat(directory).isEmptyDirectory();
+  }
+
+  @Test
   @DisplayName("under exit-jvm, a refused start ends the process with exit code 1")
   void exitCode() throws Exception {
     FormatMarker.claim(directory.resolve("data"), FormatMarker.Mode.CLUSTER);

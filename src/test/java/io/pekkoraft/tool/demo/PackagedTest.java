@@ -246,7 +246,7 @@ class PackagedTest {
   @DisplayName("if a dependency for entities or metrics is missing, the error names it")
   void missingDependencies() {
     try (var entities = startApplication(EntityApplication.class)) {
-      entities.awaitLine(Pattern.compile("Entities need .*:pekko-cluster-typed_2.13"));
+      entities.awaitLine(Pattern.compile("Entities need .*:pekko-persistence-typed_2.13"));
     }
     var metrics = "-Dpekko-raft.monitoring.metrics=micrometer";
     try (var withMetrics = startApplication(Counter.class, metrics)) {

@@ -3,6 +3,7 @@ package io.pekkoraft.internal.admin.backup;
 import io.pekkoraft.RaftException;
 import io.pekkoraft.backup.BackupInfo;
 import io.pekkoraft.internal.admin.api.AdminJson;
+import io.pekkoraft.internal.common.files.DataDirectory;
 import io.pekkoraft.internal.common.util.Causes;
 import io.pekkoraft.internal.common.util.ExtensionKey;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
@@ -51,8 +52,7 @@ public final class BackupNode implements Extension {
 
   private BackupNode(ActorSystem<?> system) {
     this.system = system;
-    this.last =
-        new LastBackup(Path.of(system.settings().config().getString("pekko-raft.data-dir")));
+    this.last = new LastBackup(Path.of(DataDirectory.of(system)));
     node();
   }
 

@@ -2,6 +2,7 @@ package io.pekkoraft.internal.admin.backup;
 
 import io.pekkoraft.Bytes;
 import io.pekkoraft.PeerId;
+import io.pekkoraft.internal.common.files.DataDirectory;
 import io.pekkoraft.internal.common.util.FormatVersions;
 import io.pekkoraft.internal.eventstore.rocksdb.StorageEngine;
 import io.pekkoraft.internal.group.SnapshotExports;
@@ -84,7 +85,7 @@ final class BackupSource implements AutoCloseable {
   }
 
   private static boolean hasEventStore(ActorSystem<?> system) {
-    var directory = system.settings().config().getString("pekko-raft.data-dir");
+    var directory = DataDirectory.of(system);
     return Files.isDirectory(Path.of(directory, StorageEngine.DIRECTORY));
   }
 

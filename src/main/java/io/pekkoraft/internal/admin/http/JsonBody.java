@@ -23,7 +23,6 @@ import java.util.SortedSet;
 import java.util.stream.Stream;
 import org.apache.pekko.http.javadsl.model.HttpEntity;
 import org.apache.pekko.http.javadsl.model.HttpRequest;
-import org.apache.pekko.http.javadsl.model.StatusCodes;
 
 /**
  * Reads the body of an admin request. An empty body is an object without fields, and a missing
@@ -77,7 +76,7 @@ final class JsonBody {
     var bytes = ((HttpEntity.Strict) request.entity()).getData().toArray();
     if (bytes.length > MAX_BYTES) {
       throw new ProblemException(
-          StatusCodes.CONTENT_TOO_LARGE,
+          Problem.CONTENT_TOO_LARGE,
           String.format(
               Locale.ROOT,
               "The body may have at most %s bytes, but has %s.",

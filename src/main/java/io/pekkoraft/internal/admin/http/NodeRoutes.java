@@ -108,7 +108,7 @@ public final class NodeRoutes extends AllDirectives {
     var names = status.nodes().stream().map(ClusterStatus.Node::name).toList();
     if (!names.contains(node) && !node.equals(status.self())) {
       return Problem.of(
-              StatusCodes.UNPROCESSABLE_CONTENT,
+              Problem.UNPROCESSABLE_CONTENT,
               "There is no node " + node + ". Choose one of " + names + ".")
           .response();
     }

@@ -14,7 +14,6 @@ import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.apache.pekko.Done;
-import org.apache.pekko.http.javadsl.model.StatusCodes;
 import org.apache.pekko.http.javadsl.server.PathMatchers;
 import org.apache.pekko.http.javadsl.server.Route;
 
@@ -110,7 +109,7 @@ final class PlacementRoute extends AdminDirectives {
               (result, failure) -> {
                 var cause = Causes.unwrapped(failure);
                 if (cause instanceof IllegalArgumentException) {
-                  throw new ProblemException(StatusCodes.UNPROCESSABLE_CONTENT, cause.getMessage());
+                  throw new ProblemException(Problem.UNPROCESSABLE_CONTENT, cause.getMessage());
                 } else if (cause instanceof IllegalStateException) {
                   throw unavailable(cause);
                 } else if (cause != null) {

@@ -29,6 +29,10 @@ import org.apache.pekko.http.javadsl.model.headers.RawHeader;
  * @param headers the headers for this status, such as {@code Allow} or {@code Retry-After}
  */
 public record Problem(StatusCode status, String detail, List<HttpHeader> headers) {
+  // Pekko HTTP 1.0 has other names for these two.
+  static final StatusCode CONTENT_TOO_LARGE = StatusCodes.get(413);
+  static final StatusCode UNPROCESSABLE_CONTENT = StatusCodes.get(422);
+
   private static final ContentType CONTENT_TYPE =
       MediaTypes.applicationWithFixedCharset("problem+json", HttpCharsets.UTF_8).toContentType();
 
@@ -90,11 +94,10 @@ public record Problem(StatusCode status, String detail, List<HttpHeader> headers
 
   private static Optional<Problem> of(CommandRefused refused) {
     return switch (refused.reason()) {
-      case TOO_LARGE -> Optional.of(of(StatusCodes.CONTENT_TOO_LARGE, refused.getMessage()));
+      case TOO_LARGE -> Optional.of(of(CONTENT_TOO_LARGE, refused.getMessage()));
       case DISK_FULL -> Optional.of(of(StatusCodes.INSUFFICIENT_STORAGE, refused.getMessage()));
       case EVICTED -> Optional.of(unavailable(refused.getMessage()));
-      case NO_SUCH_INDEX ->
-          Optional.of(of(StatusCodes.UNPROCESSABLE_CONTENT, refused.getMessage()));
+      case NO_SUCH_INDEX -> Optional.of(of(UNPROCESSABLE_CONTENT, refused.getMessage()));
       // The message is omitted, because it quotes an exception of the application.
       case RECOVERY_FAILED ->
           Optional.of(
@@ -110,7 +113,7 @@ public record Problem(StatusCode status, String detail, List<HttpHeader> headers
       case IN_PROGRESS, OUTDATED -> of(StatusCodes.CONFLICT, refused.getMessage());
       case TIMED_OUT, NOT_READY, NO_QUORUM, FAILED -> unavailable(refused.getMessage());
       case NO_SUCH_PEER, MALFORMED, ALREADY_MEMBER, NO_VOTER_LEFT, TOO_MANY_PEERS ->
-          of(StatusCodes.UNPROCESSABLE_CONTENT, refused.getMessage());
+          of(UNPROCESSABLE_CONTENT, refused.getMessage());
     };
   }
 

@@ -236,7 +236,7 @@ public final class RaftRoutes extends AdminDirectives {
     var admin = selectedGroup(request);
     if (isPlaced.test(admin.name())) {
       throw new ProblemException(
-          StatusCodes.UNPROCESSABLE_CONTENT,
+          Problem.UNPROCESSABLE_CONTENT,
           "The placement chooses the members of "
               + admin.name()
               + ". Start a node to add replicas, or use `ctl drain` to remove them.");

@@ -1,5 +1,6 @@
 package io.pekkoraft.internal.admin.status;
 
+import io.pekkoraft.internal.common.files.DataDirectory;
 import io.pekkoraft.internal.eventstore.replica.NodeStore;
 import io.pekkoraft.internal.eventstore.scrub.ScrubStatus;
 import io.pekkoraft.status.ClusterStatus.Disk;
@@ -17,7 +18,7 @@ final class DiskUsage {
 
   /** Empty if there is no data directory. Blocks. */
   static Optional<Disk> of(ActorSystem<?> system) {
-    var directory = new File(system.settings().config().getString("pekko-raft.data-dir"));
+    var directory = new File(DataDirectory.of(system));
     return directory.isDirectory()
         ? Optional.of(
             new Disk(

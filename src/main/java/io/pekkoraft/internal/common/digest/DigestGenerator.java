@@ -3,7 +3,6 @@ package io.pekkoraft.internal.common.digest;
 import com.fasterxml.jackson.core.Base64Variant;
 import com.fasterxml.jackson.core.SerializableString;
 import com.fasterxml.jackson.core.base.GeneratorBase;
-import com.fasterxml.jackson.core.io.IOContext;
 import java.io.IOException;
 import java.io.InputStream;
 import java.math.BigDecimal;
@@ -53,8 +52,9 @@ final class DigestGenerator extends GeneratorBase {
     private static final long serialVersionUID = 1L;
   }
 
+  @SuppressWarnings("deprecation") // Jackson 2.14 lacks the constructor that replaces this one.
   DigestGenerator(long maxSize) {
-    super(0, null, (IOContext) null);
+    super(0, null);
     remainingBytes = maxSize;
   }
 

@@ -1,5 +1,6 @@
 package io.pekkoraft.internal.common.files;
 
+import com.typesafe.config.Config;
 import java.io.File;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
@@ -10,15 +11,32 @@ import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.FileAttribute;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.function.Function;
+import org.apache.pekko.actor.typed.ActorSystem;
 
-/** Creates and syncs the directories in which the library stores its data. */
+/** Locates, creates and syncs the directories in which the library stores its data. */
 public final class DataDirectory {
   /** The subdirectory in which a restore prepares the content of a data directory. */
   public static final String UNFINISHED_RESTORE = "unfinished-restore";
 
+  /** The setting that replaces {@code data-dir} by a temporary directory. */
+  public static final String TEMPORARY = "pekko-raft.temporary-data-dir";
+
   private static final boolean WINDOWS = File.separatorChar == '\\';
 
   private DataDirectory() {}
+
+  /** The data directory of an actor system. */
+  public static String of(ActorSystem<?> system) {
+    return settingsOf(system).getString("data-dir");
+  }
+
+  /** The section {@code pekko-raft}, with the directories that the actor system really uses. */
+  public static Config settingsOf(ActorSystem<?> system) {
+    var config = system.settings().config();
+    return config.getBoolean(TEMPORARY)
+        ? TemporaryDataDir.ID.get(system).settings()
+        : config.getConfig("pekko-raft");
+  }
 
   /**
    * Creates the directory and its missing parents and {@linkplain #sync syncs} their directory

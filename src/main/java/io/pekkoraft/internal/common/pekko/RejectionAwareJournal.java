@@ -2,12 +2,11 @@ package io.pekkoraft.internal.common.pekko;
 
 import org.apache.pekko.persistence.AtomicWrite;
 import org.apache.pekko.persistence.PersistentEnvelope;
-import org.apache.pekko.persistence.journal.japi.AsyncWriteJournal;
 import scala.collection.immutable.Seq;
 import scala.jdk.javaapi.CollectionConverters;
 
 /** If an event adapter throws, Pekko rejects the writes without passing them to the plugin. */
-public abstract class RejectionAwareJournal extends AsyncWriteJournal {
+public abstract class RejectionAwareJournal extends UnorderedJournal {
   /** Called for each such write, in order, before its actor learns of the rejection. */
   protected abstract void onRejected(AtomicWrite write);
 

@@ -3,19 +3,24 @@ package io.pekkoraft.internal.common.util;
 import java.util.List;
 
 /**
- * The dependencies that only some features need. An application that uses such a feature has to add
- * the dependency itself.
+ * The dependencies that an application may lack: the modules of Pekko, those that only some
+ * features need, and those that it can exclude.
  */
 public enum OptionalDependency {
+  ACTOR_TYPED(SupportedStack.pekkoModule("actor-typed"), "org.apache.pekko.actor.typed.Behavior"),
   BOUNCY_CASTLE("org.bouncycastle:bcpkix-jdk18on", "org.bouncycastle.openssl.PEMParser"),
-  CLUSTER_TYPED(
-      "org.apache.pekko:pekko-cluster-typed_2.13", "org.apache.pekko.cluster.typed.Cluster"),
+  JACKSON(
+      SupportedStack.pekkoModule("serialization-jackson"),
+      "org.apache.pekko.serialization.jackson.JacksonMigration"),
   MICROMETER("io.micrometer:micrometer-core", "io.micrometer.core.instrument.MeterRegistry"),
   NETTY("io.netty:netty-handler 4.1 or 4.2", "io.netty.handler.ssl.SslHandler"),
-  PEKKO_HTTP("org.apache.pekko:pekko-http_2.13", "org.apache.pekko.http.javadsl.Http"),
-
+  PEKKO_HTTP(SupportedStack.pekkoArtifact("http"), "org.apache.pekko.http.javadsl.Http"),
+  PERSISTENCE(
+      SupportedStack.pekkoModule("persistence"), "org.apache.pekko.persistence.Persistence"),
+  PERSISTENCE_QUERY(
+      SupportedStack.pekkoModule("persistence-query"), "org.apache.pekko.persistence.query.Offset"),
   PERSISTENCE_TYPED(
-      "org.apache.pekko:pekko-persistence-typed_2.13",
+      SupportedStack.pekkoModule("persistence-typed"),
       "org.apache.pekko.persistence.typed.javadsl.Effect"),
   PROMETHEUS(
       "io.micrometer:micrometer-registry-prometheus",

@@ -2,7 +2,7 @@ package io.pekkoraft.internal.eventstore.client;
 
 import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.cfg.JsonNodeFeature;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import io.pekkoraft.Bytes;
 import io.pekkoraft.RaftException.CommandRefused;
 import io.pekkoraft.internal.common.digest.ReadBackComparison;
@@ -149,7 +149,7 @@ public final class PayloadCodec {
                 return mapper
                     .reader()
                     .with(DeserializationFeature.USE_BIG_DECIMAL_FOR_FLOATS)
-                    .without(JsonNodeFeature.STRIP_TRAILING_BIGDECIMAL_ZEROES)
+                    .with(new JsonNodeFactory(/* bigDecimalExact= */ true))
                     .readTree(
                         JacksonSerializers.isCompressed(bytes)
                             ? mapper.writeValueAsBytes(decode(payload))

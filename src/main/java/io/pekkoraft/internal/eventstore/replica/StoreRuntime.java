@@ -1,6 +1,7 @@
 package io.pekkoraft.internal.eventstore.replica;
 
 import io.pekkoraft.RaftSettings;
+import io.pekkoraft.internal.common.files.DataDirectory;
 import io.pekkoraft.internal.common.files.FormatMarker;
 import io.pekkoraft.internal.common.util.OptionalDependency;
 import io.pekkoraft.internal.eventstore.rocksdb.RocksEngine;
@@ -54,8 +55,7 @@ final class StoreRuntime {
     this.directory =
         JOURNALS_IN_MEMORY.contains(RaftSettings.create(system).wal().journalPluginId())
             ? Optional.empty()
-            : Optional.of(
-                Path.of(config.getString("pekko-raft.data-dir"), StorageEngine.DIRECTORY));
+            : Optional.of(Path.of(DataDirectory.of(system), StorageEngine.DIRECTORY));
     this.minFreeBytes =
         config.getString(MIN_FREE_SPACE).equals("auto")
             ? OptionalLong.empty()

@@ -49,6 +49,19 @@ final class NativeLibrary {
     }
   }
 
+  /**
+   * Another library of the application, such as Kafka Streams, may have brought an older RocksDB.
+   */
+  static void requireVersion() throws IOException {
+    var version = RocksDB.rocksdbVersion();
+    if (version.getMajor() < 11 || version.getMajor() == 11 && version.getMinor() < 8) {
+      throw new IOException(
+          "The application has RocksDB "
+              + version
+              + ". Declare org.rocksdb:rocksdbjni 11.8 or later");
+    }
+  }
+
   private static void unpackAndLoad(Path directory) throws IOException {
     try {
       if (!loaded) {

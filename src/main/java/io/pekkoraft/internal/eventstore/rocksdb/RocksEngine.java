@@ -72,6 +72,7 @@ public final class RocksEngine implements StorageEngine {
       } else {
         NativeLibrary.load();
       }
+      NativeLibrary.requireVersion();
       files.checkBeforeOpening();
       created = new RocksOptions(memoryBytes, mode == Mode.IN_MEMORY);
       created.database.setCreateIfMissing(mode != Mode.READ_ONLY);
@@ -112,7 +113,8 @@ public final class RocksEngine implements StorageEngine {
     return new Failure(
         "The event store in ["
             + directory
-            + "] is in use by another actor system. Give each node its own pekko-raft.data-dir.",
+            + "] is in use by another actor system. Give each node its own pekko-raft.data-dir; in"
+            + " tests, include \"pekko-raft-test\".",
         null);
   }
 

@@ -47,6 +47,8 @@ record ClusterAdapter(ActorSystem<?> system, String role) implements PekkoCluste
     var gone = Set.of(MemberStatus.down(), MemberStatus.removed());
     return StreamSupport.stream(state.getMembers().spliterator(), false)
         .filter(member -> !gone.contains(member.status()))
+        // Pekko can't compare the ages of members in different data centers.
+        .filter(member -> member.dataCenter().equals(cluster().selfDataCenter()))
         .sorted(Member.ageOrdering())
         .map(
             member ->

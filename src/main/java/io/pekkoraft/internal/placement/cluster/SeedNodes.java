@@ -4,7 +4,7 @@ import java.util.List;
 import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.AddressFromURIString;
 import org.apache.pekko.actor.typed.ActorSystem;
-import org.apache.pekko.cluster.typed.Cluster;
+import org.apache.pekko.cluster.Cluster;
 
 /** Checks the seed nodes of the cluster. */
 public final class SeedNodes {
@@ -22,7 +22,7 @@ public final class SeedNodes {
    */
   public static void requireOtherSeedNode(ActorSystem<?> system, int replicas) {
     var seeds = system.settings().config().getStringList(SEED_NODES);
-    requireOtherSeedNode(seeds, Cluster.get(system).selfMember().address(), replicas);
+    requireOtherSeedNode(seeds, Cluster.get(system).selfAddress(), replicas);
   }
 
   static void requireOtherSeedNode(List<String> seeds, Address self, int replicas) {

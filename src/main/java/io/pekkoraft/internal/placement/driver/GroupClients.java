@@ -4,6 +4,7 @@ import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.RaftSettings;
 import io.pekkoraft.RaftStatus;
 import io.pekkoraft.VersionedConfiguration;
+import io.pekkoraft.internal.common.files.DataDirectory;
 import io.pekkoraft.internal.group.GroupPeers;
 import io.pekkoraft.internal.group.PeerRegistry;
 import io.pekkoraft.internal.placement.plan.PlacementTable;
@@ -31,7 +32,7 @@ public final class GroupClients {
     this.placementSettings =
         RaftSettings.create(
             ConfigFactory.parseString("quiescence.after = off")
-                .withFallback(system.settings().config().getConfig("pekko-raft")));
+                .withFallback(DataDirectory.settingsOf(system)));
   }
 
   /**

@@ -2,6 +2,7 @@ package io.pekkoraft.internal.placement.driver;
 
 import io.pekkoraft.internal.common.util.Ask;
 import io.pekkoraft.internal.common.util.Causes;
+import io.pekkoraft.internal.common.util.LogLevels;
 import io.pekkoraft.internal.common.util.Stopwatches;
 import io.pekkoraft.internal.placement.driver.ThrottledLog.Topic;
 import io.pekkoraft.internal.placement.plan.LeaderPlanner;
@@ -130,7 +131,8 @@ public final class PlacementDriver extends AbstractBehavior<PlacementDriver.Mess
     this.placement = new PlacementGroup(setup.groups());
     this.throttledLog =
         new ThrottledLog(
-            TICK_INTERVAL, (level, message) -> context.getLog().atLevel(level).log("{}", message));
+            TICK_INTERVAL,
+            (level, message) -> LogLevels.log(context.getLog(), level, "{}", message));
 
     timers.startTimerWithFixedDelay(new Tick(), Duration.ZERO, TICK_INTERVAL);
   }

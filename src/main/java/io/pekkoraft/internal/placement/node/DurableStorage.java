@@ -1,6 +1,7 @@
 package io.pekkoraft.internal.placement.node;
 
 import com.typesafe.config.Config;
+import io.pekkoraft.internal.common.files.DataDirectory;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -66,6 +67,22 @@ public final class DurableStorage {
   }
 
   static void require(Config config, String host, String mountInfo) {
+    var isAllowed =
+        config.getString(ALLOW).equals("auto")
+            ? LOOPBACK.matcher(host).matches()
+            : config.getBoolean(ALLOW);
+    if (config.getBoolean(DataDirectory.TEMPORARY)) {
+      if (!isAllowed) {
+        throw new IllegalArgumentException(
+            DataDirectory.TEMPORARY
+                + " = on deletes the data when the node stops, but this node has the address "
+                + host
+                + ". Include pekko-raft-test only in tests. If the data may be lost, set "
+                + ALLOW
+                + " = on.");
+      }
+      return;
+    }
     if (config.getString(DATA_DIR).equals(DEFAULT_DATA_DIR)) {
       throw new IllegalArgumentException(
           DATA_DIR
@@ -76,10 +93,6 @@ public final class DurableStorage {
               + Path.of(DEFAULT_DATA_DIR).toAbsolutePath()
               + ".");
     }
-    var isAllowed =
-        config.getString(ALLOW).equals("auto")
-            ? LOOPBACK.matcher(host).matches()
-            : config.getBoolean(ALLOW);
     for (var key : List.of(DATA_DIR, "pekko-raft.snapshots.dir")) {
       if (!isAllowed && !config.getString(key).isEmpty()) {
         requireDurable(key, Path.of(config.getString(key)), mountInfo);

@@ -6,6 +6,7 @@ import io.pekkoraft.RaftStatus;
 import io.pekkoraft.health.ReadinessProblem;
 import io.pekkoraft.internal.common.util.Ask;
 import io.pekkoraft.internal.common.util.FormatVersions;
+import io.pekkoraft.internal.common.util.LogLevels;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
 import io.pekkoraft.internal.common.util.Release;
 import io.pekkoraft.internal.placement.cluster.ClusterJoiner;
@@ -138,7 +139,8 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
     this.node = RaftNode.get(context.getSystem());
     this.log =
         new ThrottledLog(
-            TICK_INTERVAL, (level, message) -> context.getLog().atLevel(level).log("{}", message));
+            TICK_INTERVAL,
+            (level, message) -> LogLevels.log(context.getLog(), level, "{}", message));
     this.gossip =
         new NodeGossip(context.getSystem(), received -> self.tell(new GossipReceived(received)));
     this.joiner = new ClusterJoiner(setup.cluster(), setup.settings().lostAfter(), this::store);

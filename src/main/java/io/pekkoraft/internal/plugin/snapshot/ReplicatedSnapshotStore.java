@@ -3,6 +3,7 @@ package io.pekkoraft.internal.plugin.snapshot;
 import com.typesafe.config.Config;
 import io.pekkoraft.internal.common.util.CallOrder;
 import io.pekkoraft.internal.common.util.Stages;
+import io.pekkoraft.internal.common.util.TestPlugins;
 import io.pekkoraft.internal.eventstore.EventRequest.DeleteSnapshots;
 import io.pekkoraft.internal.eventstore.EventRequest.LoadSnapshot;
 import io.pekkoraft.internal.eventstore.EventRequest.SaveSnapshot;
@@ -31,6 +32,12 @@ final class ReplicatedSnapshotStore extends SnapshotStore {
   private final PluginStore store;
   private final CallOrder order;
 
+  /**
+   * A test may replace only the journal. As without a snapshot store, its actors then find no
+   * snapshot and can save none.
+   */
+  private final boolean hasNoStore = TestPlugins.areUsedBy(context().system());
+
   /** Of the save that has just failed, until Pekko asks to clean up after it. */
   private @Nullable SnapshotMetadata failedSave;
 
@@ -50,6 +57,9 @@ final class ReplicatedSnapshotStore extends SnapshotStore {
   @Override
   public Future<Optional<SelectedSnapshot>> doLoadAsync(
       String localId, SnapshotSelectionCriteria criteria) {
+    if (hasNoStore) {
+      return Future.successful(Optional.empty());
+    }
     var persistenceId = store.namespace().qualify(localId);
     return PluginStore.toScala(
         order

@@ -3,6 +3,7 @@ package io.pekkoraft.internal.plugin.state;
 import io.pekkoraft.internal.common.util.CallOrder;
 import io.pekkoraft.internal.common.util.Causes;
 import io.pekkoraft.internal.common.util.Stages;
+import io.pekkoraft.internal.common.util.SupportedStack;
 import io.pekkoraft.internal.eventstore.EventRequest.DeleteState;
 import io.pekkoraft.internal.eventstore.EventRequest.Describe;
 import io.pekkoraft.internal.eventstore.EventRequest.LoadState;
@@ -194,8 +195,8 @@ public final class ReplicatedDurableStateStore
                   persistenceId,
                   cause.getMessage());
               return CompletableFuture.failedStage(
-                  cause instanceof SequenceConflict
-                      ? new DeleteRevisionException(cause.getMessage())
+                  cause instanceof SequenceConflict && SupportedStack.hasPekko1(1)
+                      ? SincePekko11.wrongRevision(cause)
                       : cause);
             });
   }
@@ -204,6 +205,13 @@ public final class ReplicatedDurableStateStore
     return order
         .run(persistenceId, call)
         .whenCompleteAsync((result, failure) -> {}, store.executor());
+  }
+
+  /** A class of its own, which Pekko 1.0 never loads. */
+  private static final class SincePekko11 {
+    static Throwable wrongRevision(Throwable conflict) {
+      return new DeleteRevisionException(conflict.getMessage());
+    }
   }
 
   private long newWriteId() {

@@ -3,10 +3,12 @@ package io.pekkoraft.internal.raft.peer;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.RaftEvent;
 import io.pekkoraft.RaftStatus;
+import io.pekkoraft.internal.common.util.LogLevels;
 import io.pekkoraft.internal.common.util.PrintableText;
 import io.pekkoraft.internal.raft.persistence.OnDiskStateMachine;
 import java.util.List;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.apache.pekko.actor.typed.javadsl.ActorContext;
 import org.slf4j.MDC;
 import org.slf4j.event.Level;
@@ -47,7 +49,7 @@ public final class RaftEventLog {
 
   public void publish(RaftEvent event) {
     var level = levelOf(event);
-    if (context.getLog().isEnabledForLevel(level)) {
+    if (LogLevels.isEnabled(context.getLog(), level)) {
       log(level, "{}", PrintableText.line(event.description()));
     }
     setup.environment().events().accept(event);
@@ -89,11 +91,8 @@ public final class RaftEventLog {
     MDC.put("role", role.name());
     MDC.put("term", term.get().toString());
     try {
-      var line = context.getLog().atLevel(level).addArgument(group()).addArgument(peer());
-      for (var value : values) {
-        line = line.addArgument(value);
-      }
-      line.log("{}/{} " + message);
+      var arguments = Stream.concat(Stream.of(group(), peer()), Stream.of(values));
+      LogLevels.log(context.getLog(), level, "{}/{} " + message, arguments.toArray());
     } finally {
       MDC_KEYS.forEach(MDC::remove);
     }

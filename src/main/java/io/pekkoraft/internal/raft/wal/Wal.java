@@ -143,7 +143,8 @@ final class Wal implements AutoCloseable {
                           + directory
                           + "] is in use by another process, or by another actor system of this"
                           + " process. Stop that process or actor system, or choose another"
-                          + " directory with pekko-raft.data-dir",
+                          + " directory with pekko-raft.data-dir (in tests, include"
+                          + " \"pekko-raft-test\")",
                       null));
     } catch (IOException e) {
       throw new JournalException.NotOpened(

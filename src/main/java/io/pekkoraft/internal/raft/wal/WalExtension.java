@@ -3,6 +3,7 @@ package io.pekkoraft.internal.raft.wal;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import com.typesafe.config.Config;
+import io.pekkoraft.internal.common.files.DataDirectory;
 import io.pekkoraft.journal.JournalException;
 import io.pekkoraft.journal.JournalMetrics;
 import java.io.IOException;
@@ -23,6 +24,7 @@ import org.apache.pekko.actor.ActorSystem;
 import org.apache.pekko.actor.ClassicActorSystemProvider;
 import org.apache.pekko.actor.ExtendedActorSystem;
 import org.apache.pekko.actor.Extension;
+import org.apache.pekko.actor.typed.javadsl.Adapter;
 import org.apache.pekko.event.Logging;
 import org.apache.pekko.event.LoggingAdapter;
 import scala.concurrent.Future;
@@ -55,7 +57,7 @@ public final class WalExtension implements Extension {
 
   private WalExtension(ExtendedActorSystem system) {
     log = Logging.getLogger(system, WalExtension.class);
-    Config config = system.settings().config().getConfig("pekko-raft");
+    Config config = DataDirectory.settingsOf(Adapter.toTyped(system));
     var executors =
         new WalExecutors(
             system

@@ -89,4 +89,15 @@ class DurableStorageTest {
     assertThatThrownBy(() -> ActorSystem.create(Behaviors.empty(), "default", config).terminate())
         .hasStackTraceContaining("pekko-raft.data-dir has its default");
   }
+
+  @Test
+  @DisplayName("a temporary data directory is refused unless the node has a loopback address")
+  void temporary() {
+    var config =
+        ConfigFactory.parseString("pekko-raft.temporary-data-dir = on")
+            .withFallback(config("/m/disk/n1", ""));
+    assertThatThrownBy(() -> DurableStorage.require(config, HOST, CONTAINER))
+        .hasMessageContaining("only in tests");
+    DurableStorage.require(config, "127.0.0.1", CONTAINER);
+  }
 }

@@ -10,14 +10,13 @@ import io.netty.channel.Channel;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.pekkoraft.ConnectedNodes;
 import io.pekkoraft.FullTier;
+import io.pekkoraft.IsolatedClassPath;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.RaftSettings;
 import io.pekkoraft.SumMachine;
 import io.pekkoraft.SumMachine.Add;
 import io.pekkoraft.javadsl.RaftGroup;
 import java.io.File;
-import java.net.URL;
-import java.net.URLClassLoader;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Callable;
@@ -114,29 +113,12 @@ class SocketsTest {
    */
   private static String run(Class<? extends Callable<String>> program, String of41, String of42)
       throws Exception {
-    var classPath = new ArrayList<URL>();
-    for (var entry : System.getProperty("java.class.path").split(File.pathSeparator)) {
-      var file = new File(entry);
-      if (!file.getName().startsWith("netty-") || file.getName().matches("netty-" + of42)) {
-        classPath.add(file.toURI().toURL());
-      }
-    }
     var jars =
         new File("target/netty-4.1").listFiles((directory, name) -> name.matches("netty-" + of41));
     assertThat(jars).as("the jars of mvn dependency:copy@netty-4.1").isNotNull();
-    for (var jar : jars) {
-      classPath.add(jar.toURI().toURL());
-    }
-    // Not closed, because event loops load classes while they end.
-    var loader =
-        new URLClassLoader(classPath.toArray(URL[]::new), ClassLoader.getPlatformClassLoader());
-    var previous = Thread.currentThread().getContextClassLoader();
-    Thread.currentThread().setContextClassLoader(loader);
-    try {
-      return (String)
-          ((Callable<?>) loader.loadClass(program.getName()).getConstructor().newInstance()).call();
-    } finally {
-      Thread.currentThread().setContextClassLoader(previous);
-    }
+    return IsolatedClassPath.run(
+        program,
+        name -> !name.startsWith("netty-") || name.matches("netty-" + of42),
+        List.of(jars));
   }
 }

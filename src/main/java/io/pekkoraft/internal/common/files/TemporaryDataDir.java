@@ -1,0 +1,66 @@
+package io.pekkoraft.internal.common.files;
+
+import com.typesafe.config.Config;
+import com.typesafe.config.ConfigValueFactory;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Comparator;
+import org.apache.pekko.actor.AbstractExtensionId;
+import org.apache.pekko.actor.ExtendedActorSystem;
+import org.apache.pekko.actor.Extension;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * A data directory that ends with its actor system.
+ *
+ * @param settings the section {@code pekko-raft}, with this directory in it
+ */
+record TemporaryDataDir(Config settings) implements Extension {
+  private static final Logger LOG = LoggerFactory.getLogger(TemporaryDataDir.class);
+
+  static final AbstractExtensionId<TemporaryDataDir> ID =
+      new AbstractExtensionId<>() {
+        @Override
+        public TemporaryDataDir createExtension(ExtendedActorSystem system) {
+          return create(system);
+        }
+      };
+
+  private static TemporaryDataDir create(ExtendedActorSystem system) {
+    Path directory;
+    try {
+      directory = Files.createTempDirectory("pekko-raft-test");
+    } catch (IOException e) {
+      throw new UncheckedIOException(
+          "A temporary data directory can't be created. Set java.io.tmpdir to a writable"
+              + " directory.",
+          e);
+    }
+    LOG.warn(
+        "{} is on, so all data in [{}] is deleted when the actor system terminates.",
+        DataDirectory.TEMPORARY,
+        directory);
+    // Pekko runs these callbacks in reverse order, so the users of the directory close it first.
+    system.registerOnTermination(() -> delete(directory));
+    return new TemporaryDataDir(
+        system
+            .settings()
+            .config()
+            .getConfig("pekko-raft")
+            .withValue("data-dir", ConfigValueFactory.fromAnyRef(directory.toString()))
+            .withValue("snapshots.dir", ConfigValueFactory.fromAnyRef("")));
+  }
+
+  private static void delete(Path directory) {
+    try (var files = Files.walk(directory)) {
+      for (var file : files.sorted(Comparator.reverseOrder()).toList()) {
+        Files.deleteIfExists(file);
+      }
+    } catch (IOException | UncheckedIOException e) {
+      LOG.warn("The temporary data directory [{}] can't be deleted.", directory, e);
+    }
+  }
+}

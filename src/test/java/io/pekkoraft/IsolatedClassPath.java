@@ -1,0 +1,44 @@
+package io.pekkoraft;
+
+import java.io.File;
+import java.net.URL;
+import java.net.URLClassLoader;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.Callable;
+import java.util.function.Predicate;
+
+/** Runs a program in a class loader with other dependencies than those of the tests. */
+public final class IsolatedClassPath {
+  private IsolatedClassPath() {}
+
+  /**
+   * @param keeps selects entries of the tests' class path by their file names
+   * @param jars further entries
+   */
+  public static String run(
+      Class<? extends Callable<String>> program, Predicate<String> keeps, List<File> jars)
+      throws Exception {
+    var classPath = new ArrayList<URL>();
+    for (var entry : System.getProperty("java.class.path").split(File.pathSeparator)) {
+      var file = new File(entry);
+      if (keeps.test(file.getName())) {
+        classPath.add(file.toURI().toURL());
+      }
+    }
+    for (var jar : jars) {
+      classPath.add(jar.toURI().toURL());
+    }
+    // Not closed, because event loops load classes while they end.
+    var loader =
+        new URLClassLoader(classPath.toArray(URL[]::new), ClassLoader.getPlatformClassLoader());
+    var previous = Thread.currentThread().getContextClassLoader();
+    Thread.currentThread().setContextClassLoader(loader);
+    try {
+      return (String)
+          ((Callable<?>) loader.loadClass(program.getName()).getConstructor().newInstance()).call();
+    } finally {
+      Thread.currentThread().setContextClassLoader(previous);
+    }
+  }
+}

@@ -1,0 +1,26 @@
+package stacks;
+
+import com.typesafe.config.Config;
+import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.actor.typed.javadsl.Behaviors;
+import org.springframework.boot.SpringApplication;
+import org.springframework.context.annotation.Bean;
+import stacks.check.Scenario;
+
+/** Each node is a Spring application. Classes, settings and RocksDB load from nested jars. */
+public final class SpringBootLauncher {
+  @Bean
+  ActorSystem<?> actorSystem(Config config) {
+    return ActorSystem.create(Behaviors.empty(), "application", config);
+  }
+
+  public static void main(String[] arguments) {
+    Scenario.runAndExit(
+        config -> {
+          var application = new SpringApplication(SpringBootLauncher.class);
+          application.addInitializers(
+              context -> context.getBeanFactory().registerSingleton("config", config));
+          return application.run().getBean(ActorSystem.class);
+        });
+  }
+}
