@@ -45,9 +45,15 @@ public sealed interface EventRequest<R> {
    * @param expectedSequenceNr the highest sequence number that the id must have, or {@link #ANY}
    * @param events at least one, with ascending sequence numbers above the highest; gaps are allowed
    * @param repeatable whether it also succeeds if the same writer has already stored these events
+   * @param importedOffsets empty, or the offset that each event has had in another journal. A
+   *     running query would miss such events
    */
   record Append(
-      String persistenceId, long expectedSequenceNr, List<EventRecord> events, boolean repeatable)
+      String persistenceId,
+      long expectedSequenceNr,
+      List<EventRecord> events,
+      boolean repeatable,
+      List<Long> importedOffsets)
       implements Insertion {
     /** Accepts any highest number below that of the first event, as a migration needs. */
     public static final long ANY = -1;
@@ -57,7 +63,29 @@ public sealed interface EventRequest<R> {
       this(persistenceId, expectedSequenceNr, events, expectedSequenceNr == ANY);
     }
 
+    public Append(
+        String persistenceId,
+        long expectedSequenceNr,
+        List<EventRecord> events,
+        boolean repeatable) {
+      this(persistenceId, expectedSequenceNr, events, repeatable, List.of());
+    }
+
+    public static Append imported(
+        String persistenceId, List<EventRecord> events, List<Long> offsets) {
+      return new Append(persistenceId, ANY, events, /* repeatable= */ true, offsets);
+    }
+
+    /** The offset of the event at an index, for which the group has reserved {@code assigned}. */
+    public long offsetOf(int index, long assigned) {
+      return importedOffsets.isEmpty() ? assigned : importedOffsets.get(index);
+    }
+
     public Append {
+      importedOffsets.forEach(Offsets::requireImportable);
+      if (!importedOffsets.isEmpty() && importedOffsets.size() != events.size()) {
+        throw new IllegalArgumentException("Each imported event needs one offset.");
+      }
       if (events.isEmpty()) {
         throw new IllegalArgumentException("events must not be empty");
       }
@@ -165,8 +193,21 @@ public sealed interface EventRequest<R> {
   /**
    * Stores a durable state, which may be larger than a Raft command. Its revision must follow the
    * stored one; the first is 1, except in a migration. The request may be repeated.
+   *
+   * @param importedOffset 0, or as in {@link Append}
    */
-  record SaveState(String persistenceId, StateRecord state) implements Insertion {
+  record SaveState(String persistenceId, StateRecord state, long importedOffset)
+      implements Insertion {
+    public SaveState {
+      if (importedOffset != 0) {
+        Offsets.requireImportable(importedOffset);
+      }
+    }
+
+    public SaveState(String persistenceId, StateRecord state) {
+      this(persistenceId, state, 0);
+    }
+
     @Override
     public long payloadBytes() {
       return state.payload().map(payload -> payload.bytes().size()).orElse(0);

@@ -83,4 +83,11 @@ public final class Offsets {
   public static int partsUpTo(long start, long offset) {
     return start < offset && ofWhole(start) == offset ? (int) (start & ALL_PARTS) + 1 : 0;
   }
+
+  static void requireImportable(long offset) {
+    if (offset < 1 || !isImported(offset)) {
+      throw new IllegalArgumentException(
+          "An imported offset must be between 1 and 2^53, but was " + offset + ".");
+    }
+  }
 }

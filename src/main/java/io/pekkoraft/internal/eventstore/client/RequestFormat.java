@@ -72,8 +72,15 @@ public final class RequestFormat {
               out.text(append.persistenceId())
                   .number(append.expectedSequenceNr())
                   .list(append.events(), RecordOutput::event)
-                  .flag(append.repeatable()),
-          in -> new Append(in.text(), in.number(), in.list(RecordInput::event), in.flag()));
+                  .flag(append.repeatable())
+                  .list(append.importedOffsets(), RecordOutput::number),
+          in ->
+              new Append(
+                  in.text(),
+                  in.number(),
+                  in.list(RecordInput::event),
+                  in.flag(),
+                  in.list(RecordInput::number)));
 
   private static final Format<EventPage> PAGE =
       new Format<>(
