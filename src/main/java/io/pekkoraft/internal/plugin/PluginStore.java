@@ -4,6 +4,7 @@ import com.typesafe.config.Config;
 import io.pekkoraft.internal.common.util.Causes;
 import io.pekkoraft.internal.common.util.Namespace;
 import io.pekkoraft.internal.common.util.PersistenceIds;
+import io.pekkoraft.internal.common.util.Stages;
 import io.pekkoraft.internal.eventstore.EventRequest;
 import io.pekkoraft.internal.eventstore.FeedPage;
 import io.pekkoraft.internal.eventstore.Payload;
@@ -12,6 +13,7 @@ import io.pekkoraft.internal.eventstore.client.PayloadCodec;
 import io.pekkoraft.internal.eventstore.reader.Readers;
 import io.pekkoraft.internal.group.EntityTraffic;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
@@ -73,22 +75,27 @@ public final class PluginStore {
   }
 
   /** Deserializes a payload of an entry. A query reads many ids, so the error names the entry. */
-  public Object decode(FeedPage.Entry entry, Payload payload) {
-    try {
-      return shared.codec.decode(payload);
-    } catch (Exception e) { // Serializers also throw undeclared checked exceptions.
-      throw new IllegalStateException(
-          "Event or revision "
-              + entry.number()
-              + " of "
-              + entry.persistenceId()
-              + " can't be deserialized on this node: "
-              + e
-              + ". To step over it, continue from Offset.sequence("
-              + entry.offset()
-              + ").",
-          e);
-    }
+  public CompletionStage<Optional<Object>> decode(FeedPage.Entry entry, Optional<Payload> payload) {
+    return Stages.mapIfPresent(payload, this::decode)
+        .exceptionally(
+            failure -> {
+              var e = Causes.unwrapped(failure);
+              throw new IllegalStateException(
+                  "Event or revision "
+                      + entry.number()
+                      + " of "
+                      + entry.persistenceId()
+                      + " can't be deserialized on this node: "
+                      + e
+                      + ". To step over it, continue from Offset.sequence("
+                      + entry.offset()
+                      + ").",
+                  e);
+            });
+  }
+
+  public boolean hasAsyncSerializer() {
+    return shared.codec.hasAsyncSerializer();
   }
 
   public SequenceGaps gaps() {

@@ -97,6 +97,8 @@ class ReplicatedPersistenceTest {
     PersistenceSystems.stop(system);
     system = systems.start("data", "");
 
+    assertThat(system.settings().config().getInt("pekko.persistence.max-concurrent-recoveries"))
+        .isEqualTo(50);
     for (var read : ids.stream().map(id -> write(system, id)).toList()) {
       assertThat(await(read)).isEqualTo("ab");
     }

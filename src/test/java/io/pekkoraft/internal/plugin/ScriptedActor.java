@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.stream.Stream;
 import org.apache.pekko.Done;
 import org.apache.pekko.actor.ExtendedActorSystem;
@@ -25,7 +26,7 @@ import org.apache.pekko.persistence.journal.Tagged;
  * A classic persistent actor that recovers, takes one step, reports all that it has seen, and
  * stops.
  */
-final class ScriptedActor extends AbstractPersistentActor {
+class ScriptedActor extends AbstractPersistentActor {
   /** Reads an event as its words: none, one or several. */
   public static final class Words implements ReadEventAdapter {
     @Override
@@ -56,12 +57,17 @@ final class ScriptedActor extends AbstractPersistentActor {
   static List<String> run(
       ActorSystem<?> system, String id, Recovery recovery, Consumer<ScriptedActor> step)
       throws Exception {
+    return await(start(system, report -> new ScriptedActor(id, recovery, step, report)));
+  }
+
+  static CompletableFuture<List<String>> start(
+      ActorSystem<?> system, Function<CompletableFuture<List<String>>, ScriptedActor> create) {
     var report = new CompletableFuture<List<String>>();
     ((ExtendedActorSystem) system.classicSystem())
         .systemActorOf(
-            Props.create(ScriptedActor.class, () -> new ScriptedActor(id, recovery, step, report)),
+            Props.create(ScriptedActor.class, () -> create.apply(report)),
             UUID.randomUUID().toString());
-    return await(report);
+    return report;
   }
 
   @Override

@@ -4,10 +4,11 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 
-/** Applies an asynchronous function to several values. */
+/** Combines asynchronous results. */
 public final class Stages {
   private Stages() {}
 
@@ -33,5 +34,14 @@ public final class Stages {
     return value.isEmpty()
         ? CompletableFuture.completedFuture(Optional.empty())
         : call.apply(value.get()).thenApply(Optional::of);
+  }
+
+  /** Blocks, and returns the result or throws the original exception, even a checked one. */
+  public static <R> R await(CompletionStage<R> result) {
+    try {
+      return result.toCompletableFuture().join();
+    } catch (CompletionException e) {
+      return new scala.util.Failure<R>(Causes.unwrapped(e)).get();
+    }
   }
 }

@@ -10,6 +10,7 @@ import io.pekkoraft.internal.common.pekko.JacksonSerializers;
 import io.pekkoraft.internal.common.util.ApplicationCode;
 import io.pekkoraft.internal.common.util.ApplicationCode.ApplicationFailure;
 import io.pekkoraft.internal.common.util.Causes;
+import io.pekkoraft.internal.common.util.Stages;
 import io.pekkoraft.internal.eventstore.Payload;
 import io.pekkoraft.internal.raft.serialization.Deserializer;
 import java.io.IOException;
@@ -18,7 +19,6 @@ import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
@@ -50,7 +50,7 @@ public final class PayloadCodec {
    * @throws CommandRefused if either fails
    */
   public Payload encode(Object value) {
-    return await(encodeAsync(value));
+    return Stages.await(encodeAsync(value));
   }
 
   /** Like {@link #encode}, but does not wait for an {@code AsyncSerializer}, and does not throw. */
@@ -92,7 +92,7 @@ public final class PayloadCodec {
 
   /** Deserializes a value, or throws the exception of its serializer. */
   public Object decode(Payload payload) {
-    return await(decodeAsync(payload));
+    return Stages.await(decodeAsync(payload));
   }
 
   /** Like {@link #decode}, but does not wait for an {@code AsyncSerializer}, and does not throw. */
@@ -128,13 +128,9 @@ public final class PayloadCodec {
     return result;
   }
 
-  /** Throws the original exception, even a checked one. */
-  private static <R> R await(CompletableFuture<R> result) {
-    try {
-      return result.join();
-    } catch (CompletionException e) {
-      return new scala.util.Failure<R>(Causes.unwrapped(e)).get();
-    }
+  /** If not, each result of this codec is complete when it is returned. */
+  public boolean hasAsyncSerializer() {
+    return serialization.serializerByIdentity().values().exists(AsyncSerializer.class::isInstance);
   }
 
   /** The payload as JSON, with all digits of its numbers; empty unless Jackson has written it. */

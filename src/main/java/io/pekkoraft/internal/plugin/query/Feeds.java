@@ -1,20 +1,19 @@
 package io.pekkoraft.internal.plugin.query;
 
 import io.pekkoraft.internal.common.util.EpochMicros;
+import io.pekkoraft.internal.common.util.Namespace;
 import io.pekkoraft.internal.common.util.Slices;
+import io.pekkoraft.internal.common.util.Stages;
 import io.pekkoraft.internal.eventstore.Feed;
 import io.pekkoraft.internal.eventstore.FeedPage.Entry;
 import io.pekkoraft.internal.eventstore.IdSummary;
 import io.pekkoraft.internal.eventstore.Offsets;
 import io.pekkoraft.internal.eventstore.SequenceConflict;
 import io.pekkoraft.internal.eventstore.SequenceRange;
-import io.pekkoraft.internal.eventstore.client.EventClient;
 import io.pekkoraft.internal.eventstore.client.IdListing;
 import io.pekkoraft.internal.eventstore.reader.FeedQuery;
 import io.pekkoraft.internal.eventstore.reader.FeedReader;
-import io.pekkoraft.internal.eventstore.reader.Readers;
 import io.pekkoraft.internal.plugin.PluginStore;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -29,17 +28,13 @@ import org.apache.pekko.persistence.query.Sequence;
 import org.apache.pekko.persistence.query.TimestampOffset;
 import org.apache.pekko.stream.javadsl.Source;
 
-/**
- * Turns feeds into streams.
- *
- * @param timeout for each request
- */
-public record Feeds(Readers readers, EventClient client, Duration timeout) {
-
+/** Turns the feeds of a plugin's namespace into streams. The caller uses local names. */
+public record Feeds(PluginStore store) {
   private static final int IDS_PER_PAGE = 1000;
+  private static final int ASYNC_DESERIALIZATIONS = 4;
 
   public static Feeds of(PluginStore store) {
-    return new Feeds(store.readers(), store.client(), store.timeout());
+    return new Feeds(store);
   }
 
   public enum Mode {
@@ -48,7 +43,11 @@ public record Feeds(Readers readers, EventClient client, Duration timeout) {
   }
 
   /** One of the values of an entry. */
-  public record Element<T>(Offset offset, Entry entry, T value) {}
+  public record Element<T>(Offset offset, Entry entry, T value) {
+    public String persistenceId() {
+      return Namespace.local(entry.persistenceId());
+    }
+  }
 
   /**
    * Reads a feed in the one order, after a {@link Sequence} or from a {@link TimestampOffset}.
@@ -56,18 +55,40 @@ public record Feeds(Readers readers, EventClient client, Duration timeout) {
    * @param decode returns the values of an entry, the same ones each time
    */
   public <T> Source<Element<T>, NotUsed> read(
-      Feed feed, Offset start, Mode mode, Function<Entry, List<T>> decode) {
+      Feed local, Offset start, Mode mode, Function<Entry, CompletionStage<List<T>>> decode) {
+    var feed =
+        new Feed(
+            local.kind(),
+            store.namespace().qualify(local.name()),
+            local.minSlice(),
+            local.maxSlice());
     return Source.single(feed)
         .flatMapConcat(
             materialized -> {
               var query = queryOf(feed, start, mode == Mode.LIVE);
               var entries =
                   feed.isOfStates() && !query.isLive()
-                      ? new CurrentStates(client, timeout, query).completing(entries(query))
+                      ? new CurrentStates(store.client(), store.timeout(), query)
+                          .completing(entries(query))
                       : entries(query);
-              return entries.mapConcat(
-                  entry -> elements(entry, decode.apply(entry), query.after()));
+              return decoded(entries, decode, query.after());
             });
+  }
+
+  /** An unreadable entry fails the stream only when its turn comes, after all entries before it. */
+  <T> Source<Element<T>, NotUsed> decoded(
+      Source<Entry, NotUsed> entries,
+      Function<Entry, CompletionStage<List<T>>> decode,
+      long start) {
+    var results =
+        entries.map(
+            entry -> decode.apply(entry).thenApply(values -> elements(entry, values, start)));
+    if (store.hasAsyncSerializer()) { // Other streams need not read ahead.
+      results =
+          results.mapAsync(
+              ASYNC_DESERIALIZATIONS, result -> result.handle((value, failure) -> result));
+    }
+    return results.mapConcat(Stages::await);
   }
 
   private static FeedQuery queryOf(Feed feed, Offset start, boolean isLive) {
@@ -83,7 +104,8 @@ public record Feeds(Readers readers, EventClient client, Duration timeout) {
   }
 
   /** The events of one persistence id. Both bounds are inclusive. */
-  Source<Entry, NotUsed> eventsOf(String persistenceId, long from, long to, Mode mode) {
+  Source<Entry, NotUsed> eventsOf(String localId, long from, long to, Mode mode) {
+    var persistenceId = store.namespace().qualify(localId);
     var slice = Slices.sliceOf(persistenceId);
     var feed = new Feed(Feed.Kind.EVENTS_BY_ID, persistenceId, slice, slice);
     return Math.max(1, from) > to
@@ -94,10 +116,16 @@ public record Feeds(Readers readers, EventClient client, Duration timeout) {
   /** At most {@code limit} of the ids that pass the filter, in the order of {@link IdListing}. */
   public Source<String, NotUsed> ids(
       Predicate<IdSummary> filter, Optional<String> after, long limit) {
-    var listing = new IdListing(client, timeout, "", filter);
+    var namespace = store.namespace();
+    var listing =
+        new IdListing(
+            store.client(),
+            store.timeout(),
+            namespace.prefix(),
+            filter.and(id -> namespace.contains(id.persistenceId())));
     var size = (int) Math.max(1, Math.min(limit, IDS_PER_PAGE));
     return Source.unfoldAsync(
-            after,
+            after.map(namespace::qualify),
             last ->
                 listing
                     .page(last, size)
@@ -107,13 +135,13 @@ public record Feeds(Readers readers, EventClient client, Duration timeout) {
                                 .reduce((earlier, later) -> later)
                                 .map(id -> Pair.create(Optional.of(id.persistenceId()), page))))
         .mapConcat(page -> page)
-        .map(IdSummary::persistenceId)
+        .map(id -> Namespace.local(id.persistenceId()))
         .take(limit);
   }
 
   private Source<Entry, NotUsed> entries(FeedQuery query) {
     return Source.<List<Entry>, NotUsed>fromMaterializer(
-            (materializer, attributes) -> chunks(readers.open(query)))
+            (materializer, attributes) -> chunks(store.readers().open(query)))
         .mapMaterializedValue(unused -> NotUsed.getInstance())
         .mapConcat(chunk -> chunk);
   }

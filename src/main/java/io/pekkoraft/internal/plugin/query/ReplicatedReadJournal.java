@@ -1,7 +1,6 @@
 package io.pekkoraft.internal.plugin.query;
 
 import com.typesafe.config.Config;
-import io.pekkoraft.internal.common.util.Slices;
 import io.pekkoraft.internal.eventstore.EventRequest.Describe;
 import io.pekkoraft.internal.eventstore.Feed;
 import io.pekkoraft.internal.eventstore.Feed.Kind;
@@ -15,6 +14,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.NoSuchElementException;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.apache.pekko.NotUsed;
 import org.apache.pekko.actor.ExtendedActorSystem;
@@ -37,6 +37,8 @@ final class ReplicatedReadJournal implements RaftReadJournal {
   private final PluginStore store;
   private final Persistence persistence;
   private final EventAdapters adapters;
+
+  private record Adapted(Object event, Option<Object> metadata) {}
 
   ReplicatedReadJournal(ExtendedActorSystem system, Config section, String path) {
     this.system = system;
@@ -130,8 +132,7 @@ final class ReplicatedReadJournal implements RaftReadJournal {
   public <E>
       CompletionStage<org.apache.pekko.persistence.query.typed.EventEnvelope<E>> loadEnvelope(
           String persistenceId, long sequenceNr) {
-    return entryAt(persistenceId, sequenceNr)
-        .mapConcat(this::numbered)
+    return numbered(entryAt(persistenceId, sequenceNr))
         .runWith(Sink.headOption(), system)
         .thenApply(
             found ->
@@ -171,59 +172,60 @@ final class ReplicatedReadJournal implements RaftReadJournal {
             new Feed(Kind.IDS, ""),
             Offset.noOffset(),
             mode,
-            entry -> List.of(entry.persistenceId()))
-        .map(Element::value);
+            entry -> CompletableFuture.completedStage(List.of(entry)))
+        .map(Element::persistenceId);
   }
 
   private Source<EventEnvelope, NotUsed> byId(String persistenceId, long from, long to, Mode mode) {
-    return Feeds.of(store)
-        .eventsOf(persistenceId, from, to, mode)
-        .mapConcat(this::numbered)
-        .map(this::envelope);
+    return numbered(Feeds.of(store).eventsOf(persistenceId, from, to, mode)).map(this::envelope);
   }
 
-  private Source<Element<Object>, NotUsed> events(Feed feed, Offset offset, Mode mode) {
+  private Source<Element<Adapted>, NotUsed> events(Feed feed, Offset offset, Mode mode) {
     return Feeds.of(store).read(feed, offset, mode, this::adapted);
   }
 
-  private List<Element<Object>> numbered(Entry entry) {
-    return Feeds.elements(entry, adapted(entry), 0);
+  private Source<Element<Adapted>, NotUsed> numbered(Source<Entry, NotUsed> entries) {
+    return Feeds.of(store).decoded(entries, this::adapted, 0);
   }
 
-  private List<Object> adapted(Entry entry) {
-    var event = store.decode(entry, entry.payload().orElseThrow());
-    return CollectionConverters.asJava(
-        adapters.get(event.getClass()).fromJournal(event, entry.adapterManifest()).events());
+  private CompletionStage<List<Adapted>> adapted(Entry entry) {
+    return store
+        .decode(entry, entry.payload())
+        .thenApply(Optional::orElseThrow)
+        .thenApply(
+            event -> adapters.get(event.getClass()).fromJournal(event, entry.adapterManifest()))
+        .thenCombine(
+            store.decode(entry, entry.metadata()),
+            (parts, metadata) ->
+                CollectionConverters.asJava(parts.events()).stream()
+                    .map(part -> new Adapted(part, OptionConverters.toScala(metadata)))
+                    .toList());
   }
 
-  private EventEnvelope envelope(Element<Object> element) {
+  private EventEnvelope envelope(Element<Adapted> element) {
     var entry = element.entry();
     return new EventEnvelope(
         element.offset(),
-        entry.persistenceId(),
+        element.persistenceId(),
         entry.number(),
-        element.value(),
+        element.value().event(),
         entry.timestamp(),
-        metadata(entry));
+        element.value().metadata());
   }
 
   @SuppressWarnings("unchecked") // Pekko's interface lets the caller name the type of the events.
   private <E> org.apache.pekko.persistence.query.typed.EventEnvelope<E> typedEnvelope(
-      Element<Object> element) {
+      Element<Adapted> element) {
     var entry = element.entry();
-    var id = entry.persistenceId();
+    var id = element.persistenceId();
     return new org.apache.pekko.persistence.query.typed.EventEnvelope<>(
         element.offset(),
         id,
         entry.number(),
-        Option.apply((E) element.value()),
+        Option.apply((E) element.value().event()),
         entry.timestamp(),
-        metadata(entry),
+        element.value().metadata(),
         PersistenceId.extractEntityType(id),
-        Slices.sliceOf(id));
-  }
-
-  private Option<Object> metadata(Entry entry) {
-    return OptionConverters.toScala(entry.metadata().map(payload -> store.decode(entry, payload)));
+        sliceForPersistenceId(id));
   }
 }

@@ -167,17 +167,21 @@ public final class ReplicatedDurableStateStore
   private Source<DurableStateChange<Object>, NotUsed> changesOf(
       Feed feed, Offset offset, Mode mode) {
     return Feeds.of(store)
-        .read(feed, offset, mode, entry -> List.of(entry.payload()))
+        .read(
+            feed,
+            offset,
+            mode,
+            entry -> store.decode(entry, entry.payload()).thenApply(state -> List.of(state)))
         .map(
             change -> {
               var entry = change.entry();
               return change.value().isEmpty()
                   ? new DeletedDurableState<>(
-                      entry.persistenceId(), entry.number(), change.offset(), entry.timestamp())
+                      change.persistenceId(), entry.number(), change.offset(), entry.timestamp())
                   : new UpdatedDurableState<>(
-                      entry.persistenceId(),
+                      change.persistenceId(),
                       entry.number(),
-                      store.decode(entry, change.value().get()),
+                      change.value().get(),
                       change.offset(),
                       entry.timestamp());
             });
