@@ -41,10 +41,7 @@ public record RestoreTarget(
         directories, Optional.empty(), Optional.empty(), Optional.empty(), List.of());
   }
 
-  /**
-   * Sets the number of entity groups, from 1 to 1024. With another number than that of the backup,
-   * the offsets of projections become invalid.
-   */
+  /** Sets the number of entity groups, from 1 to 1024. Offsets stay valid. */
   public RestoreTarget withGroups(int count) {
     return new RestoreTarget(directories, Optional.of(count), replicas, cluster, peers);
   }

@@ -25,6 +25,7 @@ import java.util.stream.Stream;
  * @param moves the replicas that are being moved
  * @param paused whether moving replicas and leaders is paused
  * @param traffic of the nodes that answer, sorted by type
+ * @param readers of the nodes that answer, sorted by query; for each node the 100 with the most lag
  * @param lastBackup as returned by {@code Backups.last}
  * @param warnings risks that do not affect the {@link #condition}, such as a port without TLS, as
  *     sentences
@@ -37,6 +38,7 @@ public record ClusterStatus(
     List<PlacementStatus.Move> moves,
     boolean paused,
     List<Traffic> traffic,
+    List<ReaderLag> readers,
     Optional<BackupInfo> lastBackup,
     List<String> warnings) {
 
@@ -45,6 +47,7 @@ public record ClusterStatus(
     groups = List.copyOf(groups);
     moves = List.copyOf(moves);
     traffic = List.copyOf(traffic);
+    readers = List.copyOf(readers);
     warnings = List.copyOf(warnings);
   }
 

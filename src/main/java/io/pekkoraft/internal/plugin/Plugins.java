@@ -6,10 +6,12 @@ import io.pekkoraft.internal.common.util.SettingsReader;
 import io.pekkoraft.internal.common.util.TestPlugins;
 import io.pekkoraft.internal.eventstore.client.EventClient;
 import io.pekkoraft.internal.eventstore.client.PayloadCodec;
+import io.pekkoraft.internal.eventstore.reader.FeedReader;
 import io.pekkoraft.internal.eventstore.reader.Readers;
 import io.pekkoraft.internal.eventstore.writer.ActorHost;
 import io.pekkoraft.internal.group.EntityTraffic;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.Executor;
 import org.apache.pekko.actor.ClassicActorSystemProvider;
 import org.apache.pekko.actor.typed.ActorSystem;
@@ -56,6 +58,12 @@ public final class Plugins implements Extension {
 
   public static Plugins get(ClassicActorSystemProvider system) {
     return ID.apply(Adapter.toTyped(system.classicSystem()));
+  }
+
+  /** Does not start the plugins. */
+  public static List<FeedReader> runningReaders(ActorSystem<?> system) {
+    var started = system.hasExtension(ID) ? get(system).readers : null;
+    return started == null ? List.of() : started.running();
   }
 
   /** Called once, while the actor system starts. */

@@ -200,10 +200,7 @@ final class BackupCommand {
         description = "A new or empty data directory for each node.")
     private List<Path> targets;
 
-    @Option(
-        names = "--groups",
-        paramLabel = "N",
-        description = "Another number of entity groups. Projections must then start again.")
+    @Option(names = "--groups", paramLabel = "N", description = "Another number of entity groups.")
     private Optional<Integer> groups = Optional.empty();
 
     @Option(

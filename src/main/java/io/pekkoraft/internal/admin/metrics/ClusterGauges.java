@@ -14,12 +14,15 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 
 /**
  * Gauges for the {@link ClusterStatus} as this node sees it. The number of their time series does
  * not depend on the number of groups or nodes.
  */
 final class ClusterGauges {
+  private static final String ANY_QUERY = "(any)";
+
   private final MeterRegistry registry;
   private final Map<RaftMeter, MultiGauge> gauges = new EnumMap<>(RaftMeter.class);
 
@@ -51,6 +54,7 @@ final class ClusterGauges {
     set(
         RaftMeter.CLUSTER_BACKUP_TIME,
         status.lastBackup().map(backup -> backup.time().getEpochSecond()));
+    setRows(RaftMeter.READER_LAG, lagOfOwnReaders(status));
     set(
         RaftMeter.DATA_SIZE,
         status.nodes().stream()
@@ -63,6 +67,19 @@ final class ClusterGauges {
   void update(Downing downing) {
     set(RaftMeter.CLUSTER_EVICTIONS, downing.evictionCount().map(Long::doubleValue));
     set(RaftMeter.MEMBER_LEASE, downing.remainingLease().map(time -> time.toMillis() / 1e3));
+  }
+
+  private static List<Row<Number>> lagOfOwnReaders(ClusterStatus status) {
+    var millis = new TreeMap<>(Map.of(ANY_QUERY, 0L));
+    for (var reader : status.readers()) {
+      if (reader.node().equals(status.self())) {
+        millis.put(reader.query(), reader.lagMillis());
+        millis.merge(ANY_QUERY, reader.lagMillis(), Math::max);
+      }
+    }
+    return millis.entrySet().stream()
+        .map(lag -> Row.of(Tags.of("query", lag.getKey()), lag.getValue() / 1e3))
+        .toList();
   }
 
   private static Row<Number> inState(String state, long count) {

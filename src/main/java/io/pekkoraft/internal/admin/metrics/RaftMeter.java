@@ -91,6 +91,12 @@ public enum RaftMeter {
       Kind.NODE_GAUGE,
       Unit.SECONDS,
       "Time at which the first certificate of this node expires, in seconds since 1970."),
+  READER_LAG(
+      "reader.lag",
+      Kind.NODE_GAUGE,
+      Unit.SECONDS,
+      "Age of the events that a query on this node works on or waits for.",
+      "query"),
   DATA_SIZE("data.size", Kind.NODE_GAUGE, Unit.BYTES, "Size of this node's data directory."),
   LEADER_CHANGES_MAX(
       "leader.changes.max",

@@ -120,7 +120,7 @@ public final class ClusterMonitor implements Extension {
   private CompletionStage<NodeUsage> usage() {
     var recent = traffic.recent(System.nanoTime(), EntityTraffic.get(system).snapshot());
     var isOpen = RaftNode.find(system).filter(RaftNode::isOpenToAnyone).isPresent();
-    return disk.get().thenApply(own -> new NodeUsage(own, recent, isOpen));
+    return disk.get().thenApply(own -> new NodeUsage(own, recent, QueryUsage.of(system), isOpen));
   }
 
   private void sampleTraffic() {

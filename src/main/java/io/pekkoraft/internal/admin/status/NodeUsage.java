@@ -2,6 +2,7 @@ package io.pekkoraft.internal.admin.status;
 
 import io.pekkoraft.internal.admin.api.AdminJson;
 import io.pekkoraft.status.ClusterStatus.Disk;
+import java.util.List;
 import java.util.Optional;
 
 /**
@@ -9,7 +10,11 @@ import java.util.Optional;
  * changes all the time, so it is not gossiped. Unknown fields are ignored, so that nodes of
  * different versions can read it.
  */
-record NodeUsage(Optional<Disk> disk, TrafficWindow.Recent traffic, boolean openToAnyone) {
+record NodeUsage(
+    Optional<Disk> disk,
+    TrafficWindow.Recent traffic,
+    List<QueryUsage> queries,
+    boolean openToAnyone) {
   byte[] encode() {
     return AdminJson.write(this);
   }

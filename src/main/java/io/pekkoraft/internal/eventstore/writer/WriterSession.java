@@ -149,7 +149,9 @@ final class WriterSession {
     }
     while (jobs.hasReady() && ensureFenced(jobs.peekReady().sender.evicted())) {
       var job = jobs.takeReady();
-      if (job.request.waits() && replica.isRunning()) {
+      if (job.request.waits()
+          && replica.isRunning()
+          && !fenced.containsAll(List.of(job.sender.uid()))) {
         watches.hold(job);
         continue;
       }

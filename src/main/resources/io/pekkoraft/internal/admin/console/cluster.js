@@ -1,7 +1,7 @@
 // The verdict, the nodes, the groups and the moves of the front page.
 
 import { $, attribute, el, number, redraw, text } from './dom.js';
-import { UNKNOWN, age, bytes, elapsed, plural } from './units.js';
+import { UNKNOWN, age, bytes, elapsed, millis, plural } from './units.js';
 
 const MAX_LABELED_GROUPS = 72;
 const MAX_RISKS = 6;
@@ -22,6 +22,8 @@ export function drawCluster(status) {
   $('moves-card').hidden = !status.moves.length && !status.paused;
   $('paused').hidden = !status.paused;
   redraw($('moves').tBodies[0], status.moves, (moves) => moves.map(moveRow));
+  $('readers-card').hidden = !status.readers.length;
+  redraw($('readers').tBodies[0], status.readers, (readers) => readers.map(readerRow));
 }
 
 function verdict(status) {
@@ -139,6 +141,13 @@ function risks(groups) {
   }
   const lines = [...affected].sort(([, some], [, others]) => others.length - some.length).map(([cause, names]) => `${cause} in ${names.length > 2 ? `${names.length} groups` : names.join(' and ')}.`);
   return lines.length > MAX_RISKS ? [...lines.slice(0, MAX_RISKS), 'ctl groups lists the others.'] : lines;
+}
+
+function readerRow({ query, node, readers, lagMillis }) {
+  const lag = lagMillis < 60_000 ? millis(lagMillis) : elapsed(new Date(0), new Date(lagMillis));
+  return el('tr', {},
+    el('th', { scope: 'row' }, query), el('td', {}, node), el('td', { class: 'n' }, number(readers)),
+    el('td', { class: 'n' }, lagMillis ? lag : 'none'));
 }
 
 function moveRow(move) {
