@@ -159,9 +159,8 @@ class ProjectionsTest {
       }
       assertThat(
               postgres.pairs(
-                  "SELECT projection_name, length(current_offset) FROM"
-                      + " pekko_projection_offset_store"))
-          .containsEntry("count", "248");
+                  "SELECT projection_name, manifest FROM" + " pekko_projection_offset_store"))
+          .containsEntry("count", "SEQ");
     }
   }
 }

@@ -34,14 +34,6 @@ final class JournalMutants {
                 "failure instanceof NotLeader ||",
                 "failure instanceof RaftException ||")),
         mutant(
-            "the writer begins again at the first offset after an election",
-            FEED,
-            Story.WRITER,
-            edit(
-                "internal/eventstore/writer/Watermark.java",
-                "clock.observe(Math.max(lastCommitted, ceiling));",
-                "")),
-        mutant(
             "the writer takes a batch of its successor for its own",
             ANSWER,
             Story.WRITER,

@@ -39,6 +39,7 @@ final class Mutants {
             LeadershipMutants.all(),
             SnapshotMutants.all(),
             StoreMutants.all(),
+            OrderMutants.all(),
             JournalMutants.all(),
             MoveMutants.all(),
             DowningMutants.all(),

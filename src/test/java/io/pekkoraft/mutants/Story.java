@@ -5,6 +5,7 @@ import io.pekkoraft.internal.eventstore.replica.StoreStories;
 import io.pekkoraft.internal.eventstore.writer.FencingStories;
 import io.pekkoraft.testkit.DowningStories;
 import io.pekkoraft.testkit.FoundingStories;
+import io.pekkoraft.testkit.OrderStories;
 import java.util.function.LongConsumer;
 import java.util.function.LongFunction;
 
@@ -66,6 +67,8 @@ enum Story implements LongFunction<String> {
   WRITER(1, new UnitTests("eventstore.writer.EventWriterTest")),
   FENCING(1, new UnitTests("eventstore.writer.FencingTest")),
   EVICTED_NODES(10, FencingStories::chaos),
+  WATERMARK(1, new UnitTests("eventstore.writer.WatermarkTest")),
+  SKEWED_CLOCKS(10, OrderStories::skewedClocks),
   FEEDS(1, new UnitTests("eventstore.schema.FeedScanTest")),
   REQUESTS(1, new UnitTests("eventstore.schema.RequestRulesTest")),
   BACKUP_CUT(1, new UnitTests("admin.backup.EntityCutTest")),

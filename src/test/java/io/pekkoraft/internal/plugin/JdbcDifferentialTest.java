@@ -10,7 +10,6 @@ import io.pekkoraft.Postgres;
 import io.pekkoraft.persistence.javadsl.RaftReadJournal;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -133,7 +132,6 @@ class JdbcDifferentialTest {
   /** Keeps the order within each id only. */
   private static List<String> texts(List<EventEnvelope> events) {
     return events.stream()
-        .sorted(Comparator.comparing(EventEnvelope::persistenceId))
         .map(event -> event.persistenceId() + ":" + event.sequenceNr() + ":" + event.event())
         .toList();
   }

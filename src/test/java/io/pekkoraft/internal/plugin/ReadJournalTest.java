@@ -6,8 +6,10 @@ import static io.pekkoraft.internal.plugin.Notebook.write;
 import static org.apache.pekko.persistence.query.Offset.noOffset;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
 import io.pekkoraft.RaftStatus;
+import io.pekkoraft.internal.admin.status.ClusterMonitor;
 import io.pekkoraft.internal.common.util.Slices;
 import io.pekkoraft.internal.eventstore.EventRequest.DeleteEvents;
 import io.pekkoraft.internal.eventstore.TestEvents;
@@ -15,16 +17,20 @@ import io.pekkoraft.internal.placement.LocalPlacement;
 import io.pekkoraft.internal.plugin.state.ScalaDurableStateStore;
 import io.pekkoraft.persistence.javadsl.RaftReadJournal;
 import io.pekkoraft.sharding.javadsl.RaftSharding;
+import io.pekkoraft.status.ReaderLag;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.NoSuchElementException;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import org.apache.pekko.NotUsed;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.persistence.Persistence;
 import org.apache.pekko.persistence.query.DeletedDurableState;
 import org.apache.pekko.persistence.query.EventEnvelope;
+import org.apache.pekko.persistence.query.Offset;
 import org.apache.pekko.persistence.query.PersistenceQuery;
 import org.apache.pekko.persistence.query.UpdatedDurableState;
 import org.apache.pekko.persistence.state.DurableStateStoreRegistry;
@@ -176,12 +182,70 @@ class ReadJournalTest {
   }
 
   @Test
-  @DisplayName("an event that can't be read fails the query, which names it")
+  @DisplayName("an event that can't be read fails the query, whose error has the offset behind it")
   void unreadable() throws Exception {
-
+    var before = await(journal.currentOffset());
     await(PluginStore.get(system).ask(TestEvents.append("Broken|1", 1, 1)));
+    await(write(system, "Sound|1", "a"));
 
-    assertThatThrownBy(() -> all(journal.currentEventsByTag("a", noOffset())))
-        .hasMessageContaining("1 of Broken|1 can't be deserialized");
+    var failure = catchThrowable(() -> all(journal.currentAllEvents(before)));
+
+    assertThat(failure).hasMessageContaining("1 of Broken|1 can't be deserialized");
+    var behind =
+        Offset.sequence(
+            Long.parseLong(failure.getMessage().replaceAll("(?s).*sequence\\((\\d+).*", "$1")));
+    assertThat(all(journal.currentAllEvents(behind).map(EventEnvelope::persistenceId)))
+        .containsExactly("Sound|1");
+  }
+
+  @Test
+  @DisplayName("no order precedes its customer, for a reader that starts at 0, now, or at a time")
+  void oneOrder() throws Exception {
+    await(write(system, "Earlier|1", "a"));
+    var now = await(journal.currentOffset());
+    var time = Offset.timestamp(Instant.now());
+    var live =
+        journal
+            .allEvents(now)
+            .map(EventEnvelope::persistenceId)
+            .take(40)
+            .runWith(Sink.seq(), system);
+    var ids = new ArrayList<String>();
+    for (var i = 0; i < 40; i++) {
+      ids.add((i % 2 == 0 ? "Customer|" : "Order|") + i * 7919);
+      await(write(system, ids.get(i), "a"));
+    }
+
+    assertThat(await(live)).isEqualTo(ids);
+    assertThat(idsAfter(time)).isEqualTo(ids);
+    assertThat(idsAfter(Offset.sequence(0))).contains("Earlier|1").containsSequence(ids);
+    var byId = all(journal.currentEventsByPersistenceId("Earlier|1", 0, 9)).get(0);
+    assertThat(idsAfter(byId.offset())).isEqualTo(ids);
+  }
+
+  private static List<String> idsAfter(Offset offset) throws Exception {
+    return all(journal.currentEventsByTag("notes", offset).map(EventEnvelope::persistenceId));
+  }
+
+  @Test
+  @DisplayName("the status has the lag of a stalled reader, until its stream ends")
+  void lag() throws Exception {
+    await(write(system, "Lag|1", "a", "b", "c"));
+    var stalled =
+        journal
+            .eventsBySlices("Lag", 0, 1023, noOffset())
+            .mapAsync(1, event -> new CompletableFuture<>())
+            .runWith(Sink.queue(), system);
+
+    awaitUntil(() -> lagOf("events by type Lag").filter(millis -> millis > 100).isPresent());
+    stalled.cancel();
+    awaitUntil(() -> lagOf("events by type Lag").isEmpty());
+  }
+
+  private static Optional<Long> lagOf(String query) throws Exception {
+    return await(ClusterMonitor.get(system).freshStatus()).readers().stream()
+        .filter(reader -> reader.query().equals(query))
+        .map(ReaderLag::lagMillis)
+        .findFirst();
   }
 }

@@ -41,6 +41,7 @@ class StatusCommandsTest {
             List.of(),
             false,
             List.of(),
+            List.of(),
             Optional.empty(),
             List.of());
     var status = AdminJson.tree(cluster).toString();

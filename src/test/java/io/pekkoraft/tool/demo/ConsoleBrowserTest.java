@@ -7,6 +7,7 @@ import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.FreePorts;
 import io.pekkoraft.FullTier;
+import io.pekkoraft.persistence.javadsl.RaftReadJournal;
 import io.pekkoraft.sharding.javadsl.RaftSharding;
 import io.pekkoraft.tool.cli.Shell;
 import io.pekkoraft.tool.demo.TicketOffice.Buy;
@@ -24,6 +25,8 @@ import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.cluster.Cluster;
+import org.apache.pekko.persistence.query.Offset;
+import org.apache.pekko.persistence.query.PersistenceQuery;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -194,6 +197,14 @@ class ConsoleBrowserTest {
     browser.await(
         "n1 shows the latency of the commands of n2",
         () -> browser.text("[data-type=Show]").endsWith("s"));
+
+    PersistenceQuery.get(nodes.get("n4"))
+        .getReadJournalFor(RaftReadJournal.class, RaftReadJournal.Identifier())
+        .eventsBySlices("Show", 0, 1023, Offset.noOffset())
+        .run(nodes.get("n4"));
+    browser.await(
+        "n1 shows that the reader on n4 has no lag",
+        () -> browser.text("#readers").matches("(?s).*events by type Show\\s+n4\\s+1\\s+none"));
 
     browser.click("#type option[value=Show]");
 

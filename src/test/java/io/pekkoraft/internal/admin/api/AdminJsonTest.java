@@ -79,6 +79,7 @@ class AdminJsonTest {
                      "healthyReplicas": 1, "refusesWrites": false, "wantedReplicas": 3,
                      "replicas": [{"peer": "s1", "node": "n1", "leader": true, "problem": null}]}],
          "moves": [{"group": "g", "from": "n1", "to": "n2", "progress": 0.5}],
+         "readers": [{"node": "n1", "query": "all events", "readers": 2, "lagMillis": 5}],
          "traffic": [{"type": "Show", "perSecond": 2.5, "failuresPerSecond": 0.0,
                       "medianMillis": 0.25, "p99Millis": null}]}
         """;

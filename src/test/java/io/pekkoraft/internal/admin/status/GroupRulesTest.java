@@ -58,6 +58,7 @@ class GroupRulesTest {
         List.of(),
         false,
         List.of(),
+        List.of(),
         Optional.empty(),
         List.of());
   }

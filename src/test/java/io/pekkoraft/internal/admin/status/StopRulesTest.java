@@ -29,6 +29,7 @@ class StopRulesTest {
         List.of(moves),
         false,
         List.of(),
+        List.of(),
         Optional.empty(),
         List.of());
   }

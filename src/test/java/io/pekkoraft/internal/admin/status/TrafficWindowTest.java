@@ -40,7 +40,11 @@ class TrafficWindowTest {
   void sumsNodes() {
     var fast = new TrafficWindow.Recent(10, counters(900, 0));
     var slow =
-        new NodeUsage(Optional.empty(), new TrafficWindow.Recent(5, counters(100, 14)), false);
+        new NodeUsage(
+            Optional.empty(),
+            new TrafficWindow.Recent(5, counters(100, 14)),
+            List.of(new QueryUsage("all events", 1, 2)),
+            false);
 
     var sum = TrafficWindow.sum(List.of(fast, NodeUsage.decode(slow.encode()).traffic())).get(0);
 

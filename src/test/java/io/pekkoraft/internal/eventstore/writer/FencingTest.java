@@ -18,6 +18,7 @@ import io.pekkoraft.internal.eventstore.EventRequest.Describe;
 import io.pekkoraft.internal.eventstore.EventRequest.Purge;
 import io.pekkoraft.internal.eventstore.EventRequest.SaveSnapshot;
 import io.pekkoraft.internal.eventstore.EventRequest.SaveState;
+import io.pekkoraft.internal.eventstore.EventRequest.Watch;
 import io.pekkoraft.internal.eventstore.Sender;
 import io.pekkoraft.internal.eventstore.SnapshotCriteria;
 import io.pekkoraft.internal.eventstore.schema.FencedNodes;
@@ -71,6 +72,7 @@ class FencingTest {
             new DeleteState("A|1", 2, 2),
             new DeleteEntity("A|1", 2),
             new Purge("A|1"),
+            new Watch(0, Long.MAX_VALUE, Watch.NEXT_WRITE, true),
             new Describe("A|1"))
         .forEach(request -> assertRefused(one.submit(EVICTED, request)));
 

@@ -1,0 +1,137 @@
+package io.pekkoraft.internal.eventstore.reader;
+
+import static io.pekkoraft.internal.eventstore.TestEvents.append;
+import static io.pekkoraft.internal.eventstore.TestEvents.event;
+import static io.pekkoraft.internal.eventstore.TestEvents.failureOf;
+import static io.pekkoraft.internal.eventstore.TestEvents.state;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.pekkoraft.RaftException.NotLeader;
+import io.pekkoraft.internal.eventstore.EventRequest.Append;
+import io.pekkoraft.internal.eventstore.EventRequest.SaveState;
+import io.pekkoraft.internal.eventstore.Feed;
+import io.pekkoraft.internal.eventstore.Feed.Kind;
+import io.pekkoraft.internal.eventstore.FeedPage.Entry;
+import io.pekkoraft.internal.eventstore.ManualHost;
+import io.pekkoraft.internal.eventstore.TestEvents;
+import io.pekkoraft.internal.eventstore.writer.ScriptedStore;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Test;
+
+class ReadersTest {
+  private static final int BUDGET = 1 << 20;
+  private static final Feed TAG = new Feed(Kind.EVENTS_BY_TAG, "a");
+
+  private final ScriptedStore store = new ScriptedStore();
+  private final ManualHost host = new ManualHost();
+  private final Readers readers = new Readers(store, host, Duration.ZERO, BUDGET);
+
+  private FeedReader open(Feed feed, boolean isLive) {
+    return readers.open(FeedQuery.resuming(feed, 0, isLive));
+  }
+
+  private CompletableFuture<List<Entry>> next(FeedReader reader) {
+    var entries = reader.next().toCompletableFuture();
+    host.runTasks();
+    return entries;
+  }
+
+  private List<Entry> rest(FeedReader reader) {
+    var entries = new ArrayList<Entry>();
+    for (var chunk = next(reader).getNow(null);
+        !chunk.isEmpty();
+        chunk = next(reader).getNow(null)) {
+      entries.addAll(chunk);
+    }
+    return entries;
+  }
+
+  private void pass(Duration time) {
+    store.pass(time);
+    host.pass(time);
+  }
+
+  @Test
+  @DisplayName("1 000 stalled readers stay within the budget, hold up no other, and then continue")
+  void stalled() {
+    for (var id = 0; id < 300; id++) {
+      store.write(new Append("A|" + id * 7919, 0, List.of(event(1, "w", 2000))));
+    }
+    var first = open(TAG, false);
+    var ofFirst = new ArrayList<>(next(first).getNow(null));
+    for (var i = 0; i < 1000; i++) {
+      assertThat(next(open(TAG, true))).isCompleted();
+      assertThat(readers.budget.bufferedBytes()).isBetween(1L, BUDGET / 2L);
+    }
+
+    ofFirst.addAll(rest(first));
+    assertThat(rest(open(TAG, false))).hasSize(300).isEqualTo(ofFirst);
+
+    readers.running().forEach(FeedReader::close);
+    host.runTasks();
+    assertThat(readers.budget.bufferedBytes()).isZero();
+  }
+
+  @Test
+  @DisplayName("entries larger than the budget are fetched once, when they are due")
+  void large() {
+    for (var id = 0; id < 6; id++) {
+      store.write(new SaveState("A|" + id * 7919, state(1, 1, BUDGET)));
+    }
+    var reader = open(new Feed(Kind.STATES_BY_TAG, "t"), false);
+
+    assertThat(next(reader).getNow(null)).hasSize(1);
+    assertThat(store.fetchedBytes() / BUDGET).isOne();
+    assertThat(rest(reader)).hasSize(5);
+    assertThat(store.fetchedBytes() / BUDGET).isEqualTo(6);
+  }
+
+  @Test
+  @DisplayName("1 000 idle readers cost one request for each group and hold, and none once closed")
+  void idle() {
+    store.write(append("A|1", 1, 1));
+    IntStream.range(0, 1000)
+        .forEach(tag -> next(open(new Feed(Kind.EVENTS_BY_TAG, "idle" + tag), true)));
+    var before = store.requests();
+
+    pass(Duration.ofSeconds(2));
+    assertThat(store.requests() - before).isEqualTo(16);
+
+    store.write(append("A|1", 2, 2));
+    pass(Duration.ofMillis(100));
+    assertThat(store.requests() - before).as("with a write and the next watch").isEqualTo(18);
+
+    readers.running().forEach(FeedReader::close);
+    pass(Duration.ofSeconds(2));
+    assertThat(store.requests() - before).isEqualTo(18);
+  }
+
+  @Test
+  @DisplayName(
+      "a group without a quorum delays the live readers of its slices, and fails a current one")
+  void outage() {
+    store.write(append(TestEvents.idInGroup("A", 0, 16), 1, 1));
+    store.loseQuorum(15);
+    var reader = open(TAG, true);
+    var live = next(reader);
+    var current = next(open(TAG, false));
+    pass(Duration.ofSeconds(3));
+
+    assertThat(next(open(new Feed(Kind.EVENTS_BY_TYPE, "A", 0, 511), true))).isCompleted();
+    assertThat(live).isNotDone();
+    assertThat(reader.lag()).hasSeconds(3);
+
+    store.regainQuorum();
+    host.runTasks();
+    assertThat(live.getNow(null)).hasSize(1);
+    assertThat(failureOf(current)).isInstanceOf(NotLeader.class);
+    assertThat(reader.lag()).as("while the consumer has the event").isPositive();
+    assertThat(next(reader)).isNotDone();
+    assertThat(reader.lag()).isZero();
+  }
+}

@@ -1,0 +1,82 @@
+package io.pekkoraft.internal.eventstore.writer;
+
+import io.pekkoraft.RaftException.NotLeader;
+import io.pekkoraft.internal.common.util.Slices;
+import io.pekkoraft.internal.eventstore.EventRequest;
+import io.pekkoraft.internal.eventstore.EventRequest.Fetch;
+import io.pekkoraft.internal.eventstore.FeedPage;
+import io.pekkoraft.internal.eventstore.client.EventClient;
+import io.pekkoraft.internal.node.Node;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
+
+/**
+ * The production writers of 16 groups in memory, on one node. Each commits at once. Thread-safe.
+ */
+public final class ScriptedStore implements EventClient {
+  private final List<ScriptedGroup> groups = Stream.generate(ScriptedGroup::new).limit(16).toList();
+  private final List<Runnable> unanswered = new ArrayList<>();
+  private long clock;
+  private int unavailableGroup = -1;
+  private int requests;
+  private long fetchedBytes;
+
+  public ScriptedStore() {
+    groups.forEach(group -> group.elect(group.new Node(), 0));
+  }
+
+  @Override
+  public int groupCount() {
+    return groups.size();
+  }
+
+  @Override
+  public synchronized <R> CompletableFuture<R> ask(EventRequest<R> request, Duration timeout) {
+    requests++;
+    var number = Slices.groupOfSlice(request.slice(), groupCount());
+    if (number == unavailableGroup) {
+      var reply = new CompletableFuture<R>();
+      unanswered.add(() -> reply.completeExceptionally(new NotLeader(Optional.empty())));
+      return reply;
+    }
+    var group = groups.get(number);
+    group.leader.clock.observe(clock);
+    var reply = group.leader.submit(request);
+    group.settle();
+    clock = group.leader.clock.now();
+    if (request instanceof Fetch && !reply.isCompletedExceptionally()) {
+      ((FeedPage) reply.join()).entries().forEach(entry -> fetchedBytes += entry.bytes());
+    }
+    return reply;
+  }
+
+  public void write(EventRequest<?> request) {
+    ask(request, Duration.ZERO).join();
+  }
+
+  public synchronized void pass(Duration time) {
+    groups.forEach(group -> group.host.pass(time));
+  }
+
+  public synchronized void loseQuorum(int group) {
+    unavailableGroup = group;
+  }
+
+  /** The requests of the outage fail. */
+  public synchronized void regainQuorum() {
+    unavailableGroup = -1;
+    unanswered.forEach(Runnable::run);
+  }
+
+  public synchronized int requests() {
+    return requests;
+  }
+
+  public synchronized long fetchedBytes() {
+    return fetchedBytes;
+  }
+}
