@@ -1,6 +1,5 @@
 package io.pekkoraft.internal.plugin.query;
 
-import io.pekkoraft.internal.common.util.EpochMicros;
 import io.pekkoraft.internal.common.util.Namespace;
 import io.pekkoraft.internal.common.util.Slices;
 import io.pekkoraft.internal.common.util.Stages;
@@ -8,16 +7,13 @@ import io.pekkoraft.internal.eventstore.Feed;
 import io.pekkoraft.internal.eventstore.FeedPage.Entry;
 import io.pekkoraft.internal.eventstore.IdSummary;
 import io.pekkoraft.internal.eventstore.Offsets;
-import io.pekkoraft.internal.eventstore.SequenceConflict;
 import io.pekkoraft.internal.eventstore.SequenceRange;
 import io.pekkoraft.internal.eventstore.client.IdListing;
 import io.pekkoraft.internal.eventstore.reader.FeedQuery;
-import io.pekkoraft.internal.eventstore.reader.FeedReader;
 import io.pekkoraft.internal.plugin.PluginStore;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import java.util.function.Predicate;
@@ -62,17 +58,8 @@ public record Feeds(PluginStore store) {
             store.namespace().qualify(local.name()),
             local.minSlice(),
             local.maxSlice());
-    return Source.single(feed)
-        .flatMapConcat(
-            materialized -> {
-              var query = queryOf(feed, start, mode == Mode.LIVE);
-              var entries =
-                  feed.isOfStates() && !query.isLive()
-                      ? new CurrentStates(store.client(), store.timeout(), query)
-                          .completing(entries(query))
-                      : entries(query);
-              return decoded(entries, decode, query.after());
-            });
+    return decoded(
+        entries().from(feed, start, mode == Mode.LIVE), decode, FeedEntries.numberOf(start));
   }
 
   /** An unreadable entry fails the stream only when its turn comes, after all entries before it. */
@@ -91,18 +78,6 @@ public record Feeds(PluginStore store) {
     return results.mapConcat(Stages::await);
   }
 
-  private static FeedQuery queryOf(Feed feed, Offset start, boolean isLive) {
-    if (start instanceof Sequence sequence) {
-      return FeedQuery.resuming(feed, Math.max(0, sequence.value()), isLive);
-    } else if (start instanceof TimestampOffset time) {
-      return new FeedQuery(
-          feed, SequenceRange.ALL, Offsets.at(EpochMicros.of(time.timestamp()) - 1), 0, isLive);
-    } else if (Offset.noOffset().equals(start)) {
-      return FeedQuery.resuming(feed, 0, isLive);
-    }
-    throw refusal(feed, start + " comes from another read journal");
-  }
-
   /** The events of one persistence id. Both bounds are inclusive. */
   Source<Entry, NotUsed> eventsOf(String localId, long from, long to, Mode mode) {
     var persistenceId = store.namespace().qualify(localId);
@@ -110,7 +85,7 @@ public record Feeds(PluginStore store) {
     var feed = new Feed(Feed.Kind.EVENTS_BY_ID, persistenceId, slice, slice);
     return Math.max(1, from) > to
         ? Source.empty()
-        : entries(new FeedQuery(feed, new SequenceRange(from, to), 0, 0, mode == Mode.LIVE));
+        : entries().of(new FeedQuery(feed, new SequenceRange(from, to), 0, 0, mode == Mode.LIVE));
   }
 
   /** At most {@code limit} of the ids that pass the filter, in the order of {@link IdListing}. */
@@ -139,53 +114,8 @@ public record Feeds(PluginStore store) {
         .take(limit);
   }
 
-  private Source<Entry, NotUsed> entries(FeedQuery query) {
-    return Source.<List<Entry>, NotUsed>fromMaterializer(
-            (materializer, attributes) -> chunks(store.readers().open(query)))
-        .mapMaterializedValue(unused -> NotUsed.getInstance())
-        .mapConcat(chunk -> chunk);
-  }
-
-  private static Source<List<Entry>, NotUsed> chunks(FeedReader reader) {
-    return Source.unfoldAsync(reader, Feeds::nextChunk)
-        .watchTermination(
-            (unused, ended) -> {
-              ended.whenComplete((done, failure) -> reader.close());
-              return unused;
-            });
-  }
-
-  private static CompletionStage<Optional<Pair<FeedReader, List<Entry>>>> nextChunk(
-      FeedReader reader) {
-    var next = new CompletableFuture<Optional<Pair<FeedReader, List<Entry>>>>();
-    reader
-        .next()
-        .whenComplete(
-            (chunk, failure) -> {
-              if (failure instanceof SequenceConflict) {
-                next.completeExceptionally(
-                    refusal(
-                        reader.query().feed(),
-                        failure.getMessage()
-                            + ". It comes from another cluster, is newer than the backup from which"
-                            + " this one was restored, or was lost with a quorum"));
-              } else if (failure != null) {
-                next.completeExceptionally(failure);
-              } else {
-                next.complete(
-                    chunk.isEmpty() ? Optional.empty() : Optional.of(Pair.create(reader, chunk)));
-              }
-            });
-    return next;
-  }
-
-  private static IllegalArgumentException refusal(Feed feed, String reason) {
-    return new IllegalArgumentException(
-        "The query for \""
-            + feed.name()
-            + "\" can't continue: "
-            + reason
-            + ". Clear the offset and what was built from it, and read from the beginning.");
+  private FeedEntries entries() {
+    return new FeedEntries(store.readers(), store.client(), store.timeout());
   }
 
   /** Gives each value its offset, and leaves out those up to {@code start}. */

@@ -2,13 +2,16 @@ package io.pekkoraft.internal.plugin.query;
 
 import static io.pekkoraft.Futures.await;
 import static io.pekkoraft.internal.eventstore.TestEvents.append;
+import static io.pekkoraft.internal.eventstore.TestEvents.event;
 import static io.pekkoraft.internal.eventstore.TestEvents.state;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.pekkoraft.internal.eventstore.EventRequest.Append;
 import io.pekkoraft.internal.eventstore.EventRequest.SaveState;
 import io.pekkoraft.internal.eventstore.Feed;
 import io.pekkoraft.internal.eventstore.Feed.Kind;
+import io.pekkoraft.internal.eventstore.FeedPage.Entry;
 import io.pekkoraft.internal.eventstore.Offsets;
 import io.pekkoraft.internal.eventstore.TestEvents;
 import io.pekkoraft.internal.eventstore.reader.Readers;
@@ -17,6 +20,7 @@ import io.pekkoraft.internal.eventstore.writer.ScriptedStore;
 import io.pekkoraft.internal.plugin.query.Feeds.Element;
 import io.pekkoraft.internal.plugin.query.Feeds.Mode;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -41,7 +45,7 @@ class FeedsTest {
 
   private final ScriptedStore store = new ScriptedStore();
   private final Readers readers = new Readers(store, HOST, Duration.ZERO, 1 << 20);
-  private final Feeds feeds = new Feeds(readers, store, Duration.ZERO);
+  private final FeedEntries entries = new FeedEntries(readers, store, Duration.ZERO);
 
   @AfterAll
   static void shutDown() {
@@ -54,14 +58,15 @@ class FeedsTest {
 
   /** Like an adapter that splits event n into n parts, and drops event 5. */
   private Source<Element<String>, NotUsed> read(Feed feed, Offset offset, Mode mode) {
-    return feeds.read(
-        feed,
-        offset,
-        mode,
-        entry ->
-            LongStream.range(0, entry.number() == 5 ? 0 : entry.number())
-                .mapToObj(part -> entry.persistenceId() + "/" + entry.number() + "/" + part)
-                .toList());
+    return entries
+        .from(feed, offset, mode == Mode.LIVE)
+        .mapConcat(entry -> Feeds.elements(entry, partsOf(entry), FeedEntries.numberOf(offset)));
+  }
+
+  private static List<String> partsOf(Entry entry) {
+    return LongStream.range(0, entry.number() == 5 ? 0 : entry.number())
+        .mapToObj(part -> entry.persistenceId() + "/" + entry.number() + "/" + part)
+        .toList();
   }
 
   private static <T> List<T> all(Source<T, NotUsed> source) throws Exception {
@@ -156,18 +161,27 @@ class FeedsTest {
         };
     rewrite.run();
     var query =
-        feeds
-            .read(
-                new Feed(Kind.STATES_BY_TAG, "t"),
-                Offset.noOffset(),
-                Mode.CURRENT,
-                entry -> List.of(entry.persistenceId()))
+        entries
+            .from(new Feed(Kind.STATES_BY_TAG, "t"), Offset.noOffset(), false)
             .map(
-                element -> {
+                entry -> {
                   rewrite.run();
-                  return element.value();
+                  return entry.persistenceId();
                 });
 
     assertThat(all(query.take(100))).containsExactlyInAnyOrderElementsOf(ids);
+  }
+
+  @Test
+  @DisplayName("a start at a time has the imported events since then")
+  void imported() throws Exception {
+    store.write(Append.imported("A|old", List.of(event(1, "w", 1).withTimestamp(10)), List.of(3L)));
+    store.write(Append.imported("A|new", List.of(event(1, "w", 1).withTimestamp(20)), List.of(4L)));
+    write(1, 1, 1);
+
+    assertThat(all(EVENTS, Offset.timestamp(Instant.ofEpochMilli(20))))
+        .containsExactly("A|new/1/0", "A|0/1/0")
+        .isEqualTo(all(EVENTS, Offset.sequence(3)));
+    assertThat(all(EVENTS, Offset.timestamp(Instant.MAX))).isEmpty();
   }
 }

@@ -1,0 +1,123 @@
+package io.pekkoraft.internal.plugin.query;
+
+import io.pekkoraft.internal.common.util.EpochMicros;
+import io.pekkoraft.internal.eventstore.Feed;
+import io.pekkoraft.internal.eventstore.FeedPage.Entry;
+import io.pekkoraft.internal.eventstore.Offsets;
+import io.pekkoraft.internal.eventstore.SequenceConflict;
+import io.pekkoraft.internal.eventstore.SequenceRange;
+import io.pekkoraft.internal.eventstore.client.EventClient;
+import io.pekkoraft.internal.eventstore.reader.FeedQuery;
+import io.pekkoraft.internal.eventstore.reader.FeedReader;
+import io.pekkoraft.internal.eventstore.reader.Readers;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import org.apache.pekko.NotUsed;
+import org.apache.pekko.japi.Pair;
+import org.apache.pekko.persistence.query.Offset;
+import org.apache.pekko.persistence.query.Sequence;
+import org.apache.pekko.persistence.query.TimestampOffset;
+import org.apache.pekko.stream.javadsl.Source;
+
+/**
+ * The stored entries of a feed as a stream. Each run has a {@link FeedReader}.
+ *
+ * @param timeout for each request
+ */
+record FeedEntries(Readers readers, EventClient client, Duration timeout) {
+  /** Begins after a {@link Sequence}, or at a {@link TimestampOffset}. */
+  Source<Entry, NotUsed> from(Feed feed, Offset start, boolean isLive) {
+    if (start instanceof TimestampOffset time) {
+      var micros = EpochMicros.of(time.timestamp());
+      var query = new FeedQuery(feed, SequenceRange.ALL, Offsets.at(micros - 1), 0, isLive);
+      return withChangedStates(query, fromTime(query, micros / 1000));
+    } else if (start instanceof Sequence || Offset.noOffset().equals(start)) {
+      var query = FeedQuery.resuming(feed, numberOf(start), isLive);
+      return withChangedStates(query, of(query));
+    }
+    return Source.failed(refusal(feed, start + " comes from another read journal"));
+  }
+
+  /** 0 unless the offset is a {@link Sequence}. */
+  static long numberOf(Offset offset) {
+    return offset instanceof Sequence sequence ? Math.max(0, sequence.value()) : 0;
+  }
+
+  /**
+   * Imported offsets tell no time, so these entries are filtered by their timestamps. They need not
+   * be read if the feed has another entry before the time, because they are older than that one.
+   */
+  private Source<Entry, NotUsed> fromTime(FeedQuery query, long millis) {
+    var filtered =
+        of(FeedQuery.resuming(query.feed(), 0, query.isLive()))
+            .filter(
+                entry ->
+                    Offsets.isImported(entry.offset())
+                        ? entry.timestamp() >= millis
+                        : entry.offset() > query.after());
+    return of(FeedQuery.resuming(query.feed(), Offsets.IMPORT_LIMIT - 1, false))
+        .take(1)
+        .fold(filtered, (unused, first) -> first.offset() <= query.after() ? of(query) : filtered)
+        .flatMapConcat(chosen -> chosen);
+  }
+
+  private Source<Entry, NotUsed> withChangedStates(
+      FeedQuery query, Source<Entry, NotUsed> ordered) {
+    return query.feed().isOfStates() && !query.isLive()
+        ? Source.single(query)
+            .flatMapConcat(run -> new CurrentStates(client, timeout, run).completing(ordered))
+        : ordered;
+  }
+
+  Source<Entry, NotUsed> of(FeedQuery query) {
+    return Source.<List<Entry>, NotUsed>fromMaterializer(
+            (materializer, attributes) -> chunks(readers.open(query)))
+        .mapMaterializedValue(unused -> NotUsed.getInstance())
+        .mapConcat(chunk -> chunk);
+  }
+
+  private static Source<List<Entry>, NotUsed> chunks(FeedReader reader) {
+    return Source.unfoldAsync(reader, FeedEntries::nextChunk)
+        .watchTermination(
+            (unused, ended) -> {
+              ended.whenComplete((done, failure) -> reader.close());
+              return unused;
+            });
+  }
+
+  private static CompletionStage<Optional<Pair<FeedReader, List<Entry>>>> nextChunk(
+      FeedReader reader) {
+    var next = new CompletableFuture<Optional<Pair<FeedReader, List<Entry>>>>();
+    reader
+        .next()
+        .whenComplete(
+            (chunk, failure) -> {
+              if (failure instanceof SequenceConflict) {
+                next.completeExceptionally(
+                    refusal(
+                        reader.query().feed(),
+                        failure.getMessage()
+                            + ". It comes from another cluster, is newer than the backup from which"
+                            + " this one was restored, or was lost with a quorum"));
+              } else if (failure != null) {
+                next.completeExceptionally(failure);
+              } else {
+                next.complete(
+                    chunk.isEmpty() ? Optional.empty() : Optional.of(Pair.create(reader, chunk)));
+              }
+            });
+    return next;
+  }
+
+  private static IllegalArgumentException refusal(Feed feed, String reason) {
+    return new IllegalArgumentException(
+        "The query for \""
+            + feed.name()
+            + "\" can't continue: "
+            + reason
+            + ". Clear the offset and what was built from it, and read from the beginning.");
+  }
+}
