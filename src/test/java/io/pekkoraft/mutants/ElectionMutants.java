@@ -29,7 +29,7 @@ final class ElectionMutants {
                     "Term term() {",
                     "Peer forgetVote(Peer peer) { termAndVote = new TermAndVote(term(), "
                         + "java.util.Optional.empty()); return peer; } public Term term() {"))
-            .withFirstSeed(14),
+            .withFirstSeed(17),
         mutant(
             "a peer votes twice in a term",
             "§5.2",
@@ -118,13 +118,14 @@ final class ElectionMutants {
                 "peer.outbox().sendWhenDurable(other, request)",
                 "peer.outbox().sendNow(other, request)")),
         mutant(
-            "a peer forgets its vote when it restarts",
-            "§5.2",
-            Story.OVERLAPPING_ELECTIONS,
-            edit(
-                "internal/raft/persistence/RecoveredState.java",
-                "votedFor = Optional.of(vote.candidate());",
-                "")));
+                "a peer forgets its vote when it restarts",
+                "§5.2",
+                Story.OVERLAPPING_ELECTIONS,
+                edit(
+                    "internal/raft/persistence/RecoveredState.java",
+                    "votedFor = Optional.of(vote.candidate());",
+                    ""))
+            .withFirstSeed(11));
   }
 
   private static List<Mutant> terms() {
@@ -135,14 +136,15 @@ final class ElectionMutants {
             Story.OLD_TERM,
             edit("internal/raft/peer/PeerState.java", "stage(new TermStarted(newer));", "")),
         mutant(
-            "only a follower accepts a newer term",
-            "§5.1",
-            Story.CHAOS,
-            edit(
-                "internal/raft/role/TermCheck.java",
-                "if (message.term().isNewerThan(state.term())) {",
-                "if (message.term().isNewerThan(state.term())"
-                    + " && role.name() == io.pekkoraft.RaftStatus.Role.FOLLOWER) {")),
+                "only a follower accepts a newer term",
+                "§5.1",
+                Story.CHAOS,
+                edit(
+                    "internal/raft/role/TermCheck.java",
+                    "if (message.term().isNewerThan(state.term())) {",
+                    "if (message.term().isNewerThan(state.term())"
+                        + " && role.name() == io.pekkoraft.RaftStatus.Role.FOLLOWER) {"))
+            .withFirstSeed(3),
         mutant(
                 "entries of a leader of an older term are accepted",
                 "§5.1",

@@ -43,14 +43,15 @@ final class EntityMutants {
                 "if (earlier != null && earlier.streamId() != stream.id()) {",
                 "if (false) {")),
         mutant(
-            "a command to an entity overtakes earlier ones that a former leader is still"
-                + " processing",
-            COMMAND_ORDER,
-            Story.ENTITIES,
-            edit(
-                "internal/entity/region/CommandChannel.java",
-                "if (local.isBusy(id)) {",
-                "if (false) {")),
+                "a command to an entity overtakes earlier ones that a former leader is still"
+                    + " processing",
+                COMMAND_ORDER,
+                Story.ENTITIES,
+                edit(
+                    "internal/entity/region/CommandChannel.java",
+                    "if (local.isBusy(id)) {",
+                    "if (false) {"))
+            .withFirstSeed(18),
         mutant(
             "a command to an entity is sent to the new leader before the former leader has returned"
                 + " earlier commands",

@@ -59,13 +59,14 @@ final class ReadMutants {
                     "if (consistency instanceof ReadConsistency.Follower) {"))
             .withFirstSeed(3),
         mutant(
-            "a lease starts 50 ms after its heartbeat round begins",
-            "thesis §6.4.1",
-            Story.LEASE,
-            edit(
-                "internal/raft/rules/replication/HeartbeatRounds.java",
-                "confirmedRoundStart = roundStart.getValue();",
-                "confirmedRoundStart = roundStart.getValue() + 50_000_000L;")),
+                "a lease starts 50 ms after its heartbeat round begins",
+                "thesis §6.4.1",
+                Story.LEASE,
+                edit(
+                    "internal/raft/rules/replication/HeartbeatRounds.java",
+                    "confirmedRoundStart = roundStart.getValue();",
+                    "confirmedRoundStart = roundStart.getValue() + 50_000_000L;"))
+            .withFirstSeed(6),
         mutant(
                 "a follower grants a vote while its leader may still hold a lease",
                 "thesis §6.4.1",

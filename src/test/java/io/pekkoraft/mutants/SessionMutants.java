@@ -145,7 +145,7 @@ final class SessionMutants {
                     "internal/group/client/RequestRetrier.java",
                     "if (request.retry() == Retry.AT_MOST_ONCE) {",
                     "if (false) {"))
-            .withFirstSeed(8),
+            .withFirstSeed(15),
         mutant(
             "a read ignores the client's own writes",
             SESSION_READS_RULE,

@@ -32,7 +32,7 @@ final class SnapshotMutants {
                     "internal/raft/persistence/SnapshotWriter.java",
                     "neededIds.addAll(newSnapshots);",
                     ""))
-            .withFirstSeed(16),
+            .withFirstSeed(52),
         mutant(
                 "the log is discarded beyond the snapshot",
                 "§7",
@@ -103,7 +103,7 @@ final class SnapshotMutants {
                     "internal/raft/peer/PeerState.java",
                     "compact(snapshot); raiseReplyBarrier();",
                     "compact(snapshot);"))
-            .withFirstSeed(182),
+            .withFirstSeed(186),
         mutant(
                 "a snapshot replaces the log but not the state",
                 "§7",
@@ -129,13 +129,14 @@ final class SnapshotMutants {
                     "if (result instanceof EntriesNotRead) { return; } if (false) {"))
             .withFirstSeed(3),
         mutant(
-            "a leader sends truncated entries from its journal",
-            "§5.3",
-            Story.RETAINED_ENTRIES,
-            edit(
-                "internal/raft/persistence/PageReader.java",
-                "if (slot < entries.size()) {",
-                "if (false) {")),
+                "a leader sends truncated entries from its journal",
+                "§5.3",
+                Story.RETAINED_ENTRIES,
+                edit(
+                    "internal/raft/persistence/PageReader.java",
+                    "if (slot < entries.size()) {",
+                    "if (false) {"))
+            .withFirstSeed(14),
         mutant(
             "a leader discards entries that a follower needs after its snapshot transfer",
             "§7",
