@@ -38,12 +38,19 @@ public final class Futures {
   /** Waits until a value satisfies {@code condition}, and fails after two minutes. */
   public static <T> T awaitValue(Callable<T> value, Predicate<? super T> condition)
       throws Exception {
+    return awaitValue(Duration.ofMinutes(2), value, condition);
+  }
+
+  /** Waits until a value satisfies {@code condition}, and fails after {@code patience}. */
+  public static <T> T awaitValue(
+      Duration patience, Callable<T> value, Predicate<? super T> condition) throws Exception {
     var began = System.nanoTime();
     var latest = value.call();
     while (!condition.test(latest)) {
-      if (System.nanoTime() - began > Duration.ofMinutes(2).toNanos()) {
+      if (System.nanoTime() - began > patience.toNanos()) {
         throw new AssertionError(
-            "The condition does not hold after two minutes. The last value is " + latest);
+            "The condition does not hold after %d s. The last value is %s"
+                .formatted(patience.toSeconds(), latest));
       }
       await(
           CompletableFuture.runAsync(

@@ -178,6 +178,7 @@ final class ShopCluster implements AutoCloseable {
   <T> T poll(Callable<T> value, Predicate<? super T> condition) throws Exception {
     var pause = new AtomicLong();
     return awaitValue(
+        Duration.ofMinutes(4), // Five cold JVMs can take two minutes to start on two busy cores.
         () -> {
           runFor(Duration.ofMillis(pause.getAndSet(300)));
           return value.call();
