@@ -34,20 +34,29 @@ public final class RejoinExtension extends AbstractExtensionId<Extension> {
   private static Extension start(ExtendedActorSystem classic) {
     FormerSettings.refuse(classic.settings().config()); // This extension precedes all others.
     var system = Adapter.toTyped(classic);
-    if (Placement.isClusterNode(system) && ClusterPlacement.hasSavedTable(system)) {
+    if (Placement.isClusterNode(system)) {
       var cluster = PekkoCluster.of(system, "");
-      if (!cluster.hasOtherDowningProvider()) {
+      if (restrictsFirstSeed(system)) {
+        cluster.join(cluster.seedNodes().stream().skip(1).toList());
+      }
+      if (rejoins(system, cluster)) {
         leaveFoundingToPlacement(system, cluster);
       }
     }
     return new Extension() {};
   }
 
+  /** Whether this is the first seed node, but Pekko must not found a cluster on it. */
+  static boolean restrictsFirstSeed(ActorSystem<?> system) {
+    var cluster = PekkoCluster.of(system, "");
+    return cluster.seedNodes().indexOf(system.address()) == 0 && rejoins(system, cluster);
+  }
+
+  private static boolean rejoins(ActorSystem<?> system, PekkoCluster cluster) {
+    return ClusterPlacement.hasSavedTable(system) && !cluster.hasOtherDowningProvider();
+  }
+
   private static void leaveFoundingToPlacement(ActorSystem<?> system, PekkoCluster cluster) {
-    var seeds = cluster.seedNodes();
-    if (seeds.indexOf(system.address()) == 0) {
-      cluster.join(seeds.subList(1, seeds.size()));
-    }
     cluster.restrictBootstrap(cluster.downsByQuorum());
     system
         .scheduler()

@@ -7,8 +7,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.pekkoraft.FullTier;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
-import org.apache.pekko.cluster.typed.Cluster;
+import org.apache.pekko.actor.AbstractExtensionId;
+import org.apache.pekko.actor.ExtendedActorSystem;
+import org.apache.pekko.actor.Extension;
+import org.apache.pekko.cluster.Cluster;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayName;
@@ -22,6 +27,17 @@ class JoiningOverNodesTest {
 
   @TempDir private Path directory;
   private ClusterNodes nodes;
+
+  /** Delays the other extensions as a busy machine does, so that Pekko could found a cluster. */
+  public static final class SlowStart extends AbstractExtensionId<Extension> {
+    @Override
+    public Extension createExtension(ExtendedActorSystem system) {
+      var isUp = new CompletableFuture<Boolean>();
+      Cluster.get(system).registerOnMemberUp((Runnable) () -> isUp.complete(true));
+      isUp.completeOnTimeout(false, 3, TimeUnit.SECONDS).join();
+      return new Extension() {};
+    }
+  }
 
   @BeforeEach
   void startThree() throws Exception {
@@ -82,8 +98,13 @@ class JoiningOverNodesTest {
     nodes.awaitUp("n4");
     killSeeds();
 
-    List.of("n3", "n2", "n1").forEach(nodes::start);
+    List.of("n3", "n2").forEach(nodes::start);
+    nodes.configure(
+        "pekko.library-extensions = [\"%s\"] ${pekko.library-extensions}"
+            .formatted(SlowStart.class.getName()));
+    var firstSeed = nodes.start("n1");
 
+    assertThat(Cluster.get(firstSeed).state().getMembers()).as("a cluster of n1").isEmpty();
     awaitOneCluster("n1", "n2", "n3", "n4");
     nodes.initAll();
     nodes.depositInEachAccount("n4", 2);

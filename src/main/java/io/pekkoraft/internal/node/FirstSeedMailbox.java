@@ -1,0 +1,50 @@
+package io.pekkoraft.internal.node;
+
+import com.typesafe.config.Config;
+import org.apache.pekko.actor.ActorRef;
+import org.apache.pekko.actor.ActorSystem;
+import org.apache.pekko.actor.typed.javadsl.Adapter;
+import org.apache.pekko.dispatch.Envelope;
+import org.apache.pekko.dispatch.MailboxType;
+import org.apache.pekko.dispatch.MessageQueue;
+import org.apache.pekko.dispatch.UnboundedMailbox;
+import scala.Option;
+
+/**
+ * The mailbox of the actor with which Pekko's first seed node founds a cluster. Pekko starts that
+ * actor before it loads any extension, and it may be done after one round trip. So where the {@link
+ * RejoinExtension} is going to replace the actor, this mailbox keeps it idle until then.
+ */
+public final class FirstSeedMailbox implements MailboxType {
+  public FirstSeedMailbox(ActorSystem.Settings settings, Config config) {}
+
+  @Override
+  public MessageQueue create(Option<ActorRef> owner, Option<ActorSystem> system) {
+    return RejoinExtension.restrictsFirstSeed(Adapter.toTyped(system.get()))
+        ? new DiscardingQueue()
+        : new UnboundedMailbox().create(owner, system);
+  }
+
+  private static final class DiscardingQueue implements MessageQueue {
+    @Override
+    public void enqueue(ActorRef receiver, Envelope message) {}
+
+    @Override
+    public Envelope dequeue() {
+      return null;
+    }
+
+    @Override
+    public int numberOfMessages() {
+      return 0;
+    }
+
+    @Override
+    public boolean hasMessages() {
+      return false;
+    }
+
+    @Override
+    public void cleanUp(ActorRef owner, MessageQueue deadLetters) {}
+  }
+}
