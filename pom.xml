@@ -328,6 +328,7 @@
                 <configuration>
                   <excludes>
                     <exclude>io/pekkoraft/tool/**</exclude>
+                    <exclude>io/pekkoraft/internal/raft/wal/ReadOnlyWal*</exclude>
                     <exclude>application.conf</exclude>
                     <exclude>logback.xml</exclude>
                     <exclude>ticket-office*.conf</exclude>
@@ -668,6 +669,7 @@
                   <artifact>${project.groupId}:${project.artifactId}</artifact>
                   <excludes>
                     <exclude>io/pekkoraft/tool/**</exclude>
+                    <exclude>io/pekkoraft/internal/raft/wal/ReadOnlyWal*</exclude>
                     <exclude>application.conf</exclude>
                     <exclude>logback.xml</exclude>
                     <exclude>ticket-office*.conf</exclude>

@@ -245,6 +245,17 @@ class ArchitectureTest {
               "..internal.raft.leader",
               "..internal.raft.peer");
 
+  static final ArchRule ONLY_THE_TOOL_READS_A_CLOSED_WAL =
+      noClasses()
+          .that()
+          .resideOutsideOfPackage("io.pekkoraft.tool..")
+          .and()
+          .haveNameNotMatching(".*[.]ReadOnlyWal.*")
+          .should()
+          .dependOnClassesThat()
+          .haveNameMatching(".*[.]ReadOnlyWal.*")
+          .because("the library's jar lacks that class");
+
   static final ArchRule ONLY_ROLES_KNOW_THE_WHOLE_PEER =
       noClasses()
           .that()

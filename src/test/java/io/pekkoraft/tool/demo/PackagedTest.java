@@ -172,7 +172,9 @@ class PackagedTest {
           .doesNotContain("application.conf", "logback.xml")
           .noneMatch(name -> name.matches("(io/pekkoraft/tool|picocli|ticket-office).*"))
           .noneMatch(
-              name -> name.matches(".*(FaultInjection|NetworkPartition|[dD]ashboard|uplot).*"));
+              name ->
+                  name.matches(
+                      ".*(ReadOnlyWal|FaultInjection|NetworkPartition|[dD]ashboard|uplot).*"));
     }
   }
 

@@ -1,8 +1,10 @@
 package io.pekkoraft.internal.raft.wal;
 
 import io.pekkoraft.internal.common.files.ChecksummedFile;
+import io.pekkoraft.internal.common.files.FormatMarker;
 import io.pekkoraft.journal.JournalException;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
@@ -90,10 +92,28 @@ final class LogScan {
   }
 
   /** Whether the directory has a journal, or a part of one. */
-  static boolean isJournal(Path directory) throws IOException {
-    return Files.isDirectory(directory)
-        && (Files.exists(directory.resolve(Manifest.FILE))
-            || !SegmentFiles.list(directory).isEmpty());
+  static boolean isJournal(Path directory) {
+    try {
+      return Files.isDirectory(directory)
+          && (Files.exists(directory.resolve(Manifest.FILE))
+              || !SegmentFiles.list(directory).isEmpty());
+    } catch (IOException e) {
+      throw new JournalException.NotOpened(
+          "the directory ["
+              + directory
+              + "] cannot be read: "
+              + e
+              + ". Check its permissions and the disk",
+          e);
+    }
+  }
+
+  static void requireSupportedFormat(Path directory) {
+    try {
+      FormatMarker.check(directory);
+    } catch (IllegalStateException | UncheckedIOException e) {
+      throw new JournalException.NotOpened(e.getMessage(), e.getCause());
+    }
   }
 
   Path directory() {

@@ -1,10 +1,8 @@
 package io.pekkoraft.internal.raft.wal;
 
 import io.pekkoraft.internal.common.files.DirectoryLock;
-import io.pekkoraft.internal.common.files.FormatMarker;
 import io.pekkoraft.journal.JournalException;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -14,7 +12,8 @@ import java.util.SortedSet;
 
 /**
  * Reads the events in a journal directory that no actor system has open, without changing any file.
- * Damaged data is reported and skipped, so that the remaining events can still be read.
+ * Damaged data is reported and skipped, so that the remaining events can still be read. Only the
+ * executable jar has this class.
  */
 public final class ReadOnlyWal implements AutoCloseable {
   private final LogScan scan;
@@ -52,7 +51,7 @@ public final class ReadOnlyWal implements AutoCloseable {
    *     cannot be read
    */
   public static ReadOnlyWal open(Path directory) {
-    requireSupportedFormat(directory);
+    LogScan.requireSupportedFormat(directory);
     if (!exists(directory)) {
       throw new JournalException.NotOpened(
           "there is no journal in ["
@@ -86,25 +85,7 @@ public final class ReadOnlyWal implements AutoCloseable {
    * @throws JournalException.NotOpened if the directory cannot be read
    */
   public static boolean exists(Path directory) {
-    try {
-      return LogScan.isJournal(directory);
-    } catch (IOException e) {
-      throw new JournalException.NotOpened(
-          "the directory ["
-              + directory
-              + "] cannot be read: "
-              + e
-              + ". Check its permissions and the disk",
-          e);
-    }
-  }
-
-  static void requireSupportedFormat(Path directory) {
-    try {
-      FormatMarker.check(directory);
-    } catch (IllegalStateException | UncheckedIOException e) {
-      throw new JournalException.NotOpened(e.getMessage(), e.getCause());
-    }
+    return LogScan.isJournal(directory);
   }
 
   private static Optional<DirectoryLock> lock(Path directory) {

@@ -70,7 +70,7 @@ final class Wal implements AutoCloseable {
       JournalMetrics metrics,
       Consumer<JournalException.Failed> onFailure) {
     Path directory = settings.directory();
-    if (failed.isPresent() && !ReadOnlyWal.exists(directory)) {
+    if (failed.isPresent() && !LogScan.isJournal(directory)) {
       throw new JournalException.NotOpened(
           "the files of the journal in ["
               + directory
@@ -79,7 +79,7 @@ final class Wal implements AutoCloseable {
     }
     DataDirectory.requireNoRestore(
         directory.toString(), problem -> new JournalException.NotOpened(problem, null));
-    ReadOnlyWal.requireSupportedFormat(directory);
+    LogScan.requireSupportedFormat(directory);
     DirectoryLock lock = lock(directory);
     try {
       FormatMarker.checkOrCreate(directory);
