@@ -27,6 +27,11 @@ final class RepairMutants {
                 "state.dataLoss().exists()",
                 "state.dataLoss().isSnapshotLost()")),
         mutant(
+            "a peer without its snapshot keeps its newer log to itself",
+            RULE,
+            Story.ONLY_LOG_WITHOUT_STATE,
+            edit("internal/raft/role/Follower.java", "peer.mayBeInterimLeader()", "false")),
+        mutant(
             "a repair is not recorded in the journal",
             RULE,
             Story.LOST_END,

@@ -154,4 +154,28 @@ final class RepairStories {
               cluster.others(intact).forEach(cluster::start);
             });
   }
+
+  /** The leader is down, and the only other peer with a committed entry has lost its snapshot. */
+  static void onlyLogWithoutState(long seed) {
+    simulation(3, seed)
+        .settings("snapshots { min-entries = 10, max-entries = 10, keep-size = 0 }")
+        .run(
+            cluster -> {
+              for (var i = 0; i < 11; i++) {
+                cluster.replicate(new Mark("x" + i), 3);
+              }
+              runForMillis(cluster, 100);
+              var leader = cluster.awaitLeader();
+              var damaged = cluster.others(leader).get(0);
+              var behind = cluster.others(leader).get(1);
+              cluster.crash(behind);
+              cluster.replicate(new Mark("acknowledged"), 2);
+              cluster.crash(leader);
+              cluster.loseSnapshots(damaged);
+              cluster.start(damaged);
+              cluster.start(behind);
+              cluster.await("the peer is repaired", () -> isIntact(cluster, damaged));
+              cluster.replicate(new Mark("after"), 2);
+            });
+  }
 }

@@ -13,8 +13,9 @@ import java.util.function.Consumer;
  * <ul>
  *   <li>An <em>incomplete</em> peer may have lost terms, votes, lease promises and entries from the
  *       end of its journal. It neither votes nor becomes a candidate.
- *   <li>A peer that has lost its snapshot has no state, so it applies nothing and does not become a
- *       candidate. Its votes and acknowledgements depend only on its journal, and remain valid.
+ *   <li>A peer that has lost its snapshot has no state, so it applies nothing and leads only to
+ *       pass its log on. Its votes and acknowledgements depend only on its journal, and remain
+ *       valid.
  * </ul>
  */
 public final class DataLoss {

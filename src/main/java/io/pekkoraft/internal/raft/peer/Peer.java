@@ -173,9 +173,17 @@ public final class Peer {
 
   /** Whether this peer may become a pre-candidate or candidate. */
   public boolean mayCampaign() {
+    return !state.dataLoss().exists() && isEligible();
+  }
+
+  /** Whether only the loss of its snapshot keeps this peer from campaigning. */
+  public boolean mayBeInterimLeader() {
+    return state.dataLoss().isSnapshotLost() && !state.dataLoss().isIncomplete() && isEligible();
+  }
+
+  private boolean isEligible() {
     return !state.hasIncarnationMismatch()
         && state.membership().mayCampaign(state.id(), state.log().committed())
-        && !state.dataLoss().exists()
         && !isPreparingToStop()
         && !otherGroupDetector.isExpectedByOtherGroup()
         && !diskStallDetector.isStalled();

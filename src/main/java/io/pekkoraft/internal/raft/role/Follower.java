@@ -15,6 +15,7 @@ import io.pekkoraft.internal.raft.protocol.PeerMessage.AppendRejected;
 import io.pekkoraft.internal.raft.protocol.PeerMessage.DiskNearlyFull;
 import io.pekkoraft.internal.raft.protocol.PeerMessage.EntryMissing;
 import io.pekkoraft.internal.raft.protocol.PeerMessage.InstallSnapshot;
+import io.pekkoraft.internal.raft.protocol.PeerMessage.PreVote;
 import io.pekkoraft.internal.raft.protocol.PeerMessage.Quiesce;
 import io.pekkoraft.internal.raft.protocol.PeerMessage.ReadIndexReply;
 import io.pekkoraft.internal.raft.protocol.PeerMessage.ReleaseLog;
@@ -34,12 +35,16 @@ import org.apache.pekko.actor.typed.javadsl.Receive;
  * (§5.2).
  */
 final class Follower extends Role {
+  /** The peers with a state get this many attempts to elect a leader among themselves. */
+  private static final int MAX_BLOCKED_ELECTIONS = 3;
+
   private Optional<PeerId> leader;
   private final FollowerReads reads;
   private final SnapshotInstaller installer;
   private final FollowerQuiescence quiescence;
   private final FollowerRepair repair;
   private long answeredRound;
+  private int blockedElections;
 
   Follower(Peer peer, RoleTransitions become, Optional<PeerId> leader) {
     super(peer, become);
@@ -230,6 +235,18 @@ final class Follower extends Role {
   Role onFileDamaged() {
     peer.persistence().retain(PeerPersistence.Retain.unpinned(peer.applier().lastApplied()));
     return super.onFileDamaged();
+  }
+
+  /** Campaigns to become an {@link InterimLeader} if no election succeeds without its log. */
+  @Override
+  Role onPreVote(PreVote request) {
+    super.onPreVote(request);
+    var blocks =
+        leader.isEmpty()
+            && !mayHaveActiveLeader()
+            && peer.mayBeInterimLeader()
+            && repair.hasEntriesFor(request);
+    return blocks && ++blockedElections >= MAX_BLOCKED_ELECTIONS ? become.toPreCandidate() : this;
   }
 
   private Role onEntryMissing(EntryMissing message) {

@@ -6,6 +6,7 @@ import io.pekkoraft.internal.raft.peer.DataLoss;
 import io.pekkoraft.internal.raft.peer.Outbox;
 import io.pekkoraft.internal.raft.peer.PeerState;
 import io.pekkoraft.internal.raft.protocol.PeerMessage.EntryMissing;
+import io.pekkoraft.internal.raft.protocol.PeerMessage.PreVote;
 import io.pekkoraft.internal.raft.protocol.PeerMessage.RepairReply;
 import io.pekkoraft.internal.raft.protocol.PeerMessage.RepairRequest;
 import io.pekkoraft.internal.raft.protocol.PeerMessage.SnapshotRequest;
@@ -71,6 +72,13 @@ final class FollowerRepair {
           new SnapshotRequest(
               state.id(), state.term(), state.log().committed(), state.incarnation()));
     }
+  }
+
+  /** Whether a voter's log is behind this one, and can catch up without a snapshot. */
+  boolean hasEntriesFor(PreVote request) {
+    return state.configuration().isVoter(request.from())
+        && !request.last().isAtLeastAsUpToDateAs(state.log().last())
+        && request.last().isAtLeastAsUpToDateAs(state.log().base());
   }
 
   void rejected(LogPosition previous) {

@@ -356,7 +356,9 @@ public abstract class Role extends AbstractBehavior<RaftMessage> {
 
   protected final Role refuse(Request<?> request) {
     onRefusal();
-    request.replyTo().tell(StatusReply.error(new NotLeader(leader())));
+    request
+        .replyTo()
+        .tell(StatusReply.error(new NotLeader(leader().filter(it -> !it.equals(state.id())))));
     return this;
   }
 

@@ -45,7 +45,6 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Stream;
-import org.apache.pekko.actor.testkit.typed.Effect;
 import org.apache.pekko.actor.testkit.typed.javadsl.BehaviorTestKit;
 import org.apache.pekko.actor.testkit.typed.javadsl.TestInbox;
 import org.apache.pekko.actor.typed.ActorRef;
@@ -173,17 +172,6 @@ public final class PeerUnderTest {
         kit.getRef().tell(new EntriesNotRead(read.number()));
       }
     }
-  }
-
-  /** The delays of the timers for a message that were started since the last call. */
-  public List<Duration> timerDelays(RaftMessage message) {
-    var delays = new ArrayList<Duration>();
-    for (var effect : kit.getAllEffects()) {
-      if (effect instanceof Effect.TimerScheduled<?> timer && timer.msg().equals(message)) {
-        delays.add(timer.duration());
-      }
-    }
-    return delays;
   }
 
   /** Lets the test answer the reads from the journal. Otherwise they find nothing. */

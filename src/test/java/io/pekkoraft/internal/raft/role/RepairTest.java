@@ -220,4 +220,26 @@ class RepairTest {
     assertThat(leader.receivesTransferTo(P2).receiveMessage().getError())
         .hasMessageContaining("has lost its state");
   }
+
+  @Test
+  @DisplayName("an interim leader appends nothing, answers no read, and steps down after a timeout")
+  void interimLeader() {
+    var peer = given().inTerm(1).withLostSnapshot(LOST).follower();
+    peer.receives(append(1, P2, LOST.position(), 6, entry(1, "x")));
+    peer.electionTimerExpires();
+    var tooFarBehind = new PreVote(P3, term(1), FIRST);
+    var behind = new PreVote(P3, term(1), LOST.position());
+    peer.receives(tooFarBehind, behind, behind);
+    assertThat(peer.role()).isEqualTo(Role.FOLLOWER);
+
+    peer.receives(behind, new PreVoteReply(P3, term(1), term(1), true, incarnationOf(P3)));
+    peer.receives(new VoteReply(P3, term(2), true, incarnationOf(P3)));
+
+    assertThat(peer.role()).isEqualTo(Role.LEADER);
+    assertThat(peer.lastIndex()).isEqualTo(6);
+    assertThat(peer.receivesRead("?", ReadConsistency.atLeast(index(0))).receiveMessage().isError())
+        .isTrue();
+    peer.electionTimerExpires();
+    assertThat(peer.role()).isEqualTo(Role.FOLLOWER);
+  }
 }

@@ -1,0 +1,96 @@
+package io.pekkoraft.internal.raft.role;
+
+import io.pekkoraft.PeerId;
+import io.pekkoraft.RaftMessage;
+import io.pekkoraft.RaftStatus;
+import io.pekkoraft.RaftStatus.FollowerStatus;
+import io.pekkoraft.internal.raft.leader.Replicator;
+import io.pekkoraft.internal.raft.peer.Peer;
+import io.pekkoraft.internal.raft.protocol.PeerMessage.AppendAccepted;
+import io.pekkoraft.internal.raft.protocol.PeerMessage.AppendRejected;
+import io.pekkoraft.internal.raft.protocol.PeerMessage.FromLeader;
+import io.pekkoraft.internal.raft.protocol.PeerMessage.TimeoutNow;
+import io.pekkoraft.internal.raft.protocol.SelfMessage.ElectionTimeout;
+import java.util.Optional;
+import java.util.SortedMap;
+import org.apache.pekko.actor.typed.javadsl.Receive;
+
+/**
+ * An elected peer that has lost its snapshot. Its log is newer than that of the peers with a state,
+ * so it could not vote for them (§5.4.1). It replicates that log, and transfers leadership (thesis
+ * §3.10) or steps down after an election timeout. It appends, commits and serves nothing.
+ */
+final class InterimLeader extends Role {
+  private final Replicator replicator;
+
+  InterimLeader(Peer peer, RoleTransitions become) {
+    super(peer, become);
+    this.replicator =
+        new Replicator(
+            context,
+            state,
+            peer.persistence(),
+            peer.outbox(),
+            peer.snapshots(),
+            peer.leaderContact());
+  }
+
+  @Override
+  public Receive<RaftMessage> createReceive() {
+    return withCommonRules(
+        newReceiveBuilder()
+            .onMessage(AppendAccepted.class, this::onAppendAccepted)
+            .onMessage(AppendRejected.class, this::onAppendRejected)
+            .onMessage(FromLeader.class, this::onOtherLeader)
+            .onMessage(ElectionTimeout.class, this::onElectionTimer));
+  }
+
+  @Override
+  RaftStatus.Role name() {
+    return RaftStatus.Role.LEADER;
+  }
+
+  @Override
+  Optional<PeerId> leader() {
+    return Optional.of(state.id());
+  }
+
+  @Override
+  SortedMap<PeerId, FollowerStatus> followers() {
+    return replicator.status();
+  }
+
+  Role begin() {
+    peer.electionTimer().restart();
+    replicator.heartbeat();
+    return this;
+  }
+
+  /** Asks each peer with the whole log to take over, because some of them may be unable to lead. */
+  private Role onAppendAccepted(AppendAccepted reply) {
+    replicator.accepted(reply);
+    if (reply.matchIndex().equals(state.log().lastIndex())) {
+      peer.outbox().sendNow(reply.from(), new TimeoutNow(state.id(), state.term()));
+    }
+    return this;
+  }
+
+  private Role onAppendRejected(AppendRejected reply) {
+    replicator.rejected(reply);
+    return this;
+  }
+
+  private Role onOtherLeader(FromLeader message) {
+    throw twoLeaders(message.from());
+  }
+
+  @Override
+  Role onElectionTimeout() {
+    return become.toFollowerByStepDown();
+  }
+
+  @Override
+  Role onOwnIncarnationMismatch() {
+    return become.toFollowerByStepDown();
+  }
+}
