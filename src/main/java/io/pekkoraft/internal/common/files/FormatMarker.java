@@ -122,7 +122,15 @@ public record FormatMarker(int version, @Nullable Mode mode) {
     if (Files.exists(directory.resolve("sharding"))) {
       return Optional.of(Mode.CLUSTER);
     }
-    return Files.exists(directory.resolve("state")) ? Optional.of(Mode.ONE_JVM) : Optional.empty();
+    if (Files.exists(directory.resolve("state"))) {
+      throw new IllegalStateException(
+          "The data directory ["
+              + directory
+              + "] is of a release that kept three replicas in one JVM, which this release can't"
+              + " read. Nothing was changed. Make a backup with that release and restore it with"
+              + " this one, or use an empty directory.");
+    }
+    return Optional.empty();
   }
 
   /** Whether the directory is recorded as that of an event store without a cluster. */

@@ -22,12 +22,12 @@ class FormatMarkerTest {
   }
 
   @Test
-  @DisplayName("without a recorded mode, the files tell it")
+  @DisplayName("without a recorded mode, only a cluster may use its data")
   void unrecorded() throws Exception {
     FormatMarker.checkOrCreate(directory);
     Files.createDirectory(directory.resolve("state"));
-    assertThatThrownBy(() -> FormatMarker.claim(directory, FormatMarker.Mode.CLUSTER))
-        .hasMessageContaining("to-cluster");
+    assertThatThrownBy(() -> FormatMarker.claim(directory, FormatMarker.Mode.ONE_JVM))
+        .hasMessageContaining("three replicas in one JVM");
     Files.createDirectory(directory.resolve("sharding"));
     assertThatThrownBy(() -> FormatMarker.claim(directory, FormatMarker.Mode.ONE_JVM))
         .hasMessageContaining("--no-cluster");

@@ -19,6 +19,8 @@ import io.pekkoraft.internal.raft.protocol.PeerMessage.AppendAccepted;
 import io.pekkoraft.internal.raft.protocol.PeerMessage.AppendEntries;
 import io.pekkoraft.internal.raft.rules.log.EntryBatch;
 import io.pekkoraft.internal.transport.NodeMessage.PeerDelivery;
+import java.io.ByteArrayOutputStream;
+import java.io.DataOutputStream;
 import java.util.List;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
@@ -55,5 +57,17 @@ class FrameVersionsTest {
       GoldenFile.matching("frame/" + type, ByteBufUtil.getBytes(frame));
       assertThat(ReplicationFrames.read(type, "a", frame)).isEqualTo(delivery);
     }
+  }
+
+  @Test
+  @DisplayName("a node from before format versions is refused")
+  void firstProtocol() throws Exception {
+    var hello = new ByteArrayOutputStream();
+    for (var field : List.of("pekko-raft/1", "a", "b")) {
+      new DataOutputStream(hello).writeUTF(field);
+    }
+
+    assertThatThrownBy(() -> Hello.read(hello.toByteArray()))
+        .hasMessageContainingAll("pekko-raft/1", "Run compatible versions");
   }
 }
