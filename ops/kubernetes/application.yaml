@@ -57,8 +57,12 @@ data:
     }
     is_removed() { has_pods && [ "${POD_NAME##*-}" -ge "$pods" ]; }
     get() { curl -sf --max-time 30 http://127.0.0.1:8400/$1; }
-    # A pod that is not ready may be cut off, and then takes all other pods for down.
-    is_needed() { get health/ready > /dev/null && get raft/may-stop | grep -q '"mayStop" *: *false'; }
+    # A pod that stays unready for 15 rounds may be cut off, and then takes all others for down.
+    # A shorter time proves nothing: the failure of another pod causes elections.
+    is_needed() {
+      if get health/ready > /dev/null; then unready=0; else unready=$((${unready:-0} + 1)); fi
+      [ $unready -le 15 ] && ! get raft/may-stop | grep -q '"mayStop" *: *true'
+    }
     placement() {
       curl -sf --max-time 30 -H "Authorization: Bearer $(cat /secrets/admin/token)" \
           -d "{\"node\": \"$POD_NAME\"}" http://127.0.0.1:8400/raft/placement/$1

@@ -16,6 +16,8 @@ import java.util.stream.StreamSupport;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.yaml.snakeyaml.LoaderOptions;
 import org.yaml.snakeyaml.Yaml;
 import org.yaml.snakeyaml.constructor.SafeConstructor;
@@ -50,10 +52,12 @@ class KubernetesTest {
       pods.awaitReplicas("shop-3");
 
       pods.runPreStop(1);
-      assertThat(pods.stateOf("shop-1")).isEqualTo(PlacementStatus.State.UP);
+      assertThat(pods.stateOf(1)).isEqualTo(PlacementStatus.State.UP);
 
-      pods.scale(3);
-      assertThat(pods.stateOf("shop-3")).isEqualTo(PlacementStatus.State.DRAINED);
+      pods.resize(3);
+      pods.runPreStop(3);
+      assertThat(pods.stateOf(3)).isEqualTo(PlacementStatus.State.DRAINED);
+      pods.endLastPod();
       // While the placement still lists shop-3, a new pod of that name would count as drained.
       pods.awaitRemovalFromPlacement("shop-3");
 
@@ -67,6 +71,32 @@ class KubernetesTest {
       // The preStop hooks must not drain here: no pod is left to take the replicas, so a drain
       // would never end.
       pods.scale(0);
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({"0, 20", "3, 20", "99, 15"})
+  @DisplayName("a pod that a quorum needs for 20 rounds stops earlier only if it stays unready")
+  void unreadyPod(int unreadyRounds, String waitedRounds) throws Exception {
+    var stubs =
+        """
+        POD_NAME=shop-1 round=0
+        sleep() { [ $1 = 5 ] && echo $round; round=$((round + 1)); }
+        cat() { :; }
+        curl() {
+          case "$*" in
+            */scale) echo '"spec":{"replicas":3}' ;;
+            */ready) [ $round -ge %d ] ;;
+            */may-stop) [ $round -ge 20 ] && echo '"mayStop":true' || echo '"mayStop":false' ;;
+          esac
+        }
+        """
+            .formatted(unreadyRounds);
+    var hook = readObjects("application.yaml").get("ConfigMap/shop").at("/data/pre-stop.sh");
+
+    try (var output =
+        new ProcessBuilder("sh", "-c", stubs + hook.textValue()).start().inputReader()) {
+      assertThat(output.readLine()).isEqualTo(waitedRounds);
     }
   }
 }

@@ -102,6 +102,11 @@ final class ShopPods implements AutoCloseable {
     }
   }
 
+  /** Changes the size of the StatefulSet, but starts and stops no pod. */
+  void resize(int newSize) {
+    size = newSize;
+  }
+
   void endLastPod() throws Exception {
     var pod = pods.remove(pods.size() - 1);
     pod.terminate();
@@ -191,9 +196,10 @@ final class ShopPods implements AutoCloseable {
     return await(RaftSharding.get(pods.get(0)).placement().status());
   }
 
-  PlacementStatus.State stateOf(String podName) throws Exception {
-    return placement().dataDirs().stream()
-        .filter(store -> store.node().equals(podName))
+  /** As the pod itself sees it; the others learn it later. */
+  PlacementStatus.State stateOf(int pod) throws Exception {
+    return await(RaftSharding.get(pods.get(pod)).placement().status()).dataDirs().stream()
+        .filter(store -> store.node().equals("shop-" + pod))
         .findFirst()
         .orElseThrow()
         .state();
