@@ -24,6 +24,7 @@ import io.pekkoraft.internal.eventstore.replica.NodeStore;
 import io.pekkoraft.internal.eventstore.replica.ReplicaStateMachine;
 import io.pekkoraft.internal.eventstore.schema.WriteTime;
 import io.pekkoraft.internal.eventstore.scrub.Scrub;
+import io.pekkoraft.internal.eventstore.scrub.ScrubStatus;
 import io.pekkoraft.internal.eventstore.writer.EventWriters;
 import io.pekkoraft.internal.placement.ClusterPlacement;
 import io.pekkoraft.internal.placement.LocalPlacement;
@@ -128,7 +129,7 @@ public final class Node implements Extension {
         Placement.hasDataDir(system)
             ? Optional.of(new Scrub(system, scrubSettings, placement, settings.groups()))
             : Optional.empty();
-    BackupNode.get(system).include(new EntityData(placement, groups, writers));
+    BackupNode.get(system).include(new EntityData(placement, groups, writers, scrub));
     ClusterMonitor.get(system)
         .include(
             new ClusterMonitor.Placed(
@@ -172,6 +173,16 @@ public final class Node implements Extension {
     return Placement.isClusterNode(system) && placement.replicas() > 1;
   }
 
+  /** The only node with the data stays ready, because it still serves and no other node could. */
+  private List<ReadinessProblem> walProblems() {
+    return ScrubStatus.get(system)
+        .walDamage()
+        .filter(damage -> hasOtherReplicas())
+        .map(damage -> ReadinessProblem.external("This node has damaged data. " + damage))
+        .stream()
+        .toList();
+  }
+
   private void observeStart() {
     var rollout = new RolloutLatch(system);
     if (placement.hasNewDataDir()) {
@@ -194,6 +205,7 @@ public final class Node implements Extension {
                     .map(ReadinessProblem::external)
                     .stream()
                     .toList());
+    Health.get(system).require("wal", this::walProblems);
     placement.refused().thenAccept(this::fail);
     placement
         .opened()

@@ -7,8 +7,8 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "may-stop",
     description =
-        "Tells whether all groups of a node keep a quorum without it. The exit code is 0 if they"
-            + " do, and 1 if not.")
+        "Tells whether all groups of a node keep a quorum without it, and its data is sound."
+            + " The exit code is 0 if so, and 1 if not.")
 final class MayStopCommand extends CtlCommand.Subcommand {
   @Parameters(paramLabel = "NODE", description = "Name of the node.")
   private String node;

@@ -29,6 +29,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
@@ -45,7 +46,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Damages the files of three nodes with the replicated journal. Each test leaves them sound. */
+/**
+ * Damages the files of three nodes with the replicated journal. Each test leaves them sound. Node
+ * n2 scrubs only when a test asks for it.
+ */
 @FullTier
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class SelfHealingTest {
@@ -101,20 +105,7 @@ class SelfHealingTest {
       "a replica that lacks an event is reported without a majority, and refilled with one")
   void divergence() throws Exception {
     leadFrom("n1");
-    checkpoint("n3");
-    PersistenceSystems.stop(nodes.get("n3"));
-    try (var engine = RocksEngine.open(state("n3"), 16 << 20);
-        var view = engine.view()) {
-      var range = StoredReplica.listAll(engine).get("entities-0/" + peerOf("n3")).range();
-      view.scan(
-          range,
-          new byte[] {'e'},
-          Optional.empty(),
-          (event, value) -> {
-            engine.write(changes -> changes.delete(range, event));
-            return false;
-          });
-    }
+    stopAndRemoveEvent("n3");
     var engines = engines();
     PersistenceSystems.stop(nodes.get("n2"));
     start("n3");
@@ -161,7 +152,10 @@ class SelfHealingTest {
     var status = ScrubStatus.get(nodes.get("n2"));
     var findings = status.findings();
     BitFlips.flipMiddle(Collections.max(BitFlips.files(directory.resolve("n2"), ".*[.]snapshot")));
-    awaitUntil(() -> status.findings() > findings);
+
+    scrub("n2");
+
+    assertThat(status.findings()).isGreaterThan(findings);
     awaitSound();
   }
 
@@ -215,9 +209,15 @@ class SelfHealingTest {
 
     BitFlips.flip(segment, 8L * Files.readString(segment, ISO_8859_1).indexOf(text));
 
-    awaitUntil(() -> status.findings() > findings);
+    scrub("n2");
+
+    assertThat(status.findings()).isGreaterThan(findings);
+    assertThat(readinessProblems("n2")).anyMatch(it -> it.contains("WAL is damaged"));
+    awaitValue(this::summary, it -> it.contains("WAL is damaged"));
+    assertThat(ctl("may-stop n2", 1)).contains("WAL is damaged");
     awaitSound();
     assertThat(segment).doesNotExist();
+    awaitValue(() -> readinessProblems("n2"), List::isEmpty);
   }
 
   @Test
@@ -247,6 +247,50 @@ class SelfHealingTest {
 
     assertThat(await(backup)).isEqualTo(Backups.verify(target));
     awaitSound();
+  }
+
+  @Test
+  @DisplayName("a backup does not take a leader that lacks an event, although no scrub has run")
+  void backupOfDivergedLeader(@TempDir Path target) throws Exception {
+    leadFrom("n2");
+    var removed = stopAndRemoveEvent("n2");
+    start("n2");
+    await(Node.get(nodes.get("n2")).ready());
+    transferTo("n2");
+    var engine = engineOf("n2");
+    awaitUntil(() -> await(RaftManagement.status(nodes.get("n2"))).problems().isEmpty());
+
+    await(Backups.get(nodes.get("n1")).create(target));
+
+    var file = BitFlips.files(target, "entities-0.*").get(0);
+    assertThat(Files.readAllBytes(file)).containsSequence(removed);
+    awaitUntil(() -> !engineOf("n2").equals(engine));
+    awaitSound();
+  }
+
+  /** Returns the key of the event. */
+  private byte[] stopAndRemoveEvent(String node) throws Exception {
+    var removed = new ArrayList<byte[]>();
+    checkpoint(node);
+    PersistenceSystems.stop(nodes.get(node));
+    try (var engine = RocksEngine.open(state(node), 16 << 20);
+        var view = engine.view()) {
+      var range = StoredReplica.listAll(engine).get("entities-0/" + peerOf(node)).range();
+      view.scan(
+          range,
+          new byte[] {'e'},
+          Optional.empty(),
+          (event, value) -> {
+            engine.write(changes -> changes.delete(range, event));
+            removed.add(event);
+            return false;
+          });
+    }
+    return removed.get(0);
+  }
+
+  private boolean scrub(String node) {
+    return Node.get(nodes.get(node)).scrub().orElseThrow().runPass(size -> {});
   }
 
   private Optional<Path> segmentWith(String node, String text) throws IOException {
@@ -283,7 +327,8 @@ class SelfHealingTest {
 
   private void start(String node, String settings) {
     var http = node.equals("n1") ? "\npekko-raft.http.port = " + httpPort : "";
-    nodes.put(node, systems.startNode(node, "store", SETTINGS + http + settings));
+    var scrub = node.equals("n2") ? "\npekko-raft.event-store.scrub.interval = off" : "";
+    nodes.put(node, systems.startNode(node, "store", SETTINGS + http + scrub + settings));
   }
 
   private Path state(String node) {
@@ -346,6 +391,11 @@ class SelfHealingTest {
 
   /** Lets a node lead all groups, and checks its answers. */
   private void leadFrom(String node) throws Exception {
+    transferTo(node);
+    recoverAndWrite();
+  }
+
+  private void transferTo(String node) throws Exception {
     var peer = peerOf(node);
     for (var group : groupsOn(node)) {
       awaitUntil(
@@ -356,7 +406,6 @@ class SelfHealingTest {
                       .transferLeadership(peer)
                       .handle((leader, failure) -> peer.equals(leader))));
     }
-    recoverAndWrite();
   }
 
   private void checkpoint(String node) throws Exception {
@@ -367,9 +416,9 @@ class SelfHealingTest {
 
   /** Waits until each node has sound files, and the data of the majority. */
   private void awaitSound() throws Exception {
-    for (var node : nodes.values()) {
-      await(Node.get(node).ready());
-      awaitUntil(() -> Node.get(node).scrub().orElseThrow().runPass(size -> {}));
+    for (var node : nodes.keySet()) {
+      await(Node.get(nodes.get(node)).ready());
+      awaitUntil(() -> scrub(node));
     }
     awaitValue(this::quarantined, List::isEmpty);
     awaitValue(this::summary, text -> text.contains("fully replicated"));

@@ -207,7 +207,7 @@ public final class BackupNode implements Extension {
             request.cut(),
             cut -> {
               releaseWhenExpired(cut);
-              return new HeldViews(system);
+              return new HeldViews(system, entities.flatMap(EntityData::scrub));
             });
     return views
         .hold(request.group(), request.peer().orElseThrow(), writers.get(request.group()))

@@ -1,9 +1,11 @@
 package io.pekkoraft.internal.admin.backup;
 
+import io.pekkoraft.internal.eventstore.scrub.Scrub;
 import io.pekkoraft.internal.eventstore.writer.EventWriter;
 import io.pekkoraft.internal.placement.Placement;
 import io.pekkoraft.javadsl.RaftGroup;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * The entity groups as a backup needs them.
@@ -11,4 +13,8 @@ import java.util.List;
  * @param groups by their numbers
  * @param writers the writers on this node, by the numbers of their groups
  */
-public record EntityData(Placement placement, List<RaftGroup> groups, List<EventWriter> writers) {}
+public record EntityData(
+    Placement placement,
+    List<RaftGroup> groups,
+    List<EventWriter> writers,
+    Optional<Scrub> scrub) {}

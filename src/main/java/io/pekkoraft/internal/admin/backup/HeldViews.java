@@ -4,6 +4,8 @@ import io.pekkoraft.PeerId;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
 import io.pekkoraft.internal.eventstore.replica.NodeStore;
 import io.pekkoraft.internal.eventstore.replica.ReplicaExport;
+import io.pekkoraft.internal.eventstore.scrub.ExportCheck;
+import io.pekkoraft.internal.eventstore.scrub.Scrub;
 import io.pekkoraft.internal.eventstore.writer.EventWriter;
 import io.pekkoraft.internal.placement.Placement;
 import java.time.Duration;
@@ -15,6 +17,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import org.apache.pekko.actor.typed.ActorSystem;
 
@@ -30,17 +33,21 @@ final class HeldViews {
   static final Duration LEASE = Duration.ofSeconds(60);
 
   private final ActorSystem<?> system;
+  private final Optional<Scrub> scrub;
+  private final Map<Integer, ExportCheck> checks = new ConcurrentHashMap<>();
   private final List<Runnable> pauses = new ArrayList<>();
   private final Map<Integer, ReplicaExport> views = new HashMap<>();
   private volatile long lastUseNanos = System.nanoTime();
   private boolean isReleased;
 
-  HeldViews(ActorSystem<?> system) {
+  HeldViews(ActorSystem<?> system, Optional<Scrub> scrub) {
     this.system = system;
+    this.scrub = scrub;
   }
 
   /** Completes with the last batch of the view. */
   synchronized CompletionStage<Long> hold(int group, PeerId peer, EventWriter writer) {
+    scrub.flatMap(it -> it.exportCheck(group, peer)).ifPresent(check -> checks.put(group, check));
     var drained = new CompletableFuture<Void>();
     pauses.add(writer.pause(MAX_PAUSE, () -> drained.complete(null)));
     return drained
@@ -69,6 +76,7 @@ final class HeldViews {
     lastUseNanos = System.nanoTime();
     var view = viewOf(group);
     var page = view.nextPage().bytes();
+    Optional.ofNullable(checks.get(group)).ifPresent(check -> check.compareThrough(view.nextKey()));
     if (page.size() == 0) {
       view.close();
     }

@@ -9,7 +9,10 @@ import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** A node may stop if each of its groups has a quorum of healthy replicas on other nodes. */
+/**
+ * A node may stop if each of its groups has a quorum of healthy replicas on other nodes, and it has
+ * no damage, with which it might not start again.
+ */
 public final class StopRules {
   private StopRules() {}
 
@@ -18,6 +21,15 @@ public final class StopRules {
     if (cluster.groups().isEmpty()
         || cluster.groups().stream().anyMatch(group -> group.replicas().isEmpty())) {
       return Optional.of("Node " + cluster.self() + " does not know the groups yet.");
+    }
+    var damage =
+        cluster.nodes().stream()
+            .filter(it -> it.name().equals(node))
+            .flatMap(it -> it.disk().stream())
+            .flatMap(disk -> disk.damage().stream())
+            .toList();
+    if (!damage.isEmpty()) {
+      return Optional.of("It has damaged data. " + String.join(" ", damage));
     }
     var needing = cluster.groups().stream().filter(group -> needs(group, node)).toList();
     return needing.isEmpty()

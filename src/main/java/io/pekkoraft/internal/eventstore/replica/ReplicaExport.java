@@ -1,5 +1,7 @@
 package io.pekkoraft.internal.eventstore.replica;
 
+import io.pekkoraft.Bytes;
+
 /**
  * The data of a replica after one batch, to be read once from its first key to its last. Until it
  * is closed, the store keeps the values that later batches replace. Thread-safe.
@@ -10,6 +12,11 @@ public final class ReplicaExport implements AutoCloseable {
 
   ReplicaExport(ReplicaView view) {
     this.view = view;
+  }
+
+  /** All keys before this one have been read. */
+  public synchronized Bytes nextKey() {
+    return Bytes.wrap(nextKey);
   }
 
   public long lastBatch() {

@@ -16,7 +16,7 @@ public final class StoreException extends DiskState.Unavailable {
     super(message, cause);
   }
 
-  boolean isDamage() {
+  public boolean isDamage() {
     return Causes.of(this).stream().anyMatch(StorageEngine.Damaged.class::isInstance);
   }
 }

@@ -14,6 +14,7 @@ import io.pekkoraft.internal.placement.Placement;
 import io.pekkoraft.internal.transport.node.RaftNode;
 import io.pekkoraft.internal.transport.request.NodeService;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
 import java.util.Collections;
@@ -29,6 +30,7 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.IntConsumer;
+import java.util.function.Predicate;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.pattern.StatusReply;
 
@@ -52,7 +54,7 @@ final class ReplicaComparison implements NodeService {
   private final Executor readers;
   private final Map<Long, PinnedView> views = new ConcurrentHashMap<>();
 
-  private record Span(Verdict verdict, int cost, Optional<Bytes> nextKey) {}
+  record Span(Verdict verdict, int cost, Optional<Bytes> nextKey) {}
 
   ReplicaComparison(ActorSystem<?> system, Placement placement, RaftNode node, Executor readers) {
     this.system = system;
@@ -88,11 +90,14 @@ final class ReplicaComparison implements NodeService {
     return worst;
   }
 
-  private Span compareSpan(int group, PeerId own, Bytes from) {
+  Span compareSpan(int group, PeerId own, Bytes from) {
     var name = Placement.groupName(group);
     var others = placement.peers(group).stream().filter(peer -> !peer.equals(own)).toList();
     try (var view = store.pin(name, own)) {
-      var pins = ask(others, peer -> DigestFormat.write(new Pin(name, peer)), DigestFormat::pinned);
+      var pins =
+          await(
+              ask(others, peer -> DigestFormat.write(new Pin(name, peer)), DigestFormat::pinned),
+              some -> false);
       if (view.lastBatch() == 0) {
         var isEmpty = pins.values().stream().allMatch(pin -> pin.lastBatch() == 0);
         return new Span(isEmpty ? Verdict.SOUND : Verdict.UNKNOWN, 0, Optional.empty());
@@ -105,7 +110,7 @@ final class ReplicaComparison implements NodeService {
           digest(view, batch, from)
               .thenApply(Optional::of)
               .exceptionally(lagging -> Optional.empty());
-      var digests =
+      var calls =
           ask(
               pins.keySet(),
               peer -> DigestFormat.write(new Read(pins.get(peer).view(), batch, from)),
@@ -114,6 +119,9 @@ final class ReplicaComparison implements NodeService {
         return new Span(Verdict.UNKNOWN, SPAN_COST, Optional.empty());
       }
       var digest = reading.join().get();
+      // A follower that lags would delay each span until the timeout.
+      var digests =
+          await(calls, some -> 2 * (Collections.frequency(some, digest) + 1) > others.size() + 1);
       digests.put(own, digest);
       var verdict = Verdict.of(digest, digests.values(), others.size() + 1);
       if (verdict == Verdict.OUTVOTED) {
@@ -126,30 +134,45 @@ final class ReplicaComparison implements NodeService {
                 + batch);
       }
       // This node reads as much for the others as they read for it.
-      return new Span(verdict, digest.cost() * digests.size(), digest.nextKey());
+      return new Span(verdict, digest.cost() * (calls.size() + 1), digest.nextKey());
     }
   }
 
-  /** The replies of the peers that answer in time. */
-  private <R> Map<PeerId, R> ask(
+  private <R> Map<PeerId, CompletableFuture<R>> ask(
       Collection<PeerId> peers, Function<PeerId, byte[]> request, Function<byte[], R> parser) {
-    var calls = new HashMap<PeerId, CompletableFuture<Optional<R>>>();
+    var calls = new HashMap<PeerId, CompletableFuture<R>>();
     for (var peer : peers) {
       placement
           .nodeOf(peer)
           .filter(address -> node.uidOf(address).isPresent())
           .map(address -> node.call(address, DigestFormat.SERVICE, request.apply(peer), TIMEOUT))
-          .map(call -> call.thenApply(reply -> Optional.of(parser.apply(reply.getValue()))))
+          .map(call -> call.thenApply(reply -> parser.apply(reply.getValue())))
           .ifPresent(
               call -> calls.put(peer, call.orTimeout(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)));
     }
-    var replies = new HashMap<PeerId, R>();
+    return calls;
+  }
+
+  /** Waits until the replies are enough, or all calls have ended, and returns the replies. */
+  static <R> Map<PeerId, R> await(
+      Map<PeerId, CompletableFuture<R>> calls, Predicate<Collection<R>> areEnough) {
+    var replies = new ConcurrentHashMap<PeerId, R>();
+    var done = new CompletableFuture<Void>();
+    var recorded = new ArrayList<CompletableFuture<Void>>();
     calls.forEach(
         (peer, call) ->
-            call.exceptionally(noReply -> Optional.empty())
-                .join()
-                .ifPresent(it -> replies.put(peer, it)));
-    return replies;
+            recorded.add(
+                call.thenAccept(
+                    reply -> {
+                      replies.put(peer, reply);
+                      if (areEnough.test(replies.values())) {
+                        done.complete(null);
+                      }
+                    })));
+    CompletableFuture.allOf(recorded.toArray(CompletableFuture<?>[]::new))
+        .whenComplete((all, noReply) -> done.complete(null));
+    done.join();
+    return new HashMap<>(replies);
   }
 
   private CompletableFuture<Digest> digest(PinnedView view, long batch, Bytes from) {

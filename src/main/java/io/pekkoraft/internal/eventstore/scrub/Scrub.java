@@ -1,5 +1,6 @@
 package io.pekkoraft.internal.eventstore.scrub;
 
+import io.pekkoraft.PeerId;
 import io.pekkoraft.internal.common.util.SettingsReader;
 import io.pekkoraft.internal.eventstore.replica.CopyThrottle;
 import io.pekkoraft.internal.eventstore.replica.NodeStore;
@@ -17,6 +18,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.IntConsumer;
 import java.util.stream.IntStream;
 import org.apache.pekko.actor.typed.ActorSystem;
@@ -34,14 +36,18 @@ public final class Scrub {
 
   private static final Duration WATCH_INTERVAL = Duration.ofMillis(500);
 
-  /** For the pass, the quarantine and the digests. */
-  private static final int THREADS = 3;
+  private static final Duration WAL_RECHECK = Duration.ofSeconds(30);
+
+  /** For the pass, the quarantine, a damaged WAL and the digests. */
+  private static final int THREADS = 4;
 
   private final ActorSystem<?> system;
   private final ScrubStatus status;
   private final ScheduledExecutorService threads;
   private final CountDownLatch stopped = new CountDownLatch(1);
   private final IntConsumer throttle;
+  private final Optional<ReplicaComparison> comparison;
+  private final AtomicBoolean isWalRecheckDue = new AtomicBoolean();
   private final List<Check> checks = new ArrayList<>();
 
   /** A part of a pass. */
@@ -78,15 +84,12 @@ public final class Scrub {
     this.throttle = new CopyThrottle(settings.rate(), System::nanoTime, this::pause);
     this.threads = Executors.newScheduledThreadPool(THREADS, this::newThread);
     checks.addAll(List.of(this::checkEngine, this::checkWal, this::checkSnapshots));
-    placement
-        .node()
-        .map(node -> new ReplicaComparison(system, placement, node, threads))
-        .ifPresent(
-            comparison ->
-                IntStream.range(0, groups)
-                    .forEach(
-                        group ->
-                            checks.add(pace -> judge(group, comparison.compare(group, pace)))));
+    this.comparison =
+        placement.node().map(node -> new ReplicaComparison(system, placement, node, threads));
+    comparison.ifPresent(
+        it ->
+            IntStream.range(0, groups)
+                .forEach(group -> checks.add(pace -> judge(group, it.compare(group, pace)))));
     settings.interval().ifPresent(interval -> threads.execute(() -> repeatPasses(interval)));
     NodeStore.get(system)
         .quarantine()
@@ -160,6 +163,13 @@ public final class Scrub {
     return run(checks, pace).isEmpty();
   }
 
+  /** A new check for a backup that reads a peer of this node; empty without a cluster. */
+  public Optional<ExportCheck> exportCheck(int group, PeerId peer) {
+    return comparison.map(
+        it ->
+            new ExportCheck(Placement.groupName(group), from -> it.compareSpan(group, peer, from)));
+  }
+
   /** Returns the checks without a result. */
   private List<Check> run(List<Check> due, IntConsumer pace) {
     var open = new ArrayList<>(due);
@@ -190,7 +200,7 @@ public final class Scrub {
   private boolean checkWal(IntConsumer pace) throws IOException {
     var damage = WalExtension.scrub(system, pace, this::repaired);
     report(
-        "wal",
+        ScrubStatus.WAL,
         damage.map(
             it ->
                 "Its WAL is damaged, so it could not start again: "
@@ -199,8 +209,19 @@ public final class Scrub {
                     + " minutes, make a backup, and replace the node while it runs."));
     if (damage.isPresent()) {
       SnapshotExports.get(system).supersedeWal();
+      if (isWalRecheckDue.compareAndSet(false, true)) {
+        threads.execute(this::recheckWal);
+      }
     }
     return damage.isEmpty();
+  }
+
+  /** The repair must not wait for the end of the pass, which can take days. */
+  private void recheckWal() {
+    do {
+      pause(WAL_RECHECK.toNanos());
+    } while (!hasResult(this::checkWal, throttle));
+    isWalRecheckDue.set(false);
   }
 
   private boolean checkSnapshots(IntConsumer pace) throws IOException {

@@ -14,6 +14,8 @@ public final class ScrubStatus implements Extension {
   private static final ExtensionKey<ScrubStatus> ID =
       new ExtensionKey<>(system -> new ScrubStatus());
 
+  static final String WAL = "wal";
+
   private final AtomicLong bytes = new AtomicLong();
   private final AtomicLong passes = new AtomicLong();
   private final AtomicLong findings = new AtomicLong();
@@ -43,6 +45,11 @@ public final class ScrubStatus implements Extension {
   /** The damage that is not repaired yet, as sentences about the node. */
   public List<String> damage() {
     return List.copyOf(damage.values());
+  }
+
+  /** The part of the {@link #damage} that would keep the node from starting again. */
+  public Optional<String> walDamage() {
+    return Optional.ofNullable(damage.get(WAL));
   }
 
   void read(int size) {

@@ -1,13 +1,17 @@
 package io.pekkoraft.internal.eventstore.scrub;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.pekkoraft.Bytes;
 import io.pekkoraft.GoldenFile;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.internal.eventstore.replica.PinnedView;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -48,5 +52,33 @@ class ComparisonTest {
         .isEqualTo(read);
     assertThat(DigestFormat.digest(GoldenFile.matching("scrub/digest", DigestFormat.write(digest))))
         .isEqualTo(digest);
+  }
+
+  @Test
+  @DisplayName("the comparison for a backup keeps pace with it, and fails it at an outvoted span")
+  void export() {
+    var check =
+        new ExportCheck(
+            "g",
+            from ->
+                new ReplicaComparison.Span(
+                    from.size() < 2 ? Verdict.SOUND : Verdict.OUTVOTED,
+                    1,
+                    Optional.of(Bytes.wrap(new byte[from.size() + 1]))));
+
+    check.compareThrough(Bytes.wrap(new byte[1]));
+
+    assertThatThrownBy(() -> check.compareThrough(Bytes.wrap(new byte[2])))
+        .hasMessageContaining("differs");
+  }
+
+  @Test
+  @DisplayName("a comparison does not wait for a lagging replica once it has enough replies")
+  void laggingReplica() {
+    var lagging = new CompletableFuture<String>().completeOnTimeout("late", 1, TimeUnit.MINUTES);
+    var calls =
+        Map.of(PeerId.of("s2"), lagging, PeerId.of("s3"), CompletableFuture.completedFuture("a"));
+
+    assertThat(ReplicaComparison.await(calls, some -> some.contains("a"))).hasSize(1);
   }
 }
