@@ -1,7 +1,5 @@
 package io.pekkoraft.internal.admin.http;
 
-import com.fasterxml.jackson.annotation.JsonSetter;
-import com.fasterxml.jackson.annotation.Nulls;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.DeserializationFeature;
@@ -12,6 +10,7 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.cfg.CoercionAction;
 import com.fasterxml.jackson.databind.cfg.CoercionInputShape;
 import com.fasterxml.jackson.databind.exc.UnrecognizedPropertyException;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.fasterxml.jackson.databind.type.LogicalType;
 import io.pekkoraft.internal.admin.api.AdminJson;
 import io.pekkoraft.internal.common.util.Causes;
@@ -47,9 +46,6 @@ final class JsonBody {
                           CoercionInputShape.Float,
                           CoercionInputShape.Boolean)
                       .forEach(shape -> text.setCoercion(shape, CoercionAction.Fail)))
-          .withConfigOverride(
-              SortedSet.class,
-              set -> set.setSetterInfo(JsonSetter.Value.forValueNulls(Nulls.AS_EMPTY)))
           .build();
 
   private JsonBody() {}
@@ -61,6 +57,11 @@ final class JsonBody {
   static <T extends Record> T of(HttpRequest request, Class<T> type) {
     var object = parse(request);
     object.fieldNames().forEachRemaining(name -> requireDistinctValues(name, object.get(name)));
+    for (var field : type.getRecordComponents()) {
+      if (field.getType() == SortedSet.class && !object.has(field.getName())) {
+        object.putArray(field.getName());
+      }
+    }
     try {
       return STRICT.convertValue(object, type);
     } catch (IllegalArgumentException e) {
@@ -71,7 +72,7 @@ final class JsonBody {
     }
   }
 
-  private static JsonNode parse(HttpRequest request) {
+  private static ObjectNode parse(HttpRequest request) {
     // RequestBodyLimit has read the body into memory.
     var bytes = ((HttpEntity.Strict) request.entity()).getData().toArray();
     if (bytes.length > MAX_BYTES) {
@@ -88,7 +89,7 @@ final class JsonBody {
       if (!json.isObject()) {
         throw ProblemException.badRequest("The body is not a JSON object.");
       }
-      return json;
+      return (ObjectNode) json;
     } catch (IOException | NumberFormatException e) {
       var reason =
           e instanceof JsonProcessingException syntax

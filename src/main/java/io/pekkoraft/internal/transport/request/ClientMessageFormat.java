@@ -22,12 +22,14 @@ import io.pekkoraft.ClientMessage.Propose;
 import io.pekkoraft.ClientMessage.ProposeOnce;
 import io.pekkoraft.ClientMessage.Read;
 import io.pekkoraft.ClientMessage.ReadWithIndex;
+import io.pekkoraft.Command;
 import io.pekkoraft.Diagnostic;
 import io.pekkoraft.Explanation;
 import io.pekkoraft.IndexedResult;
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.LogPosition;
 import io.pekkoraft.PeerId;
+import io.pekkoraft.Query;
 import io.pekkoraft.RaftStatus;
 import io.pekkoraft.ReadConsistency;
 import io.pekkoraft.SessionId;
@@ -267,6 +269,9 @@ public final class ClientMessageFormat {
       var module = new SimpleModule();
       module.addSerializer(ActorRef.class, new ReplyToSerializer());
       module.addDeserializer(ActorRef.class, new ReplyToDeserializer());
+      // By type, because Jackson 2.14 does not apply a mix-in's method to a record's constructor.
+      module.addDeserializer(Command.class, new ApplicationObjectDeserializer<>());
+      module.addDeserializer(Query.class, new ApplicationObjectDeserializer<>());
       module.addKeyDeserializer(PeerId.class, new PeerIdKeyDeserializer());
       var mapper =
           RaftCbor.mapper()
@@ -303,13 +308,11 @@ public final class ClientMessageFormat {
 
     private interface WithCommand {
       @JsonSerialize(using = ApplicationObjectSerializer.class)
-      @JsonDeserialize(using = ApplicationObjectDeserializer.class)
       Object command();
     }
 
     private interface WithQuery {
       @JsonSerialize(using = ApplicationObjectSerializer.class)
-      @JsonDeserialize(using = ApplicationObjectDeserializer.class)
       Object query();
     }
 
@@ -322,11 +325,13 @@ public final class ClientMessageFormat {
       }
     }
 
-    static final class ApplicationObjectDeserializer extends JsonDeserializer<Object> {
+    static final class ApplicationObjectDeserializer<T> extends JsonDeserializer<T> {
       @Override
-      public Object deserialize(JsonParser in, DeserializationContext context) throws IOException {
-        return ((PekkoCommandCodec) context.getAttribute(CODEC))
-            .decode(Bytes.wrap(in.getBinaryValue()));
+      @SuppressWarnings("unchecked") // The constructor of the message checks the type.
+      public T deserialize(JsonParser in, DeserializationContext context) throws IOException {
+        return (T)
+            ((PekkoCommandCodec) context.getAttribute(CODEC))
+                .decode(Bytes.wrap(in.getBinaryValue()));
       }
     }
 
