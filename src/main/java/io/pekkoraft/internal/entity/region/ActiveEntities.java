@@ -128,8 +128,7 @@ final class ActiveEntities {
     var entity = attempt.entity;
     var delivery = attempt.delivery;
     entity.running = null;
-    heapBytes += entity.processor.heapBytes() - entity.heapBytes;
-    entity.heapBytes = entity.processor.heapBytes();
+    resize(entity, entity.processor.heapBytes());
     loads -= attempt.isLoad ? 1 : 0;
     while (loads < MAX_LOADS && !waitingToLoad.isEmpty()) {
       proceed(waitingToLoad.removeFirst());
@@ -182,7 +181,7 @@ final class ActiveEntities {
     return !idle.isEmpty();
   }
 
-  /** Also applies the group's share of the memory, which shrinks as this node leads more groups. */
+  /** Also returns borrowed memory that other groups need. */
   void passivateIdle() {
     var usedBefore = nanoTime.getAsLong() - limits.passivateIdleAfter().toNanos();
     passivateWhile(eldest -> eldest.idleSinceNanos - usedBefore <= 0 || exceedsMemory());
@@ -190,7 +189,7 @@ final class ActiveEntities {
 
   /** The last entity stays, or one that exceeds the share would be loaded for each command. */
   private boolean exceedsMemory() {
-    return heapBytes > limits.heapBytesPerGroup() && idle.size() > 1;
+    return limits.mustShrink(heapBytes) && idle.size() > 1;
   }
 
   private void passivateWhile(Predicate<Active> isDue) {
@@ -205,8 +204,10 @@ final class ActiveEntities {
 
   private void passivate(Active entity) {
     idle.remove(entity.id);
-    heapBytes -= entity.heapBytes;
-  }
+    resize(entity, 0); }
+
+private void resize(Active entity, long bytes) {
+heapBytes += bytes - entity.heapBytes; limits.addUsedBytes(bytes - entity.heapBytes); entity.heapBytes = bytes; }
 
   // Leadership.
 

@@ -1,5 +1,6 @@
 package io.pekkoraft.internal.entity.region;
 
+import java.util.concurrent.atomic.AtomicLong;
 import io.pekkoraft.RaftException.Overloaded;
 import io.pekkoraft.sharding.ShardingSettings;
 import java.time.Duration;
@@ -15,7 +16,8 @@ public final class EntityLimits {
 
   private final ShardingSettings settings;
   private final long heapBytes;
-  private final AtomicInteger commands = new AtomicInteger();
+  private final AtomicLong usedBytes = new AtomicLong();
+private final AtomicInteger commands = new AtomicInteger();
   private final Set<Object> ledGroups = ConcurrentHashMap.newKeySet();
 
   /**
@@ -30,10 +32,12 @@ public final class EntityLimits {
     return settings.passivateIdleAfter();
   }
 
-  /** The groups that this node leads have equal shares of the memory. */
-  long heapBytesPerGroup() {
-    return heapBytes / Math.max(1, ledGroups.size());
-  }
+  /** Records that the loaded entities have grown, or shrunk if {@code bytes} is negative. */
+void addUsedBytes(long bytes) { usedBytes.addAndGet(bytes); }
+
+/** The groups that this node leads have equal shares, and may borrow what the others leave. */
+boolean mustShrink(long groupBytes) {
+return usedBytes.get() > heapBytes && groupBytes > heapBytes / Math.max(1, ledGroups.size()); }
 
   void leadershipGained(Object group) {
     ledGroups.add(group);
