@@ -62,7 +62,7 @@ final class LeaderRetention {
   void pin(PeerId follower) {
     if (snapshots.mayTakeLong()) {
       pinBytes = nextPinBytes(follower);
-      pins.put(follower, state.log().base().index());
+      pins.put(follower, state.log().compacted());
       update();
     }
   }
@@ -97,7 +97,7 @@ final class LeaderRetention {
             .map(Progress::match)
             .reduce(persistence.durableIndex(), LogIndex::min);
     // The followers get one message for each snapshot, not for each heartbeat.
-    if (storedByAll.min(base).isAfter(released)) {
+    if (storedByAll.min(state.log().compacted()).isAfter(released)) {
       released = storedByAll;
       var release = new ReleaseLog(state.id(), state.term(), released);
       followers.keySet().forEach(follower -> outbox.sendNow(follower, release));

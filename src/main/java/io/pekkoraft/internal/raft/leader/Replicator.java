@@ -453,10 +453,7 @@ public final class Replicator {
               var follower = request.follower();
               var progress = followers.get(follower);
               if (result instanceof EntriesNotRead && request.index().equals(progress.next())) {
-                progress.becomeSnapshot();
-                sendSnapshot(follower);
-              } else {
-                continueWith(follower, progress);
+                if (snapshots.ensureIncludes(request.index())) { progress.becomeSnapshot(); sendSnapshot(follower); } } else { continueWith(follower, progress);
               }
             });
   }

@@ -132,7 +132,7 @@ public final class ApplyLoop {
       context.actor().getSelf().tell(CONTINUE);
     }
     var hasFailed = applyRetry.recordResult();
-    snapshots.takeIfDue();
+    snapshots.takeIfDue(); snapshots.unloadApplied();
     return hasFailed;
   }
 

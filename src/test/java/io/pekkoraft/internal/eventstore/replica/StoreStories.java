@@ -26,7 +26,10 @@ import java.util.function.BiConsumer;
 public final class StoreStories {
   static final String SHORT_LOG = "snapshots { min-entries = 5, max-entries = 20, keep-size = 0 }";
 
-  private final Cluster cluster;
+  /** Peers keep only 1 KiB of entries in memory. */
+private static final String UNLOADING = "\nsnapshots { max-size = 64 KiB, max-log-size = 256 KiB }";
+
+private final Cluster cluster;
   private final SplittableRandom random;
   private final Map<PeerId, PeerProcess> processes = new TreeMap<>();
   private final List<Seen> views = new ArrayList<>();
@@ -85,7 +88,7 @@ public final class StoreStories {
   public static void chaos(long seed) {
     run(
         seed,
-        Chaos.settings(seed),
+        Chaos.settings(seed) + (seed % 2 == 0 ? "" : UNLOADING),
         (cluster, story) -> Chaos.run(cluster, Duration.ofSeconds(20), story::randomCommand));
   }
 

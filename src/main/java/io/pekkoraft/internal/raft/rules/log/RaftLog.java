@@ -9,7 +9,7 @@ import java.util.function.BiConsumer;
 
 /**
  * A peer's log in memory and its commit index. The log begins after {@link #base}: the entries
- * through the base are committed, included in a snapshot and discarded (§7).
+ * through the base are committed, and either included in a snapshot and discarded (§7), or {@linkplain #unloadOlderHalf unloaded}.
  *
  * <pre>
  *              base                     committed         last
@@ -21,6 +21,11 @@ public final class RaftLog {
   private EntryList entries;
   private LogPosition base;
   private LogIndex committed;
+private LogIndex compacted;
+
+/** What the entries between {@link #compacted} and the base took in memory. */
+private long unloadedBytes;
+
   private CachedBatch cached = CachedBatch.NOTHING;
   private final SkipEntries skips = new SkipEntries();
 
@@ -44,7 +49,7 @@ public final class RaftLog {
    */
   public RaftLog(LogPosition base, EntryList recovered) {
     this.base = base;
-    this.committed = base.index();
+    this.committed = base.index(); this.compacted = base.index();
     this.entries = recovered;
     forEach(LogEntry.Kind.SKIP, skips::appended);
   }
@@ -54,7 +59,10 @@ public final class RaftLog {
     return base;
   }
 
-  public LogIndex firstIndex() {
+  /** The last index that a snapshot includes; at most that of the base. */
+public LogIndex compacted() { return compacted; }
+
+public LogIndex firstIndex() {
     return base.index().next();
   }
 
@@ -62,14 +70,11 @@ public final class RaftLog {
     return base.index().plus(entries.size());
   }
 
-  /** The size of the entries in memory when serialized, in bytes. */
-  public long bytes() {
-    return entries.bytes();
-  }
+  /** The serialized size of the entries in bytes. Unloaded ones count with their heap size. */
+public long bytes() { return entries.bytes() + unloadedBytes; }
 
-  /** The approximate heap size of the entries, in bytes. */
-  public long heapBytes() {
-    return entries.heapBytes();
+/** The approximate heap size in bytes, with the unloaded entries, which a restart loads again. */
+public long heapBytes() { return entries.heapBytes() + unloadedBytes;
   }
 
   public LogPosition last() {
@@ -204,10 +209,21 @@ public final class RaftLog {
       throw new IllegalStateException(
           "Can't discard entries through index " + index + ": the commit index is " + committed);
     }
-    if (!index.isAfter(base.index())) {
-      return;
-    }
-    var newBase = at(index);
+    if (index.isAtLeast(base.index())) { moveBaseTo(index); compacted = index; unloadedBytes = 0; } }
+
+/**
+ * Leaves the older half of the entries to the journal, if more than {@code maxBytes} are in memory.
+ * The next snapshot must include them.
+ *
+ * @param unneeded the last entry that is applied and durable; later ones stay
+ */
+public void unloadOlderHalf(long maxBytes, LogIndex unneeded) {
+var before = entries.heapBytes();
+var middle = base.index().plus(entries.size() / 2);
+if (before > maxBytes && unneeded.isAtLeast(middle)) { moveBaseTo(middle); unloadedBytes += before - entries.heapBytes(); } }
+
+private void moveBaseTo(LogIndex index) {
+var newBase = at(index);
     entries = entries.slice(slot(index) + 1, entries.size());
     base = newBase;
     skips.discardedThrough(index);
@@ -229,7 +245,7 @@ public final class RaftLog {
     }
     entries = new EntryList();
     skips.clear();
-    base = snapshot;
+    base = snapshot; compacted = snapshot.index(); unloadedBytes = 0;
     committed = snapshot.index();
     cached = CachedBatch.NOTHING;
   }
