@@ -203,7 +203,7 @@ public final class Disk {
         eventStore::open,
         new NodeStore.Environment(
             blocking,
-            blocking,
+            workload -> blocking,
             1L << random.nextInt(12, 22),
             () -> world.now() < nearlyFullUntilNanos ? -1 : Long.MAX_VALUE,
             bytes -> {}));

@@ -11,6 +11,7 @@ import io.pekkoraft.internal.eventstore.EventRecord;
 import io.pekkoraft.internal.eventstore.EventRequest.Append;
 import io.pekkoraft.internal.eventstore.EventRequest.Load;
 import io.pekkoraft.internal.eventstore.Payload;
+import io.pekkoraft.internal.eventstore.SizeLimit;
 import io.pekkoraft.internal.eventstore.SnapshotCriteria;
 import io.pekkoraft.internal.eventstore.client.PayloadCodec;
 import io.pekkoraft.sharding.javadsl.EntityRef;
@@ -240,15 +241,15 @@ class EntityApplicationsTest {
   }
 
   @Test
-  @DisplayName("a snapshot may be larger than a command, but the events of a command may not")
+  @DisplayName("events and snapshots may be larger than a Raft command, up to their limits")
   void largeData() throws Exception {
     var type = type("Large", () -> new Snapshotting<>(() -> "", (text, event) -> text + event));
     for (var i = 0; i < 10; i++) {
-      say(type, "x".repeat(100_000));
+      say(type, "x".repeat(300_000));
     }
-    assertThatThrownBy(() -> say(type, "x".repeat(300_000)))
+    assertThatThrownBy(() -> say(type, "x".repeat(SizeLimit.EVENTS.bytes() + 1)))
         .hasCauseInstanceOf(CommandRefused.class);
-    assertThat(say(type).length()).isEqualTo(1_000_000);
+    assertThat(say(type).length()).isEqualTo(3_000_000);
     assertThat(node.events("Large|a")).extracting(EventRecord::sequenceNr).containsExactly(10L);
     assertThat(node.stored(new Load("Large|a", SnapshotCriteria.upTo(9))).snapshot()).isPresent();
     assertThat(node.stored(new Load("Large|a", SnapshotCriteria.upTo(8))).snapshot()).isEmpty();

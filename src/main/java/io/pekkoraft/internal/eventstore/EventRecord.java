@@ -20,6 +20,11 @@ public record EventRecord(
     Optional<Payload> metadata,
     Set<String> tags) {
 
+  public EventRecord withPayload(Payload newPayload) {
+    return new EventRecord(
+        sequenceNr, timestamp, writer, newPayload, adapterManifest, metadata, tags);
+  }
+
   public EventRecord withTimestamp(long newTimestamp) {
     return new EventRecord(
         sequenceNr, newTimestamp, writer, payload, adapterManifest, metadata, tags);

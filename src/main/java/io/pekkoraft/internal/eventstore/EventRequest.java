@@ -40,7 +40,7 @@ public sealed interface EventRequest<R> {
   }
 
   /**
-   * Stores all of the events or none. Together they must fit into one Raft command.
+   * Stores all of the events or none. See {@link SizeLimit#EVENTS}.
    *
    * @param expectedSequenceNr the highest sequence number that the id must have, or {@link #ANY}
    * @param events at least one, with ascending sequence numbers above the highest; gaps are allowed

@@ -33,6 +33,10 @@ public final class RecordInput {
     }
   }
 
+  public boolean hasMore() {
+    return buffer.hasRemaining();
+  }
+
   public int integer() {
     return Math.toIntExact(number());
   }

@@ -9,10 +9,17 @@ import java.util.Collection;
 import java.util.Optional;
 import java.util.TreeSet;
 import java.util.function.BiConsumer;
+import org.apache.pekko.util.ByteString;
 
 /** Writes the fields of a record, for the disk or the network. {@link RecordInput} reads them. */
 public final class RecordOutput {
   private static final int SPARE_BYTES = 64;
+
+  /** Larger values are not copied until the record is used. */
+  private static final int MAX_COPIED_BYTES = 64 << 10;
+
+  /** What precedes {@link #array}. */
+  private ByteString before = ByteString.emptyByteString();
 
   private byte[] array = new byte[SPARE_BYTES];
   private int size;
@@ -33,7 +40,15 @@ public final class RecordOutput {
   }
 
   public RecordOutput bytes(Bytes bytes) {
-    number(bytes.size()).reserve(bytes.size());
+    number(bytes.size());
+    if (bytes.size() > MAX_COPIED_BYTES) {
+      before =
+          toByteString()
+              .concat(ByteString.fromArrayUnsafe(bytes.array(), bytes.offset(), bytes.size()));
+      size = 0;
+      return this;
+    }
+    reserve(bytes.size());
     System.arraycopy(bytes.array(), bytes.offset(), array, size, bytes.size());
     size += bytes.size();
     return this;
@@ -84,7 +99,12 @@ public final class RecordOutput {
   }
 
   public byte[] toArray() {
-    return Arrays.copyOf(array, size);
+    return before.isEmpty() ? Arrays.copyOf(array, size) : toByteString().toArrayUnsafe();
+  }
+
+  /** The result shares the arrays of large values. */
+  public ByteString toByteString() {
+    return before.concat(ByteString.fromArrayUnsafe(Arrays.copyOf(array, size)));
   }
 
   private void reserve(int bytes) {

@@ -10,12 +10,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.pekkoraft.FourEventLoops;
 import io.pekkoraft.FreePorts;
 import io.pekkoraft.FullTier;
-import io.pekkoraft.internal.eventstore.EventRequest.LoadSnapshot;
-import io.pekkoraft.internal.eventstore.EventRequest.SaveSnapshot;
 import io.pekkoraft.internal.eventstore.SequenceConflict;
-import io.pekkoraft.internal.eventstore.SnapshotCriteria;
 import io.pekkoraft.internal.eventstore.TestEvents;
-import io.pekkoraft.internal.eventstore.schema.MutationBuilder;
 import io.pekkoraft.internal.node.Node;
 import io.pekkoraft.internal.transport.node.RaftNode;
 import io.pekkoraft.persistence.javadsl.RaftReadJournal;
@@ -147,6 +143,7 @@ class ClusterPersistenceTest {
         assertThat(await(write(added, id(entity)))).isEqualTo(text);
       }
       assertAdministrationThrough(app);
+      LargeDataTest.assertStoredThrough(app, "Large|1");
       EvictedNode.assertFenced(app, added, "Evicted|1");
       assertThatThrownBy(() -> await(query)).hasMessageContaining("evicted");
       EvictedNode.assertFenced(stores.get(0), added, "Evicted|2");
@@ -197,9 +194,7 @@ class ClusterPersistenceTest {
 
   private static void assertAdministrationThrough(ActorSystem<?> node) throws Exception {
     var store = PluginStore.get(node);
-    var snapshot = TestEvents.snapshot(1, MutationBuilder.MAX_BLOB_BYTES);
-    await(store.ask(new SaveSnapshot(id(0), snapshot)));
-    assertThat(await(store.ask(new LoadSnapshot(id(0), SnapshotCriteria.ALL)))).contains(snapshot);
+
     assertThatThrownBy(() -> await(store.ask(TestEvents.append(id(0), 1, 1))))
         .hasCauseInstanceOf(SequenceConflict.class);
 

@@ -7,6 +7,7 @@ import io.pekkoraft.internal.eventstore.EventRecord;
 import io.pekkoraft.internal.eventstore.EventRequest.Append;
 import io.pekkoraft.internal.eventstore.EventRequest.Purge;
 import io.pekkoraft.internal.eventstore.EventRequest.SaveSnapshot;
+import io.pekkoraft.internal.eventstore.SizeLimit;
 import io.pekkoraft.internal.eventstore.SnapshotRecord;
 import io.pekkoraft.internal.eventstore.TestEvents;
 import io.pekkoraft.internal.eventstore.client.PayloadCodec;
@@ -143,7 +144,7 @@ class HolesTest {
   void rejectedEvents() {
     var writer = spawn();
     var number = 0;
-    for (var bad : List.of(new Object(), "x".repeat(300_000), 7)) {
+    for (var bad : List.of(new Object(), "x".repeat(SizeLimit.EVENTS.bytes() + 1), 7)) {
       expect(writer, List.of(bad), "rejected");
       expect(writer, List.of(bad), "rejected");
       expect(writer, "snapshot", "SaveSnapshotSuccess");

@@ -11,6 +11,7 @@ import io.pekkoraft.RaftException.CommandRefused;
 import io.pekkoraft.internal.eventstore.EventRequest.DeleteEvents;
 import io.pekkoraft.internal.eventstore.EventRequest.Describe;
 import io.pekkoraft.internal.eventstore.EventRequest.SaveState;
+import io.pekkoraft.internal.eventstore.SizeLimit;
 import io.pekkoraft.internal.eventstore.TestEvents;
 import io.pekkoraft.internal.plugin.state.ReplicatedDurableStateStore;
 import io.pekkoraft.sharding.Entity;
@@ -182,7 +183,7 @@ class ReplicatedPersistenceTest {
         .tell(
             List.of(
                 List.of(large),
-                List.of("a", large + large),
+                List.of("a", "x".repeat(SizeLimit.EVENTS.bytes())),
                 List.of("b", new Object()),
                 List.of(large)));
 

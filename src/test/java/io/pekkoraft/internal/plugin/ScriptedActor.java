@@ -3,6 +3,7 @@ package io.pekkoraft.internal.plugin;
 import static io.pekkoraft.Futures.await;
 
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -121,6 +122,7 @@ class ScriptedActor extends AbstractPersistentActor {
   }
 
   private void see(Object value) {
-    seen.add(lastSequenceNr() + ":" + value);
+    seen.add(
+        lastSequenceNr() + ":" + (value instanceof byte[] bytes ? Arrays.hashCode(bytes) : value));
   }
 }

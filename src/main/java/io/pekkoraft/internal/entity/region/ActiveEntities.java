@@ -204,10 +204,14 @@ final class ActiveEntities {
 
   private void passivate(Active entity) {
     idle.remove(entity.id);
-    resize(entity, 0); }
+    resize(entity, 0);
+  }
 
-private void resize(Active entity, long bytes) {
-heapBytes += bytes - entity.heapBytes; limits.addUsedBytes(bytes - entity.heapBytes); entity.heapBytes = bytes; }
+  private void resize(Active entity, long bytes) {
+    heapBytes += bytes - entity.heapBytes;
+    limits.addUsedBytes(bytes - entity.heapBytes);
+    entity.heapBytes = bytes;
+  }
 
   // Leadership.
 

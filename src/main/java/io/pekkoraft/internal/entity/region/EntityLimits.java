@@ -1,6 +1,5 @@
 package io.pekkoraft.internal.entity.region;
 
-import java.util.concurrent.atomic.AtomicLong;
 import io.pekkoraft.RaftException.Overloaded;
 import io.pekkoraft.sharding.ShardingSettings;
 import java.time.Duration;
@@ -8,6 +7,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
 
 /** The limits that the entities of all groups on a node share. Thread-safe. */
 public final class EntityLimits {
@@ -17,7 +17,7 @@ public final class EntityLimits {
   private final ShardingSettings settings;
   private final long heapBytes;
   private final AtomicLong usedBytes = new AtomicLong();
-private final AtomicInteger commands = new AtomicInteger();
+  private final AtomicInteger commands = new AtomicInteger();
   private final Set<Object> ledGroups = ConcurrentHashMap.newKeySet();
 
   /**
@@ -33,11 +33,14 @@ private final AtomicInteger commands = new AtomicInteger();
   }
 
   /** Records that the loaded entities have grown, or shrunk if {@code bytes} is negative. */
-void addUsedBytes(long bytes) { usedBytes.addAndGet(bytes); }
+  void addUsedBytes(long bytes) {
+    usedBytes.addAndGet(bytes);
+  }
 
-/** The groups that this node leads have equal shares, and may borrow what the others leave. */
-boolean mustShrink(long groupBytes) {
-return usedBytes.get() > heapBytes && groupBytes > heapBytes / Math.max(1, ledGroups.size()); }
+  /** The groups that this node leads have equal shares, and may borrow what the others leave. */
+  boolean mustShrink(long groupBytes) {
+    return usedBytes.get() > heapBytes && groupBytes > heapBytes / Math.max(1, ledGroups.size());
+  }
 
   void leadershipGained(Object group) {
     ledGroups.add(group);

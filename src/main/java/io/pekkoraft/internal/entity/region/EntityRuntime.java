@@ -73,7 +73,8 @@ public final class EntityRuntime {
 
   private List<ActorRef<GroupProcessor.Message>> spawnProcessors(
       List<EventWriter> writers, ShardingSettings settings) {
-    var limits = new EntityLimits(settings, MemoryBudget.get(system).max() / 2);
+    var limits =
+        new EntityLimits(settings, MemoryBudget.get(system).bytesFor(MemoryBudget.Share.ENTITIES));
     // Groups share executors, so that a thread that wakes up finds several tasks.
     var executors =
         Stream.generate(() -> RaftDispatchers.newEntityExecutor(system))

@@ -1,29 +1,41 @@
 package io.pekkoraft.internal.eventstore.client;
 
 import io.pekkoraft.PeerId;
+import io.pekkoraft.RaftException;
 import io.pekkoraft.RaftException.NotLeader;
 import io.pekkoraft.RaftException.OutcomeUnknown;
 import io.pekkoraft.internal.common.util.Ask;
 import io.pekkoraft.internal.common.util.Causes;
+import io.pekkoraft.internal.common.util.RaftDispatchers;
 import io.pekkoraft.internal.common.util.Slices;
 import io.pekkoraft.internal.eventstore.EventRequest;
+import io.pekkoraft.internal.eventstore.EventRequest.Describe;
+import io.pekkoraft.internal.eventstore.EventRequest.Insertion;
 import io.pekkoraft.internal.eventstore.Sender;
 import io.pekkoraft.internal.eventstore.SequenceConflict;
+import io.pekkoraft.internal.eventstore.SizeLimit;
+import io.pekkoraft.internal.eventstore.Workload;
 import io.pekkoraft.internal.eventstore.routing.LeaderService;
 import io.pekkoraft.internal.eventstore.writer.ActorHost;
 import io.pekkoraft.internal.eventstore.writer.EventWriter;
 import io.pekkoraft.internal.placement.Placement;
 import io.pekkoraft.internal.placement.plan.NodeIncarnation;
+import io.pekkoraft.internal.raft.persistence.MemoryBudget;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeoutException;
 import java.util.function.BiConsumer;
+import java.util.function.Function;
+import java.util.function.LongConsumer;
 import java.util.stream.IntStream;
+import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.pattern.StatusReply;
+import org.apache.pekko.util.ByteString;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -40,7 +52,14 @@ public final class EventRouter extends LeaderService implements EventClient, Eve
   private final Placement placement;
   private final long uid;
   private final List<EventWriter> writers;
-  private final List<GroupRequests> groups;
+  private final List<GroupChannels> groups;
+  private final MultipartServer server;
+
+  /**
+   * Encodes and decodes large values, which would delay the peers on the threads of the transport.
+   */
+  private final Executor executor;
+
   private volatile @Nullable Throwable refusal;
 
   public EventRouter(ActorSystem<?> system, Placement placement, List<EventWriter> writers) {
@@ -52,8 +71,15 @@ public final class EventRouter extends LeaderService implements EventClient, Eve
     var host = new ActorHost(system, "raft-event-client", System::currentTimeMillis);
     this.groups =
         IntStream.range(0, writers.size())
-            .mapToObj(group -> new GroupRequests(group, this, host, ask::nanoTime))
+            .mapToObj(group -> new GroupChannels(group, this, host, ask::nanoTime))
             .toList();
+    this.executor = RaftDispatchers.blocking(system);
+    this.server =
+        new MultipartServer(
+            this::serve,
+            MemoryBudget.get(system).bytesFor(MemoryBudget.Share.TRANSFERS),
+            executor,
+            host::schedule);
     startServing();
     placement.refused().thenAccept(reason -> refusal = reason);
   }
@@ -94,12 +120,27 @@ public final class EventRouter extends LeaderService implements EventClient, Eve
       callback.accept(
           null, new NotLeader("The node of peer " + peer + " is not reachable.", Optional.empty()));
     } else {
-      CompletableFuture.completedStage(request)
-          .thenApply(sent -> RequestFormat.writeRequest(sender, sent))
-          .thenCompose(content -> callOn(address.get(), content, timeout))
-          .thenApply(reply -> RequestFormat.readResult(request, reply.getValue()))
-          .whenComplete(unknownAtTimeout(callback));
+      sendTo(address.get(), sender, request, timeout).whenComplete(unknownAtTimeout(callback));
     }
+  }
+
+  private <R> CompletionStage<R> sendTo(
+      Address node, Sender sender, EventRequest<R> request, Duration timeout) {
+    var call =
+        new MultipartCall(
+            message -> callOn(node, message, timeout).thenApply(StatusReply::getValue), executor);
+    Function<Object, CompletionStage<byte[]>> send =
+        ready -> {
+          SizeLimit.check(request);
+          return call.send(RequestFormat.writeRequest(sender, request));
+        };
+    // A large write travels only to a node that has just answered as the leader.
+    var reply =
+        request instanceof Insertion write && Workload.of(write) == Workload.LARGE_WRITE
+            ? sendTo(node, sender, new Describe(write.persistenceId()), timeout)
+                .thenComposeAsync(send, executor)
+            : CompletableFuture.completedStage(request).thenCompose(send);
+    return reply.thenApply(bytes -> RequestFormat.readResult(request, bytes));
   }
 
   @Override
@@ -107,24 +148,38 @@ public final class EventRouter extends LeaderService implements EventClient, Eve
     if (!isPlaced()) {
       return Optional.empty();
     }
-    var received = RequestFormat.readRequest(content);
-    return Optional.of(serve(received.sender(), received.request()));
+    return Optional.of(
+        server
+            .answer(content)
+            .thenApply(StatusReply::success)
+            .exceptionallyCompose(
+                failure ->
+                    Causes.unwrapped(failure) instanceof RaftException refusal
+                        ? CompletableFuture.completedStage(StatusReply.error(refusal))
+                        : CompletableFuture.failedStage(failure)));
   }
 
-  private <R> CompletionStage<StatusReply<byte[]>> serve(Sender sender, EventRequest<R> request) {
-    var reply = new CompletableFuture<StatusReply<byte[]>>();
+  private CompletionStage<ByteString> serve(byte[] content, LongConsumer reservation) {
+    var received = RequestFormat.readRequest(content);
+    return serve(received.sender(), received.request(), reservation);
+  }
+
+  private <R> CompletionStage<ByteString> serve(
+      Sender sender, EventRequest<R> request, LongConsumer reservation) {
+    var reply = new CompletableFuture<ByteString>();
     writers
         .get(groupOf(request))
         .submit(
             sender,
             request,
+            reservation,
             (result, failure) -> {
               if (failure == null) {
-                reply.complete(StatusReply.success(RequestFormat.writeResult(request, result)));
+                reply.complete(RequestFormat.writeResult(request, result));
               } else if (failure instanceof SequenceConflict conflict) {
-                reply.complete(StatusReply.success(RequestFormat.writeConflict(conflict)));
+                reply.complete(RequestFormat.writeConflict(conflict));
               } else {
-                reply.complete(StatusReply.error(failure));
+                reply.completeExceptionally(failure);
               }
             });
     return reply;

@@ -31,6 +31,9 @@ public final class GroupRequests extends LeaderChannel<GroupRequests.Call<?>> {
   private static final int MAX_BYTES_IN_FLIGHT = 1 << 20;
   private static final Duration ATTEMPT_TIMEOUT = Duration.ofSeconds(5);
 
+  /** An attempt gets a further second for this many bytes. */
+  private static final int MIN_BYTES_PER_SECOND = 1 << 20;
+
   private final int group;
   private final EventTransport transport;
   private final WriterHost host;
@@ -175,7 +178,10 @@ public final class GroupRequests extends LeaderChannel<GroupRequests.Call<?>> {
     transport.send(
         attempt.peer(),
         request,
-        Duration.ofNanos(Math.min(nanosLeft, ATTEMPT_TIMEOUT.toNanos())),
+        Duration.ofNanos(
+            Math.min(
+                nanosLeft,
+                ATTEMPT_TIMEOUT.plusSeconds(call.bytes() / MIN_BYTES_PER_SECOND).toNanos())),
         host.<R>asTask(
             (result, failure) -> {
               inFlight -= slots;

@@ -31,17 +31,21 @@ import io.pekkoraft.internal.eventstore.RecordInput;
 import io.pekkoraft.internal.eventstore.RecordOutput;
 import io.pekkoraft.internal.eventstore.Sender;
 import io.pekkoraft.internal.eventstore.SequenceConflict;
+import io.pekkoraft.internal.eventstore.SnapshotRecord;
+import io.pekkoraft.internal.eventstore.StateRecord;
 import io.pekkoraft.internal.raft.serialization.RaftCbor;
 import java.io.IOException;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
 import org.apache.pekko.Done;
+import org.apache.pekko.util.ByteString;
 
 /**
  * Requests and their results between nodes. A request begins with the manifest of its kind, whose
- * format never changes, and with its sender. Lists of events are coded by hand, for speed; all else
- * is CBOR.
+ * format never changes, and with its sender. Whatever has payloads is coded by hand, so that they
+ * are not copied; all else is CBOR.
  */
 public final class RequestFormat {
   private static final ObjectMapper CBOR =
@@ -49,7 +53,11 @@ public final class RequestFormat {
           .enable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
           .setVisibility(PropertyAccessor.IS_GETTER, Visibility.NONE);
 
-  private record Format<T>(BiConsumer<RecordOutput, T> write, Function<RecordInput, T> read) {}
+  private record Format<T>(BiConsumer<RecordOutput, T> write, Function<RecordInput, T> read) {
+    Format<Optional<T>> optional() {
+      return new Format<>((out, value) -> out.optional(value, write), in -> in.optional(read));
+    }
+  }
 
   private record Kind<Q extends EventRequest<R>, R>(
       String manifest, Class<Q> type, Format<Q> request, Format<R> result) {
@@ -94,6 +102,46 @@ public final class RequestFormat {
               new EventPage(
                   in.list(RecordInput::event), in.flag(), in.number(), in.number(), in.number()));
 
+  private static final Format<SnapshotRecord> SNAPSHOT =
+      new Format<>(
+          (out, snapshot) ->
+              out.number(snapshot.sequenceNr())
+                  .number(snapshot.timestamp())
+                  .payload(snapshot.payload())
+                  .optional(snapshot.metadata(), RecordOutput::payload),
+          in ->
+              new SnapshotRecord(
+                  in.number(), in.number(), in.payload(), in.optional(RecordInput::payload)));
+
+  private static final Format<SaveSnapshot> SAVE_SNAPSHOT =
+      new Format<>(
+          (out, save) -> {
+            SNAPSHOT.write.accept(out.text(save.persistenceId()), save.snapshot());
+            out.number(save.requiredSequenceNr());
+          },
+          in -> new SaveSnapshot(in.text(), SNAPSHOT.read.apply(in), in.number()));
+
+  private static final Format<StateRecord> STATE =
+      new Format<>(
+          (out, state) ->
+              out.number(state.revision())
+                  .number(state.timestamp())
+                  .number(state.writeId())
+                  .optional(state.payload(), RecordOutput::payload)
+                  .text(state.tag()),
+          in ->
+              new StateRecord(
+                  in.number(),
+                  in.number(),
+                  in.number(),
+                  in.optional(RecordInput::payload),
+                  in.text()));
+
+  private static final Format<SaveState> SAVE_STATE =
+      new Format<>(
+          (out, save) -> STATE.write.accept(out.text(save.persistenceId()), save.state()),
+          in -> new SaveState(in.text(), STATE.read.apply(in)));
+
   /** The requests that leave their node. The others come only from beside the writer. */
   private static final List<Kind<?, ?>> KINDS =
       List.of(
@@ -103,14 +151,14 @@ public final class RequestFormat {
               "fetch/1", Fetch.class, new Format<>(FeedFormat::writePage, FeedFormat::readPage)),
           new Kind<>("watch/1", Watch.class),
           new Kind<>("describe/1", Describe.class),
-          new Kind<>("load-snapshot/1", LoadSnapshot.class),
-          new Kind<>("save-snapshot/1", SaveSnapshot.class, DONE),
+          new Kind<>("load-snapshot/2", LoadSnapshot.class, SNAPSHOT.optional()),
+          new Kind<>("save-snapshot/2", SaveSnapshot.class, SAVE_SNAPSHOT, DONE),
           new Kind<>("delete-snapshots/1", DeleteSnapshots.class, DONE),
           new Kind<>("delete-events/1", DeleteEvents.class, DONE),
           new Kind<>("delete-entity/1", DeleteEntity.class),
           new Kind<>("purge/1", Purge.class),
-          new Kind<>("load-state/1", LoadState.class),
-          new Kind<>("save-state/1", SaveState.class, DONE),
+          new Kind<>("load-state/2", LoadState.class, STATE.optional()),
+          new Kind<>("save-state/2", SaveState.class, SAVE_STATE, DONE),
           new Kind<>("delete-state/1", DeleteState.class, DONE),
           new Kind<>("list-ids/1", ListIds.class),
           new Kind<>("list-types/1", ListTypes.class));
@@ -119,12 +167,12 @@ public final class RequestFormat {
 
   public record Received(Sender sender, EventRequest<?> request) {}
 
-  public static <R> byte[] writeRequest(Sender sender, EventRequest<R> request) {
+  public static <R> ByteString writeRequest(Sender sender, EventRequest<R> request) {
     var kind = kindOf(request);
     var out = new RecordOutput().text(kind.manifest);
     out.number(sender.uid()).list(sender.evicted(), RecordOutput::number);
     kind.request.write.accept(out, request);
-    return out.toArray();
+    return out.toByteString();
   }
 
   public static Received readRequest(byte[] bytes) {
@@ -140,15 +188,15 @@ public final class RequestFormat {
         "Unknown request " + PrintableText.line(manifest) + ". Upgrade this node.");
   }
 
-  public static <R> byte[] writeResult(EventRequest<R> request, R result) {
+  public static <R> ByteString writeResult(EventRequest<R> request, R result) {
     var out = new RecordOutput().flag(true);
     kindOf(request).result.write.accept(out, result);
-    return out.toArray();
+    return out.toByteString();
   }
 
   /** The transport carries the other failures. */
-  public static byte[] writeConflict(SequenceConflict conflict) {
-    return new RecordOutput().flag(false).text(conflict.getMessage()).toArray();
+  public static ByteString writeConflict(SequenceConflict conflict) {
+    return new RecordOutput().flag(false).text(conflict.getMessage()).toByteString();
   }
 
   /**

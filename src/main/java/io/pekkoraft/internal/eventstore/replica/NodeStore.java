@@ -2,12 +2,14 @@ package io.pekkoraft.internal.eventstore.replica;
 
 import io.pekkoraft.PeerId;
 import io.pekkoraft.internal.common.util.ExtensionKey;
+import io.pekkoraft.internal.eventstore.Workload;
 import io.pekkoraft.internal.eventstore.rocksdb.StorageEngine;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.Executor;
+import java.util.function.Function;
 import java.util.function.IntConsumer;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
@@ -45,20 +47,21 @@ public final class NodeStore implements Extension, AutoCloseable {
    * The threads and limits of a store.
    *
    * @param writer writes the queued batches
-   * @param readers runs reads
+   * @param readers runs the reads of each workload
    * @param maxQueuedBytes the size of the queued batches at which peers pause applying
    * @param spareBytes the free bytes of the disk beyond its reserve; must not block
    * @param copyThrottle pauses as long as it may take to read so many bytes for a copy
    */
   public record Environment(
       Executor writer,
-      Executor readers,
+      Function<Workload, Executor> readers,
       long maxQueuedBytes,
       LongSupplier spareBytes,
       IntConsumer copyThrottle) {
     /** An environment without limits. */
     public static Environment on(Executor executor) {
-      return new Environment(executor, executor, Long.MAX_VALUE, () -> Long.MAX_VALUE, bytes -> {});
+      return new Environment(
+          executor, workload -> executor, Long.MAX_VALUE, () -> Long.MAX_VALUE, bytes -> {});
     }
   }
 

@@ -2,6 +2,7 @@ package io.pekkoraft.internal.eventstore.replica;
 
 import io.pekkoraft.Diagnostic;
 import io.pekkoraft.PeerId;
+import io.pekkoraft.internal.eventstore.Workload;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -42,10 +43,12 @@ final class Replica implements ReplicaStore {
   }
 
   @Override
-  public <T> CompletionStage<T> read(long minBatch, Function<StoreView, T> reader) {
+  public <T> CompletionStage<T> read(
+      Workload workload, long minBatch, Function<StoreView, T> reader) {
     var result = new CompletableFuture<T>();
     environment
         .readers()
+        .apply(workload)
         .execute(
             () -> {
               T value;
@@ -103,7 +106,7 @@ final class Replica implements ReplicaStore {
     lastStored = batch;
     for (var result : takeWaitingThrough(batch)) {
       // The callbacks of readers must not delay the next write.
-      environment.readers().execute(() -> result.complete(batch));
+      environment.readers().apply(Workload.QUERY).execute(() -> result.complete(batch));
     }
   }
 
@@ -142,6 +145,7 @@ final class Replica implements ReplicaStore {
     // If this fails, the store has already failed, and its peers report that.
     attachment.ifPresent(
         binding ->
-            CompletableFuture.runAsync(() -> binding.markDamaged(problem), environment.readers()));
+            CompletableFuture.runAsync(
+                () -> binding.markDamaged(problem), environment.readers().apply(Workload.WRITE)));
   }
 }

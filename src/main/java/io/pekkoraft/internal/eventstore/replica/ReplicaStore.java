@@ -1,5 +1,6 @@
 package io.pekkoraft.internal.eventstore.replica;
 
+import io.pekkoraft.internal.eventstore.Workload;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -8,14 +9,19 @@ import java.util.function.Function;
 /** Reads the data of one replica on this node. Thread-safe; outlives restarts of the peer. */
 public interface ReplicaStore {
   /**
-   * Runs {@code reader} on a thread that may block. Its view holds only committed batches, and is
-   * valid until it returns.
+   * Runs {@code reader} on a thread of the workload, which may block. Its view holds only committed
+   * batches, and is valid until it returns.
    *
    * @param minBatch a batch that the view must include; 0 for any view
    * @return fails with a {@link StoreException} if the disk fails or the replica has not applied
    *     {@code minBatch}, which can also happen while it replays its log after a restart
    */
-  <T> CompletionStage<T> read(long minBatch, Function<StoreView, T> reader);
+  <T> CompletionStage<T> read(Workload workload, long minBatch, Function<StoreView, T> reader);
+
+  /** Reads on the threads of queries. */
+  default <T> CompletionStage<T> read(long minBatch, Function<StoreView, T> reader) {
+    return read(Workload.QUERY, minBatch, reader);
+  }
 
   /**
    * Completes, with the number of the last stored batch, when views include {@code batch}. Fails if

@@ -4,12 +4,14 @@ import io.pekkoraft.RaftSettings;
 import io.pekkoraft.internal.common.files.DataDirectory;
 import io.pekkoraft.internal.common.files.FormatMarker;
 import io.pekkoraft.internal.common.util.OptionalDependency;
+import io.pekkoraft.internal.eventstore.Workload;
 import io.pekkoraft.internal.eventstore.rocksdb.RocksEngine;
 import io.pekkoraft.internal.eventstore.rocksdb.StorageEngine;
 import io.pekkoraft.internal.raft.persistence.MemoryBudget;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
@@ -75,7 +77,7 @@ final class StoreRuntime {
           COPY_RATE + " = " + copyRate + " bytes: it must be at least 1 MiB.");
     }
     var budget = Math.max(16 * MIB, MemoryBudget.get(system).max());
-    var readers = Math.min(16, 2 * Runtime.getRuntime().availableProcessors());
+    var readers = Workload.each(this::readerPool);
     var quarantine = directory.map(path -> new Quarantine(path, () -> spareBytes));
     var store =
         new NodeStore(
@@ -83,7 +85,7 @@ final class StoreRuntime {
             quarantine,
             new NodeStore.Environment(
                 lingering(pool("writer", 1)),
-                pool("reader", readers),
+                readers::get,
                 Math.min(budget / 32, 4 * MIB),
                 () -> spareBytes,
                 new CopyThrottle(copyRate, System::nanoTime, LockSupport::parkNanos)));
@@ -108,6 +110,13 @@ final class StoreRuntime {
             .orElseGet(() -> RocksEngine.inMemory(memoryBytes));
     measureSpace();
     return store;
+  }
+
+  /** Each workload but the small writes gets about half of the cores. */
+  private Executor readerPool(Workload workload) {
+    var cores = Runtime.getRuntime().availableProcessors();
+    var size = workload == Workload.WRITE ? 2 * cores : Math.max(2, cores / 2);
+    return pool("reader-" + workload.name().toLowerCase(Locale.ROOT), Math.min(16, size));
   }
 
   private Executor pool(String name, int size) {

@@ -19,4 +19,9 @@ public interface StoreView {
    * @param visitor gets a key and its value, and returns whether to continue; it may use this view
    */
   void scan(byte[] from, byte[] to, BiPredicate<byte[], byte[]> visitor);
+
+  /**
+   * Announces that a value will be put together in memory. Throws if there is no room for it now.
+   */
+  default void reserve(long bytes) {}
 }

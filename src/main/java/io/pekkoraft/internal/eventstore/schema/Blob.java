@@ -5,20 +5,35 @@ import io.pekkoraft.RaftException.CommandRefused;
 import io.pekkoraft.internal.eventstore.Payload;
 import io.pekkoraft.internal.eventstore.RecordInput;
 import io.pekkoraft.internal.eventstore.RecordOutput;
+import io.pekkoraft.internal.eventstore.replica.Mutations;
 import io.pekkoraft.internal.eventstore.replica.StoreView;
 import java.nio.ByteBuffer;
 import java.util.List;
-import java.util.stream.IntStream;
 
 /**
- * The payload of a snapshot or durable state. A small one is part of its record. A large one is
- * written in pieces before the record that refers to it, so readers see all of it or nothing.
+ * The payload of an event, snapshot or durable state. A small one is part of its record. A large
+ * one is written in pieces before the record that refers to it, so readers see all of it or
+ * nothing.
  *
  * @param inline the payload; without its bytes if there are pieces
  * @param number identifies the pieces
  * @param pieces 0 for a small payload
  */
 record Blob(Payload inline, int slice, long number, int pieces) {
+
+  static final int PIECE_BYTES = 32 << 10;
+
+  static final int DELETION_BYTES_PER_PIECE =
+      Mutations.OVERHEAD + Keys.pieces(0, 0, 1).get(0).length;
+
+  static int piecesOf(Payload payload) {
+    var size = payload.bytes().size();
+    return size <= PIECE_BYTES ? 0 : (size - 1) / PIECE_BYTES + 1;
+  }
+
+  static Payload withoutBytes(Payload payload) {
+    return new Payload(payload.serializerId(), payload.manifest(), Bytes.EMPTY);
+  }
 
   static Blob read(RecordInput in) {
     return new Blob(in.payload(), in.integer(), in.number(), in.integer());
@@ -29,11 +44,11 @@ record Blob(Payload inline, int slice, long number, int pieces) {
   }
 
   List<byte[]> pieceKeys() {
-    return IntStream.range(0, pieces).mapToObj(index -> Keys.piece(slice, number, index)).toList();
+    return Keys.pieces(slice, number, pieces);
   }
 
   Blob requireAtMost(long maxBytes) {
-    if ((long) pieces * MutationBuilder.PIECE_BYTES > maxBytes) {
+    if ((long) pieces * PIECE_BYTES > maxBytes) {
       throw new CommandRefused(
           CommandRefused.Reason.TOO_LARGE, "The payload has more than " + maxBytes + " bytes.");
     }
@@ -44,9 +59,13 @@ record Blob(Payload inline, int slice, long number, int pieces) {
     if (pieces == 0) {
       return inline;
     }
-    var values = pieceKeys().stream().map(key -> view.get(key).orElseThrow()).toList();
-    var whole = ByteBuffer.allocate(values.stream().mapToInt(value -> value.length).sum());
-    values.forEach(whole::put);
+    var keys = pieceKeys();
+    var last = view.get(keys.get(pieces - 1)).orElseThrow();
+    var size = (pieces - 1) * PIECE_BYTES + last.length;
+    view.reserve(size);
+    var whole = ByteBuffer.allocate(size);
+    keys.subList(0, pieces - 1).forEach(key -> whole.put(view.get(key).orElseThrow()));
+    whole.put(last);
     return new Payload(inline.serializerId(), inline.manifest(), Bytes.wrap(whole.array()));
   }
 }

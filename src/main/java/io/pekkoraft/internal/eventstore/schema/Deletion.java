@@ -91,7 +91,7 @@ final class Deletion {
   }
 
   private boolean collectEvent(byte[] key, byte[] value) {
-    var accepted = garbage.offer(key, value.length, Events.Stored.decode(value).indexKeys(id));
+    var accepted = garbage.offer(key, value.length, Events.Stored.decode(value).dependentKeys(id));
     if (!accepted) {
       head = head.withSweptTo(Keys.numberOf(key) - 1);
     }

@@ -7,11 +7,17 @@ import io.pekkoraft.internal.eventstore.EventRequest.Replay;
 import io.pekkoraft.internal.eventstore.RecordInput;
 import io.pekkoraft.internal.eventstore.RecordOutput;
 import io.pekkoraft.internal.eventstore.SequenceConflict;
+import io.pekkoraft.internal.eventstore.SizeLimit;
+import io.pekkoraft.internal.eventstore.replica.Mutations;
 import io.pekkoraft.internal.eventstore.replica.StoreView;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.TreeSet;
+import java.util.function.BiFunction;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
+import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import org.apache.pekko.Done;
 
@@ -25,15 +31,46 @@ final class Events {
 
   private Events() {}
 
-  /** The value of an event's key. */
-  record Stored(long offset, EventRecord event) {
+  /**
+   * The value of an event's key.
+   *
+   * @param blob has the bytes of a large payload, which {@code event} then lacks
+   */
+  record Stored(long offset, EventRecord event, Optional<Blob> blob) {
+    static Stored of(long offset, EventRecord event, Blob payload) {
+      return payload.pieces() == 0
+          ? new Stored(offset, event, Optional.empty())
+          : new Stored(offset, event.withPayload(payload.inline()), Optional.of(payload));
+    }
+
     static Stored decode(byte[] value) {
       var in = new RecordInput(value);
-      return new Stored(in.number(), in.event());
+      return new Stored(
+          in.number(), in.event(), in.hasMore() ? Optional.of(Blob.read(in)) : Optional.empty());
     }
 
     byte[] encode() {
-      return new RecordOutput().number(offset).event(event).toArray();
+      var out = new RecordOutput().number(offset).event(event);
+      blob.ifPresent(present -> Blob.write(out, present));
+      return out.toArray();
+    }
+
+    EventRecord load(StoreView view) {
+      return blob.map(present -> event.withPayload(present.load(view))).orElse(event);
+    }
+
+    /** The index keys and the pieces. */
+    List<byte[]> dependentKeys(String persistenceId) {
+      var keys = indexKeys(persistenceId);
+      blob.ifPresent(present -> keys.addAll(present.pieceKeys()));
+      return keys;
+    }
+
+    private Mutations puts(String persistenceId, Keys keys, byte[] value) {
+      var puts = Mutations.builder().put(keys.event(event.sequenceNr()), value);
+      var entry = Index.entry(persistenceId, event.sequenceNr());
+      indexKeys(persistenceId).forEach(key -> puts.put(key, entry));
+      return puts.build();
     }
 
     List<byte[]> indexKeys(String persistenceId) {
@@ -52,24 +89,62 @@ final class Events {
 
   /** For a request that {@link #follows} the head. */
   static Done append(Append request, Head head, MutationBuilder change) {
+    return append(request, head, change, (index, encode) -> Staging.Part.of(encode.get()));
+  }
+
+  /** Checks and measures the events now, so that the writer can encode them batch by batch. */
+  static Decision<Done> appendLarge(Append request, Head head) {
+    var id = request.persistenceId();
+    var keys = new Keys(id);
+    var sizes = request.events().stream().mapToInt(event -> maxBytes(id, keys, event)).toArray();
+    SizeLimit.EVENTS.require(IntStream.of(sizes).asLongStream().sum());
+    return change ->
+        append(request, head, change, (index, encode) -> new Staging.Part(sizes[index], encode));
+  }
+
+  /**
+   * Counts the keys of the pieces, since one batch must be able to delete the event. The numbers
+   * that are not known yet count as -1, which is the longest.
+   */
+  private static int maxBytes(String id, Keys keys, EventRecord event) {
+    var pieces = Blob.piecesOf(event.payload());
+    var longest =
+        Stored.of(
+            -1,
+            event.withTimestamp(-1),
+            new Blob(Blob.withoutBytes(event.payload()), -1, -1, pieces));
+    return longest.puts(id, keys, longest.encode()).size() + pieces * Blob.DELETION_BYTES_PER_PIECE;
+  }
+
+  private static Done append(
+      Append request,
+      Head head,
+      MutationBuilder change,
+      BiFunction<Integer, Supplier<Mutations>, Staging.Part> toPart) {
     var id = request.persistenceId();
     if (request.expectedSequenceNr() != Append.ANY) {
       head.requireHighest(id, request.expectedSequenceNr());
     }
     var keys = new Keys(id);
     var newHead = head;
-    for (var event : request.events()) {
+    var staging = change.staging(keys);
+    for (var index = 0; index < request.events().size(); index++) {
+      var event = request.events().get(index);
+      var payload = change.putBlob(keys, event.payload());
       var stored =
-          new Stored(
-              change.nextOffset(), event.withTimestamp(change.timestampFor(event.timestamp())));
-      var entry = Index.entry(id, event.sequenceNr());
-      change.put(keys.event(event.sequenceNr()), stored.encode());
-      stored.indexKeys(id).forEach(key -> change.put(key, entry));
+          Stored.of(
+              change.nextOffset(),
+              event.withTimestamp(change.timestampFor(event.timestamp())),
+              payload);
+      staging.add(toPart.apply(index, () -> stored.puts(id, keys, stored.encode())));
       if (newHead.firstOffset() == 0) {
-        change.put(Keys.indexEntry(Index.IDS, Index.name(id, ""), stored.offset()), entry);
+        change.put(
+            Keys.indexEntry(Index.IDS, Index.name(id, ""), stored.offset()),
+            Index.entry(id, event.sequenceNr()));
       }
       newHead = newHead.appended(event.sequenceNr(), stored.offset());
     }
+    SizeLimit.EVENTS.require(staging.bytes());
     change.putHead(keys, newHead);
     return Done.done();
   }
@@ -79,10 +154,11 @@ final class Events {
     var keys = new Keys(request.persistenceId());
     Predicate<EventRecord> isStored =
         event ->
-            view.get(keys.event(event.sequenceNr()))
-                .map(value -> Stored.decode(value).event().withTimestamp(event.timestamp()))
-                .filter(event::equals)
-                .isPresent();
+            event.sequenceNr() <= head.highest()
+                && view.get(keys.event(event.sequenceNr()))
+                    .map(value -> Stored.decode(value).load(view).withTimestamp(event.timestamp()))
+                    .filter(event::equals)
+                    .isPresent();
     if (!request.repeatable() || !request.events().stream().allMatch(isStored)) {
       throw new SequenceConflict(
           "Event "
@@ -99,7 +175,7 @@ final class Events {
   static EventPage replay(Replay request, Head head, StoreView view) {
     var from = Math.max(request.fromSequenceNr(), head.deletedTo() + 1);
     var to = Math.min(request.toSequenceNr(), head.highest());
-    var page = new Page(request.max());
+    var page = new Page(request.max(), view);
     if (from <= to && request.max() > 0) {
       var keys = new Keys(request.persistenceId());
       if (to - from < MAX_LOOKUPS) {
@@ -116,18 +192,21 @@ final class Events {
   private static final class Page {
     private final List<EventRecord> events = new ArrayList<>();
     private final long max;
+    private final StoreView view;
     private int bytes;
     private boolean hasMore;
 
-    Page(long max) {
+    Page(long max, StoreView view) {
+      this.view = view;
       this.max = max;
     }
 
     boolean offer(byte[] value) {
       hasMore = events.size() >= max || bytes >= PAGE_BYTES;
       if (!hasMore) {
-        events.add(Stored.decode(value).event());
-        bytes += value.length;
+        var event = Stored.decode(value).load(view);
+        events.add(event);
+        bytes += Math.max(value.length, event.payload().bytes().size());
       }
       return !hasMore;
     }

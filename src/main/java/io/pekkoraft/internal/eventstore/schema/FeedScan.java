@@ -20,8 +20,14 @@ import java.util.TreeMap;
 
 /** Reads one page of a feed: first a stretch of its index, then the records that it refers to. */
 final class FeedScan {
-  /** Also counts the index entries of other slices and of deleted events. */
+  /** Also counts the index entries of other slices. */
   static final int MAX_INDEX_ENTRIES = 512;
+
+  /** How many entries of hidden events a page passes in one index. */
+  static final int MAX_HIDDEN_ENTRIES = 16_384;
+
+  /** Reading the head of a further id counts as passing this many entries. */
+  private static final int ENTRIES_PER_HEAD = 16;
 
   private record Reference(long offset, String persistenceId, long number) {}
 
@@ -36,6 +42,7 @@ final class FeedScan {
   private long readTo;
   private long bytes;
   private int nextBytes;
+  private int hiddenEntries;
 
   private FeedScan(Fetch request, StoreView view) {
     this.request = request;
@@ -126,6 +133,8 @@ final class FeedScan {
   private void collect(Index index, String name) {
     var limit = Math.min(MAX_INDEX_ENTRIES, 1 + request.maxBytes() / FeedPage.ENTRY_OVERHEAD_BYTES);
     var to = Math.min(readTo, end);
+    var hasEvents = index == Index.EVENTS_BY_TYPE || index == Index.EVENTS_BY_TAG;
+    hiddenEntries = 0;
     if (request.after() < to) {
       view.scan(
           Keys.indexEntry(index, name, request.after() + 1),
@@ -133,13 +142,36 @@ final class FeedScan {
           (key, value) -> {
             var offset = Keys.numberOf(key);
             var in = new RecordInput(value);
-            references.put(offset, new Reference(offset, in.text(), in.number()));
+            var reference = new Reference(offset, in.text(), in.number());
+            var cost = ids.containsKey(reference.persistenceId()) ? 1 : ENTRIES_PER_HEAD;
+            if (hasEvents && isHidden(reference)) {
+              return pass(offset, cost);
+            }
+            references.put(offset, reference);
             if (references.size() > limit) {
               readTo = Math.min(readTo, references.pollLastEntry().getKey() - 1);
             }
             return offset <= readTo;
           });
     }
+  }
+
+  /** Whether an event is deleted but not swept yet, or belongs to an unfinished write. */
+  private boolean isHidden(Reference reference) {
+    var id =
+        ids.computeIfAbsent(
+            reference.persistenceId(), name -> new Id(new Keys(name), Head.read(view, name)));
+    return reference.number() <= id.head().deletedTo() || reference.number() > id.head().highest();
+  }
+
+  /** Passes a hidden entry, and returns whether the page goes on. */
+  private boolean pass(long offset, int cost) {
+    hiddenEntries += cost;
+    if (hiddenEntries >= MAX_HIDDEN_ENTRIES) {
+      readTo = Math.min(readTo, offset);
+      references.tailMap(readTo, false).clear();
+    }
+    return offset < readTo;
   }
 
   private Optional<Entry> load(Reference reference) {
@@ -155,15 +187,12 @@ final class FeedScan {
       var state = States.Stored.decode(view.get(new Keys(name).state()).orElseThrow()).load(view);
       return Optional.of(Entry.of(reference.offset(), name, state));
     }
-    var id = ids.computeIfAbsent(name, absent -> new Id(new Keys(name), Head.read(view, name)));
-    if (reference.number() <= id.head().deletedTo()) {
-      return Optional.empty(); // Its keys are not swept yet.
-    }
+    var id = ids.get(name);
     return Optional.of(entryOf(name, view.get(id.keys().event(reference.number())).orElseThrow()));
   }
 
   private Entry entryOf(String id, byte[] event) {
     var stored = Events.Stored.decode(event);
-    return Entry.of(stored.offset(), id, stored.event());
+    return Entry.of(stored.offset(), id, stored.load(view));
   }
 }

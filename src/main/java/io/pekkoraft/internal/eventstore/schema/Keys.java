@@ -7,6 +7,8 @@ import io.pekkoraft.internal.common.util.Slices;
 import io.pekkoraft.internal.eventstore.RecordOutput;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
+import java.util.List;
+import java.util.stream.IntStream;
 
 /**
  * The keys of a group. Numbers are big-endian, so that they sort by value. A name that is followed
@@ -24,7 +26,7 @@ import java.util.Arrays;
  * c                       the ceiling: no writer has promised a watermark above it and n
  * f                       the {@link FencedNodes}
  * n                       the last offset that the group has assigned
- * u                       the blob whose pieces are being written
+ * u slice id              the id has an unfinished change: see {@link Staging}
  * v                       the newest format version in which keys and values were written
  * </pre>
  *
@@ -35,7 +37,7 @@ final class Keys {
   static final byte[] CEILING = {'c'};
   static final byte[] FENCED_NODES = {'f'};
   static final byte[] LAST_OFFSET = {'n'};
-  static final byte[] UNFINISHED_BLOB = {'u'};
+  static final byte[] STAGING_MARKS = {'u'};
   static final byte[] FORMAT_VERSION = {'v'};
   static final byte[] SWEEP_MARKS = {'g'};
   private static final int ID_START = 3;
@@ -61,6 +63,10 @@ final class Keys {
     return key('g', slice, id);
   }
 
+  byte[] stagingMark() {
+    return key('u', slice, id);
+  }
+
   byte[] event(long sequenceNr) {
     return numbered('e', sequenceNr);
   }
@@ -82,8 +88,12 @@ final class Keys {
     return key('h', slice, name(prefix));
   }
 
-  static byte[] piece(int slice, long blob, int index) {
-    return begin('p', slice, Long.BYTES + Integer.BYTES).putLong(blob).putInt(index).array();
+  static List<byte[]> pieces(int slice, long blob, int count) {
+    return IntStream.range(0, count)
+        .mapToObj(
+            index ->
+                begin('p', slice, Long.BYTES + Integer.BYTES).putLong(blob).putInt(index).array())
+        .toList();
   }
 
   static byte[] indexEntry(Index index, String name, long offset) {
@@ -98,7 +108,7 @@ final class Keys {
     return ByteBuffer.allocate(1 + Long.BYTES).put((byte) 'l').putLong(~after).array();
   }
 
-  /** The persistence id in the key of a head or a sweep mark. */
+  /** The persistence id in the key of a head or a mark. */
   static String idOf(byte[] key) {
     return new String(key, ID_START, key.length - ID_START, UTF_8);
   }

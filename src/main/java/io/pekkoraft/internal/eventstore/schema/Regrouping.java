@@ -49,11 +49,8 @@ public final class Regrouping {
 
   private void move(byte[] key, byte[] value) {
     switch (key[0]) {
-      case 'h', 'e', 'd', 's', 'p', 'g' -> put(key, value);
-      case 'u' -> {
-        var unfinished = Blob.read(new RecordInput(value));
-        unfinished.pieceKeys().forEach(changesOf(unfinished.slice())::delete);
-      }
+      case 'h', 'e', 'd', 's', 'p', 'g', 'u' -> put(key, value);
+
       case 'n' -> lastOffset = Math.max(lastOffset, new RecordInput(value).number());
       case 'c' -> ceiling = Math.max(ceiling, new RecordInput(value).number());
       case 'v' -> formatVersion = Math.max(formatVersion, WriterHandover.supportedVersion(value));

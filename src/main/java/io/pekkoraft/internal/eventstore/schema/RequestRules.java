@@ -2,6 +2,7 @@ package io.pekkoraft.internal.eventstore.schema;
 
 import io.pekkoraft.RaftException.CommandFailed;
 import io.pekkoraft.RaftException.CommandRefused;
+import io.pekkoraft.RaftException.Overloaded;
 import io.pekkoraft.internal.eventstore.EventRequest;
 import io.pekkoraft.internal.eventstore.EventRequest.Append;
 import io.pekkoraft.internal.eventstore.EventRequest.Confirm;
@@ -25,13 +26,17 @@ import io.pekkoraft.internal.eventstore.EventRequest.Sweep;
 import io.pekkoraft.internal.eventstore.IdSummary;
 import io.pekkoraft.internal.eventstore.Loaded;
 import io.pekkoraft.internal.eventstore.SequenceConflict;
+import io.pekkoraft.internal.eventstore.SizeLimit;
 import io.pekkoraft.internal.eventstore.SnapshotRecord;
+import io.pekkoraft.internal.eventstore.Workload;
 import io.pekkoraft.internal.eventstore.replica.StoreException;
 import io.pekkoraft.internal.eventstore.replica.StoreView;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.BiPredicate;
+import java.util.function.IntFunction;
+import java.util.function.LongConsumer;
 import org.apache.pekko.Done;
 
 /** Decides the requests. The caller ensures that no other request of the same id is under way. */
@@ -42,7 +47,9 @@ public final class RequestRules {
 
   /** Decides a request that needs nothing but the head; empty for the others. */
   public static Optional<Decision<?>> decideFromHead(IdRequest<?> request, Head head) {
-    if (request instanceof Append append && Events.follows(append, head)) {
+    if (request instanceof Append append
+        && Events.follows(append, head)
+        && Workload.of(append) == Workload.WRITE) {
       return Optional.of(change -> Events.append(append, head, change));
     } else if (request instanceof Confirm confirm) {
       return Optional.of(
@@ -64,25 +71,42 @@ public final class RequestRules {
   public record Decided(Decision<?> decision, Optional<Head> head) {}
 
   /**
-   * Decides the first requests, at least one. It stops early after large snapshots or states, so
-   * that few of them are in memory at a time.
+   * Decides the first requests, at least one. It stops early when it has read much, so that it
+   * holds little memory, and its thread only briefly.
    */
   public static List<Decided> decideSome(List<? extends EventRequest<?>> requests, StoreView view) {
-    var metered = new MeteredView(view);
+    return decideSome(requests, view, index -> bytes -> {});
+  }
+
+  /**
+   * @param reservations the {@link StoreView#reserve} of each request
+   */
+  public static List<Decided> decideSome(
+      List<? extends EventRequest<?>> requests,
+      StoreView view,
+      IntFunction<LongConsumer> reservations) {
     var decided = new ArrayList<Decided>();
+    var metered = new MeteredView(view, bytes -> reservations.apply(decided.size()).accept(bytes));
     while (decided.size() < requests.size() && metered.bytes < MAX_BYTES_PER_READ) {
       decided.add(decide(requests.get(decided.size()), metered));
     }
     return decided;
   }
 
-  /** Counts the bytes of single values. Each scan has a limit of its own. */
+  /** Counts the bytes that are read. */
   private static final class MeteredView implements StoreView {
     private final StoreView view;
+    private final LongConsumer reservation;
     private long bytes;
 
-    MeteredView(StoreView view) {
+    MeteredView(StoreView view, LongConsumer reservation) {
       this.view = view;
+      this.reservation = reservation;
+    }
+
+    @Override
+    public void reserve(long size) {
+      reservation.accept(size);
     }
 
     @Override
@@ -99,13 +123,20 @@ public final class RequestRules {
 
     @Override
     public void scan(byte[] from, byte[] to, BiPredicate<byte[], byte[]> visitor) {
-      view.scan(from, to, visitor);
+      view.scan(
+          from,
+          to,
+          (key, value) -> {
+            bytes += key.length + value.length;
+            return visitor.test(key, value);
+          });
     }
   }
 
   /** Reads what the request needs. The decision of a refused request throws the reason. */
   static Decided decide(EventRequest<?> request, StoreView view) {
     try {
+      SizeLimit.check(request);
       if (request instanceof IdRequest<?> ofId) {
         var head = Head.read(view, ofId.persistenceId());
         return new Decided(
@@ -119,7 +150,7 @@ public final class RequestRules {
         return new Decided(result(FeedScan.read(fetch, view)), Optional.empty());
       }
       return new Decided(result(list((ListIds) request, view)), Optional.empty());
-    } catch (SequenceConflict | CommandRefused refusal) {
+    } catch (SequenceConflict | CommandRefused | Overloaded refusal) {
       return new Decided(refusal(refusal), Optional.empty());
     } catch (StoreException diskFailure) {
       throw diskFailure;
@@ -139,7 +170,9 @@ public final class RequestRules {
   private static Decision<?> decide(IdRequest<?> request, Head head, StoreView view) {
     var id = request.persistenceId();
     if (request instanceof Append append) {
-      return result(Events.requireRepetition(append, head, view));
+      return Events.follows(append, head)
+          ? Events.appendLarge(append, head)
+          : result(Events.requireRepetition(append, head, view));
     } else if (request instanceof Load load) {
       var snapshot = Snapshots.load(id, load.criteria(), load.maxSnapshotBytes(), head, view);
       var from = snapshot.map(SnapshotRecord::sequenceNr).orElse(0L) + 1;

@@ -56,7 +56,7 @@ final class Snapshots {
         view.get(key).map(value -> Stored.decode(key, value).blob().pieceKeys()).orElse(List.of());
     return change -> {
       replaced.forEach(change::delete);
-      var blob = change.putBlob(request.slice(), snapshot.payload());
+      var blob = change.putBlob(keys, snapshot.payload());
       change.put(
           key,
           new Stored(

@@ -1,6 +1,5 @@
 package io.pekkoraft.internal.eventstore.schema;
 
-import io.pekkoraft.internal.common.util.Slices;
 import io.pekkoraft.internal.eventstore.RecordInput;
 import io.pekkoraft.internal.eventstore.RecordOutput;
 import io.pekkoraft.internal.eventstore.SequenceConflict;
@@ -117,8 +116,7 @@ final class States {
   /** A tombstone keeps the old tag, so that the readers of that tag learn of the deletion. */
   static void put(
       String persistenceId, StateRecord state, Optional<Stored> old, MutationBuilder change) {
-    var blob =
-        state.payload().map(payload -> change.putBlob(Slices.sliceOf(persistenceId), payload));
+    var blob = state.payload().map(payload -> change.putBlob(new Keys(persistenceId), payload));
     var tag = blob.isPresent() ? state.tag() : old.map(Stored::tag).orElse(state.tag());
     var stored =
         new Stored(

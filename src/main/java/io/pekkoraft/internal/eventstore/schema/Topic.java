@@ -21,7 +21,7 @@ public record Topic(Kind kind, String name) {
     return 31 * name.hashCode() + kind.name().hashCode();
   }
 
-  /** Visits each topic of a write at least once. */
+  /** Visits each topic of a write once. */
   public static void forEachOf(IdRequest<?> write, Consumer<Topic> visitor) {
     var id = write.persistenceId();
     var type = Index.typeOf(id);
@@ -30,10 +30,9 @@ public record Topic(Kind kind, String name) {
       visitor.accept(new Topic(Kind.ALL_EVENTS, Index.name(id, "")));
       visitor.accept(new Topic(Kind.EVENTS_BY_ID, id));
       visitor.accept(new Topic(Kind.EVENTS_BY_TYPE, type));
-      for (var event : append.events()) {
-        new TreeSet<>(event.tags())
-            .forEach(tag -> visitor.accept(new Topic(Kind.EVENTS_BY_TAG, Index.name(id, tag))));
-      }
+      var tags = new TreeSet<String>();
+      append.events().forEach(event -> tags.addAll(event.tags()));
+      tags.forEach(tag -> visitor.accept(new Topic(Kind.EVENTS_BY_TAG, Index.name(id, tag))));
     } else {
       visitor.accept(new Topic(Kind.STATES_BY_TYPE, type));
       visitor.accept(TAGGED_STATES);

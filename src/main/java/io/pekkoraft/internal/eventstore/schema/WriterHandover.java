@@ -8,21 +8,20 @@ import io.pekkoraft.internal.eventstore.replica.Mutations;
 import io.pekkoraft.internal.eventstore.replica.StoreView;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 
 /**
  * What a writer takes over from the writers before it.
  *
  * @param formatVersion the newest that they have written; 0 in an empty group
  * @param ceiling they have promised no watermark above it and {@code lastOffset}
- * @param cleanup deletes the pieces of an unfinished blob; it must be the writer's first step
+ * @param cleanup deletes unfinished changes; these must be the writer's first steps
  * @param unswept the ids that need a {@link Sweep}
  */
 public record WriterHandover(
     int formatVersion,
     long lastOffset,
     long ceiling,
-    Optional<Mutations> cleanup,
+    List<Mutations> cleanup,
     List<String> unswept,
     FencedNodes fenced) {
   /** The most that {@link #putLastOffset} adds to a batch. */
@@ -44,7 +43,7 @@ public record WriterHandover(
         formatVersion,
         lastOffset(view),
         numberAt(Keys.CEILING, view),
-        view.get(Keys.UNFINISHED_BLOB).map(WriterHandover::deletionOfBlob),
+        Staging.cleanup(view),
         unswept,
         FencedNodes.read(view));
   }
@@ -79,11 +78,5 @@ public record WriterHandover(
 
   public static void putLastOffset(Mutations.Builder batch, long offset) {
     batch.put(Keys.LAST_OFFSET, new RecordOutput().number(offset).toArray());
-  }
-
-  private static Mutations deletionOfBlob(byte[] value) {
-    var deletion = Mutations.builder().delete(Keys.UNFINISHED_BLOB);
-    Blob.read(new RecordInput(value)).pieceKeys().forEach(deletion::delete);
-    return deletion.build();
   }
 }

@@ -9,6 +9,8 @@ import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The batches of one epoch whose outcome is open. The fence accepts batches only in the order of
@@ -33,6 +35,9 @@ final class BatchPipeline<W> {
   private static final class Unsent<W> {
     final Mutations.Builder mutations = Mutations.builder();
     final List<W> writes = new ArrayList<>();
+
+    /** A step of a large write, which fills the batch when that is sent. */
+    @Nullable Supplier<Mutations> reservedFor;
 
     /** Of the last write that ends in this batch; 0 if there is none. */
     long lastOffset;
@@ -65,7 +70,9 @@ final class BatchPipeline<W> {
   }
 
   void addStep(Mutations step) {
-    if (unsent.isEmpty() || unsent.getLast().mutations.size() + step.size() > maxStepBytes) {
+    if (unsent.isEmpty()
+        || unsent.getLast().reservedFor != null
+        || unsent.getLast().mutations.size() + step.size() > maxStepBytes) {
       unsent.add(new Unsent<>());
     }
     unsent.getLast().mutations.addAll(step);
@@ -73,7 +80,12 @@ final class BatchPipeline<W> {
 
   /** Adds a write, which is committed with the last of its steps. */
   void add(W write, List<Mutations> steps, long lastOffset) {
-    steps.forEach(this::addStep);
+    for (var i = 0; i < steps.size() - 1; i++) {
+      var index = i;
+      unsent.add(new Unsent<>());
+      unsent.getLast().reservedFor = () -> steps.get(index);
+    }
+    addStep(steps.get(steps.size() - 1));
     unsent.getLast().writes.add(write);
     unsent.getLast().lastOffset = lastOffset;
   }
@@ -85,6 +97,9 @@ final class BatchPipeline<W> {
   void send(Consumer<ReplicaCommand.Batch> propose) {
     while (unsent.size() > (isBusy() ? 1 : 0) && sent.size() < MAX_IN_FLIGHT) {
       var batch = unsent.remove();
+      if (batch.reservedFor != null) {
+        batch.mutations.addAll(batch.reservedFor.get());
+      }
       if (batch.lastOffset > 0) {
         WriterHandover.putLastOffset(batch.mutations, batch.lastOffset);
       }

@@ -4,6 +4,7 @@ import io.pekkoraft.RaftException.NotLeader;
 import io.pekkoraft.internal.eventstore.EventGroup;
 import io.pekkoraft.internal.eventstore.EventRequest;
 import io.pekkoraft.internal.eventstore.Sender;
+import io.pekkoraft.internal.eventstore.Workload;
 import io.pekkoraft.internal.eventstore.replica.Fence;
 import io.pekkoraft.internal.eventstore.replica.ReplicaCommand;
 import io.pekkoraft.internal.eventstore.schema.WriterHandover;
@@ -15,6 +16,7 @@ import java.util.Optional;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.IntSupplier;
+import java.util.function.LongConsumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -94,7 +96,18 @@ public final class EventWriter implements EventGroup {
       Sender sender,
       EventRequest<R> request,
       BiConsumer<@Nullable R, @Nullable Throwable> callback) {
-    var job = new WriterRequest(sender, request, callback);
+    submit(sender, request, bytes -> {}, callback);
+  }
+
+  /**
+   * @param reservation gets the size of each large value before it is read, and may throw to refuse
+   */
+  public <R> void submit(
+      Sender sender,
+      EventRequest<R> request,
+      LongConsumer reservation,
+      BiConsumer<@Nullable R, @Nullable Throwable> callback) {
+    var job = new WriterRequest(sender, request, reservation, callback);
     host.execute(() -> jobs.offer(job));
   }
 
@@ -201,6 +214,7 @@ public final class EventWriter implements EventGroup {
       epoch.learn(fence);
     }
     replica.read(
+        Workload.WRITE,
         fence.lastBatch(),
         view -> new Found(view.lastBatch(), WriterHandover.read(view)),
         stepOfClaim(

@@ -5,10 +5,13 @@ import io.pekkoraft.RaftException.Overloaded;
 import io.pekkoraft.internal.eventstore.EventRequest.IdRequest;
 import io.pekkoraft.internal.eventstore.EventRequest.Sweep;
 import io.pekkoraft.internal.eventstore.Sender;
+import io.pekkoraft.internal.eventstore.Workload;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.Map;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -18,7 +21,7 @@ import org.slf4j.LoggerFactory;
  * persistence id has ended, so it is always decided on committed data.
  */
 final class JobQueue {
-  /** Requests are refused while the unanswered ones have this size. */
+  /** Requests are refused while the unanswered ones of their workload have this size. */
   static final int MAX_BYTES = 16 << 20;
 
   private static final int MAX_ATTEMPTS = 3;
@@ -26,9 +29,15 @@ final class JobQueue {
 
   private final Deque<WriterRequest> ready = new ArrayDeque<>();
   private final Map<String, WriterRequest> lastById = new LinkedHashMap<>();
-  private long bytes;
+  private final long[] bytesByWorkload = new long[Workload.values().length];
+
+  /** The ids that wait for their turn to sweep. One sweeps at a time, so that writes pass. */
+  private final Set<String> unswept = new LinkedHashSet<>();
+
+  private boolean isSweeping;
 
   void offer(WriterRequest job) {
+    var bytes = bytesByWorkload[job.workload.ordinal()];
     if (bytes < MAX_BYTES) {
       add(job);
     } else {
@@ -44,11 +53,25 @@ final class JobQueue {
 
   /** If the sweep fails, its mark stays, and the next epoch resumes it. */
   void sweep(String persistenceId) {
-    add(new WriterRequest(Sender.LOCAL, new Sweep(persistenceId), (done, failure) -> {}));
+    unswept.add(persistenceId);
+    if (!isSweeping) {
+      sweepNext();
+    }
+  }
+
+  private void sweepNext() {
+    isSweeping = !unswept.isEmpty();
+    if (isSweeping) {
+      var id = unswept.iterator().next();
+      unswept.remove(id);
+      add(
+          new WriterRequest(
+              Sender.LOCAL, new Sweep(id), bytes -> {}, (done, failure) -> sweepNext()));
+    }
   }
 
   private void add(WriterRequest job) {
-    bytes += job.bytes;
+    bytesByWorkload[job.workload.ordinal()] += job.bytes;
     var previous =
         job.request instanceof IdRequest<?> ofId ? lastById.put(ofId.persistenceId(), job) : null;
     if (previous == null) {
@@ -91,7 +114,7 @@ final class JobQueue {
   }
 
   void end(WriterRequest job, @Nullable Object result, @Nullable Throwable failure) {
-    bytes -= job.bytes;
+    bytesByWorkload[job.workload.ordinal()] -= job.bytes;
     if (job.next != null) {
       ready.add(job.next);
     } else if (job.request instanceof IdRequest<?> ofId) {

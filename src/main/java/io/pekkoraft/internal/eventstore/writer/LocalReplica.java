@@ -1,6 +1,7 @@
 package io.pekkoraft.internal.eventstore.writer;
 
 import io.pekkoraft.Command;
+import io.pekkoraft.internal.eventstore.Workload;
 import io.pekkoraft.internal.eventstore.replica.Fence;
 import io.pekkoraft.internal.eventstore.replica.ReplicaStore;
 import io.pekkoraft.internal.eventstore.replica.StoreView;
@@ -19,6 +20,7 @@ public interface LocalReplica {
 
   /** Runs {@code reader} on a view that includes the batch with the number {@code minBatch}. */
   <T> void read(
+      Workload workload,
       long minBatch,
       Function<StoreView, T> reader,
       BiConsumer<@Nullable T, @Nullable Throwable> callback);

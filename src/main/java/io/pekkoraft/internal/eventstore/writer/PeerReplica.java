@@ -7,6 +7,7 @@ import io.pekkoraft.Command;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.RaftException.NotLeader;
 import io.pekkoraft.internal.common.util.Ask;
+import io.pekkoraft.internal.eventstore.Workload;
 import io.pekkoraft.internal.eventstore.replica.Fence;
 import io.pekkoraft.internal.eventstore.replica.NodeStore;
 import io.pekkoraft.internal.eventstore.replica.ReplicaCommand;
@@ -75,10 +76,11 @@ final class PeerReplica implements LocalReplica {
 
   @Override
   public <T> void read(
+      Workload workload,
       long minBatch,
       Function<StoreView, T> reader,
       BiConsumer<@Nullable T, @Nullable Throwable> callback) {
-    store.read(minBatch, reader::apply).whenComplete(callback);
+    store.read(workload, minBatch, reader::apply).whenComplete(callback);
   }
 
   @Override

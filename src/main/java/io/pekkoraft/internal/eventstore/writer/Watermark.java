@@ -55,6 +55,11 @@ final class Watermark {
     return clock.now();
   }
 
+  /** Uses up offsets that only number blobs, so that no reader waits for them. */
+  void skipTo(long offset) {
+    clock.observe(offset);
+  }
+
   void assigned(long floor, long lastOffset) {
     uncommitted.add(floor);
     lastAssigned = lastOffset;

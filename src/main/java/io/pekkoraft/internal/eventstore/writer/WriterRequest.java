@@ -3,7 +3,10 @@ package io.pekkoraft.internal.eventstore.writer;
 import io.pekkoraft.internal.eventstore.EventRequest;
 import io.pekkoraft.internal.eventstore.EventRequest.Insertion;
 import io.pekkoraft.internal.eventstore.Sender;
+import io.pekkoraft.internal.eventstore.Workload;
+import io.pekkoraft.internal.eventstore.replica.StoreView;
 import java.util.function.BiConsumer;
+import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /** A request on its way through the writer. */
@@ -15,6 +18,10 @@ final class WriterRequest {
   final EventRequest<?> request;
   final BiConsumer<@Nullable Object, @Nullable Throwable> callback;
   final long bytes;
+  final Workload workload;
+
+  /** See {@link StoreView#reserve}. */
+  final LongConsumer reservation;
 
   /** The number of epochs that have ended while they executed the request, without an effect. */
   int attempts;
@@ -26,9 +33,12 @@ final class WriterRequest {
   <R> WriterRequest(
       Sender sender,
       EventRequest<R> request,
+      LongConsumer reservation,
       BiConsumer<@Nullable R, @Nullable Throwable> callback) {
     this.sender = sender;
     this.request = request;
+    this.workload = Workload.of(request);
+    this.reservation = reservation;
     this.callback = (BiConsumer<Object, Throwable>) callback;
     // Idle readers must not fill the queue. A watch is held for a limited time.
     this.bytes =

@@ -9,8 +9,10 @@ import io.pekkoraft.internal.eventstore.EventRequest.Fetch;
 import io.pekkoraft.internal.eventstore.EventRequest.IdRequest;
 import io.pekkoraft.internal.eventstore.EventRequest.Insertion;
 import io.pekkoraft.internal.eventstore.EventRequest.Load;
+import io.pekkoraft.internal.eventstore.EventRequest.SaveSnapshot;
 import io.pekkoraft.internal.eventstore.EventRequest.Watch;
 import io.pekkoraft.internal.eventstore.FeedPage;
+import io.pekkoraft.internal.eventstore.Offsets;
 import io.pekkoraft.internal.eventstore.Sender;
 import io.pekkoraft.internal.eventstore.replica.Fence;
 import io.pekkoraft.internal.eventstore.replica.Mutations;
@@ -30,6 +32,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.IntSupplier;
+import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -41,7 +44,6 @@ import org.jspecify.annotations.Nullable;
  */
 final class WriterSession {
   private static final int MAX_CACHED_HEADS = 4096;
-  private static final int MAX_JOBS_PER_READ = 32;
 
   private final long number;
   private final LocalReplica replica;
@@ -52,7 +54,8 @@ final class WriterSession {
   /** Committed heads, the least recently used first. */
   private final Map<String, Head> heads = new LinkedHashMap<>(16, 0.75f, true);
 
-  private final Stage<WriterRequest> reads = new Stage<>();
+  private final StoreReads reads;
+  private final LargeSnapshots snapshots;
   private final Stage<Answer> confirmations = new Stage<>();
   private final Watermark watermark;
   private final Watches watches;
@@ -95,12 +98,14 @@ final class WriterSession {
     this.host = host;
     this.jobs = jobs;
     this.pipeline = new BatchPipeline<>(claimed, maxBatchBytes);
+    this.reads = new StoreReads(replica, host, this::onDecided, this::end);
+    this.snapshots = new LargeSnapshots(pipeline);
     this.watermark = new Watermark(clock, handover);
     this.watches = new Watches(host, jobs, watermark, pipeline::lastCommitted);
     this.activeFormat = activeFormat;
     this.storedFormat = handover.formatVersion();
     this.fenced = handover.fenced();
-    handover.cleanup().ifPresent(pipeline::addStep);
+    handover.cleanup().forEach(pipeline::addStep);
     handover.unswept().forEach(jobs::sweep);
   }
 
@@ -127,6 +132,7 @@ final class WriterSession {
   /** Fences the incarnations that are not fenced yet, and returns whether that is committed. */
   private boolean ensureFenced(List<Long> evicted) {
     if (!fenced.containsAll(evicted)) {
+      snapshots.finishBeforeFencing(evicted);
       fenced = fenced.with(evicted);
       fencingBatch = addStep(fenced.toStep());
     }
@@ -155,14 +161,16 @@ final class WriterSession {
         watches.hold(job);
         continue;
       }
-      decideFromCache(job)
-          .ifPresentOrElse(decision -> apply(job, decision), () -> reads.waiting.add(job));
+      decideFromCache(job).ifPresentOrElse(decision -> apply(job, decision), () -> reads.add(job));
     }
     watches.advance(this::addStep);
+    if (mayWrite) {
+      snapshots.advance();
+    }
     if (mayWrite || watermark.hasUncommitted()) {
       pipeline.send(this::propose);
     }
-    reads.start(MAX_JOBS_PER_READ, this::read);
+    reads.start(pipeline.lastCommitted());
     confirmations.start(Integer.MAX_VALUE, this::confirm);
   }
 
@@ -176,24 +184,9 @@ final class WriterSession {
         : Optional.empty();
   }
 
-  private void read(List<WriterRequest> readers) {
-    replica.read(
-        pipeline.lastCommitted(),
-        view -> RequestRules.decideSome(readers.stream().map(job -> job.request).toList(), view),
-        host.<List<Decided>>asTask((decided, failure) -> onRead(readers, decided, failure)));
-  }
-
-  private void onRead(
-      List<WriterRequest> readers, @Nullable List<Decided> decided, @Nullable Throwable failure) {
-    if (failure != null) {
-      end(failure);
-    } else if (reads.finish(readers)) {
-      reads.waiting.addAll(readers.subList(decided.size(), readers.size()));
-      for (var i = 0; i < decided.size(); i++) {
-        cache(readers.get(i), decided.get(i).head());
-        apply(readers.get(i), decided.get(i).decision());
-      }
-    }
+  private void onDecided(WriterRequest job, Decided decided) {
+    cache(job, decided.head());
+    apply(job, decided.decision());
   }
 
   private void apply(WriterRequest job, Decision<?> decision) {
@@ -225,14 +218,30 @@ final class WriterSession {
       deferred.add(job);
     } else {
       beginFormat(format);
-      if (!hasWritten) {
-        hasWritten = true;
-        pipeline.addStep(OffsetGaps.step(watermark.lastCommitted(), floor));
+      LongFunction<Write> write =
+          last -> new Write(job, result, change.head(), change.followUp(), last);
+      if (job.request instanceof SaveSnapshot && steps.size() > 1) {
+        watermark.skipTo(change.lastOffset());
+        snapshots.add(
+            job,
+            steps,
+            rest -> {
+              var later = watermark.floor();
+              add(write.apply(Offsets.next(later, job.request.slice())), rest, later);
+            });
+      } else {
+        add(write.apply(change.lastOffset()), steps, floor);
       }
-      var last = change.lastOffset();
-      watermark.assigned(floor, last);
-      pipeline.add(new Write(job, result, change.head(), change.followUp(), last), steps, last);
     }
+  }
+
+  private void add(Write write, List<Mutations> steps, long floor) {
+    if (!hasWritten) {
+      hasWritten = true;
+      pipeline.addStep(OffsetGaps.step(watermark.lastCommitted(), floor));
+    }
+    watermark.assigned(floor, write.lastOffset());
+    pipeline.add(write, steps, write.lastOffset());
   }
 
   private void beginFormat(int format) {
@@ -321,6 +330,7 @@ final class WriterSession {
       endReason = refusalFor(cause);
       heads.clear();
       retry(pipeline.takeUnsent());
+      snapshots.drain(job -> jobs.retry(job, endReason));
       confirmations.drain(answer -> jobs.retry(answer.job(), endReason));
       reads.drain(job -> jobs.retry(job, endReason));
       watches.drain(job -> jobs.retry(job, endReason));

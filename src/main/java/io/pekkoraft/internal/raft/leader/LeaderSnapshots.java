@@ -84,13 +84,19 @@ public final class LeaderSnapshots {
             });
   }
 
-  /** Whether the snapshot includes an applied entry. If not, the peer takes one for the next attempt. */
-boolean ensureIncludes(LogIndex index) {
-var isIncluded = snapshots.includes(index);
-if (!isIncluded) { snapshots.takeIfApplied(index); }
-return isIncluded; }
+  /**
+   * Whether the snapshot includes an applied entry. If not, the peer takes one for the next
+   * attempt.
+   */
+  boolean ensureIncludes(LogIndex index) {
+    var isIncluded = snapshots.includes(index);
+    if (!isIncluded) {
+      snapshots.takeIfApplied(index);
+    }
+    return isIncluded;
+  }
 
-/** Whether a transfer that begins now may have more than one chunk. */
+  /** Whether a transfer that begins now may have more than one chunk. */
   boolean mayTakeLong() {
     var chunkBytes = context.settings().limits().snapshotTransfer().chunkBytes();
     return sendsCopies()

@@ -453,7 +453,12 @@ public final class Replicator {
               var follower = request.follower();
               var progress = followers.get(follower);
               if (result instanceof EntriesNotRead && request.index().equals(progress.next())) {
-                if (snapshots.ensureIncludes(request.index())) { progress.becomeSnapshot(); sendSnapshot(follower); } } else { continueWith(follower, progress);
+                if (snapshots.ensureIncludes(request.index())) {
+                  progress.becomeSnapshot();
+                  sendSnapshot(follower);
+                }
+              } else {
+                continueWith(follower, progress);
               }
             });
   }

@@ -132,7 +132,8 @@ public final class ApplyLoop {
       context.actor().getSelf().tell(CONTINUE);
     }
     var hasFailed = applyRetry.recordResult();
-    snapshots.takeIfDue(); snapshots.unloadApplied();
+    snapshots.takeIfDue();
+    snapshots.unloadApplied();
     return hasFailed;
   }
 

@@ -34,8 +34,8 @@ import org.apache.pekko.pattern.StatusReply;
  * previous snapshot file is deleted only after the journal durably names the new one.
  */
 public final class PeerSnapshots {
-/** With its data on disk, a peer keeps this part of {@code max-log-size} in memory: 512 KiB. */
-private static final int LOADED_LOG_DIVISOR = 256;
+  /** With its data on disk, a peer keeps this part of {@code max-log-size} in memory: 512 KiB. */
+  private static final int LOADED_LOG_DIVISOR = 256;
 
   private final PeerContext context;
   private final PeerState state;
@@ -132,14 +132,21 @@ private static final int LOADED_LOG_DIVISOR = 256;
   }
 
   /**
- * Frees the heap of applied entries without a checkpoint, which would flush the whole store. The
- * base must not pass a snapshot that is being taken, because the journal records it with that snapshot.
- */
-void unloadApplied() {
-if (!taking && context.diskState().isPresent()) {
-state.log().unloadOlderHalf(context.settings().snapshots().maxLogBytes() / LOADED_LOG_DIVISOR, applier.lastApplied().min(persistence.durableIndex())); } }
+   * Frees the heap of applied entries without a checkpoint, which would flush the whole store. The
+   * base must not pass a snapshot that is being taken, because the journal records it with that
+   * snapshot.
+   */
+  void unloadApplied() {
+    if (!taking && context.diskState().isPresent()) {
+      state
+          .log()
+          .unloadOlderHalf(
+              context.settings().snapshots().maxLogBytes() / LOADED_LOG_DIVISOR,
+              applier.lastApplied().min(persistence.durableIndex()));
+    }
+  }
 
-private boolean hasRetryDelayPassed() {
+  private boolean hasRetryDelayPassed() {
     var retryAfter = context.settings().limits().snapshotRetryAfter().toNanos();
     return failedAtNanos.map(at -> context.nanoTime() - at >= retryAfter).orElse(true);
   }

@@ -38,6 +38,26 @@ public final class MemoryBudget implements Extension {
       new ExtensionKey<>(
           system -> of(system.settings().config(), Runtime.getRuntime().maxMemory()));
 
+  /**
+   * What the event store takes of the budget. Its logs need little heap, since they unload applied
+   * entries. These still count in {@link #used}, because a restart loads them, before the shares
+   * fill.
+   */
+  public enum Share {
+    /** Loaded {@code RaftEntity}s. */
+    ENTITIES(2),
+    /** The pages that queries have read ahead. */
+    QUERIES(8),
+    /** Large values on their way from or to other nodes. */
+    TRANSFERS(8);
+
+    private final int divisor;
+
+    Share(int divisor) {
+      this.divisor = divisor;
+    }
+  }
+
   private final long max;
   private final List<Account> accounts = new ArrayList<>();
 
@@ -81,6 +101,10 @@ public final class MemoryBudget implements Extension {
   /** The budget in bytes. */
   public long max() {
     return max;
+  }
+
+  public long bytesFor(Share share) {
+    return max / share.divisor;
   }
 
   /** The budget divided by the number of peers, in bytes. */

@@ -387,18 +387,26 @@ class ActiveEntitiesTest {
     given(A, "x".repeat(1000));
     given("Words|b", "x".repeat(1000));
     given(A, "");
-    limits.leadershipGained("another group"); limits.addUsedBytes(5000);
+    limits.leadershipGained("another group");
+    limits.addUsedBytes(5000);
     entities.passivateIdle();
     given("Words|b", "");
     assertThat(loads).containsExactly("a", "b", "b");
   }
 
-@Test @DisplayName("an entity above its group's share is loaded once while the node has memory")
-void longHistory() {
-for (var group = 0; group < 15; group++) { limits.leadershipGained(group); }
-given(A, "x".repeat(2000));
-for (var turn = 0; turn < 20; turn++) { given("Words|b", "x"); given(A, "x"); }
-assertThat(loads).containsExactly("a", "b"); }
+  @Test
+  @DisplayName("an entity above its group's share is loaded once while the node has memory")
+  void longHistory() {
+    for (var group = 0; group < 15; group++) {
+      limits.leadershipGained(group);
+    }
+    given(A, "x".repeat(2000));
+    for (var turn = 0; turn < 20; turn++) {
+      given("Words|b", "x");
+      given(A, "x");
+    }
+    assertThat(loads).containsExactly("a", "b");
+  }
 
   @Test
   @DisplayName("an entity is passivated after passivate-idle-after")

@@ -72,14 +72,18 @@ class GroupRequestsTest implements EventTransport {
       PeerId peer, EventRequest<R> request, Duration timeout, BiConsumer<R, Throwable> callback) {
     asked.add(peer);
     assertThat(
-            RequestFormat.readRequest(RequestFormat.writeRequest(Sender.LOCAL, request)).request())
+            RequestFormat.readRequest(
+                    RequestFormat.writeRequest(Sender.LOCAL, request).toArrayUnsafe())
+                .request())
         .isEqualTo(request);
     if (!leader.equals(Optional.of(peer))) {
       callback.accept(null, new NotLeader(leader));
       return;
     }
     var result = store.execute(request);
-    assertThat(RequestFormat.readResult(request, RequestFormat.writeResult(request, result)))
+    assertThat(
+            RequestFormat.readResult(
+                request, RequestFormat.writeResult(request, result).toArrayUnsafe()))
         .isEqualTo(result);
     callback.accept(result, nextReply.orElse(null));
     nextReply = laterReplies;
@@ -197,5 +201,19 @@ class GroupRequestsTest implements EventTransport {
 
     assertThat(refused).isCompleted();
     assertThat(asked).containsExactly(PEERS.get(2), PEERS.get(2));
+  }
+
+  @Test
+  @DisplayName("a write is not sent behind the loads of a recovery storm")
+  void recoveryStorm() {
+    var channels = new GroupChannels(3, this, host, () -> 0);
+    var answered = new ArrayList<String>();
+    for (var id = 0; id < 1000; id++) {
+      channels.ask(replay("B|" + id, 1), TIMEOUT, (page, failure) -> answered.add("load"));
+    }
+    channels.ask(append("A|1", 1, 1), TIMEOUT, (done, failure) -> answered.add("write"));
+    host.runTasks();
+
+    assertThat(answered.indexOf("write")).isBetween(0, 20);
   }
 }

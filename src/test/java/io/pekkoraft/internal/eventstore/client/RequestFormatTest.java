@@ -69,8 +69,8 @@ class RequestFormatTest {
   }
 
   private <R> void assertGolden(EventRequest<R> request, R result) {
-    var sent = RequestFormat.writeRequest(SENDER, request);
-    var reply = RequestFormat.writeResult(request, result);
+    var sent = RequestFormat.writeRequest(SENDER, request).toArrayUnsafe();
+    var reply = RequestFormat.writeResult(request, result).toArrayUnsafe();
 
     GoldenFile.matching(
         "request/" + new RecordInput(sent).text(),
@@ -84,7 +84,9 @@ class RequestFormatTest {
   @DisplayName("an empty result is read back")
   void emptyResult() {
     var load = new LoadState("A|1");
-    assertThat(RequestFormat.readResult(load, RequestFormat.writeResult(load, Optional.empty())))
+    assertThat(
+            RequestFormat.readResult(
+                load, RequestFormat.writeResult(load, Optional.empty()).toArrayUnsafe()))
         .isEmpty();
   }
 
@@ -92,7 +94,9 @@ class RequestFormatTest {
   @DisplayName("an id that is not valid Unicode is refused, so that it can't become another id")
   void invalidId() {
     assertThatThrownBy(
-            () -> RequestFormat.writeRequest(SENDER, new Purge("A|" + Character.MIN_SURROGATE)))
+            () ->
+                RequestFormat.writeRequest(SENDER, new Purge("A|" + Character.MIN_SURROGATE))
+                    .toArrayUnsafe())
         .isInstanceOf(CommandRefused.class);
   }
 }

@@ -44,7 +44,8 @@ class NodeStoreTest {
     writerThread.clear();
     return new NodeStore(
         files::open,
-        new NodeStore.Environment(writerThread::add, Runnable::run, 10_000, () -> 1, bytes -> {}));
+        new NodeStore.Environment(
+            writerThread::add, workload -> Runnable::run, 10_000, () -> 1, bytes -> {}));
   }
 
   private void runWriter() {

@@ -219,18 +219,28 @@ class StoreSimulationTest {
             assertThat(story.commit(story.batch(0, 1, 128 * 1024)).lastBatch()).isOne());
   }
 
-@Test @DisplayName("applied entries leave the heap without a checkpoint, and a follower and a restart still find them")
-void appliedEntriesLeaveHeap() {
-StoreStories.run(1, "", (cluster, story) -> {
-var leader = cluster.awaitLeader();
-var follower = cluster.others(leader).get(0);
-cluster.crash(follower);
-for (var number = 1; number <= 100; number++) { story.commit(story.batch(0, number, 32 << 10)); }
+  @Test
+  @DisplayName(
+      "applied entries leave the heap without a checkpoint, and a follower and a restart still find"
+          + " them")
+  void appliedEntriesLeaveHeap() {
+    StoreStories.run(
+        1,
+        "",
+        (cluster, story) -> {
+          var leader = cluster.awaitLeader();
+          var follower = cluster.others(leader).get(0);
+          cluster.crash(follower);
+          for (var number = 1; number <= 100; number++) {
+            story.commit(story.batch(0, number, 32 << 10));
+          }
 
-var status = cluster.status(leader).orElseThrow();
-assertThat(status.lastIndex().value() - status.firstIndex().value()).isLessThan(20);
-cluster.start(follower);
-cluster.await("the follower catches up", story.replica(follower).whenStored(100)::isDone);
-cluster.peers().forEach(cluster::crash);
-cluster.peers().forEach(cluster::start); }); }
+          var status = cluster.status(leader).orElseThrow();
+          assertThat(status.lastIndex().value() - status.firstIndex().value()).isLessThan(20);
+          cluster.start(follower);
+          cluster.await("the follower catches up", story.replica(follower).whenStored(100)::isDone);
+          cluster.peers().forEach(cluster::crash);
+          cluster.peers().forEach(cluster::start);
+        });
+  }
 }

@@ -27,9 +27,10 @@ public final class StoreStories {
   static final String SHORT_LOG = "snapshots { min-entries = 5, max-entries = 20, keep-size = 0 }";
 
   /** Peers keep only 1 KiB of entries in memory. */
-private static final String UNLOADING = "\nsnapshots { max-size = 64 KiB, max-log-size = 256 KiB }";
+  private static final String UNLOADING =
+      "\nsnapshots { max-size = 64 KiB, max-log-size = 256 KiB }";
 
-private final Cluster cluster;
+  private final Cluster cluster;
   private final SplittableRandom random;
   private final Map<PeerId, PeerProcess> processes = new TreeMap<>();
   private final List<Seen> views = new ArrayList<>();

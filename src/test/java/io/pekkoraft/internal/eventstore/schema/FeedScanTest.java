@@ -30,15 +30,17 @@ class FeedScanTest {
 
   @Test
   @DisplayName(
-      "deleted events are hidden before their keys are swept, and the reader gets past them")
+      "deleted events are hidden before their keys are swept, and the reader gets past them in few"
+          + " pages")
   void unswept() {
 
-    store.execute(append("A|1", 1, 2000));
-    var change = new MutationBuilder(2000, 0, 1, 1 << 20);
-    RequestRules.decide(new DeleteEvents("A|1", 1999), store).decision().applyTo(change);
+    store.execute(append("A|1", 1, 40_000));
+    var change = new MutationBuilder(0, 0, 1, 1 << 20);
+    RequestRules.decide(new DeleteEvents("A|1", 39_999), store).decision().applyTo(change);
     change.finish().forEach(store::write);
 
-    assertThat(pagesOf(new Feed(Kind.EVENTS_BY_TAG, "a"))).containsOnly(List.of(), List.of(2000L));
+    assertThat(pagesOf(new Feed(Kind.EVENTS_BY_TAG, "a")))
+        .containsExactly(List.of(), List.of(), List.of(40_000L));
   }
 
   @Test

@@ -128,19 +128,24 @@ class RegroupingTest {
   }
 
   @Test
-  @DisplayName("the pieces of an unfinished blob are left out")
-  void unfinishedBlob() {
+  @DisplayName("an unfinished write stays hidden, and the first writer of its new group removes it")
+  void unfinishedWrite() {
     var old = new Groups(1);
     var store = old.all().get(0);
-    var change = new MutationBuilder(0, 0, 1, 1 << 20);
-    RequestRules.decide(new SaveSnapshot("A|1", snapshot(1, LARGE)), store)
-        .decision()
-        .applyTo(change);
+    var write = append("A|1", 1, 3000);
+    var change = new MutationBuilder(0, write.slice(), 1, TestEvents.MAX_BATCH_BYTES);
+    RequestRules.decide(write, store).decision().applyTo(change);
     change.finish().stream().limit(3).forEach(store::write);
-    assertThat(keyKinds(store)).isEqualTo("ppu");
+    var laterOffsetOfAnotherGroup = Mutations.builder();
+    WriterHandover.putLastOffset(laterOffsetOfAnotherGroup, change.lastOffset());
+    store.write(laterOffsetOfAnotherGroup.build());
+    assertThat(keyKinds(store)).contains("T", "e", "u");
 
-    assertThat(old.regrouped(2).all())
-        .allSatisfy(group -> assertThat(keyKinds(group)).isEqualTo("cn"));
+    for (var group : old.regrouped(2).all()) {
+      FEEDS.forEach(feed -> assertThat(TestEvents.entries(group, feed)).isEmpty());
+      WriterHandover.read(group).cleanup().forEach(group::write);
+      assertThat(keyKinds(group)).isEqualTo("cn");
+    }
   }
 
   @Test

@@ -13,6 +13,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.pekkoraft.RaftException.CommandFailed;
 import io.pekkoraft.RaftException.CommandRefused;
 import io.pekkoraft.internal.eventstore.EventPage;
+import io.pekkoraft.internal.eventstore.EventRecord;
 import io.pekkoraft.internal.eventstore.EventRequest;
 import io.pekkoraft.internal.eventstore.EventRequest.Append;
 import io.pekkoraft.internal.eventstore.EventRequest.Confirm;
@@ -30,13 +31,16 @@ import io.pekkoraft.internal.eventstore.EventRequest.Replay;
 import io.pekkoraft.internal.eventstore.EventRequest.SaveSnapshot;
 import io.pekkoraft.internal.eventstore.EventRequest.SaveState;
 import io.pekkoraft.internal.eventstore.SequenceConflict;
+import io.pekkoraft.internal.eventstore.SizeLimit;
 import io.pekkoraft.internal.eventstore.SnapshotCriteria;
 import io.pekkoraft.internal.eventstore.StateRecord;
+import io.pekkoraft.internal.eventstore.TestEvents;
 import io.pekkoraft.internal.eventstore.replica.Mutations;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.DisplayName;
@@ -145,11 +149,19 @@ class RequestRulesTest {
     store.execute(append(ID, 1, 1));
 
     assertRefused(
-        new Append(ID, 1, List.of(event(2, "w", 1), event(3, "w", MAX_BATCH_BYTES))),
+        new Append(ID, 1, List.of(event(2, "w", 1), event(3, "w", SizeLimit.EVENTS.bytes() - 1))),
+        CommandRefused.class,
+        "at most 32 MiB");
+    var metadata = Optional.of(TestEvents.payload(MAX_BATCH_BYTES));
+    assertRefused(
+        new Append(
+            ID,
+            1,
+            List.of(new EventRecord(2, 0, "w", TestEvents.payload(1), "", metadata, Set.of()))),
         CommandRefused.class,
         "max-command-size");
     assertRefused(
-        new SaveSnapshot(ID, snapshot(1, MutationBuilder.MAX_BLOB_BYTES + 1)),
+        new SaveSnapshot(ID, snapshot(1, SizeLimit.SNAPSHOT.bytes() + 1)),
         CommandRefused.class,
         "at most");
     assertRefused(
@@ -211,10 +223,10 @@ class RequestRulesTest {
   void snapshots() {
     store.execute(append(ID, 1, 3));
     store.execute(new SaveSnapshot(ID, snapshot(1, 10)));
-    store.execute(new SaveSnapshot(ID, snapshot(2, MutationBuilder.MAX_BLOB_BYTES)));
+    store.execute(new SaveSnapshot(ID, snapshot(2, SizeLimit.SNAPSHOT.bytes())));
 
     var loaded = store.execute(new Load(ID));
-    assertThat(loaded.snapshot()).contains(snapshot(2, MutationBuilder.MAX_BLOB_BYTES));
+    assertThat(loaded.snapshot()).contains(snapshot(2, SizeLimit.SNAPSHOT.bytes()));
     assertThat(loaded.page().events()).isEqualTo(append(ID, 3, 3).events());
     assertThat(store.execute(new LoadSnapshot(ID, new SnapshotCriteria(0, 9, 0, 101))))
         .contains(snapshot(1, 10));

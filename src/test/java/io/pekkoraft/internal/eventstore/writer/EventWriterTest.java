@@ -106,7 +106,14 @@ class EventWriterTest {
     one.submit(new SaveSnapshot("A|1", large));
     one.submit(new SaveSnapshot("A|2", large));
 
-    assertThat(failureOf(propose("A|3"))).isInstanceOf(Overloaded.class);
+    var refused = one.submit(new SaveSnapshot("A|3", large));
+    var small = propose("A|4");
+    IntStream.range(5, 10)
+        .forEach(id -> one.submit(new SaveSnapshot("A|" + id, snapshot(0, HALF_A_BATCH))));
+    group.decide();
+
+    assertThat(failureOf(refused)).isInstanceOf(Overloaded.class);
+    assertThat(small).isNotDone();
     assertThat(group.uncommitted).hasSize(BatchPipeline.MAX_IN_FLIGHT);
     group.settle();
     assertThat(one.run(new Load("A|2")).join().snapshot()).contains(large);
@@ -191,19 +198,6 @@ class EventWriterTest {
     group.proposalsToRefuse = 1;
 
     assertThat(one.run(append("A|1", 1, 1))).isCompletedWithValue(Done.done());
-  }
-
-  @Test
-  @DisplayName("the next writer removes the pieces of an unfinished snapshot")
-  void unfinishedSnapshot() {
-    one.submit(new SaveSnapshot("A|1", snapshot(0, 500_000)));
-    group.decide();
-    group.elect(two, 3);
-    assertThat(keyKinds(group.data)).isEqualTo("lpppuv");
-
-    group.settleWithTimers();
-
-    assertThat(keyKinds(group.data)).isEqualTo("lv");
   }
 
   @Test
@@ -354,5 +348,16 @@ class EventWriterTest {
 
     assertThat(one.run(append("A|2", 1, 1))).isCompletedExceptionally();
     assertThat(one.isDamaged).isFalse();
+  }
+
+  @Test
+  @DisplayName("a write of several batches is acknowledged with the last")
+  void largeWrite() {
+    var write = one.submit(append("A|1", 1, 3000));
+    for (group.decide(); !group.uncommitted.isEmpty(); group.decide()) {
+      assertThat(write).isNotDone();
+      group.commitOne();
+    }
+    assertThat(write).isCompletedWithValue(Done.done());
   }
 }

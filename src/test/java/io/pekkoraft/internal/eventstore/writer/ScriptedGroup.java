@@ -13,6 +13,7 @@ import io.pekkoraft.internal.eventstore.EventRequest;
 import io.pekkoraft.internal.eventstore.ManualHost;
 import io.pekkoraft.internal.eventstore.Sender;
 import io.pekkoraft.internal.eventstore.TestEvents;
+import io.pekkoraft.internal.eventstore.Workload;
 import io.pekkoraft.internal.eventstore.replica.Fence;
 import io.pekkoraft.internal.eventstore.replica.ReplicaCommand;
 import io.pekkoraft.internal.eventstore.replica.StoreView;
@@ -115,7 +116,10 @@ final class ScriptedGroup {
 
     @Override
     public <T> void read(
-        long minBatch, Function<StoreView, T> reader, BiConsumer<T, Throwable> callback) {
+        Workload workload,
+        long minBatch,
+        Function<StoreView, T> reader,
+        BiConsumer<T, Throwable> callback) {
       try {
         var result = reader.apply(data);
         reads.add(() -> callback.accept(result, null));

@@ -9,7 +9,8 @@ import java.util.function.BiConsumer;
 
 /**
  * A peer's log in memory and its commit index. The log begins after {@link #base}: the entries
- * through the base are committed, and either included in a snapshot and discarded (§7), or {@linkplain #unloadOlderHalf unloaded}.
+ * through the base are committed, and either included in a snapshot and discarded (§7), or
+ * {@linkplain #unloadOlderHalf unloaded}.
  *
  * <pre>
  *              base                     committed         last
@@ -21,10 +22,10 @@ public final class RaftLog {
   private EntryList entries;
   private LogPosition base;
   private LogIndex committed;
-private LogIndex compacted;
+  private LogIndex compacted;
 
-/** What the entries between {@link #compacted} and the base took in memory. */
-private long unloadedBytes;
+  /** What the entries between {@link #compacted} and the base took in memory. */
+  private long unloadedBytes;
 
   private CachedBatch cached = CachedBatch.NOTHING;
   private final SkipEntries skips = new SkipEntries();
@@ -49,7 +50,8 @@ private long unloadedBytes;
    */
   public RaftLog(LogPosition base, EntryList recovered) {
     this.base = base;
-    this.committed = base.index(); this.compacted = base.index();
+    this.committed = base.index();
+    this.compacted = base.index();
     this.entries = recovered;
     forEach(LogEntry.Kind.SKIP, skips::appended);
   }
@@ -60,9 +62,11 @@ private long unloadedBytes;
   }
 
   /** The last index that a snapshot includes; at most that of the base. */
-public LogIndex compacted() { return compacted; }
+  public LogIndex compacted() {
+    return compacted;
+  }
 
-public LogIndex firstIndex() {
+  public LogIndex firstIndex() {
     return base.index().next();
   }
 
@@ -71,10 +75,13 @@ public LogIndex firstIndex() {
   }
 
   /** The serialized size of the entries in bytes. Unloaded ones count with their heap size. */
-public long bytes() { return entries.bytes() + unloadedBytes; }
+  public long bytes() {
+    return entries.bytes() + unloadedBytes;
+  }
 
-/** The approximate heap size in bytes, with the unloaded entries, which a restart loads again. */
-public long heapBytes() { return entries.heapBytes() + unloadedBytes;
+  /** The approximate heap size in bytes, with the unloaded entries, which a restart loads again. */
+  public long heapBytes() {
+    return entries.heapBytes() + unloadedBytes;
   }
 
   public LogPosition last() {
@@ -209,21 +216,30 @@ public long heapBytes() { return entries.heapBytes() + unloadedBytes;
       throw new IllegalStateException(
           "Can't discard entries through index " + index + ": the commit index is " + committed);
     }
-    if (index.isAtLeast(base.index())) { moveBaseTo(index); compacted = index; unloadedBytes = 0; } }
+    if (index.isAtLeast(base.index())) {
+      moveBaseTo(index);
+      compacted = index;
+      unloadedBytes = 0;
+    }
+  }
 
-/**
- * Leaves the older half of the entries to the journal, if more than {@code maxBytes} are in memory.
- * The next snapshot must include them.
- *
- * @param unneeded the last entry that is applied and durable; later ones stay
- */
-public void unloadOlderHalf(long maxBytes, LogIndex unneeded) {
-var before = entries.heapBytes();
-var middle = base.index().plus(entries.size() / 2);
-if (before > maxBytes && unneeded.isAtLeast(middle)) { moveBaseTo(middle); unloadedBytes += before - entries.heapBytes(); } }
+  /**
+   * Leaves the older half of the entries to the journal, if more than {@code maxBytes} are in
+   * memory. The next snapshot must include them.
+   *
+   * @param unneeded the last entry that is applied and durable; later ones stay
+   */
+  public void unloadOlderHalf(long maxBytes, LogIndex unneeded) {
+    var before = entries.heapBytes();
+    var middle = base.index().plus(entries.size() / 2);
+    if (before > maxBytes && unneeded.isAtLeast(middle)) {
+      moveBaseTo(middle);
+      unloadedBytes += before - entries.heapBytes();
+    }
+  }
 
-private void moveBaseTo(LogIndex index) {
-var newBase = at(index);
+  private void moveBaseTo(LogIndex index) {
+    var newBase = at(index);
     entries = entries.slice(slot(index) + 1, entries.size());
     base = newBase;
     skips.discardedThrough(index);
@@ -245,7 +261,9 @@ var newBase = at(index);
     }
     entries = new EntryList();
     skips.clear();
-    base = snapshot; compacted = snapshot.index(); unloadedBytes = 0;
+    base = snapshot;
+    compacted = snapshot.index();
+    unloadedBytes = 0;
     committed = snapshot.index();
     cached = CachedBatch.NOTHING;
   }
