@@ -261,9 +261,12 @@ public sealed interface EventRequest<R> {
     /** The request for the page that follows; empty after the last. */
     public Optional<Fetch> next(FeedPage page) {
       var bytes = Math.max(FeedPage.MAX_BYTES, page.nextBytes());
+      var entries = page.entries();
+      var rest =
+          entries.isEmpty() ? numbers : numbers.after(entries.get(entries.size() - 1).number());
       return page.readTo() >= to
           ? Optional.empty()
-          : Optional.of(new Fetch(slice, feed, numbers, seen, page.readTo(), to, bytes));
+          : Optional.of(new Fetch(slice, feed, rest, seen, page.readTo(), to, bytes));
     }
   }
 

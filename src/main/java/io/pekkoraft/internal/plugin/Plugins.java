@@ -10,6 +10,7 @@ import io.pekkoraft.internal.eventstore.reader.FeedReader;
 import io.pekkoraft.internal.eventstore.reader.Readers;
 import io.pekkoraft.internal.eventstore.writer.ActorHost;
 import io.pekkoraft.internal.group.EntityTraffic;
+import io.pekkoraft.internal.raft.persistence.MemoryBudget;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.Executor;
@@ -23,7 +24,7 @@ import org.jspecify.annotations.Nullable;
 public final class Plugins implements Extension {
   private static final ExtensionKey<Plugins> ID = new ExtensionKey<>(Plugins::new);
 
-  private static final String READER_MEMORY = "pekko-raft.persistence.reader-memory";
+  private static final int MIN_READER_BYTES = 1 << 20;
 
   final ActorSystem<?> system;
   final Duration timeout;
@@ -45,11 +46,8 @@ public final class Plugins implements Extension {
               + SettingsReader.text(timeout)
               + ".");
     }
-    this.readerBytes = system.settings().config().getBytes(READER_MEMORY);
-    if (readerBytes < 1 << 20) {
-      throw new IllegalArgumentException(
-          READER_MEMORY + " must be at least 1 MiB, but is " + readerBytes + " bytes.");
-    }
+    this.readerBytes =
+        Math.max(MIN_READER_BYTES, MemoryBudget.get(system).bytesFor(MemoryBudget.Share.QUERIES));
     this.sections = new PluginSections(system.settings().config());
     this.codec = new PayloadCodec(system);
     this.traffic = EntityTraffic.get(system);

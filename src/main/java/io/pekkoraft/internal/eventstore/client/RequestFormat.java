@@ -139,8 +139,11 @@ public final class RequestFormat {
 
   private static final Format<SaveState> SAVE_STATE =
       new Format<>(
-          (out, save) -> STATE.write.accept(out.text(save.persistenceId()), save.state()),
-          in -> new SaveState(in.text(), STATE.read.apply(in)));
+          (out, save) -> {
+            STATE.write.accept(out.text(save.persistenceId()), save.state());
+            out.number(save.importedOffset());
+          },
+          in -> new SaveState(in.text(), STATE.read.apply(in), in.number()));
 
   /** The requests that leave their node. The others come only from beside the writer. */
   private static final List<Kind<?, ?>> KINDS =

@@ -40,6 +40,10 @@ public final class FeedReader {
   private int checks;
 
   private long end;
+
+  /** The end about which the groups were last asked. */
+  private long alignedEnd;
+
   private @Nullable CompletableFuture<List<Entry>> demand;
   private boolean hasEnded;
   private @Nullable Throwable failure;
@@ -110,6 +114,27 @@ public final class FeedReader {
     }
   }
 
+  /**
+   * The end comes from one group. If it divides an atomic write of another, it moves behind that.
+   */
+  private void alignEnd() {
+    var asked = end;
+    alignedEnd = asked;
+    for (var group : groups) {
+      if (groups.size() > 1 && (group.watermark() < asked || group.lastOffset() > asked)) {
+        check(
+            new Watch(group.slice, group.lastOffset(), asked, true),
+            progress -> {
+              if (progress.watermark() < asked) {
+                alignedEnd = 0;
+              }
+              end = Math.max(end, progress.boundary());
+              group.learn(progress);
+            });
+      }
+    }
+  }
+
   private <R> void check(EventRequest<R> request, Consumer<R> onResult) {
     checks++;
     readers.ask(
@@ -123,7 +148,9 @@ public final class FeedReader {
               check(request, onResult);
             }
           }
-          checks--;
+          if (--checks == 0 && !query.isLive() && !hasEnded && alignedEnd < end) {
+            alignEnd();
+          }
           advance();
         });
   }

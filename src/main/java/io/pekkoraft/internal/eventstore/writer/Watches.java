@@ -104,6 +104,7 @@ final class Watches {
         watermark.promise(),
         watermark.lastCommitted(),
         lastBatch.getAsLong(),
+        watermark.boundaryFrom(watch.atLeast()),
         topicsAfter(watch.after()));
   }
 

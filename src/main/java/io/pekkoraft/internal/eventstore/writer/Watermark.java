@@ -6,6 +6,7 @@ import io.pekkoraft.internal.eventstore.schema.WriterHandover;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.TreeMap;
 import java.util.function.ToLongFunction;
 
 /**
@@ -20,11 +21,17 @@ final class Watermark {
   /** How far a new ceiling is ahead. A longer lead saves batches, and delays a successor. */
   static final long LEAD_MICROS = 250_000;
 
+  private static final int MAX_SPANS = 1024;
+
   private final HybridClock clock;
 
   /** The floors of the uncommitted writes, the oldest first. */
   private final Deque<Long> uncommitted = new ArrayDeque<>();
 
+  /** The floors of the latest committed writes with several offsets, by their last offsets. */
+  private final TreeMap<Long, Long> spans = new TreeMap<>();
+
+  private long spansKnownAfter;
   private long lastAssigned;
   private long lastCommitted;
   private long ceiling;
@@ -37,6 +44,7 @@ final class Watermark {
     this.lastCommitted = handover.lastOffset();
     this.ceiling = handover.ceiling();
     this.proposedCeiling = ceiling;
+    this.spansKnownAfter = lastCommitted;
     clock.observe(Math.max(lastCommitted, ceiling));
   }
 
@@ -68,8 +76,22 @@ final class Watermark {
 
   /** Writes commit in the order of their offsets. */
   void committed(long lastOffset) {
-    uncommitted.remove();
+    long floor = uncommitted.remove();
     lastCommitted = lastOffset;
+    if (lastOffset > Offsets.next(floor, Offsets.sliceOf(lastOffset))) {
+      spans.put(lastOffset, floor);
+      if (spans.size() > MAX_SPANS) {
+        spansKnownAfter = spans.pollFirstEntry().getKey();
+      }
+    }
+  }
+
+  /** The lowest offset from {@code offset} on that certainly divides no committed write. */
+  long boundaryFrom(long offset) {
+    var span = spans.higherEntry(offset);
+    return span != null && span.getValue() < offset
+        ? span.getKey()
+        : Math.max(offset, spansKnownAfter);
   }
 
   void batchCommitted(long number) {

@@ -61,7 +61,7 @@ class RequestFormatTest {
             new DeleteEntity("A|1", 2),
             new Purge("A|1"))
         .forEach(this::assertGolden);
-    assertGolden(Watch.until(1, 2), new GroupProgress(5, 4, 3, Optional.of(List.of(-6))));
+    assertGolden(Watch.until(1, 2), new GroupProgress(5, 4, 3, 2, Optional.of(List.of(-6))));
   }
 
   private <R> void assertGolden(EventRequest<R> request) {

@@ -134,4 +134,19 @@ class ReadersTest {
     assertThat(next(reader)).isNotDone();
     assertThat(reader.lag()).isZero();
   }
+
+  @Test
+  @DisplayName("a current reader does not end inside an atomic write that commits while it starts")
+  void wholeWrites() {
+    store.write(append(TestEvents.idInGroup("A", 15, 16), 1, 10));
+    store.forgetClock();
+    var reader = open(TAG, false);
+    host.execute(
+        () -> {
+          store.forgetClock();
+          store.write(append(TestEvents.idInGroup("A", 0, 16), 1, 1000));
+        });
+
+    assertThat(rest(reader)).hasSize(1010);
+  }
 }

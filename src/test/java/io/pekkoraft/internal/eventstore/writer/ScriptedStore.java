@@ -79,4 +79,9 @@ public final class ScriptedStore implements EventClient {
   public synchronized long fetchedBytes() {
     return fetchedBytes;
   }
+
+  /** The next request comes from a node that has seen none of the earlier ones. */
+  public synchronized void forgetClock() {
+    clock = 0;
+  }
 }
