@@ -44,6 +44,11 @@ final class OrderMutants {
             Story.WATERMARK,
             edit(WATERMARK, "clock.microsUntil(handover.ceiling())", "0")),
         mutant(
+            "a current reader skips to the watermark before it knows its end",
+            "own: a reader skips nothing",
+            Story.READERS,
+            edit("internal/eventstore/reader/Cursor.java", "readTo < changedTo", "isBehind()")),
+        mutant(
             "messages do not carry the logical clock",
             CAUSE,
             Story.SKEWED_CLOCKS,

@@ -68,6 +68,7 @@ enum Story implements LongFunction<String> {
   FENCING(1, new UnitTests("eventstore.writer.FencingTest")),
   EVICTED_NODES(10, FencingStories::chaos),
   WATERMARK(1, new UnitTests("eventstore.writer.WatermarkTest")),
+  READERS(1, new UnitTests("eventstore.reader.ReadersTest")),
   SKEWED_CLOCKS(10, OrderStories::skewedClocks),
   FEEDS(1, new UnitTests("eventstore.schema.FeedScanTest")),
   REQUESTS(1, new UnitTests("eventstore.schema.RequestRulesTest")),

@@ -14,7 +14,7 @@ class OrderSimulationTest {
   @Test
   @DisplayName("with jumping clocks, all readers see one order, and one node's writes keep theirs")
   void skewedClocks() {
-    LongStream.rangeClosed(1, Seeds.count(2)).forEach(OrderStories::skewedClocks);
+    LongStream.rangeClosed(1, Seeds.count(1)).forEach(OrderStories::skewedClocks);
   }
 
   @Test

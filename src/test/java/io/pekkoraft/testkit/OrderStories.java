@@ -2,6 +2,7 @@ package io.pekkoraft.testkit;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.pekkoraft.RaftException;
 import io.pekkoraft.internal.eventstore.EventRequest.Append;
 import io.pekkoraft.internal.eventstore.Feed;
 import io.pekkoraft.internal.eventstore.Feed.Kind;
@@ -43,11 +44,14 @@ public final class OrderStories {
     Node process;
     int runs;
 
+    /** Continues with one current query after the other, instead of a live one. */
+    boolean polls;
+
     void resumeOn(Host host, boolean isLive) {
       process = host.process();
       var run = ++runs;
       var offset = view.isEmpty() ? 0 : view.get(view.size() - 1).offset();
-      var query = FeedQuery.resuming(hosts.anyOf(FEEDS), offset, isLive);
+      var query = FeedQuery.resuming(hosts.anyOf(FEEDS), offset, isLive && !polls);
       host.read(readers -> CompletableFuture.completedStage(readers.open(query)))
           .thenAccept(reader -> follow(reader, host.process(), run));
     }
@@ -59,6 +63,9 @@ public final class OrderStories {
               (entries, failure) -> {
                 if (run != runs) {
                   reader.close();
+                } else if (polls
+                    && (failure instanceof RaftException || List.of().equals(entries))) {
+                  hosts.later(upTo(isOver ? 5000 : 300), () -> resumeIfAt(run));
                 } else if (failure != null) {
                   hosts
                       .world()
@@ -72,6 +79,12 @@ public final class OrderStories {
                       () -> own.execute(() -> follow(reader, own, run)));
                 }
               });
+    }
+
+    void resumeIfAt(int run) {
+      if (run == runs) {
+        resumeOn(hosts.anyOf(hosts.running()), false);
+      }
     }
 
     List<String> events() {
@@ -104,6 +117,10 @@ public final class OrderStories {
       projections.add(projection);
       projection.resumeOn(host, true);
     }
+    var polling = new Projection();
+    polling.polls = true;
+    projections.add(polling);
+    polling.resumeOn(anyHost(), false);
     keepWriting();
     var end = hosts.time().plus(LENGTH);
     while (hosts.time().compareTo(end) < 0) {
@@ -188,7 +205,7 @@ public final class OrderStories {
           projection.events().equals(order),
           "The "
               + projection.view.size()
-              + " events of a live reader differ from the "
+              + " events of a reader differ from the "
               + order.size()
               + " of a rebuild.");
     }

@@ -60,7 +60,7 @@ final class Cursor {
   }
 
   private long completeTo() {
-    return isBehind() ? readTo : Math.max(readTo, group.watermark());
+    return readTo < changedTo ? readTo : Math.max(readTo, group.watermark());
   }
 
   /** The group will deliver no further entry up to this offset. */

@@ -149,4 +149,17 @@ class ReadersTest {
 
     assertThat(rest(reader)).hasSize(1010);
   }
+
+  @Test
+  @DisplayName(
+      "a current reader skips nothing if its node learns of a write before it knows its end")
+  void writeDuringStart() {
+    store.write(append("A|1", 1, 1));
+    next(open(TAG, true));
+
+    var current = open(TAG, false);
+    store.write(append("A|1", 2, 2));
+
+    assertThat(rest(current)).map(Entry::number).containsExactly(1L, 2L);
+  }
 }
