@@ -4,8 +4,7 @@ import io.pekkoraft.tool.demo.TicketOffice.Buy;
 import io.pekkoraft.tool.demo.TicketOffice.Cancel;
 import io.pekkoraft.tool.demo.TicketOffice.Reply;
 import java.time.Duration;
-import java.util.HashMap;
-import java.util.Map;
+import java.util.HashSet;
 import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
@@ -21,7 +20,8 @@ import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
 /**
  * Measures how long the shows of the ticket office accept no writes after a node was killed. An
  * attempt sells a seat and then cancels it. In each round, the probe starts an attempt for every
- * show for which no attempt has succeeded yet.
+ * show for which no attempt has succeeded yet, and none is in flight. With more attempts, the probe
+ * would overload a slow machine, and keep up the outage that it measures.
  */
 final class OutageProbe extends AbstractBehavior<OutageProbe.Message> {
   static final Set<String> SHOWS =
@@ -30,7 +30,7 @@ final class OutageProbe extends AbstractBehavior<OutageProbe.Message> {
   private static final String CUSTOMER = "prober";
   private static final int SEATS = 100;
   private static final int SEATS_PER_ROW = 10;
-  private static final Duration COMMAND_TIMEOUT = Duration.ofSeconds(1);
+  private static final Duration MIN_COMMAND_TIMEOUT = Duration.ofSeconds(1);
   private static final Duration SHORT_ROUND_INTERVAL = Duration.ofMillis(50);
   private static final Duration LONG_ROUND_INTERVAL = Duration.ofMillis(200);
   private static final Duration LONG_ROUND_INTERVAL_AFTER = Duration.ofSeconds(5);
@@ -40,7 +40,7 @@ final class OutageProbe extends AbstractBehavior<OutageProbe.Message> {
   private final Shows shows;
   private final long killedAtNanos;
   private final Consumer<Outage> onChange;
-  private final Map<String, Integer> attemptsInFlight = new HashMap<>();
+  private final Set<String> inFlight = new HashSet<>();
   private Outage outage;
   private int round;
 
@@ -126,20 +126,20 @@ final class OutageProbe extends AbstractBehavior<OutageProbe.Message> {
     return this;
   }
 
-  /** Starts an attempt, unless half of the seats are in use by attempts that have not ended. */
+  /** The timeout grows with the outage, so that a slow show does not count as down forever. */
   private void startAttempt(String show) {
-    if (attemptsInFlight.getOrDefault(show, 0) >= SEATS / 2) {
+    if (!inFlight.add(show)) {
       return;
     }
-    attemptsInFlight.merge(show, 1, Integer::sum);
+    var timeout = MIN_COMMAND_TIMEOUT.plus(sinceKill().dividedBy(5));
     var self = getContext().getSelf();
-    sellAndCancel(shows, show, round, COMMAND_TIMEOUT)
+    sellAndCancel(shows, show, round, timeout)
         .whenComplete(
             (reply, failure) -> self.tell(new AttemptEnded(show, sinceKill(), failure == null)));
   }
 
   private Behavior<Message> onAttemptEnded(AttemptEnded attempt) {
-    attemptsInFlight.merge(attempt.show(), -1, Integer::sum);
+    inFlight.remove(attempt.show());
     outage =
         attempt.succeeded()
             ? outage.writeAccepted(attempt.show(), attempt.sinceKill())
