@@ -179,7 +179,8 @@ spec:
           image: registry.example.com/shop:1.0.0
           command:
             - java
-            - -XX:MaxRAMPercentage=60
+            # Leaves room for RocksDB and the JVM: see docs/operations/disks.md.
+            - -XX:MaxRAMPercentage=45
             - -XX:+ExitOnOutOfMemoryError
             - -Dconfig.file=/config/application.conf
             # A pod's name gets a new IP address with each start.
