@@ -208,6 +208,10 @@ public sealed interface EventRequest<R> {
       this(persistenceId, state, 0);
     }
 
+    public long offsetOf(long assigned) {
+      return importedOffset == 0 ? assigned : importedOffset;
+    }
+
     @Override
     public long payloadBytes() {
       return state.payload().map(payload -> payload.bytes().size()).orElse(0);

@@ -53,6 +53,9 @@ import org.slf4j.LoggerFactory;
  * and replicated entities share it; a plain group needs none. Thread-safe.
  */
 public final class Node implements Extension {
+  /** Only the nodes of the command {@code migrate} have this setting. */
+  public static final String MIGRATING = "pekko-raft-migration";
+
   private static final Logger LOG = LoggerFactory.getLogger(Node.class);
   private static final ExtensionKey<Node> ID = new ExtensionKey<>(Node::new);
 
@@ -84,6 +87,9 @@ public final class Node implements Extension {
       DowningConfigCheck.run(system.settings().config());
     }
     DataDirectory.requireNoRestore(DataDirectory.of(system), IllegalStateException::new);
+    if (!system.settings().config().hasPath(MIGRATING)) {
+      DataDirectory.requireNoMigration(DataDirectory.of(system));
+    }
 
     // 2. The data directory.
     var setup =

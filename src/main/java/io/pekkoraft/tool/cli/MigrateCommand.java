@@ -1,22 +1,27 @@
 package io.pekkoraft.tool.cli;
 
+import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
-import io.pekkoraft.internal.eventstore.Feed;
-import io.pekkoraft.internal.placement.Placement;
+import io.pekkoraft.internal.common.util.Namespace;
+import io.pekkoraft.tool.migration.Export;
+import io.pekkoraft.tool.migration.Import;
 import io.pekkoraft.tool.migration.JdbcDatabase;
+import io.pekkoraft.tool.migration.JdbcSource;
 import io.pekkoraft.tool.migration.JdbcStorage;
-import io.pekkoraft.tool.migration.Migration;
 import io.pekkoraft.tool.migration.MigrationNode;
+import io.pekkoraft.tool.migration.Passes;
 import io.pekkoraft.tool.migration.RaftStorage;
 import io.pekkoraft.tool.migration.RequiredIncludes;
-import io.pekkoraft.tool.migration.Storage;
 import java.io.File;
 import java.io.PrintWriter;
-import java.util.ArrayList;
+import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Scanner;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CompletionException;
 import java.util.function.Supplier;
 import picocli.CommandLine.Command;
@@ -30,8 +35,8 @@ import picocli.CommandLine.Spec;
     description = {
       "Copies events, snapshots and durable states from or to the PostgreSQL tables of"
           + " pekko-persistence-jdbc.",
-      "Stop the application first: the command runs in place of one of its nodes. If it is"
-          + " interrupted, run it again."
+      "The command runs in place of one of the application's nodes. If it is interrupted, run it"
+          + " again."
     },
     subcommands = {
       MigrateCommand.FromJdbc.class,
@@ -40,8 +45,12 @@ import picocli.CommandLine.Spec;
     })
 final class MigrateCommand {
   private static final String DATA_DIRECTORY = "pekko-raft.data-dir";
+  private static final String NO_CLUSTER =
+      "The configuration is not that of a cluster node: it does not include pekko-raft-cluster.";
+  private static final String CHECKED = "Everything can be copied. Nothing was changed.";
+  private static final String EQUAL = "Both sides are equal. ";
 
-  abstract static class Subcommand implements Runnable {
+  abstract static class Subcommand implements Callable<Integer> {
     @Spec CommandSpec spec;
 
     @Option(
@@ -57,20 +66,11 @@ final class MigrateCommand {
         description = "Replaces pekko-raft.data-dir of the configuration.")
     private String data;
 
-    final MigrationNode startNode() {
-
-      var file = RequiredIncludes.parse(config);
+    final Config settings() {
       var options = ConfigFactory.parseMap(data == null ? Map.of() : Map.of(DATA_DIRECTORY, data));
-      var node =
-          MigrationNode.start(
-              options.withFallback(ConfigFactory.defaultOverrides()).withFallback(file));
-      var directory = node.system().settings().config().getString(DATA_DIRECTORY);
-      var mode =
-          Placement.isClusterNode(node.system())
-              ? "as a node of a Pekko Cluster"
-              : "without Pekko Cluster. A cluster will refuse this directory";
-      report("The node runs on " + new File(directory).getAbsolutePath() + ", " + mode + ".");
-      return node;
+      return options
+          .withFallback(ConfigFactory.defaultOverrides())
+          .withFallback(RequiredIncludes.parse(config));
     }
 
     final void report(String line) {
@@ -84,28 +84,135 @@ final class MigrateCommand {
           "Runs the replicas of this node until Ctrl-C, while another node of the cluster copies.")
   static final class Serve extends Subcommand {
     @Override
-    public void run() {
-      startNode();
+    public Integer call() throws InterruptedException {
+      var settings = settings();
+      if (!MigrationNode.isForCluster(settings)) {
+        throw new CommandException(ExitCode.USAGE, NO_CLUSTER);
+      }
+      try (var node = MigrationNode.startForCopy(settings)) {
+        var journal = new RaftStorage(node.system(), Namespace.DEFAULT);
+        var reported = "";
+        while (!node.system().getWhenTerminated().toCompletableFuture().isDone()) {
+          var status = guard(journal);
+          if (!status.equals(reported)) {
+            report(status);
+            reported = status;
+          }
+          Thread.sleep(250);
+        }
+        return ExitCode.FAILED;
+      } catch (CompletionException e) {
+        throw new CommandException(ExitCode.FAILED, e.getCause().getMessage());
+      }
+    }
+
+    private static String guard(RaftStorage journal) {
+      try {
+        return journal.guardDirectory()
+            ? "A copy is unfinished: the application will refuse this node's data directory."
+            : "No copy is unfinished. Press Ctrl-C when the copying node has ended.";
+      } catch (CompletionException e) {
+        return "Waiting for a quorum.";
+      }
     }
   }
 
   @Command(
       name = "from-jdbc",
-      description = "Copies the tables into the replicated journal, and compares both.")
+      description =
+          "Copies into the replicated journal what has changed in the tables since the last run."
+              + " Projections keep their offsets.")
   static final class FromJdbc extends Copy {
+    private static final String RUN_AGAIN =
+        "To finish, stop the application, and run the command without --live.";
+    private static final String ANSWER =
+        "Press Enter to catch up. To finish, stop the application, and type `stopped`.";
+
+    @Option(
+        names = "--live",
+        description =
+            "Copies while the old application runs. A last run without this option copies the"
+                + " rest.")
+    private boolean isLive;
+
+    @Option(
+        names = "--ask",
+        description =
+            "Like --live, but keeps the node running, and copies again for each line of standard"
+                + " input. The line `stopped` starts the final copy.")
+    private boolean asks;
+
+    @Option(
+        names = "--skip-outdated-snapshots",
+        description = "Leaves out a snapshot that is too large, if its entity has a newer one.")
+    private boolean skipsOutdatedSnapshots;
+
     @Override
-    void between(JdbcStorage tables, RaftStorage journal) {
-      copy(tables, journal);
+    String between(JdbcStorage tables, RaftStorage journal, Passes passes) {
+      var source = tables.asSource(skipsOutdatedSnapshots);
+      if (!asks || isDryRun) {
+        return run(source, journal, passes, !isLive);
+      }
+      var answers = new Scanner(System.in, StandardCharsets.UTF_8);
+      do {
+        report(run(source, journal, passes, /* isFinal= */ false));
+        if (!answers.hasNextLine()) {
+          throw new CommandException(
+              ExitCode.FAILED, "The input has ended before the final copy. " + RUN_AGAIN);
+        }
+      } while (!answers.nextLine().strip().equals("stopped"));
+      return run(source, journal, passes, /* isFinal= */ true);
+    }
+
+    private String run(JdbcSource source, RaftStorage journal, Passes passes, boolean isFinal) {
+      var copy = Import.plan(source, journal, passes);
+      report("New or changed persistence ids: " + copy.changedIds() + ".");
+      var skipped =
+          skipsOutdatedSnapshots
+              ? " Outdated snapshots left out: " + source.skippedSnapshots() + "."
+              : "";
+      if (isDryRun) {
+        return CHECKED + skipped;
+      }
+      return isFinal
+          ? EQUAL + copy.finish() + skipped + "\nProjections continue from their stored offsets."
+          : "Copied so far. " + copy.copy() + skipped + "\n" + (asks ? ANSWER : RUN_AGAIN);
     }
   }
 
   @Command(
       name = "to-jdbc",
-      description = "Copies the replicated journal into the tables, and compares both.")
+      description =
+          "Copies the replicated journal of a stopped application into the tables, and compares"
+              + " both.")
   static final class ToJdbc extends Copy {
     @Override
-    void between(JdbcStorage tables, RaftStorage journal) {
-      copy(journal, tables);
+    String between(JdbcStorage tables, RaftStorage journal, Passes passes) {
+      var others = namespace == null ? journal.otherNamespaces() : List.of();
+      if (!others.isEmpty()) {
+        throw new CommandException(
+            ExitCode.USAGE,
+            "The journal also has the namespaces "
+                + others
+                + ". Copy each into its own tables with --namespace; '' is the default one.");
+      }
+      var copy = new Export(journal, tables, passes);
+      if (isDryRun) {
+        copy.check();
+        return CHECKED;
+      }
+      return EQUAL
+          + copy.run()
+          + String.format(
+              Locale.ROOT,
+              """
+
+              The stored offsets of projections are not valid for the tables. Before the application starts,
+              delete the offset and view of each projection, or, if it had processed everything, set its
+              current_offset to '%d' (events) or '%d' (durable states).\
+              """,
+              tables.lastEventOffset(),
+              tables.lastStateOffset());
     }
   }
 
@@ -123,30 +230,27 @@ final class MigrateCommand {
     private Map<String, String> tableNames = new HashMap<>();
 
     @Option(
-        names = "--tag",
-        paramLabel = "TAG",
-        split = ",",
-        description =
-            "Prints the offset from which a projection of events with this tag continues.")
-    private List<String> eventTags = new ArrayList<>();
+        names = "--namespace",
+        paramLabel = "NAME",
+        description = "The namespace in the replicated journal, for one of several tenants.")
+    String namespace;
 
     @Option(
-        names = "--state-tag",
-        paramLabel = "TAG",
-        split = ",",
-        description = "Like --tag, for durable states.")
-    private List<String> stateTags = new ArrayList<>();
+        names = "--no-cluster",
+        description = "Confirms that the application runs in one JVM, without Pekko Cluster.")
+    private boolean isWithoutCluster;
 
     @Option(names = "--dry-run", description = "Only checks that everything can be copied.")
-    private boolean isDryRun;
+    boolean isDryRun;
 
     @Option(names = "--progress", description = "Shows a progress bar even without a terminal.")
     private boolean showsProgress;
 
-    abstract void between(JdbcStorage tables, RaftStorage journal);
+    /** Returns the result to print. */
+    abstract String between(JdbcStorage tables, RaftStorage journal, Passes passes);
 
     @Override
-    public void run() {
+    public Integer call() throws InterruptedException {
       if (url == null) { // As the option's default value, each $$ in a password would become $.
         url = System.getenv("PEKKO_RAFT_JDBC_URL");
       }
@@ -162,68 +266,36 @@ final class MigrateCommand {
       }
       try (var database = new JdbcDatabase(url)) {
         var tables = new JdbcStorage(database, tableNames);
-        try (var node = startNode()) {
-          report("Waiting for the groups. On a cluster, run `migrate serve` on the other nodes.");
-          between(tables, new RaftStorage(node.system()));
-        }
+        copyWith(tables, Namespace.named(Objects.requireNonNullElse(namespace, "")));
+        return ExitCode.OK;
       } catch (CompletionException e) {
         throw new CommandException(ExitCode.FAILED, e.getCause().getMessage());
       }
     }
 
-    final void copy(Storage source, Storage target) {
-      var out = spec.commandLine().getOut();
-      out.println(migrate(source, target));
-      if (!isDryRun) {
-        out.println(
-            """
-
-            The stored offsets of projections are not valid for the copy. For each projection:
-            - delete its offset and its view, so that it reads from the beginning; or
-            - if it had processed everything, set its row of the offset table to the values that
-              --tag or --state-tag prints. Do so before the application starts.\
-            """);
-        eventTags.forEach(tag -> printOffset(target, new Feed(Feed.Kind.EVENTS_BY_TAG, tag)));
-        stateTags.forEach(tag -> printOffset(target, new Feed(Feed.Kind.STATES_BY_TAG, tag)));
+    private void copyWith(JdbcStorage tables, Namespace tenant) throws InterruptedException {
+      var settings = settings();
+      if (MigrationNode.isForCluster(settings) == isWithoutCluster) {
+        throw new CommandException(
+            ExitCode.USAGE,
+            isWithoutCluster
+                ? "The configuration is that of a cluster node. Remove --no-cluster."
+                : NO_CLUSTER + " If the application runs in one JVM, add --no-cluster.");
       }
-    }
-
-    private String migrate(Storage source, Storage target) {
-      try (var bars =
-          new Bars(spec.commandLine().getErr(), showsProgress || StandardOutput.isTerminal())) {
-        var migration = new Migration(source, target, bars);
-        if (isDryRun) {
-          migration.check();
-          return "Everything can be copied. Nothing was changed.";
-        }
-        var totals = migration.run();
-        return String.format(
-            Locale.ROOT,
-            "Both sides are equal. Persistence ids: %d, events: %d, snapshots: %d, durable states:"
-                + " %d.",
-            totals.ids(),
-            totals.events(),
-            totals.snapshots(),
-            totals.states());
+      try (var node = MigrationNode.startForCopy(settings)) {
+        report("Waiting for the groups. On a cluster, run `migrate serve` on the other nodes.");
+        var journal = new RaftStorage(node.system(), tenant);
+        report("The replicated journal is " + node.awaitAllNodes() + ".");
+        journal.guardDirectory();
+        var bars =
+            new Bars(spec.commandLine().getErr(), showsProgress || StandardOutput.isTerminal());
+        spec.commandLine().getOut().println(between(tables, journal, new Passes(bars)));
       }
-    }
-
-    private void printOffset(Storage target, Feed feed) {
-      var offset = target.endOf(feed);
-      spec.commandLine()
-          .getOut()
-          .printf(
-              Locale.ROOT,
-              "%s %s: SET current_offset = '%s', manifest = '%s'%n",
-              feed.isOfStates() ? "state tag" : "tag",
-              feed.name(),
-              offset.value(),
-              offset.manifest());
     }
   }
 
   /** One progress bar for each pass. */
-  private static final class Bars implements Migration.Progress, AutoCloseable {
+  private static final class Bars implements Passes.Progress {
     private final Supplier<ProgressBar> newBar;
     private ProgressBar bar;
     private String pass = "";
@@ -247,7 +319,7 @@ final class MigrateCommand {
     }
 
     @Override
-    public void close() {
+    public void end() {
       bar.close();
     }
   }

@@ -103,7 +103,7 @@ public final class JdbcDatabase implements AutoCloseable {
   private <R> R withConnection(SqlFunction<Connection, R> work) {
     try {
       var reused = idle.poll();
-      var connection = reused == null ? DriverManager.getConnection(url) : reused;
+      var connection = reused == null ? connect() : reused;
       try {
         var result = work.apply(connection);
         idle.add(connection);
@@ -114,6 +114,18 @@ public final class JdbcDatabase implements AutoCloseable {
       }
     } catch (SQLException e) {
       throw failure(e);
+    }
+  }
+
+  /** Compiling a statement would take PostgreSQL longer than running it. */
+  private Connection connect() throws SQLException {
+    var connection = DriverManager.getConnection(url);
+    try (var statement = connection.createStatement()) {
+      statement.execute("SET jit = off");
+      return connection;
+    } catch (SQLException e) {
+      connection.close();
+      throw e;
     }
   }
 

@@ -1,24 +1,23 @@
 package io.pekkoraft.tool.migration;
 
 import io.pekkoraft.internal.eventstore.EventRecord;
-import io.pekkoraft.internal.eventstore.Feed;
 import io.pekkoraft.internal.eventstore.SnapshotRecord;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** The tables of pekko-persistence-jdbc 1.1 in PostgreSQL. */
-public final class JdbcStorage implements Storage {
+/**
+ * The tables of pekko-persistence-jdbc 1.1 in PostgreSQL, as the target of an export. Thread-safe.
+ */
+public final class JdbcStorage {
   /** The default names. */
   public static final List<String> TABLES =
       List.of("event_journal", "event_tag", "snapshot", "durable_state");
 
-  private static final int IDS_PER_PAGE = 1000;
   private static final int EVENTS_PER_PAGE = 100;
 
   private final JdbcDatabase database;
@@ -38,19 +37,20 @@ public final class JdbcStorage implements Storage {
           + ")";
     }
 
-    Optional<String> refusal(List<?> values) {
+    List<String> refusals(List<?> values) {
+      var reasons = new ArrayList<String>();
       for (var i = 0; i < columns.size(); i++) {
         if (values.get(i) instanceof String text) {
           var column = name + "." + columns.get(i);
           var length = text.codePointCount(0, text.length());
           if (length > widths.get(columns.get(i))) {
-            return Optional.of("Widen the column " + column + " to " + length + " characters.");
+            reasons.add("Widen the column " + column + " to " + length + " characters.");
           } else if (text.indexOf(0) >= 0) {
-            return Optional.of("The column " + column + " can't hold the character NUL.");
+            reasons.add("The column " + column + " can't hold the character NUL.");
           }
         }
       }
-      return Optional.empty();
+      return reasons;
     }
   }
 
@@ -62,6 +62,15 @@ public final class JdbcStorage implements Storage {
    */
   public JdbcStorage(JdbcDatabase database, Map<String, String> names) {
     this.database = database;
+    var legacy =
+        "SELECT 1 FROM pg_attribute WHERE attname = 'message' AND attrelid ="
+            + " coalesce(to_regclass(?), to_regclass('journal'))";
+    Passes.require(
+        database
+            .query(legacy, row -> true, names.getOrDefault("event_journal", "event_journal"))
+            .isEmpty(),
+        "The legacy schema with the table `journal` is not supported. Move to the schema of"
+            + " pekko-persistence-jdbc 1.1 first, with that plugin's migrator.");
     this.journal = table(names, "event_journal", JdbcRows.EVENT);
     this.tags = table(names, "event_tag", List.of("tag"));
     this.snapshots = table(names, "snapshot", JdbcRows.SNAPSHOT);
@@ -73,28 +82,24 @@ public final class JdbcStorage implements Storage {
     return new Table(name, columns, database.widths(name, columns));
   }
 
-  @Override
-  public Stream<String> ids() {
-    return Paging.stream(idsAfter(""), this::idsAfter);
+  /** See {@link JdbcSource#JdbcSource}. */
+  public JdbcSource asSource(boolean skipsOutdatedSnapshots) {
+    return new JdbcSource(
+        database,
+        new JdbcSource.Tables(journal.name, tags.name, snapshots.name, states.name),
+        skipsOutdatedSnapshots);
   }
 
-  private List<String> idsAfter(String last) {
-    var page = " ORDER BY 1 LIMIT " + IDS_PER_PAGE;
+  List<String> ids() {
     var union =
         Stream.of(journal, snapshots, states)
-            .map(
-                table ->
-                    "(SELECT DISTINCT persistence_id FROM "
-                        + table.name
-                        + " WHERE persistence_id > ?"
-                        + page
-                        + ")")
+            .map(table -> "SELECT persistence_id FROM " + table.name)
             .collect(Collectors.joining(" UNION "));
-    return database.query(union + page, row -> row.getString(1), last, last, last);
+    return database.query(union, row -> row.getString(1));
   }
 
-  @Override
-  public Stream<Item> read(String id) {
+  /** The items of an id, in their order. The stream loads one page at a time. */
+  Stream<Item> read(String id) {
     var events =
         Paging.stream(eventsAfter(id, Long.MIN_VALUE), last -> eventsAfter(id, last.sequenceNr()));
     var newestFirst =
@@ -111,29 +116,14 @@ public final class JdbcStorage implements Storage {
             state.stream()));
   }
 
-  /** The plugin marks the last of the deleted events. A marked row between others is a gap. */
+  /** The plugin marks the last of the deleted events. */
   private Optional<Item> deletion(String id) {
-    record Numbers(long deleted, long first, long last) {}
     var sql =
-        "SELECT max(sequence_number) FILTER (WHERE deleted), min(sequence_number) FILTER (WHERE NOT"
-            + " deleted), max(sequence_number) FROM "
+        "SELECT sequence_number FROM "
             + journal.name
-            + " WHERE persistence_id = ?";
-    var numbers =
-        database
-            .query(sql, row -> new Numbers(row.getLong(1), row.getLong(2), row.getLong(3)), id)
-            .get(0);
-    var followsAnEvent = numbers.first > 0 && numbers.deleted > numbers.first;
-    if (followsAnEvent && numbers.deleted == numbers.last) {
-      throw new IllegalStateException(
-          "The last event of "
-              + id
-              + " is marked as deleted, but earlier ones are not, so its sequence number can't be"
-              + " kept. Persist one more event for this id.");
-    }
-    return followsAnEvent || numbers.deleted == 0
-        ? Optional.empty()
-        : Optional.of(new Item.Deletion(numbers.deleted));
+            + " WHERE persistence_id = ? AND deleted ORDER BY 1 DESC LIMIT 1";
+    return database.<Item>query(sql, row -> new Item.Deletion(row.getLong(1)), id).stream()
+        .findAny();
   }
 
   private List<EventRecord> eventsAfter(String id, long sequenceNr) {
@@ -157,17 +147,18 @@ public final class JdbcStorage implements Storage {
     return database.query(sql, JdbcRows::snapshot, id, sequenceNr);
   }
 
-  @Override
-  public Optional<String> refusal(String id, Item item) {
+  /** Why {@link #write} would refuse the item, and what to do. */
+  List<String> refusals(String id, Item item) {
     var row = rowOf(id, item);
-    Set<String> itsTags = item instanceof Item.Event event ? event.value().tags() : Set.of();
-    return row.table
-        .refusal(row.values)
-        .or(() -> itsTags.stream().flatMap(tag -> tags.refusal(List.of(tag)).stream()).findAny());
+    var reasons = row.table.refusals(row.values);
+    if (item instanceof Item.Event event) {
+      event.value().tags().forEach(tag -> reasons.addAll(tags.refusals(List.of(tag))));
+    }
+    return reasons;
   }
 
-  @Override
-  public void write(String id, List<Item> items) {
+  /** Adds the next items of an id, in one transaction. */
+  void write(String id, List<Item> items) {
     var insertEvent =
         "WITH event AS ("
             + journal.insert()
@@ -194,14 +185,15 @@ public final class JdbcStorage implements Storage {
     return new Row(states, JdbcRows.values(id, (Item.State) item));
   }
 
-  @Override
-  public ProjectionOffset endOf(Feed feed) {
-    var sql =
-        feed.isOfStates()
-            ? "SELECT max(global_offset) FROM " + states.name
-            : "SELECT max(ordering) FROM " + journal.name;
+  public long lastEventOffset() {
     return database
-        .query(sql, row -> new ProjectionOffset(Long.toString(row.getLong(1)), "SEQ"))
+        .query("SELECT max(ordering) FROM " + journal.name, row -> row.getLong(1))
+        .get(0);
+  }
+
+  public long lastStateOffset() {
+    return database
+        .query("SELECT max(global_offset) FROM " + states.name, row -> row.getLong(1))
         .get(0);
   }
 }

@@ -3,11 +3,20 @@ package io.pekkoraft.tool.migration;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import com.typesafe.config.ConfigResolveOptions;
+import io.pekkoraft.internal.common.files.DataDirectory;
+import io.pekkoraft.internal.node.Node;
 import io.pekkoraft.tls.ArteryTls;
+import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.AddressFromURIString;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
+import org.apache.pekko.cluster.typed.Cluster;
 import org.slf4j.LoggerFactory;
 
 /** A node that runs in place of one of the application's, with its replicas but not its code. */
@@ -25,9 +34,29 @@ public record MigrationNode(ActorSystem<Void> system) implements AutoCloseable {
    * @throws IllegalArgumentException if they are for a cluster without seed nodes
    */
   public static MigrationNode start(Config application) {
+    return create(settingsFor(application));
+  }
+
+  /** Like {@link #start}, but the node accepts an unfinished import, and joins only its like. */
+  public static MigrationNode startForCopy(Config application) {
+    var settings = settingsFor(application);
+    if (settings.getBoolean("pekko-raft.temporary-data-dir")) {
+      throw new IllegalArgumentException(
+          "The configuration is for tests: its temporary data directory would be deleted with the"
+              + " copy.");
+    }
+    var own =
+        Map.of(
+            Node.MIGRATING,
+            true,
+            "pekko.cluster.configuration-compatibility-check.checkers.migration",
+            JoinCheck.class.getName());
+    return create(ConfigFactory.parseMap(own).withFallback(settings));
+  }
+
+  private static MigrationNode create(Config config) {
     // Initializes SLF4J now, before Pekko begins to log from many threads at once.
     LoggerFactory.getILoggerFactory();
-    var config = settingsFor(application);
     var name = isCluster(config) ? systemName(config.getStringList(SEED_NODES)) : "migration";
     return new MigrationNode(ActorSystem.create(Behaviors.empty(), name, config));
   }
@@ -42,10 +71,62 @@ public record MigrationNode(ActorSystem<Void> system) implements AutoCloseable {
       config = config.withFallback(ConfigFactory.parseResources("pekko-raft-cluster.conf"));
     }
     for (var path : ADOPTED_SETTINGS) {
-      config = given.withOnlyPath(path).withoutPath(METRICS_CLASS).withFallback(config);
+      config =
+          given
+              .withOnlyPath(path)
+              .withoutPath(METRICS_CLASS)
+              .withoutPath("pekko-raft.persistence.query")
+              .withFallback(config);
     }
     return ArteryTls.configure(
         config.withFallback(ConfigFactory.defaultReferenceUnresolved()).resolve());
+  }
+
+  public static boolean isForCluster(Config application) {
+    return isCluster(settingsFor(application));
+  }
+
+  /**
+   * Waits until all nodes with replicas take part in the migration, and describes them. Call it
+   * when the groups are placed.
+   *
+   * @throws IllegalStateException if a node is missing: it may run the application, or start it on
+   *     an unfinished copy
+   */
+  public String awaitAllNodes() throws InterruptedException {
+    var config = system.settings().config();
+    var directory = Path.of(DataDirectory.of(system)).toAbsolutePath();
+    if (!isCluster(config)) {
+      return directory + ", without Pekko Cluster";
+    }
+    var node = Node.get(system);
+    var start = System.nanoTime();
+    while (true) {
+      var storing =
+          IntStream.range(0, node.groups().size())
+              .boxed()
+              .flatMap(group -> node.placement().peers(group).stream())
+              .map(
+                  peer -> node.placement().nodeOf(peer).map(Address::hostPort).orElse(peer.value()))
+              .collect(Collectors.toCollection(TreeSet::new));
+      var missing = new TreeSet<>(storing);
+      var state = Cluster.get(system).state();
+      for (var member : state.getMembers()) {
+        if (!state.getUnreachable().contains(member)) {
+          missing.remove(member.address().hostPort());
+        }
+      }
+      if (missing.isEmpty()) {
+        return "the cluster " + storing + ", on this node in " + directory;
+      }
+      Passes.require(
+          System.nanoTime() - start
+              < config.getDuration("pekko-raft.persistence.timeout").toNanos(),
+          missing
+              + " have replicas, but have not joined. Run `migrate serve` there. "
+              + Passes.UNCHANGED);
+      Thread.sleep(100);
+    }
   }
 
   private static boolean isCluster(Config config) {

@@ -1,72 +1,143 @@
 package io.pekkoraft.tool.migration;
 
+import io.pekkoraft.Bytes;
 import io.pekkoraft.RaftException.CommandRefused;
-import io.pekkoraft.RaftSettings;
+import io.pekkoraft.internal.common.files.DataDirectory;
+import io.pekkoraft.internal.common.util.Namespace;
 import io.pekkoraft.internal.common.util.Slices;
 import io.pekkoraft.internal.eventstore.EventPage;
 import io.pekkoraft.internal.eventstore.EventRecord;
 import io.pekkoraft.internal.eventstore.EventRequest;
 import io.pekkoraft.internal.eventstore.EventRequest.Append;
 import io.pekkoraft.internal.eventstore.EventRequest.DeleteEvents;
+import io.pekkoraft.internal.eventstore.EventRequest.DeleteSnapshots;
+import io.pekkoraft.internal.eventstore.EventRequest.Describe;
 import io.pekkoraft.internal.eventstore.EventRequest.LoadSnapshot;
 import io.pekkoraft.internal.eventstore.EventRequest.LoadState;
+import io.pekkoraft.internal.eventstore.EventRequest.Purge;
 import io.pekkoraft.internal.eventstore.EventRequest.Replay;
 import io.pekkoraft.internal.eventstore.EventRequest.SaveSnapshot;
 import io.pekkoraft.internal.eventstore.EventRequest.SaveState;
 import io.pekkoraft.internal.eventstore.EventRequest.Watch;
-import io.pekkoraft.internal.eventstore.Feed;
 import io.pekkoraft.internal.eventstore.IdSummary;
-import io.pekkoraft.internal.eventstore.SequenceConflict;
+import io.pekkoraft.internal.eventstore.Payload;
 import io.pekkoraft.internal.eventstore.SnapshotCriteria;
 import io.pekkoraft.internal.eventstore.SnapshotRecord;
 import io.pekkoraft.internal.eventstore.StateRecord;
 import io.pekkoraft.internal.eventstore.client.EventClient;
 import io.pekkoraft.internal.eventstore.client.IdListing;
-import io.pekkoraft.internal.eventstore.replica.ReplicaStateMachine;
-import io.pekkoraft.internal.eventstore.schema.InMemoryEventGroup;
 import io.pekkoraft.internal.node.Node;
+import io.pekkoraft.tool.migration.JdbcSource.Row;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletionException;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
-import org.apache.pekko.Done;
 import org.apache.pekko.actor.typed.ActorSystem;
 
-/** The replicated event store, through any node. */
-public final class RaftStorage implements Storage {
-  private static final int IDS_PER_PAGE = 1000;
+/**
+ * One namespace of the event store, through any node. Ids are local. Thread-safe for different ids.
+ */
+public final class RaftStorage {
+  private static final int IDS_PER_PAGE = 10_000;
 
-  /** Offsets and heads take more bytes in a real group than in the empty one of a trial. */
-  private static final int TRIAL_MARGIN_BYTES = 64;
+  /** Has a durable state for each namespace with an unfinished import. */
+  private static final Namespace MARKS = Namespace.named("pekko-raft-migration");
 
   private final EventClient client;
   private final Duration timeout;
-  private final int maxBatchBytes;
+  private final Namespace namespace;
+  private final Path directory;
 
   /** Waits until each group has a leader. */
-  public RaftStorage(ActorSystem<?> system) {
+  public RaftStorage(ActorSystem<?> system, Namespace namespace) {
     var node = Node.get(system);
     node.ready().toCompletableFuture().join();
     this.client = node.client();
     this.timeout = system.settings().config().getDuration("pekko-raft.persistence.timeout");
-    this.maxBatchBytes = ReplicaStateMachine.maxBatchBytes(RaftSettings.create(system));
+    this.namespace = namespace;
+    this.directory = Path.of(DataDirectory.of(system));
   }
 
-  @Override
-  public Stream<String> ids() {
-    return Paging.stream(idsAfter(Optional.empty()), last -> idsAfter(Optional.of(last)));
+  Path logFile() {
+    return directory.resolve("migration").resolve("copied-" + namespace.name());
   }
 
-  private List<String> idsAfter(Optional<String> last) {
-    var page = new IdListing(client, timeout, "", id -> true).page(last, IDS_PER_PAGE);
-    return page.toCompletableFuture().join().stream().map(IdSummary::persistenceId).toList();
+  /** Identifies the import into this namespace, while it is unfinished. */
+  Optional<String> mark() {
+    return ask(new LoadState(markId())).flatMap(StateRecord::payload).map(Payload::manifest);
   }
 
-  @Override
-  public Stream<Item> read(String id) {
+  void setMark(String mark) {
+    DataDirectory.markMigration(directory, /* isUnfinished= */ true);
+    var revision = ask(new Describe(markId())).revision() + 1;
+    var payload = Optional.of(new Payload(0, mark, Bytes.EMPTY));
+    ask(new SaveState(markId(), new StateRecord(revision, 0, mark.hashCode(), payload, "")));
+  }
+
+  void removeMark() {
+    ask(new Purge(markId()));
+    guardDirectory();
+  }
+
+  private String markId() {
+    return MARKS.qualify(namespace.name());
+  }
+
+  /**
+   * Keeps the application off this node's data directory exactly while an import is unfinished.
+   *
+   * @return whether one is
+   */
+  public boolean guardDirectory() {
+    var isUnfinished = list(MARKS.prefix()).findAny().isPresent();
+    DataDirectory.markMigration(directory, isUnfinished);
+    return isUnfinished;
+  }
+
+  /** Any write to any namespace changes the result, and no other cluster has the same. */
+  List<Long> lastOffsets() {
+    var groups = client.groupCount();
+    return IntStream.range(0, groups)
+        .mapToObj(group -> ask(Watch.end(Slices.firstSliceOf(group, groups))).lastOffset())
+        .toList();
+  }
+
+  /** The names of the further namespaces that have data. */
+  public List<String> otherNamespaces() {
+    return list("@")
+        .map(head -> Namespace.of(head.persistenceId()))
+        .filter(other -> !other.equals(namespace) && !other.equals(MARKS))
+        .map(Namespace::name)
+        .distinct()
+        .toList();
+  }
+
+  Map<String, IdSummary> heads() {
+    return list(namespace.prefix())
+        .filter(head -> namespace.contains(head.persistenceId()))
+        .collect(Collectors.toMap(head -> Namespace.local(head.persistenceId()), head -> head));
+  }
+
+  private Stream<IdSummary> list(String prefix) {
+    var listing = new IdListing(client, timeout, prefix, id -> true);
+    return Paging.stream(
+        listing.page(Optional.empty(), IDS_PER_PAGE).toCompletableFuture().join(),
+        last ->
+            listing
+                .page(Optional.of(last.persistenceId()), IDS_PER_PAGE)
+                .toCompletableFuture()
+                .join());
+  }
+
+  /** The items of an id, in their order. The stream loads one page at a time. */
+  Stream<Item> read(String localId) {
+    var id = namespace.qualify(localId);
     var first = eventsAfter(id, 0);
     var events =
         Paging.stream(
@@ -81,13 +152,9 @@ public final class RaftStorage implements Storage {
     return Paging.concat(
         List.of(
             Stream.of(first.deletedTo()).filter(to -> to > 0).<Item>map(Item.Deletion::new),
-            events.filter(event -> !isUnfinishedDeletion(event)).<Item>map(Item.Event::new),
+            events.<Item>map(Item.Event::new),
             snapshots.<Item>map(Item.Snapshot::new),
             ask(new LoadState(id)).map(RaftStorage::itemOf).stream()));
-  }
-
-  private static boolean isUnfinishedDeletion(EventRecord event) {
-    return event.equals(new Item.Deletion(event.sequenceNr()).placeholder());
   }
 
   private EventPage eventsAfter(String id, long sequenceNr) {
@@ -106,63 +173,71 @@ public final class RaftStorage implements Storage {
         .orElseGet(Item.DeletedState::new);
   }
 
-  /** Tries the write on a group in memory, so that the store's own rules decide. */
-  @Override
-  public Optional<String> refusal(String id, Item item) {
-    try {
-      requestsFor(id, item)
-          .forEach(new InMemoryEventGroup(maxBatchBytes - TRIAL_MARGIN_BYTES, () -> 1)::execute);
-      return Optional.empty();
-    } catch (CommandRefused | SequenceConflict | IllegalArgumentException e) {
-      return Optional.of(e.getMessage());
+  void purge(String localId) {
+    var isGone = false;
+    while (!isGone) {
+      isGone = ask(new Purge(namespace.qualify(localId)));
     }
   }
 
-  @Override
-  public void write(String id, List<Item> items) {
+  void deleteSnapshots(String localId) {
+    ask(new DeleteSnapshots(namespace.qualify(localId), SnapshotCriteria.ALL));
+  }
+
+  /** Stores the next rows of one table with their offsets, reads them back, and compares them. */
+  void write(String localId, List<Row> rows) {
+    var id = namespace.qualify(localId);
     var events = new ArrayList<EventRecord>();
-    for (var item : items) {
-      if (item instanceof Item.Event event) {
-        events.add(event.value());
-      } else {
-        append(id, events);
-        events.clear();
-        requestsFor(id, item).forEach(this::ask);
-      }
-    }
-    append(id, events);
-  }
-
-  /** Appends the events together, or in halves if they are too large. */
-  private void append(String id, List<EventRecord> events) {
-    if (events.isEmpty()) {
-      return;
-    }
+    var offsets = new ArrayList<Long>();
     try {
-      ask(new Append(id, Append.ANY, List.copyOf(events)));
-    } catch (CompletionException e) {
-      if (events.size() == 1
-          || !(e.getCause() instanceof CommandRefused refused)
-          || refused.reason() != CommandRefused.Reason.TOO_LARGE) {
-        throw e;
+      for (var row : rows) {
+        if (row.item() instanceof Item.Event event) {
+          events.add(event.value());
+          offsets.add(row.offset());
+        } else {
+          requireSame(id, List.of(row.item()), writeAndRead(id, row));
+        }
       }
-      append(id, events.subList(0, events.size() / 2));
-      append(id, events.subList(events.size() / 2, events.size()));
+      if (!events.isEmpty()) {
+        requireSame(id, events, appendAndRead(id, events, offsets));
+      }
+    } catch (CompletionException e) {
+      if (e.getCause() instanceof CommandRefused refused
+          && refused.reason() == CommandRefused.Reason.TOO_LARGE) {
+        throw new Passes.Obstacle(
+            "The target can't store "
+                + localId
+                + " from "
+                + rows.get(0).item().name()
+                + " on. "
+                + refused.getMessage());
+      }
+      throw e;
     }
   }
 
-  private static List<EventRequest<Done>> requestsFor(String id, Item item) {
-    if (item instanceof Item.Deletion deletion) {
-      return List.of(
-          new Append(id, Append.ANY, List.of(deletion.placeholder())),
-          new DeleteEvents(id, deletion.sequenceNr()));
-    } else if (item instanceof Item.Event event) {
-      return List.of(new Append(id, Append.ANY, List.of(event.value())));
-    } else if (item instanceof Item.Snapshot snapshot) {
-      return List.of(new SaveSnapshot(id, snapshot.value()));
+  private List<EventRecord> appendAndRead(String id, List<EventRecord> events, List<Long> offsets) {
+    ask(Append.imported(id, events, offsets));
+    var page = eventsAfter(id, events.get(0).sequenceNr() - 1);
+    var stored = new ArrayList<>(page.events());
+    while (page.hasMore()) {
+      page = eventsAfter(id, page.nextSequenceNr() - 1);
+      stored.addAll(page.events());
     }
-    var state = (Item.State) item;
-    return List.of(
+    return stored;
+  }
+
+  private List<? extends Item> writeAndRead(String id, Row row) {
+    if (row.item() instanceof Item.Deletion deletion) {
+      ask(Append.imported(id, List.of(deletion.placeholder()), List.of(row.offset())));
+      ask(new DeleteEvents(id, deletion.sequenceNr()));
+      return List.of(new Item.Deletion(eventsAfter(id, 0).deletedTo()));
+    } else if (row.item() instanceof Item.Snapshot snapshot) {
+      ask(new SaveSnapshot(id, snapshot.value()));
+      return snapshotUpTo(id, Long.MAX_VALUE).stream().map(Item.Snapshot::new).toList();
+    }
+    var state = (Item.State) row.item();
+    ask(
         new SaveState(
             id,
             new StateRecord(
@@ -170,19 +245,14 @@ public final class RaftStorage implements Storage {
                 state.timestamp(),
                 StateRecord.MIGRATION_WRITE_ID,
                 Optional.of(state.payload()),
-                state.tag())));
+                state.tag()),
+            row.offset()));
+    return ask(new LoadState(id)).map(RaftStorage::itemOf).stream().toList();
   }
 
-  @Override
-  public ProjectionOffset endOf(Feed feed) {
-    var end =
-        IntStream.range(0, client.groupCount())
-            .mapToLong(
-                group ->
-                    ask(Watch.end(Slices.firstSliceOf(group, client.groupCount()))).lastOffset())
-            .max()
-            .orElseThrow();
-    return new ProjectionOffset(Long.toString(end), "SEQ");
+  private static void requireSame(String id, List<?> written, List<?> read) {
+    Passes.require(
+        written.equals(read), "The target returns other data for " + id + " than was written.");
   }
 
   private <R> R ask(EventRequest<R> request) {

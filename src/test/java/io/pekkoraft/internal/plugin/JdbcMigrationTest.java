@@ -1,6 +1,8 @@
 package io.pekkoraft.internal.plugin;
 
 import static io.pekkoraft.Futures.await;
+import static io.pekkoraft.Futures.awaitUntil;
+import static io.pekkoraft.Futures.awaitValue;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -9,16 +11,10 @@ import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.FreePorts;
 import io.pekkoraft.FullTier;
 import io.pekkoraft.Postgres;
-import io.pekkoraft.internal.eventstore.Feed;
+import io.pekkoraft.internal.eventstore.TestEvents;
 import io.pekkoraft.persistence.javadsl.RaftReadJournal;
 import io.pekkoraft.tool.cli.Shell;
-import io.pekkoraft.tool.migration.Item;
-import io.pekkoraft.tool.migration.JdbcDatabase;
 import io.pekkoraft.tool.migration.JdbcStorage;
-import io.pekkoraft.tool.migration.Migration;
-import io.pekkoraft.tool.migration.MigrationNode;
-import io.pekkoraft.tool.migration.RaftStorage;
-import io.pekkoraft.tool.migration.Storage;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -28,11 +24,20 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.BiConsumer;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.apache.pekko.actor.testkit.typed.javadsl.TestProbe;
+import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.actor.typed.Props;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.persistence.Recovery;
 import org.apache.pekko.persistence.journal.Tagged;
@@ -41,44 +46,46 @@ import org.apache.pekko.persistence.query.PersistenceQuery;
 import org.apache.pekko.persistence.query.javadsl.CurrentEventsByTagQuery;
 import org.apache.pekko.persistence.state.DurableStateStoreRegistry;
 import org.apache.pekko.persistence.state.javadsl.DurableStateUpdateStore;
+import org.apache.pekko.projection.ProjectionBehavior;
+import org.apache.pekko.projection.ProjectionId;
+import org.apache.pekko.projection.eventsourced.EventEnvelope;
+import org.apache.pekko.projection.eventsourced.javadsl.EventSourcedProvider;
+import org.apache.pekko.projection.jdbc.javadsl.JdbcHandler;
+import org.apache.pekko.projection.jdbc.javadsl.JdbcProjection;
 import org.apache.pekko.stream.javadsl.Sink;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
+import shop.Transaction;
 
-/** Migrates between real PostgreSQL and real nodes. The schema "back" is the target of exports. */
+/** The command {@code migrate}, between applications on real PostgreSQL and on real nodes. */
 @FullTier
 class JdbcMigrationTest {
-  private static final String EVENTS =
+  private static final String PROJECTION =
       """
-      INSERT INTO event_journal (persistence_id, sequence_number, deleted, writer, write_timestamp,
-        adapter_manifest, event_ser_id, event_ser_manifest, event_payload)
-      SELECT '%s', n, %s, 'w', 1000 + n, 'v1', -7, 'com.example.Unknown', convert_to(repeat('x', %s) || n, 'UTF8')
-      FROM generate_series(%s) n;
+      pekko.projection.jdbc.dialect = postgres-dialect
+      pekko.projection.jdbc.blocking-jdbc-dispatcher.thread-pool-executor.fixed-pool-size = 2
+      jdbc-read-journal.refresh-interval = 100ms
+      jdbc-read-journal.journal-sequence-retrieval { query-delay = 100ms, max-tries = 600 }
       """;
-  private static final Migration.Progress SILENT =
-      new Migration.Progress() {
-        @Override
-        public void begin(String pass, long ids) {}
-
-        @Override
-        public void advance() {}
-      };
 
   private static Postgres postgres;
   private static Config jdbcPlugins;
 
   @TempDir private Path directory;
 
+  /** The settings of each node by the name of its data directory. The node "data" copies. */
+  private final Map<String, String> nodes = new TreeMap<>(Map.of("data", ""));
+
+  private final Map<String, String> acknowledged = new ConcurrentHashMap<>();
+  private volatile boolean isWriting;
+
   @BeforeAll
   static void start() throws Exception {
     postgres = Postgres.start();
-    postgres.jdbcPlugins();
-    postgres.execute("ALTER SCHEMA public RENAME TO back; CREATE SCHEMA public");
     jdbcPlugins = postgres.jdbcPlugins();
   }
 
@@ -88,10 +95,9 @@ class JdbcMigrationTest {
   }
 
   @BeforeEach
-  void emptyTables() throws SQLException, IOException {
-    Files.writeString(directory.resolve("node.conf"), "");
+  void emptyTables() throws SQLException {
     for (var table : JdbcStorage.TABLES) {
-      postgres.execute("DELETE FROM " + table + "; DELETE FROM back." + table);
+      postgres.execute("TRUNCATE " + table + " RESTART IDENTITY CASCADE");
     }
   }
 
@@ -109,10 +115,9 @@ class JdbcMigrationTest {
       await(states(jdbc).upsertObject("s", 1, "one", "t"));
       await(states(jdbc).upsertObject("s", 2, "two", "t"));
 
-      var in = migrate("from-jdbc", "--tag=t", "--progress").exits(0);
+      var in = migrate("from-jdbc", "--progress").exits(0);
 
-      assertThat(in.out())
-          .contains("ids: 3, events: 2, snapshots: 1, durable states: 1.", "'83:R'");
+      assertThat(in.out()).contains("ids: 3, events: 2, snapshots: 1, durable states: 1.");
       assertThat(in.err()).contains("100 %  copying", "without Pekko Cluster");
       try (var systems = new PersistenceSystems(directory)) {
         var raft = systems.start("data", "");
@@ -122,17 +127,16 @@ class JdbcMigrationTest {
         await(states(raft).upsertObject("s", 3, "three", ""));
         await(states(raft).upsertObject("gone", 1, "one", ""));
         await(states(raft).deleteObject("gone", 2));
-        var end = Offset.sequence(Long.parseLong(in.out().split("'")[1]));
         assertThat(tagged(raft, RaftReadJournal.Identifier(), Offset.noOffset()))
             .containsExactly("2", "3", "4");
-        assertThat(tagged(raft, RaftReadJournal.Identifier(), end)).containsExactly("4");
+        assertThat(tagged(raft, RaftReadJournal.Identifier(), Offset.sequence(2)))
+            .containsExactly("3", "4");
       }
       assertThat(migrate("to-jdbc").exits(1).err())
           .contains("must be empty", "Nothing was changed");
       emptyTables();
-      postgres.execute("ALTER SEQUENCE event_journal_ordering_seq RESTART");
 
-      var out = migrate("to-jdbc", "--tag=t").exits(0).out();
+      var out = migrate("to-jdbc").exits(0).out();
 
       assertThat(run(jdbc, "a", ScriptedActor::finish))
           .startsWith("2:1+2", "3:3", "4:4", "4:recovered");
@@ -149,206 +153,205 @@ class JdbcMigrationTest {
   }
 
   @Test
-  @DisplayName("every column survives a round trip that is interrupted in both directions")
-  void interruptedRoundTrip() throws Exception {
-    postgres.execute(
-        EVENTS.formatted("gaps|ü", "n IN (1, 77)", 1, "1, 1500, 2")
-            + EVENTS.formatted("deleted", "true", 1, "8, 9")
-            + EVENTS.formatted("large", "false", "60000 * n::int", "1, 3, 2")
-            + """
-            INSERT INTO event_tag SELECT ordering, unnest(ARRAY['a,"b"', 'c']) FROM event_journal WHERE ordering % 3 = 0;
-            UPDATE event_journal SET meta_ser_id = 5, meta_ser_manifest = 'm', meta_payload = 'meta' WHERE ordering % 2 = 0;
-            INSERT INTO snapshot SELECT 'only-snapshots', n, 5, 9, 's', repeat('s', 300000 * n)::bytea, 5, 'm', 'meta'
-              FROM generate_series(0, 2) n;
-            INSERT INTO durable_state VALUES (1, 'large', 41, 'state', 9, NULL, NULL, 6), (2, 's', 1, '', 9, 'm', 't', 7)
-            """);
-    withStorages(
-        (tables, journal, back) -> {
-          for (var way : List.of(List.of(tables, journal), List.of(journal, back))) {
-            var failing =
-                withWrites(
-                    way.get(1),
-                    (id, items) -> {
-                      way.get(1).write(id, items.subList(0, 1));
-                      throw new IllegalStateException("Connection lost.");
-                    });
-            assertThatThrownBy(new Migration(way.get(0), failing, SILENT)::run)
-                .hasMessageContainingAll("Connection lost.", "again to continue");
-
-            assertThat(new Migration(way.get(0), way.get(1), SILENT).run())
-                .isEqualTo(new Migration.Totals(5, 750, 3, 2));
-          }
-        });
-
-    for (var query :
-        List.of(
-            """
-            SELECT to_jsonb(r) - 'ordering', ARRAY(SELECT tag FROM $.event_tag WHERE event_id = ordering ORDER BY 1)
-            FROM $.event_journal r WHERE NOT deleted
-            """,
-            "SELECT persistence_id, max(sequence_number) FROM $.event_journal GROUP BY 1",
-            "SELECT md5(r::text), 1 FROM $.snapshot r",
-            "SELECT to_jsonb(r) - 'global_offset', 1 FROM $.durable_state r")) {
-      assertThat(postgres.pairs(query.replace("$", "back")))
-          .isNotEmpty()
-          .isEqualTo(postgres.pairs(query.replace("$", "public")));
-    }
-  }
-
-  @Test
-  @DisplayName("data that does not fit and a target with other data are refused before any write")
+  @DisplayName("a missing table, and a configuration that may not be the intended one, are refused")
   void refusals() throws Exception {
-    withStorages(
-        (tables, journal, back) -> {
-          assertRefused(tables, journal, "The source is empty");
-          postgres.execute(
-              EVENTS.formatted("a", "false", 1, "1, 2")
-                  + EVENTS.formatted("z", "false", 200_000, "4, 4"));
-          assertRefused(tables, journal, "event 4 of z", "max-command-size");
-          postgres.execute(
-              "UPDATE event_journal SET event_payload = '', deleted = sequence_number = 2");
-          assertRefused(tables, journal, "The last event of a is marked as deleted");
-          postgres.execute(
-              "UPDATE event_journal SET deleted = false, write_timestamp = NULL, adapter_manifest ="
-                  + " NULL");
-          assertThatThrownBy(
-                  new Migration(tables, withWrites(journal, (id, items) -> {}), SILENT)::run)
-              .hasMessageContainingAll("The target lacks event", "The comparison has failed");
-          new Migration(tables, journal, SILENT).run();
-
-          postgres.execute(
-              "UPDATE event_journal SET event_payload = 'other' WHERE sequence_number = 2");
-          assertRefused(tables, journal, "differs from the source at event 2 of a");
-          postgres.execute("DELETE FROM event_journal WHERE persistence_id = 'a'");
-          assertRefused(tables, journal, "differs from the source at event 1 of a");
-          journal.write("i".repeat(256), List.of(new Item.Deletion(1)));
-          assertRefused(journal, back, "Widen the column event_journal.persistence_id to 256");
-        });
     assertThat(migrate("from-jdbc", "--table=snapshot=other").exits(1).err())
         .contains("The table other must have");
     migrate("from-jdbc", "--table=snapshots=other").exits(2);
+    assertThat(
+            Shell.run("migrate", "from-jdbc", configOf("data"), "--url=" + postgres.url())
+                .exits(2)
+                .err())
+        .contains("does not include pekko-raft-cluster", "--no-cluster");
+    nodes.put("data", "pekko-raft.temporary-data-dir = on");
+    assertThat(migrate("from-jdbc").err()).contains("would be deleted");
   }
 
+  /** With {@code -Dmigration.cluster=true}, the target has three nodes. */
   @Test
-  @DisplayName("a deletion that was interrupted between its two writes is completed")
-  void interruptedDeletion() throws Exception {
-    postgres.execute(EVENTS.formatted("a", "n = 5", 1, "5, 6"));
-    withStorages(
-        (tables, journal, back) -> {
-          journal.write("a", List.of(new Item.Event(new Item.Deletion(5).placeholder())));
+  @DisplayName("an application is copied under load, and its projection continues from its offset")
+  void underLoad() throws Exception {
+    postgres.execute("CREATE TABLE seen (id text, number bigint, text text, position serial)");
+    var offsets = "SELECT xmin, r::text FROM pekko_projection_offset_store r";
+    var view = "SELECT id, lower(string_agg(text, '' ORDER BY position)) FROM seen GROUP BY 1";
+    var old =
+        ActorSystem.create(
+            Behaviors.empty(),
+            "jdbc",
+            ConfigFactory.load(ConfigFactory.parseString(PROJECTION).withFallback(jdbcPlugins)));
+    var servers = Executors.newCachedThreadPool();
+    try (var systems = new PersistenceSystems(directory)) {
+      if (Boolean.getBoolean("migration.cluster")) {
+        serveTwoMoreNodes(servers);
+      }
+      var projection = project(old, "jdbc-read-journal");
+      var load = startLoad(old);
+      awaitUntil(() -> postgres.pairs(view).size() == 8);
+      assertThat(migrate("from-jdbc", "--live").exits(0).out()).doesNotContain("equal");
+      awaitUntil(() -> guardedNodes() == nodes.size());
+      assertThatThrownBy(() -> systems.start("data", ""))
+          .hasStackTraceContaining("unfinished copy");
 
-          new Migration(tables, journal, SILENT).run();
+      // The projection stops first, so it has to read imported events.
+      projection.tell(ProjectionBehavior.stopMessage());
+      TestProbe.create(old).expectTerminated(projection, Notebook.TIMEOUT);
+      stopAfterMoreWrites(load);
+      PersistenceSystems.stop(old);
+      var stored = postgres.pairs(offsets);
+      assertThat(postgres.pairs(view)).isNotEqualTo(acknowledged);
+      assertThat(migrate("from-jdbc").exits(0).out()).contains("Both sides are equal");
+      assertThat(postgres.pairs(offsets)).hasSize(1).isEqualTo(stored);
+      awaitUntil(() -> guardedNodes() == 0);
+      stop(servers);
 
-          assertThat(journal.read("a").map(Item::name))
-              .containsExactly("the deletion of the events up to 5", "event 6");
-        });
+      var started =
+          nodes.keySet().stream()
+              .map(name -> systems.start(name, PROJECTION + nodes.get(name)))
+              .toList();
+      project(started.get(0), RaftReadJournal.Identifier());
+      stopAfterMoreWrites(startLoad(started.get(nodes.size() - 1)));
+      assertThat(
+              awaitValue(() -> postgres.pairs(view), seen -> events(seen) >= events(acknowledged)))
+          .isEqualTo(acknowledged);
+      assertThat(
+              postgres.pairs(
+                  "SELECT rank() OVER (ORDER BY position), id || ' ' || number FROM seen"))
+          .containsAllEntriesOf(
+              postgres.pairs(
+                  "SELECT rank() OVER (ORDER BY ordering), persistence_id || ' ' || sequence_number"
+                      + " FROM event_journal"));
+    } finally {
+      stop(servers);
+      PersistenceSystems.stop(old);
+    }
   }
 
-  @Test
-  @EnabledIfSystemProperty(named = "migration.cluster", matches = "true")
-  @DisplayName("one node of three copies more than a page of ids in, restarts, and copies them out")
-  void onACluster() throws Exception {
-    postgres.execute(EVENTS.formatted("Cart|' || n % 1100 || '", "false", 50, "1, 11000"));
-    var ports = List.of(FreePorts.next(), FreePorts.next(), FreePorts.next());
-    var seeds = ports.stream().map(port -> "\"pekko://shop@127.0.0.1:" + port + "\"").toList();
+  private static void stop(ExecutorService servers) throws InterruptedException {
+    servers.shutdownNow();
+    assertThat(servers.awaitTermination(2, TimeUnit.MINUTES)).isTrue();
+  }
+
+  private long guardedNodes() {
+    return nodes.keySet().stream()
+        .filter(name -> Files.exists(directory.resolve(name).resolve("unfinished-migration")))
+        .count();
+  }
+
+  private void serveTwoMoreNodes(ExecutorService servers) {
+    var ports = Map.of("n1", FreePorts.next(), "n2", FreePorts.next(), "data", FreePorts.next());
+    var seeds =
+        Stream.of("n1", "n2")
+            .map(name -> "\"pekko://app@127.0.0.1:" + ports.get(name) + "\"")
+            .toList();
     var settings =
         """
         include "pekko-raft-cluster"
         pekko.remote.artery.canonical { hostname = 127.0.0.1, port = %s }
         pekko.cluster.seed-nodes = %s
-        pekko-raft.event-store.groups = 3
         """;
-    var others = new ArrayList<MigrationNode>();
-    try {
-      for (var port : ports.subList(1, 3)) {
-        var data = ConfigFactory.parseMap(Map.of("pekko-raft.data-dir", directory + "/" + port));
-        others.add(
-            MigrationNode.start(
-                data.withFallback(ConfigFactory.parseString(settings.formatted(port, seeds)))));
-      }
-      Files.writeString(directory.resolve("node.conf"), settings.formatted(ports.get(0), seeds));
-
-      assertThat(migrate("from-jdbc").exits(0).out()).contains("ids: 1100, events: 11000,");
-      emptyTables();
-      assertThat(migrate("to-jdbc").exits(0).out()).contains("ids: 1100, events: 11000,");
-    } finally {
-      others.forEach(MigrationNode::close);
+    ports.forEach((name, port) -> nodes.put(name, settings.formatted(port, seeds)));
+    for (var name : List.of("n1", "n2")) {
+      servers.submit(
+          () -> Shell.run("migrate", "serve", configOf(name), "--data=" + directory.resolve(name)));
     }
   }
 
-  private interface Scenario {
-    void run(Storage tables, Storage journal, Storage back) throws Exception;
+  /**
+   * Each notebook writes the alphabet, with a snapshot after each round, at up to 20 letters a
+   * second.
+   */
+  private CompletableFuture<Void> startLoad(ActorSystem<?> system) {
+    isWriting = true;
+    return CompletableFuture.allOf(
+        IntStream.range(0, 8)
+            .mapToObj(i -> TestEvents.idInGroup("Note", i, 8))
+            .map(id -> keepWriting(system, Notebook.spawn(system, id), id).toCompletableFuture())
+            .toArray(CompletableFuture<?>[]::new));
   }
 
-  private void withStorages(Scenario scenario) throws Exception {
-    try (var systems = new PersistenceSystems(directory);
-        var tables = new JdbcDatabase(postgres.url());
-        var back = new JdbcDatabase(postgres.url() + "&currentSchema=back")) {
-      scenario.run(
-          new JdbcStorage(tables, Map.of()),
-          new RaftStorage(systems.start("data", "")),
-          new JdbcStorage(back, Map.of()));
+  private CompletionStage<String> keepWriting(
+      ActorSystem<?> system, ActorRef<Notebook.Write> notebook, String id) {
+    var before = acknowledged.getOrDefault(id, "");
+    var letter = "" + "abcdefghijklmnopqrstuvwxyz.".charAt(before.length() % 27);
+    return Notebook.write(system, notebook, letter)
+        .thenComposeAsync(
+            text -> {
+              assertThat(text).isEqualTo(before + letter);
+              acknowledged.put(id, text);
+              return isWriting
+                  ? keepWriting(system, notebook, id)
+                  : CompletableFuture.completedStage(text);
+            },
+            CompletableFuture.delayedExecutor(50, TimeUnit.MILLISECONDS));
+  }
+
+  private void stopAfterMoreWrites(CompletableFuture<Void> load) throws Exception {
+    var before = events(acknowledged);
+    awaitUntil(() -> load.isDone() || events(acknowledged) > before + 50);
+    isWriting = false;
+    await(load);
+  }
+
+  private static int events(Map<String, String> texts) {
+    return texts.values().stream().mapToInt(String::length).sum();
+  }
+
+  /** Records each event without a check of its own, so a repeated or missing one shows. */
+  private static ActorRef<ProjectionBehavior.Command> project(ActorSystem<?> system, String journal)
+      throws Exception {
+    await(JdbcProjection.createTablesIfNotExists(() -> Transaction.begin(postgres.url()), system));
+    var projection =
+        JdbcProjection.groupedWithin(
+            ProjectionId.of("seen", "notes"),
+            EventSourcedProvider.<String>eventsByTag(system, journal, "notes"),
+            () -> Transaction.begin(postgres.url()),
+            () -> JdbcHandler.fromFunction(JdbcMigrationTest::record),
+            system);
+    return system.systemActorOf(ProjectionBehavior.create(projection), "seen", Props.empty());
+  }
+
+  private static void record(Transaction transaction, List<EventEnvelope<String>> events) {
+    try (var insert =
+        transaction.connection().prepareStatement("INSERT INTO seen VALUES (?, ?, ?)")) {
+      for (var envelope : events) {
+        insert.setString(1, envelope.persistenceId());
+        insert.setLong(2, envelope.sequenceNr());
+        insert.setString(3, envelope.event());
+        insert.execute();
+      }
+    } catch (SQLException e) {
+      throw new IllegalStateException(e);
     }
   }
 
-  private static void assertRefused(Storage source, Storage target, String... reasons) {
-    var written = new ConcurrentHashMap<String, List<Item>>();
-    assertThatThrownBy(new Migration(source, withWrites(target, written::put), SILENT)::run)
-        .hasMessageContainingAll(reasons)
-        .hasMessageEndingWith("Nothing was changed.");
-    assertThat(written).isEmpty();
-  }
-
-  private static Storage withWrites(Storage storage, BiConsumer<String, List<Item>> write) {
-    return new Storage() {
-      @Override
-      public Stream<String> ids() {
-        return storage.ids();
-      }
-
-      @Override
-      public Stream<Item> read(String id) {
-        return storage.read(id);
-      }
-
-      @Override
-      public Optional<String> refusal(String id, Item item) {
-        return storage.refusal(id, item);
-      }
-
-      @Override
-      public void write(String id, List<Item> items) {
-        write.accept(id, items);
-      }
-
-      @Override
-      public ProjectionOffset endOf(Feed feed) {
-        return storage.endOf(feed);
-      }
-    };
+  private String configOf(String node) throws IOException {
+    var settings =
+        """
+        include "pekko-raft-persistence"
+        pekko-raft.event-store.groups = 3
+        pekko.actor.serialization-bindings."com.example.Unknown" = jackson-cbor
+        pekko-raft.monitoring.metrics = com.example.Metrics
+        pekko-raft.persistence.journal.event-adapters.old = com.example.Adapter
+        shop.password = ${NOT_SET}
+        """;
+    return "--config="
+        + Files.writeString(directory.resolve(node + ".conf"), settings + nodes.get(node));
   }
 
   private Shell.Outcome migrate(String direction, String... options) throws Exception {
-    var config =
-        Files.writeString(
-            directory.resolve("application.conf"),
-            """
-            include "node.conf"
-            include "pekko-raft-persistence"
-            pekko-raft.event-store.groups = 3
-            pekko.actor.serialization-bindings."com.example.Unknown" = jackson-cbor
-            pekko-raft.monitoring.metrics = com.example.Metrics
-            pekko-raft.persistence.journal.event-adapters.old = com.example.Adapter
-            shop.password = ${NOT_SET}
-            """);
     var command =
-        List.of(
-            "migrate",
-            direction,
-            "--config=" + config,
-            "--data=" + directory.resolve("data"),
-            "--url=" + postgres.url());
-    return Shell.run(Stream.concat(command.stream(), Stream.of(options)).toArray(String[]::new));
+        new ArrayList<>(
+            List.of(
+                "migrate",
+                direction,
+                configOf("data"),
+                "--data=" + directory.resolve("data"),
+                "--url=" + postgres.url()));
+    command.addAll(List.of(options));
+    if (nodes.size() == 1) {
+      command.add("--no-cluster");
+    }
+    return Shell.run(command.toArray(String[]::new));
   }
 
   private static Consumer<ScriptedActor> writing(String... events) {

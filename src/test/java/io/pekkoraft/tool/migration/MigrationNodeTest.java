@@ -4,10 +4,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.typesafe.config.ConfigFactory;
+import io.pekkoraft.FreePorts;
+import io.pekkoraft.FullTier;
+import io.pekkoraft.Futures;
 import io.pekkoraft.tls.Certificates;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import org.apache.pekko.actor.CoordinatedShutdown;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -44,5 +48,33 @@ class MigrationNodeTest {
     }
     Files.writeString(directory.resolve("node.conf"), CLUSTER);
     assertThat(RequiredIncludes.parse(file).getString("pekko.actor.provider")).isEqualTo("cluster");
+  }
+
+  @Test
+  @FullTier
+  @DisplayName(
+      "a node of a migration ends instead of joining the cluster of the running application")
+  void runningApplication(@TempDir Path directory) throws Exception {
+    var port = FreePorts.next();
+    var settings =
+        CLUSTER
+            + """
+            pekko.remote.artery.canonical { hostname = 127.0.0.1, port = %s }
+            pekko.cluster.seed-nodes = ["pekko://shop@127.0.0.1:%s"]
+            pekko-raft { data-dir = "%s", event-store { role = absent, replicas = 1 } }
+            """;
+    try (var application =
+            MigrationNode.start(
+                ConfigFactory.parseString(settings.formatted(port, port, directory.resolve("a"))));
+        var node =
+            MigrationNode.startForCopy(
+                ConfigFactory.parseString(
+                    settings.formatted(FreePorts.next(), port, directory.resolve("b"))))) {
+      Futures.await(node.system().getWhenTerminated());
+
+      assertThat(CoordinatedShutdown.get(node.system()).getShutdownReason())
+          .contains(CoordinatedShutdown.incompatibleConfigurationDetectedReason());
+      assertThat(application.system().getWhenTerminated()).isNotDone();
+    }
   }
 }

@@ -3,6 +3,7 @@ package io.pekkoraft.internal.common.files;
 import com.typesafe.config.Config;
 import java.io.File;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
@@ -21,6 +22,7 @@ public final class DataDirectory {
   /** The setting that replaces {@code data-dir} by a temporary directory. */
   public static final String TEMPORARY = "pekko-raft.temporary-data-dir";
 
+  private static final String UNFINISHED_MIGRATION = "unfinished-migration";
   private static final boolean WINDOWS = File.separatorChar == '\\';
 
   private DataDirectory() {}
@@ -72,6 +74,36 @@ public final class DataDirectory {
               + directory
               + "] is running or was interrupted. Wait for it, or empty all its data directories"
               + " and repeat it.");
+    }
+  }
+
+  /** Durably records whether a migration has yet to finish its copy. */
+  public static void markMigration(Path directory, boolean isUnfinished) {
+    var mark = directory.resolve(UNFINISHED_MIGRATION);
+    try {
+      if (isUnfinished) {
+        create(mark);
+      } else if (Files.deleteIfExists(mark)) {
+        sync(directory);
+      }
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  /**
+   * @throws IllegalStateException if a migration has yet to finish its copy
+   */
+  public static void requireNoMigration(String directory) {
+    if (Files.exists(Path.of(directory, UNFINISHED_MIGRATION))) {
+      throw new IllegalStateException(
+          "["
+              + directory
+              + "] holds an unfinished copy of another journal. Stop the old application, and run"
+              + " `migrate from-jdbc` without --live. If that has already said that both sides are"
+              + " equal, remove `"
+              + UNFINISHED_MIGRATION
+              + "` from this directory.");
     }
   }
 

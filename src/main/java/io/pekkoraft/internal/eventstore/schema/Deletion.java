@@ -52,7 +52,7 @@ final class Deletion {
     return change -> {
       if (state.isPresent()) {
         head = head.withRevision(head.revision() + 1);
-        States.put(id, States.tombstone(head.revision(), States.ADMIN_WRITE_ID), state, change);
+        States.put(States.tombstone(id, head.revision(), States.ADMIN_WRITE_ID), state, change);
       }
       write(change);
       return head.highest();

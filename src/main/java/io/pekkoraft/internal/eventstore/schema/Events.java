@@ -133,7 +133,7 @@ final class Events {
       var payload = change.putBlob(keys, event.payload());
       var stored =
           Stored.of(
-              change.nextOffset(),
+              request.offsetOf(index, change.nextOffset()),
               event.withTimestamp(change.timestampFor(event.timestamp())),
               payload);
       staging.add(toPart.apply(index, () -> stored.puts(id, keys, stored.encode())));

@@ -191,9 +191,9 @@ public final class RequestRules {
     } else if (request instanceof LoadState) {
       return result(States.read(id, head, view).map(stored -> stored.load(view)));
     } else if (request instanceof SaveState save) {
-      return States.save(id, save.state(), head, view);
+      return States.save(save, head, view);
     } else if (request instanceof DeleteState delete) {
-      return States.save(id, States.tombstone(delete.revision(), delete.writeId()), head, view);
+      return States.save(States.tombstone(id, delete.revision(), delete.writeId()), head, view);
     } else if (request instanceof DeleteEvents delete) {
       return new Deletion(id, head, view).ofEvents(delete.toSequenceNr());
     } else if (request instanceof DeleteEntity delete) {

@@ -1,5 +1,6 @@
 package io.pekkoraft.internal.eventstore.schema;
 
+import io.pekkoraft.internal.eventstore.EventRequest.SaveState;
 import io.pekkoraft.internal.eventstore.RecordInput;
 import io.pekkoraft.internal.eventstore.RecordOutput;
 import io.pekkoraft.internal.eventstore.SequenceConflict;
@@ -64,7 +65,9 @@ final class States {
         : view.get(new Keys(persistenceId).state()).map(Stored::decode);
   }
 
-  static Decision<Done> save(String persistenceId, StateRecord state, Head head, StoreView view) {
+  static Decision<Done> save(SaveState request, Head head, StoreView view) {
+    var persistenceId = request.persistenceId();
+    var state = request.state();
     var old = read(persistenceId, head, view);
     if (state.revision() == head.revision()
         && old.filter(stored -> stored.writeId() == state.writeId()).isPresent()) {
@@ -84,7 +87,7 @@ final class States {
     }
     return change -> {
       old.ifPresent(stored -> stored.dependentKeys(persistenceId).forEach(change::delete));
-      put(persistenceId, state, old, change);
+      put(request, old, change);
       change.putHead(new Keys(persistenceId), head.existing().withRevision(state.revision()));
       return Done.done();
     };
@@ -109,18 +112,20 @@ final class States {
     return state.revision() == 1 || state.writeId() == StateRecord.MIGRATION_WRITE_ID;
   }
 
-  static StateRecord tombstone(long revision, long writeId) {
-    return new StateRecord(revision, 0, writeId, Optional.empty(), "");
+  static SaveState tombstone(String persistenceId, long revision, long writeId) {
+    return new SaveState(
+        persistenceId, new StateRecord(revision, 0, writeId, Optional.empty(), ""));
   }
 
   /** A tombstone keeps the old tag, so that the readers of that tag learn of the deletion. */
-  static void put(
-      String persistenceId, StateRecord state, Optional<Stored> old, MutationBuilder change) {
+  static void put(SaveState request, Optional<Stored> old, MutationBuilder change) {
+    var persistenceId = request.persistenceId();
+    var state = request.state();
     var blob = state.payload().map(payload -> change.putBlob(new Keys(persistenceId), payload));
     var tag = blob.isPresent() ? state.tag() : old.map(Stored::tag).orElse(state.tag());
     var stored =
         new Stored(
-            change.nextOffset(),
+            request.offsetOf(change.nextOffset()),
             state.revision(),
             change.timestampFor(state.timestamp()),
             state.writeId(),

@@ -1,0 +1,35 @@
+package io.pekkoraft.tool.migration;
+
+import com.typesafe.config.Config;
+import io.pekkoraft.internal.node.Node;
+import java.util.List;
+import org.apache.pekko.cluster.ConfigValidation;
+import org.apache.pekko.cluster.Invalid;
+import org.apache.pekko.cluster.JoinConfigCompatChecker;
+import org.apache.pekko.cluster.Valid$;
+import scala.collection.immutable.Seq;
+import scala.jdk.javaapi.CollectionConverters;
+
+/**
+ * Keeps the nodes of a migration and those of a running application out of each other's cluster.
+ */
+public final class JoinCheck extends JoinConfigCompatChecker {
+  @Override
+  public Seq<String> requiredKeys() {
+    return seqOf(Node.MIGRATING);
+  }
+
+  @Override
+  public ConfigValidation check(Config other, Config own) {
+    return other.hasPath(Node.MIGRATING)
+        ? Valid$.MODULE$
+        : new Invalid(
+            seqOf(
+                "the other node runs an application. Give the nodes of the migration addresses and"
+                    + " seed nodes of their own"));
+  }
+
+  private static Seq<String> seqOf(String element) {
+    return CollectionConverters.asScala(List.of(element)).toSeq();
+  }
+}

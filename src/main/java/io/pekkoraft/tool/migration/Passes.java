@@ -1,0 +1,110 @@
+package io.pekkoraft.tool.migration;
+
+import io.pekkoraft.internal.common.util.Causes;
+import java.util.Collection;
+import java.util.Objects;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Semaphore;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+
+/** Runs the passes of a migration over the persistence ids. */
+public record Passes(Progress progress) {
+  static final String UNCHANGED = "Nothing was changed.";
+  static final String INCOMPLETE =
+      "The copy is incomplete: do not start the application on it. Run the command again to"
+          + " continue.";
+  static final String MOVED =
+      "The source has changed during the copy, or is being written. Stop the application.";
+  static final String EMPTY =
+      "The source is empty. Check the direction, the URL, the namespace and the data directory.";
+
+  /** The ids that are processed at a time, each with a connection to the database. */
+  private static final int THREADS = 16;
+
+  /** Its methods are called one at a time. */
+  public interface Progress {
+    void begin(String pass, long ids);
+
+    /** One more id is done. */
+    void advance();
+
+    default void end() {}
+  }
+
+  /** Concerns only one id, so the pass goes on. */
+  static final class Obstacle extends RuntimeException {
+    private static final long serialVersionUID = 1L;
+
+    Obstacle(String message) {
+      super(message, null, false, false);
+    }
+  }
+
+  /**
+   * Stops at the first failure that is no {@link Obstacle}. No action is still running when it
+   * returns.
+   *
+   * @throws IllegalStateException with all obstacles
+   */
+  void forEachId(String pass, Collection<String> ids, Consumer<String> action) {
+    progress.begin(pass, ids.size());
+    var threads = Executors.newFixedThreadPool(THREADS);
+    var idle = new Semaphore(THREADS);
+    var failure = new CompletableFuture<Void>();
+    var obstacles = new ConcurrentLinkedQueue<String>();
+    try {
+      for (var rest = ids.iterator(); !failure.isDone() && rest.hasNext(); ) {
+        var id = rest.next();
+        idle.acquireUninterruptibly();
+        CompletableFuture.runAsync(() -> action.accept(id), threads)
+            .thenRun(this::advance)
+            .whenComplete(
+                (done, thrown) -> {
+                  if (Causes.unwrapped(thrown) instanceof Obstacle obstacle) {
+                    obstacles.add(obstacle.getMessage());
+                  } else if (thrown != null) {
+                    failure.completeExceptionally(thrown);
+                  }
+                  idle.release();
+                });
+      }
+    } finally {
+      idle.acquireUninterruptibly(THREADS);
+      threads.shutdown();
+      progress.end();
+    }
+    if (failure.isDone()) {
+      failure.join();
+    }
+    requireNone(obstacles);
+  }
+
+  private synchronized void advance() {
+    progress.advance();
+  }
+
+  static void requireNone(Collection<String> obstacles) {
+    require(obstacles.isEmpty(), String.join("\n", new TreeSet<>(obstacles)));
+  }
+
+  static void require(boolean condition, String otherwise) {
+    if (!condition) {
+      throw new IllegalStateException(otherwise);
+    }
+  }
+
+  /** Adds the consequence to the message of a failure. */
+  static <R> R explained(String consequence, Supplier<R> steps) {
+    try {
+      return steps.get();
+    } catch (RuntimeException e) {
+      var cause = Causes.unwrapped(e);
+      throw new IllegalStateException(
+          Objects.requireNonNullElse(cause.getMessage(), cause) + "\n" + consequence, cause);
+    }
+  }
+}
