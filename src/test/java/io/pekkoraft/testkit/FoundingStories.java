@@ -63,7 +63,7 @@ public final class FoundingStories {
         });
   }
 
-  static void emptyFirstSeedFoundsAlone(long seed) {
+  static void emptyFirstSeedIsCutOff(long seed) {
     run(
         seed,
         hosts -> {
@@ -71,8 +71,9 @@ public final class FoundingStories {
           hosts.host(1).loseDisk();
           hosts.host(1).start();
           hosts.runFor(Duration.ofSeconds(25));
-          assertThat(hosts.host(1).cluster().members()).hasSize(1);
+          assertThat(hosts.host(1).cluster().members()).isEmpty();
 
+          hosts.host(1).cluster().foundByHand();
           hosts.network().heal();
           hosts.runFor(Duration.ofSeconds(8));
           assertThat(hosts.table().evictions())

@@ -50,8 +50,8 @@ final class PekkoClusterModel implements PekkoCluster {
     this.address = host.address();
     this.uid = hosts.random().nextLong();
     this.seeds = hosts.seeds();
-    // A saved table has the effect of RejoinExtension.
-    join(seeds.stream().filter(seed -> host.table().isEmpty() || !seed.equals(address)).toList());
+    var mayFound = host.table().isEmpty() && !downsByQuorum(); // as RejoinExtension decides
+    join(seeds.stream().filter(seed -> mayFound || !seed.equals(address)).toList());
     hosts.later(TICK_INTERVAL, this::tick);
   }
 
@@ -138,6 +138,11 @@ final class PekkoClusterModel implements PekkoCluster {
       cluster.add(this);
       hosts.record(host + " joins " + active().map(member -> member.node).toList());
     }
+  }
+
+  /** The application lets its node join itself. */
+  void foundByHand() {
+    enter(new ArrayList<>());
   }
 
   boolean isInClusterWith(PekkoClusterModel other) {

@@ -193,9 +193,9 @@ class PlacementChaosTest {
 
   @Test
   @DisplayName(
-      "a first seed node that has lost its disk and founded a cluster is evicted, and rejoins")
-  void emptyFirstSeedFoundsAlone() {
-    FoundingStories.emptyFirstSeedFoundsAlone(1);
+      "a first seed node that has lost its disk founds no cluster, and is evicted if made to")
+  void emptyFirstSeedIsCutOff() {
+    FoundingStories.emptyFirstSeedIsCutOff(1);
   }
 
   @Test

@@ -16,8 +16,8 @@ import org.apache.pekko.actor.typed.javadsl.Adapter;
 /**
  * Keeps a restarted first seed node, or Cluster Bootstrap, from forming a second Pekko Cluster
  * before the application has started the entity groups. {@code pekko-raft-cluster.conf} loads this
- * extension with the actor system. It acts only if the node has saved a placement table, and not
- * with the downing provider of another library.
+ * extension with the actor system. It acts only if the node has saved a placement table or has this
+ * library's downing provider, and not with the provider of another library.
  */
 public final class RejoinExtension extends AbstractExtensionId<Extension> {
   /**
@@ -49,7 +49,8 @@ public final class RejoinExtension extends AbstractExtensionId<Extension> {
   /** Whether this is the first seed node, but Pekko must not found a cluster on it. */
   static boolean restrictsFirstSeed(ActorSystem<?> system) {
     var cluster = PekkoCluster.of(system, "");
-    return cluster.seedNodes().indexOf(system.address()) == 0 && rejoins(system, cluster);
+    return cluster.seedNodes().indexOf(system.address()) == 0
+        && (cluster.downsByQuorum() || rejoins(system, cluster));
   }
 
   private static boolean rejoins(ActorSystem<?> system, PekkoCluster cluster) {

@@ -4,6 +4,7 @@ import io.pekkoraft.internal.common.util.Stopwatches;
 import io.pekkoraft.internal.placement.cluster.PekkoCluster.ClusterMember;
 import io.pekkoraft.internal.placement.gossip.NodeDirectory;
 import io.pekkoraft.internal.placement.gossip.NodeReport;
+import io.pekkoraft.internal.placement.gossip.NodeReport.TableSummary;
 import io.pekkoraft.internal.placement.plan.PlacementTable;
 import java.time.Duration;
 import java.util.Collections;
@@ -82,7 +83,11 @@ public final class ClusterJoiner {
       if (self.hasJoined()) {
         return Optional.empty();
       }
-      joinSeedNodes(self.address(), nowNanos);
+      if (cluster.downsByQuorum() && !cluster.seedNodes().isEmpty()) {
+        followSeedNodes(directory, nowNanos);
+      } else {
+        joinSeedNodes(self.address(), nowNanos);
+      }
       return Optional.of(
           "This node has neither joined a Pekko Cluster nor received a placement table. "
               + MembershipView.seedAdvice(cluster));
@@ -96,6 +101,27 @@ public final class ClusterJoiner {
       followMajority(rules, nowNanos);
     }
     return new MembershipView(cluster, directory, table.get()).warning();
+  }
+
+  /**
+   * Only the very first cluster is founded without a commit. A node without a table may have lost
+   * its disk, or have none, so all seed nodes must confirm that this is the first start.
+   */
+  private void followSeedNodes(NodeDirectory directory, long nowNanos) {
+    var self = directory.self().address();
+    var seeds = cluster.seedNodes();
+    var reports = seeds.stream().flatMap(seed -> directory.nodeAt(seed).stream()).toList();
+    var members = reports.stream().filter(NodeReport::hasJoined).toList();
+    var isFirstStart =
+        reports.size() == seeds.size()
+            && reports.stream().map(NodeReport::table).allMatch(TableSummary.NONE::equals);
+    if (!members.isEmpty()) {
+      joinMembers(addresses(members), nowNanos);
+    } else if (isFirstStart && seeds.indexOf(self) == 0) {
+      join(List.of(self), nowNanos);
+    } else {
+      joinOtherSeedNodes(self, nowNanos);
+    }
   }
 
   private void followPlacementGroup(ClusterRules rules, long nowNanos) {
@@ -161,11 +187,15 @@ public final class ClusterJoiner {
     if (founds) {
       join(List.of(self.address()), nowNanos);
     } else if (rules.mainCluster().isEmpty()) {
-      // The list omits this node, so that it forms no cluster on its own.
-      join(rules.seeds().stream().filter(seed -> !seed.equals(self.address())).toList(), nowNanos);
+      joinOtherSeedNodes(self.address(), nowNanos);
     } else {
       joinMembers(addresses(rules.mainCluster()), nowNanos);
     }
+  }
+
+  /** The list omits this node, so that it forms no cluster on its own. */
+  private void joinOtherSeedNodes(Address self, long nowNanos) {
+    join(cluster.seedNodes().stream().filter(seed -> !seed.equals(self)).toList(), nowNanos);
   }
 
   /** Joins as Pekko or Bootstrap would, which retry only once per {@code seed-node-timeout}. */

@@ -77,6 +77,7 @@ public record MembershipView(PekkoCluster cluster, NodeDirectory directory, Plac
     return cluster.seedNodes().isEmpty()
         ? "Without pekko.cluster.seed-nodes, a new cluster needs Cluster Bootstrap: check its"
             + " new-cluster-enabled and required-contact-point-nr."
-        : "Check pekko.cluster.seed-nodes; a new cluster needs the first seed node.";
+        : "Check pekko.cluster.seed-nodes; a new cluster needs "
+            + (cluster.downsByQuorum() ? "all seed nodes." : "the first seed node.");
   }
 }

@@ -127,6 +127,25 @@ class ClusterJoinerTest {
   }
 
   @Test
+  @DisplayName("with downing by a quorum, the first cluster needs all seed nodes to be new")
+  void firstCluster() {
+    cluster.downsByQuorum = true;
+    table = Optional.empty();
+    var n1 = node(1).withoutTable();
+    var n2 = node(2).withoutTable();
+    var n3 = node(3).withoutTable();
+
+    runForAMinute(n1.seeing(n2));
+    runForAMinute(n1.seeing(n2, node(3)));
+    runForAMinute(n1.seeing(n2, node(3).withoutTable().inCluster(3)));
+    runForAMinute(n2.seeing(n1, n3));
+    assertThat(cluster.joins).containsOnly(nodes(2, 3), nodes(3), nodes(1, 3));
+
+    runForAMinute(n1.seeing(n2, n3));
+    assertThat(cluster.joins).contains(nodes(1));
+  }
+
+  @Test
   @DisplayName("a broken link between two nodes downs neither")
   void brokenLink() {
     cluster.unreachable = nodes(2, 3);

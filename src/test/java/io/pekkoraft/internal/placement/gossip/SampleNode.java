@@ -61,6 +61,11 @@ public final class SampleNode {
     return this;
   }
 
+  public SampleNode withoutTable() {
+    table = TableSummary.NONE;
+    return closed();
+  }
+
   public SampleNode withTableVersion(long version) {
     table = new TableSummary(table.id(), version, table.expectedDataDirs());
     return this;
