@@ -14,6 +14,8 @@ import org.slf4j.LoggerFactory;
 /** Finds the settings of an application that defeat the {@link QuorumDowningProvider}. */
 public final class DowningConfigCheck {
   private static final String CLUSTER = "pekko.cluster.";
+  private static final String JOIN_DECIDER =
+      "pekko.management.cluster.bootstrap.join-decider.class";
 
   /** Pekko's default for its periodic tasks, which the include shortens. */
   private static final Duration SLOW_INTERVAL = Duration.ofSeconds(1);
@@ -98,6 +100,15 @@ public final class DowningConfigCheck {
             key ->
                 warnings.add(
                     warning(cluster, key, "delays each failover until that lease expires")));
+    if (cluster.getStringList("seed-nodes").isEmpty()
+        && config.hasPath(JOIN_DECIDER)
+        && !config.getString(JOIN_DECIDER).startsWith("io.pekkoraft.")) {
+      warnings.add(
+          JOIN_DECIDER
+              + " lets Cluster Bootstrap found a cluster without a quorum, and hides the discovered"
+              + " nodes from the replicas. Use include \"pekko-raft-cluster\", and do not set the"
+              + " key.");
+    }
     if (config.getInt("pekko-raft.event-store.replicas") < 3) {
       warnings.add(
           "With pekko-raft.event-store.replicas below 3, all members shut down when one voter of"

@@ -14,7 +14,8 @@ class DowningConfigCheckTest {
   private static List<String> warnings(String setting) {
     return DowningConfigCheck.warnings(
         ConfigFactory.load(
-            ConfigFactory.parseString("include \"pekko-raft-downing\"\n" + setting)));
+            ConfigFactory.parseString(
+                "include \"pekko-raft-cluster\"\ninclude \"pekko-raft-downing\"\n" + setting)));
   }
 
   @Test
@@ -33,6 +34,7 @@ class DowningConfigCheckTest {
     "pekko.cluster.gossip-interval, 1s",
     "pekko.cluster.sharding.use-lease, other",
     "pekko.cluster.downing-provider-class, other",
+    "pekko.management.cluster.bootstrap.join-decider.class, other",
     "pekko-raft.event-store.replicas, 2"
   })
   void reported(String key, String value) {
