@@ -27,7 +27,7 @@ import org.apache.pekko.persistence.SaveSnapshotFailure;
 import org.apache.pekko.persistence.state.DurableStateStoreRegistry;
 import org.apache.pekko.persistence.state.javadsl.DurableStateUpdateStore;
 
-/** Evicts a node that keeps running, because its cluster has no downing provider. */
+/** Checks that the event store refuses a node that keeps running after its eviction. */
 final class EvictedNode {
   private EvictedNode() {}
 
@@ -80,8 +80,16 @@ final class EvictedNode {
     }
   }
 
+  /** Commits the eviction, for a cluster without a downing provider. */
   static void assertFenced(ActorSystem<?> evicted, ActorSystem<?> successor, String id)
       throws Exception {
+    var entity = startEntity(evicted, id);
+    evict(evicted, successor);
+    assertFenced(entity, evicted, successor, id);
+  }
+
+  /** Call it before the eviction. */
+  static ActorRef startEntity(ActorSystem<?> evicted, String id) throws Exception {
     var entity =
         ((ExtendedActorSystem) evicted.classicSystem())
             .systemActorOf(Props.create(Entity.class, () -> new Entity(id)), "evicted");
@@ -89,8 +97,12 @@ final class EvictedNode {
     await(run(entity, it -> it.saveSnapshot("state")));
     await(run(entity, it -> it.write("b")));
     await(states(evicted).upsertObject(id, 1, "old", ""));
+    return entity;
+  }
 
-    evict(evicted, successor);
+  static void assertFenced(
+      ActorRef entity, ActorSystem<?> evicted, ActorSystem<?> successor, String id)
+      throws Exception {
     var recovered = recover(successor, id);
 
     assertRefused(run(entity, it -> it.saveSnapshot("late")));

@@ -22,12 +22,14 @@ import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.apache.pekko.Done;
 import org.apache.pekko.actor.ActorRef;
 import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.CoordinatedShutdown;
@@ -100,6 +102,7 @@ class QuorumDowningTest {
             include "pekko-raft-downing"
             pekko.remote.artery.advanced.test-mode = on
             pekko.cluster.sharding.rebalance-interval = 500ms
+            pekko.coordinated-shutdown.phases.before-service-unbind.timeout = 3m
             """);
     ClusterSharding.get(system)
         .init(
@@ -162,8 +165,8 @@ class QuorumDowningTest {
 
   @Test
   @DisplayName(
-      "shards and a singleton move after a kill, a partition and a cut link; a leave evicts no"
-          + " node")
+      "shards and a singleton move after a kill, a partition and a cut link; a node that stops"
+          + " late is fenced; a leave evicts no node")
   void failsOver(@TempDir Path directory) throws Exception {
     try (var systems = new PersistenceSystems(directory, traffic.setup())) {
       var coordinator = start(systems, "n1", "store");
@@ -182,6 +185,10 @@ class QuorumDowningTest {
           Stream.of(coordinator, isolated, cutOff)
               .map(system -> Node.get(system).placement().incarnation().orElseThrow())
               .toList();
+      var oldEntity = EvictedNode.startEntity(cutOff, "Evicted|1");
+      var mayStop = new CompletableFuture<Done>();
+      CoordinatedShutdown.get(cutOff)
+          .addTask(CoordinatedShutdown.PhaseBeforeServiceUnbind(), "stop-late", () -> mayStop);
 
       running.remove(coordinator);
       NetworkPartition.isolate(coordinator, running.stream().map(ActorSystem::address));
@@ -200,6 +207,9 @@ class QuorumDowningTest {
           "A rebalance from the failed node has held its shards.");
       assertThat(awaitValue(() -> singletonEvents, events -> events.size() >= 3))
           .containsExactly("started", "stopped", "started");
+      traffic.heal();
+      EvictedNode.assertFenced(oldEntity, cutOff, client, "Evicted|1");
+      mayStop.complete(Done.done());
       for (var evicted : List.of(isolated, cutOff)) {
         await(evicted.getWhenTerminated());
         assertThat(CoordinatedShutdown.get(evicted).getShutdownReason())

@@ -29,7 +29,8 @@ class StoreSimulationTest {
   @DisplayName("under random faults, no incarnation writes after its group has fenced it")
   void fencing() {
     var counts =
-        IntStream.rangeClosed(1, Seeds.count(4))
+        IntStream.iterate(Integer.getInteger("sim.seed", 1), seed -> seed + 1)
+            .limit(Seeds.count(4))
             .mapToObj(FencingStories::chaos)
             .reduce(FencingStories.Counts::plus)
             .orElseThrow();

@@ -27,6 +27,10 @@ public final class NodeTraffic {
     cuts.add(List.of(other.toString(), one.toString()));
   }
 
+  public void heal() {
+    cuts.clear();
+  }
+
   /** Makes the nodes report an unprotected port, although they listen on loopback. */
   public void pretendOpenPorts() {
     isOpenToAnyone = true;
