@@ -1,5 +1,5 @@
 # The reference application (samples/) on three or more pods with a volume each. Its image has sh,
-# curl and the jars in /app. Requires the secrets shop-admin and shop-tls: see
+# curl and the jars in /app. Requires the secrets shop-admin, shop-archive and shop-tls: see
 # docs/operations/kubernetes.md.
 apiVersion: v1
 kind: ConfigMap
@@ -188,6 +188,9 @@ spec:
             - -Dsun.net.inetaddr.negative.ttl=1
             - --class-path=/app/*
             - shop.Shop
+          # ARCHIVE, the location of the continuous archive, and the variables of the AWS SDK.
+          envFrom:
+            - secretRef: { name: shop-archive }
           env:
             - name: POD_NAME
               valueFrom: { fieldRef: { fieldPath: metadata.name } }

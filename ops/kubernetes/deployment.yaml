@@ -29,6 +29,9 @@ spec:
             - -Dsun.net.inetaddr.negative.ttl=1
             - --class-path=/app/*
             - shop.Shop
+          # ARCHIVE, the location of the continuous archive, and the variables of the AWS SDK.
+          envFrom:
+            - secretRef: { name: shop-archive }
           env:
             - name: POD_NAME
               valueFrom: { fieldRef: { fieldPath: metadata.name } }

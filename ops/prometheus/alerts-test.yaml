@@ -123,6 +123,22 @@ tests:
           - {labels: '{alertname="RaftLeaderChangesOften"}', value: 1}
           - {labels: '{alertname="RaftFollowerBehind"}', value: 1}
 
+  - name: the archive is away for five minutes
+    interval: 1m
+    input_series:
+      - series: 'pekko_raft_archive_age_seconds{job="shop", instance="n1"}'
+        values: 5+60x5 5 5
+      - series: 'pekko_raft_archive_age_seconds{job="without", instance="n1"}'
+        values: NaN NaN NaN NaN NaN NaN NaN NaN
+    promql_expr_test:
+      - expr: count by (alertname, instance, type, event) (ALERTS{alertstate="firing"})
+        eval_time: 4m
+        exp_samples:
+          - {labels: '{alertname="RaftArchiveBehind"}', value: 1}
+      - expr: count by (alertname, instance, type, event) (ALERTS{alertstate="firing"})
+        eval_time: 7m
+        exp_samples: []
+
   - name: backups stop
     interval: 1m
     input_series:

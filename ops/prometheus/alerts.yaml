@@ -46,6 +46,13 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "A follower is {{ $value }} entries behind its leader."
+      - alert: RaftArchiveBehind
+        # The maximum also finds a node that does not reach the archive, and could not take it over.
+        expr: max by (job) (pekko_raft_archive_age_seconds) > 60
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "The newest restorable instant is {{ $value | humanizeDuration }} old. `ctl status` says why."
       - alert: RaftBackupOld
         # Silent until the first backup. Adapt the age to your schedule.
         expr: time() - max by (job) (pekko_raft_cluster_backup_time_seconds) > 26 * 3600

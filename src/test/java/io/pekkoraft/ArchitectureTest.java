@@ -91,12 +91,20 @@ class ArchitectureTest {
   /** The optional dependencies, and the only packages of the library that may use each. */
   private static final Map<String, List<String>> OPTIONAL_DEPENDENCIES =
       Map.of(
-          "org.rocksdb..", List.of("..eventstore.rocksdb"),
-          "io.micrometer..", List.of("..metrics"),
-          "org.apache.pekko.cluster..", List.of("..placement.cluster", "..internal.downing"),
-          "org.apache.pekko.http..", List.of("..admin.http", "..admin.console", "..management"),
-          "org.pcollections..", List.of(),
-          "java.sql..", List.of());
+          "software.amazon..",
+          List.of("..admin.objectstore"),
+          "org.rocksdb..",
+          List.of("..eventstore.rocksdb"),
+          "io.micrometer..",
+          List.of("..metrics"),
+          "org.apache.pekko.cluster..",
+          List.of("..placement.cluster", "..internal.downing"),
+          "org.apache.pekko.http..",
+          List.of("..admin.http", "..admin.console", "..management"),
+          "org.pcollections..",
+          List.of(),
+          "java.sql..",
+          List.of());
 
   private static final DescribedPredicate<JavaClass> INTERNAL =
       resideInAPackage("io.pekkoraft.internal..").as("internal types");
@@ -348,6 +356,7 @@ class ArchitectureTest {
               "io.pekkoraft.tool..",
               "io.pekkoraft.internal.admin.http",
               "io.pekkoraft.internal.admin.backup",
+              "io.pekkoraft.internal.admin.objectstore",
               "io.pekkoraft.internal.common.files",
               "io.pekkoraft.internal.raft.wal",
               "io.pekkoraft.internal.group",

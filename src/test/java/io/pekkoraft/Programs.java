@@ -21,6 +21,13 @@ public final class Programs {
         .orElseGet(() -> missing(names[0] + " is missing: apt-get install " + debianPackage));
   }
 
+  /** Like {@link #require}, for a program that Debian lacks. */
+  public static Path requireFromConda(String condaPackage, String name) {
+    return find(name)
+        .orElseGet(
+            () -> missing(name + " is missing: install " + condaPackage + " from conda-forge"));
+  }
+
   private static Optional<Path> find(String name) {
     return Stream.of(System.getenv("PATH").split(File.pathSeparator))
         .map(directory -> Path.of(directory, name))

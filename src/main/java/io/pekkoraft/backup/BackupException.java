@@ -2,7 +2,10 @@ package io.pekkoraft.backup;
 
 import org.jspecify.annotations.Nullable;
 
-/** A backup could not be made, verified or restored. The operation has left no files behind. */
+/**
+ * A backup could not be made, verified or restored. The operation has left no files behind, except
+ * those from which a restore of an archive resumes.
+ */
 public final class BackupException extends RuntimeException {
   private static final long serialVersionUID = 1L;
 

@@ -1,5 +1,6 @@
 package io.pekkoraft.status;
 
+import io.pekkoraft.backup.ArchiveStatus;
 import io.pekkoraft.backup.BackupInfo;
 import io.pekkoraft.sharding.NodeInfo;
 import io.pekkoraft.sharding.NodeInfo.Membership;
@@ -27,6 +28,7 @@ import java.util.stream.Stream;
  * @param traffic of the nodes that answer, sorted by type
  * @param readers of the nodes that answer, sorted by query; for each node the 100 with the most lag
  * @param lastBackup as returned by {@code Backups.last}
+ * @param archive as returned by {@code Backups.archive}
  * @param warnings risks that do not affect the {@link #condition}, such as a port without TLS, as
  *     sentences
  */
@@ -40,6 +42,7 @@ public record ClusterStatus(
     List<Traffic> traffic,
     List<ReaderLag> readers,
     Optional<BackupInfo> lastBackup,
+    Optional<ArchiveStatus> archive,
     List<String> warnings) {
 
   public ClusterStatus {

@@ -2,11 +2,15 @@ package io.pekkoraft.backup.javadsl;
 
 import static java.util.Objects.requireNonNull;
 
+import io.pekkoraft.backup.ArchiveStatus;
 import io.pekkoraft.backup.BackupException;
 import io.pekkoraft.backup.BackupInfo;
 import io.pekkoraft.backup.BackupProgress;
+import io.pekkoraft.backup.RestorableRange;
 import io.pekkoraft.backup.RestoreResult;
 import io.pekkoraft.backup.RestoreTarget;
+import io.pekkoraft.internal.admin.archive.Archive;
+import io.pekkoraft.internal.admin.archive.ArchiveNode;
 import io.pekkoraft.internal.admin.backup.BackupDirectory;
 import io.pekkoraft.internal.admin.backup.BackupNode;
 import io.pekkoraft.internal.admin.backup.BackupWriter;
@@ -15,6 +19,8 @@ import io.pekkoraft.internal.common.util.Ask;
 import io.pekkoraft.internal.common.util.Causes;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
 import java.nio.file.Path;
+import java.time.Instant;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
@@ -84,6 +90,14 @@ public final class Backups {
     return node.last();
   }
 
+  /**
+   * The state of the continuous archive; empty unless {@code pekko-raft.archive.location} is set.
+   * Does not block.
+   */
+  public Optional<ArchiveStatus> archive() {
+    return ArchiveNode.get(system).status();
+  }
+
   /** Like {@link #verify(Path, Consumer)}, without progress. */
   public static BackupInfo verify(Path backup) {
     return verify(backup, progress -> {});
@@ -118,5 +132,51 @@ public final class Backups {
     requireNonNull(target, "target must not be null");
     requireNonNull(progress, "progress must not be null");
     return new Restore(BackupDirectory.open(backup), target).run(progress);
+  }
+
+  /**
+   * What an archive can restore, in ascending order, by the names of its objects. Blocks.
+   *
+   * @param archive a value of {@code pekko-raft.archive.location}
+   * @throws BackupException if the archive can't be read
+   */
+  public static List<RestorableRange> listArchive(String archive) {
+    try (var opened = Archive.at(archive)) {
+      return opened.catalog().ranges();
+    }
+  }
+
+  /**
+   * Like {@link #listArchive}, but reads and checks all objects.
+   *
+   * @throws BackupException with the last good instant, if an object is missing, damaged or foreign
+   */
+  public static List<RestorableRange> verifyArchive(
+      String archive, Consumer<BackupProgress> progress) {
+    try (var opened = Archive.at(archive)) {
+      return opened.catalog().verify(progress);
+    }
+  }
+
+  /**
+   * Writes the data directories of a new cluster, with the entities as they were at a time. Plain
+   * groups are those of the base backup before it. Blocks; an exception from {@code progress}
+   * interrupts the restore.
+   *
+   * @param archive a value of {@code pekko-raft.archive.location}
+   * @param time empty for the newest instant. An atomic write that spans it is included as a whole
+   * @param target must keep the number of groups
+   * @throws BackupException after the reason {@code FAILED}, the same call resumes the restore
+   */
+  public static RestoreResult restoreArchive(
+      String archive,
+      Optional<Instant> time,
+      RestoreTarget target,
+      Consumer<BackupProgress> progress) {
+    requireNonNull(target, "target must not be null");
+    requireNonNull(progress, "progress must not be null");
+    try (var opened = Archive.at(archive)) {
+      return new Restore(opened.catalog().to(time), target).run(progress);
+    }
   }
 }

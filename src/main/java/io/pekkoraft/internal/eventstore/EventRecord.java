@@ -29,4 +29,8 @@ public record EventRecord(
     return new EventRecord(
         sequenceNr, newTimestamp, writer, payload, adapterManifest, metadata, tags);
   }
+
+  public EventRecord withSequenceNr(long number) {
+    return new EventRecord(number, timestamp, writer, payload, adapterManifest, metadata, tags);
+  }
 }

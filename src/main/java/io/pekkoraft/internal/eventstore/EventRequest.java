@@ -3,6 +3,7 @@ package io.pekkoraft.internal.eventstore;
 import io.pekkoraft.internal.common.util.Slices;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 import org.apache.pekko.Done;
 
 /**
@@ -183,6 +184,32 @@ public sealed interface EventRequest<R> {
    * result is false if keys are left, and the request has to be repeated.
    */
   record Purge(String persistenceId) implements IdRequest<Boolean> {}
+
+  /**
+   * Puts a deleted entity back, atomically. Its sequence numbers are raised by that of the
+   * tombstone, and its events get new offsets.
+   *
+   * @param expectedSequenceNr that of the tombstone; 0 if there is none
+   * @param history all events that the entity had kept, and its numbers
+   */
+  record Undelete(
+      String persistenceId,
+      long expectedSequenceNr,
+      EventPage history,
+      Optional<SnapshotRecord> snapshot,
+      Optional<StateRecord> state)
+      implements Insertion {
+    @Override
+    public long payloadBytes() {
+      return Stream.of(
+              history.events().stream().map(EventRecord::payload),
+              snapshot.map(SnapshotRecord::payload).stream(),
+              state.flatMap(StateRecord::payload).stream())
+          .flatMap(payloads -> payloads)
+          .mapToLong(payload -> payload.bytes().size())
+          .sum();
+    }
+  }
 
   /** Removes keys that a large deletion has left. The writer submits this request by itself. */
   record Sweep(String persistenceId) implements IdRequest<Done> {}

@@ -36,6 +36,7 @@ public enum Workload {
     if (request instanceof Insertion insertion) {
       var isLarge =
           request instanceof Append append && append.events().size() > MAX_SMALL_EVENTS
+              || request instanceof EventRequest.Undelete
               || insertion.payloadBytes() > MAX_SMALL_BYTES;
       return isLarge ? LARGE_WRITE : WRITE;
     } else if (request instanceof Describe

@@ -4,6 +4,8 @@ import com.typesafe.config.ConfigValueFactory;
 import io.pekkoraft.RaftSettings;
 import io.pekkoraft.health.Health;
 import io.pekkoraft.health.ReadinessProblem;
+import io.pekkoraft.internal.admin.archive.ArchiveNode;
+import io.pekkoraft.internal.admin.archive.ArchiveSettings;
 import io.pekkoraft.internal.admin.backup.BackupNode;
 import io.pekkoraft.internal.admin.backup.EntityData;
 import io.pekkoraft.internal.admin.status.ClusterMonitor;
@@ -82,6 +84,7 @@ public final class Node implements Extension {
     var raft = raftSettings(system);
     var settings = ShardingSettings.create(system);
     var scrubSettings = Scrub.Settings.of(system);
+    var archive = ArchiveSettings.of(system);
     if (Placement.isClusterNode(system)) {
       requireDefaultDataCenter(system);
       DowningConfigCheck.run(system.settings().config());
@@ -103,6 +106,7 @@ public final class Node implements Extension {
       FormatMarker.claim(DataDirectory.of(system), FormatMarker.Mode.ONE_JVM);
     }
     if (Placement.hasDataDir(system)) {
+      archive.ifPresent(it -> NodeStore.get(system).keepBacklog(it.maxBacklogBytes()));
       NodeStore.get(system).quarantine().ifPresent(it -> it.enableIf(this::hasOtherReplicas));
       NodeStore.get(system).open();
     }
@@ -127,7 +131,10 @@ public final class Node implements Extension {
         Placement.hasDataDir(system)
             ? Optional.of(new Scrub(system, scrubSettings, placement, settings.groups()))
             : Optional.empty();
-    BackupNode.get(system).include(new EntityData(placement, groups, writers, scrub));
+
+    var data = new EntityData(placement, groups, writers, scrub);
+    BackupNode.get(system).include(data);
+    archive.ifPresent(it -> ArchiveNode.get(system).start(it, data, client, ready));
     ClusterMonitor.get(system)
         .include(
             new ClusterMonitor.Placed(

@@ -32,6 +32,7 @@ import java.util.concurrent.Executor;
 import java.util.function.Predicate;
 import org.apache.pekko.Done;
 import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.annotation.InternalApi;
 
 /**
  * Lists, reads and deletes the stored entities of one type, from any node. No handler runs, so the
@@ -225,7 +226,8 @@ public final class StoredEntities {
     return id.persistenceId().substring(prefix.length());
   }
 
-  private static StoredEvent storedEvent(EventRecord event) {
+  @InternalApi
+  public static StoredEvent storedEvent(EventRecord event) {
     var payload = event.payload();
     return new StoredEvent(
         event.sequenceNr(),

@@ -7,10 +7,13 @@ import io.pekkoraft.backup.BackupProgress;
 import io.pekkoraft.backup.RestoreResult;
 import io.pekkoraft.backup.RestoreTarget;
 import io.pekkoraft.backup.javadsl.Backups;
+import io.pekkoraft.internal.admin.archive.Archive;
+import io.pekkoraft.internal.admin.backup.BackupDirectory;
 import io.pekkoraft.internal.admin.backup.BackupNode;
 import io.pekkoraft.internal.admin.backup.BackupWriter;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
@@ -31,12 +34,27 @@ import picocli.CommandLine.Spec;
 /** Verifies and restores backups. {@link Create}, which needs a running cluster, is part of ctl. */
 @Command(
     name = "backup",
-    description = "Verifies or restores a backup that `ctl backup` has made.",
-    subcommands = {BackupCommand.Verify.class, BackupCommand.Restore.class})
+    description = "Lists, verifies or restores an archive, or a backup that `ctl backup` has made.",
+    subcommands = {
+      BackupCommand.Ranges.class,
+      BackupCommand.Verify.class,
+      BackupCommand.Restore.class
+    })
 final class BackupCommand {
   private static final int MIB = 1 << 20;
 
+  private static final String LOCATION =
+      "The directory of a backup or archive, or s3://BUCKET/PREFIX.";
+
   private BackupCommand() {}
+
+  private static boolean isArchive(String location) {
+    try {
+      return Archive.isAt(location);
+    } catch (IllegalArgumentException e) {
+      throw new CommandException(ExitCode.USAGE, e.getMessage());
+    }
+  }
 
   /** Shows the progress of an operation, and lets it clean up after Ctrl-C. */
   static final class Progress {
@@ -106,7 +124,7 @@ final class BackupCommand {
         ClusterCommands.bytes(backup.bytes()));
   }
 
-  private static String count(int number, String noun) {
+  static String count(int number, String noun) {
     return number + " " + noun + (number == 1 ? "" : "s");
   }
 
@@ -161,19 +179,50 @@ final class BackupCommand {
     }
   }
 
-  @Command(
-      name = "verify",
-      description = "Checks that a backup is complete and matches its checksums.")
-  static final class Verify implements Runnable {
+  @Command(name = "list", description = "Lists the times that an archive or backup can restore.")
+  static final class Ranges implements Runnable {
     @Spec private CommandSpec spec;
 
-    @Parameters(paramLabel = "BACKUP", description = "The directory of the backup.")
-    private Path directory;
+    @Parameters(paramLabel = "BACKUP", description = LOCATION)
+    private String location;
 
     @Mixin private Progress progress;
 
     @Override
     public void run() {
+      var out = spec.commandLine().getOut();
+      if (isArchive(location)) {
+        ArchiveCommands.print(progress.of(listener -> Backups.listArchive(location)), false, out);
+      } else {
+        out.println(
+            "Restorable: "
+                + describe(
+                    progress.of(listener -> BackupDirectory.open(Path.of(location)).info())));
+      }
+    }
+  }
+
+  @Command(
+      name = "verify",
+      description = "Checks that a backup or archive is complete and matches its checksums.")
+  static final class Verify implements Runnable {
+    @Spec private CommandSpec spec;
+
+    @Parameters(paramLabel = "BACKUP", description = LOCATION)
+    private String location;
+
+    @Mixin private Progress progress;
+
+    @Override
+    public void run() {
+      if (isArchive(location)) {
+        ArchiveCommands.print(
+            progress.of(listener -> Backups.verifyArchive(location, listener)),
+            true,
+            spec.commandLine().getOut());
+        return;
+      }
+      var directory = Path.of(location);
       var backup = progress.of(listener -> Backups.verify(directory, listener));
       spec.commandLine()
           .getOut()
@@ -185,13 +234,14 @@ final class BackupCommand {
       name = "restore",
       description = {
         "Founds a new cluster from a backup, by writing one data directory for each node.",
-        "A damaged backup, or a directory with data, is refused, and nothing is changed."
+        "A damaged backup, or a directory with data, is refused, and nothing is changed.",
+        "If the restore of an archive is interrupted, the same command resumes it."
       })
   static final class Restore implements Runnable {
     @Spec private CommandSpec spec;
 
-    @Parameters(index = "0", paramLabel = "BACKUP", description = "The directory of the backup.")
-    private Path directory;
+    @Parameters(index = "0", paramLabel = "BACKUP", description = LOCATION)
+    private String location;
 
     @Parameters(
         index = "1..*",
@@ -199,6 +249,14 @@ final class BackupCommand {
         paramLabel = "DIR",
         description = "A new or empty data directory for each node.")
     private List<Path> targets;
+
+    @Option(
+        names = "--time",
+        paramLabel = "TIME",
+        converter = ArchiveCommands.Time.class,
+        description =
+            "For an archive: the instant, such as 2027-01-31T14:05:00Z. Default: the newest.")
+    private Instant time;
 
     @Option(names = "--groups", paramLabel = "N", description = "Another number of entity groups.")
     private Optional<Integer> groups = Optional.empty();
@@ -235,7 +293,26 @@ final class BackupCommand {
               replicas,
               Optional.ofNullable(isCluster),
               peers.stream().map(PeerId::of).toList());
-      print(progress.of(listener -> Backups.restore(directory, target, listener)));
+      if (isArchive(location)) {
+        var result =
+            progress.of(
+                listener ->
+                    Backups.restoreArchive(location, Optional.ofNullable(time), target, listener));
+        print(result);
+        var out = spec.commandLine().getOut();
+        result
+            .peers()
+            .keySet()
+            .forEach(
+                group ->
+                    out.println("Group " + group + " is older: it is that of the base backup."));
+        out.println("Give the new cluster a new pekko-raft.archive.location.");
+      } else if (time == null) {
+        print(progress.of(listener -> Backups.restore(Path.of(location), target, listener)));
+      } else {
+        throw new CommandException(
+            ExitCode.USAGE, "--time needs an archive, but [" + location + "] is none.");
+      }
     }
 
     private void print(RestoreResult result) {

@@ -77,6 +77,7 @@ final class ClusterCommands {
                 .orElse(""));
     ctl.println(
         "Last backup: " + cluster.lastBackup().map(ClusterCommands::backup).orElse("none") + ".");
+    cluster.archive().map(ArchiveCommands::describe).ifPresent(ctl::println);
   }
 
   /** Lists of groups with the same problems, the worst first, except what the summary says. */

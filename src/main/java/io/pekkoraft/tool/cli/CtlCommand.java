@@ -57,9 +57,11 @@ import picocli.CommandLine.Spec;
       UpgradeCommand.class,
       EntityCommands.Types.class,
       BackupCommand.Create.class,
+      ArchiveCommands.Ranges.class,
       EntityCommands.Entities.class,
       EntityCommands.Events.class,
       EntityCommands.Delete.class,
+      ArchiveCommands.Undelete.class,
       EntityCommands.RemoveType.class
     })
 final class CtlCommand implements Runnable {

@@ -1,6 +1,7 @@
 package io.pekkoraft.tool.cli;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
+import io.pekkoraft.internal.admin.api.ArchiveApi;
 import io.pekkoraft.internal.admin.api.EntityApi.DeleteRequest;
 import io.pekkoraft.internal.admin.api.EntityApi.DeletedEntity;
 import io.pekkoraft.internal.admin.api.EntityApi.EventView;
@@ -11,6 +12,7 @@ import io.pekkoraft.internal.admin.api.EntityApi.IdsRequest;
 import io.pekkoraft.internal.admin.api.EntityApi.RemovalPage;
 import io.pekkoraft.internal.admin.api.EntityApi.RemovalRequest;
 import io.pekkoraft.internal.admin.api.EntityApi.TypeNames;
+import java.time.Instant;
 import java.util.Locale;
 import java.util.Objects;
 import java.util.Optional;
@@ -134,8 +136,21 @@ final class EntityCommands {
             "Waits for further events, also while no node answers, until you press Ctrl-C.")
     private boolean follows;
 
+    @Option(
+        names = "--time",
+        paramLabel = "TIME",
+        converter = ArchiveCommands.Time.class,
+        description =
+            "Reads the entity from the archive, as it was at a time such as 2027-01-31T14:05:00Z.")
+    private Instant time;
+
+    @Mixin private BackupCommand.Progress progress;
+
     @Override
     public Integer call() throws InterruptedException {
+      if (follows && time != null) {
+        throw new CommandException(ExitCode.USAGE, "Use either --follow or --time.");
+      }
       if (StandardOutput.isTerminal() && !ctl.isJson()) {
         ctl.println(columns("NUMBER", "TIME", "EVENT"));
       }
@@ -161,6 +176,10 @@ final class EntityCommands {
     }
 
     private EventsPage fetch(Optional<Long> next) {
+      if (time != null) {
+        var past = new ArchiveApi.EntityRequest(type, entity, time, Optional.of(next.orElse(from)));
+        return ArchiveCommands.ask(ctl, progress, "events", past).page().orElseThrow();
+      }
       var request =
           new EventsRequest(type, entity, Optional.of(next.orElse(from)), Optional.empty());
       return post(ctl, "events", request, EventsPage.class);

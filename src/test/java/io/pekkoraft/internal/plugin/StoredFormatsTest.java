@@ -1,6 +1,7 @@
 package io.pekkoraft.internal.plugin;
 
 import static io.pekkoraft.Futures.await;
+import static io.pekkoraft.Futures.awaitValue;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -25,6 +26,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
@@ -52,8 +54,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Reads the data directory and the backup that each release has written. Never change such a file.
- * {@code -Dformats.write=VERSION} adds that of a new release.
+ * Reads the data directory, the backup and the archive that each release has written. Never change
+ * such a file. {@code -Dformats.write=VERSION} adds that of a new release.
  */
 class StoredFormatsTest {
   private static final Path RELEASES = Path.of("src/test/resources/releases");
@@ -71,12 +73,25 @@ class StoredFormatsTest {
     final ActorSystem<Void> system;
     final RaftGroup sum;
 
-    Application(Path directory, String name) throws Exception {
+    Application(Path directory, String name, Object archive) throws Exception {
 
       systems = new PersistenceSystems(directory);
-      system = systems.start(name, clusterSettings());
+      system =
+          systems.start(
+              name,
+              clusterSettings()
+                  + "pekko-raft.archive { interval = 100ms, location = \""
+                  + archive
+                  + "\" }");
       sum = RaftGroup.spawn(system, "sum", Set.of(PEER), SumMachine::new);
       await(RaftSharding.get(system).init(Entity.of(Account.KEY, context -> new Account())));
+    }
+
+    void awaitArchived() throws Exception {
+      var now = Instant.now();
+      awaitValue(
+          () -> Backups.get(system).archive().orElseThrow(),
+          it -> it.newest().filter(now::isBefore).isPresent());
     }
 
     long deposit(String id, long amount) throws Exception {
@@ -193,7 +208,8 @@ class StoredFormatsTest {
   }
 
   private void writeAllKindsOfData() throws Exception {
-    try (var app = new Application(directory, "data")) {
+    try (var app = new Application(directory, "data", directory.resolve("archive"))) {
+      app.awaitArchived();
       await(Notebook.write(app.system, "Note|1", "a", ".", "b"));
       Files.writeString(
           directory.resolve("offset"),
@@ -214,6 +230,7 @@ class StoredFormatsTest {
       await(app.sum.propose(new SumMachine.Add(2)));
       await(Backups.get(app.system).create(directory.resolve("backup")));
       await(app.sum.propose(new SumMachine.Add(100)));
+      app.awaitArchived();
     }
   }
 
@@ -252,8 +269,23 @@ class StoredFormatsTest {
     assertContent("new", 42);
   }
 
+  @ParameterizedTest(name = "{0}")
+  @MethodSource("releases")
+  @DisplayName("the archive of each release can be restored")
+  void archive(String release) throws Exception {
+    unzip(RELEASES.resolve(release));
+    Shell.run(
+            "backup",
+            "restore",
+            directory.resolve("archive").toString(),
+            directory.resolve("new").toString())
+        .exits(0);
+
+    assertContent("new", 0); // The plain group is that of the base, which precedes all writes.
+  }
+
   private void assertContent(String name, long sum) throws Exception {
-    try (var app = new Application(directory, name)) {
+    try (var app = new Application(directory, name, "off")) {
       assertThat(await(Notebook.write(app.system, "Note|1", "d"))).isEqualTo("a.bd");
       assertThat(
               app.notesAfter(

@@ -122,6 +122,7 @@ class CommandLineDocTest {
     try (var files = Files.walk(Path.of("docs"))) {
       for (var file : files.filter(path -> path.toString().endsWith(".md")).toList()) {
         var text = Files.readString(file).replaceAll("\\\\\n *", "");
+        text = text.replace("$before", "2027-01-31T14:05:00Z"); // The tutorial's shell variable.
         COMMAND.matcher(text).results().map(found -> found.group(1).strip()).forEach(commands::add);
       }
     }

@@ -43,6 +43,7 @@ class StatusCommandsTest {
             List.of(),
             List.of(),
             Optional.empty(),
+            Optional.empty(),
             List.of());
     var status = AdminJson.tree(cluster).toString();
     try (var server = StubServer.start(() -> 200, status)) {

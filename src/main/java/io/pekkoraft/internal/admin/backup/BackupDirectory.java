@@ -6,6 +6,8 @@ import io.pekkoraft.Bytes;
 import io.pekkoraft.backup.BackupException;
 import io.pekkoraft.backup.BackupInfo;
 import io.pekkoraft.backup.BackupProgress;
+import io.pekkoraft.internal.admin.objectstore.DirectoryStore;
+import io.pekkoraft.internal.admin.objectstore.ObjectStore;
 import io.pekkoraft.internal.common.util.Sha256;
 import io.pekkoraft.internal.eventstore.replica.Mutations;
 import java.io.BufferedInputStream;
@@ -19,21 +21,26 @@ import java.security.DigestInputStream;
 import java.util.HashMap;
 import java.util.HexFormat;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
+import java.util.function.LongConsumer;
 import java.util.regex.Pattern;
+import java.util.stream.IntStream;
 
 /**
  * Reads a backup: the {@link BackupManifest}, its data files, and {@code SHA256SUMS} in the format
  * of {@code sha256sum}. The methods block, and throw a {@link BackupException}.
  */
 public final class BackupDirectory {
-  static final String CHECKSUMS = "SHA256SUMS";
+  public static final String CHECKSUMS = "SHA256SUMS";
 
   private static final Pattern CHECKSUM_LINE = Pattern.compile("([0-9a-f]{64})  (\\S+)");
   private static final int BUFFER_BYTES = 256 << 10;
 
-  private final Path path;
+  private final ObjectStore store;
+  private final String folder;
+  private final Map<String, Long> sizes;
   private final Map<String, String> checksums = new HashMap<>();
   private final BackupManifest manifest;
   private final long bytes;
@@ -44,68 +51,108 @@ public final class BackupDirectory {
     byte[] next(InputStream in) throws IOException;
   }
 
-  private BackupDirectory(Path path) throws IOException {
-    this.path = path;
-    if (!Files.isDirectory(path)) {
-      throw new BackupException(
-          BackupException.Reason.REFUSED, "[" + path + "] is not a directory.");
-    }
-    if (Files.notExists(path.resolve(CHECKSUMS))) {
-      throw damaged("is incomplete, or is no backup: it has no file " + CHECKSUMS);
-    }
-    for (var line : Files.readAllLines(path.resolve(CHECKSUMS), ISO_8859_1)) {
+  /**
+   * Checks the manifest, and that no file is missing.
+   *
+   * @param folder empty, or ends with {@code /}
+   */
+  public BackupDirectory(ObjectStore store, String folder) {
+    this.store = store;
+    this.folder = folder;
+    var lines =
+        store
+            .get(folder + CHECKSUMS)
+            .orElseThrow(
+                () -> damaged("is incomplete, or is no backup: it has no file " + CHECKSUMS));
+    this.sizes = store.list(folder);
+    for (var line : new String(lines, ISO_8859_1).lines().toList()) {
       var match = CHECKSUM_LINE.matcher(line);
       if (!match.matches()) {
         throw damaged("is damaged: " + CHECKSUMS + " has an invalid line");
       }
       checksums.put(match.group(2), match.group(1));
     }
-    var json = new ByteArrayOutputStream();
-    readChunks(BackupManifest.FILE, json::writeBytes);
+
     try {
-      this.manifest = BackupManifest.parse(json.toByteArray());
+      this.manifest = BackupManifest.parse(readAll(BackupManifest.FILE));
     } catch (IllegalArgumentException e) {
       throw damaged("has an invalid " + BackupManifest.FILE + ": " + e.getMessage());
     }
     var total = 0L;
     for (var file : manifest.files()) {
-      total += Files.size(require(file));
+      total += sizes.get(require(file));
     }
+    checksums.keySet().forEach(this::require);
     this.bytes = total;
   }
 
-  /** Checks the manifest, and that no file is missing. */
   public static BackupDirectory open(Path path) {
-    try {
-      return new BackupDirectory(path);
-    } catch (IOException e) {
-      throw unreadable(path, e);
+    if (!Files.isDirectory(path)) {
+      throw new BackupException(
+          BackupException.Reason.REFUSED, "[" + path + "] is not a directory.");
     }
+    return new BackupDirectory(new DirectoryStore(path), "");
   }
 
-  Path path() {
-    return path;
+  public static String checksumLine(byte[] sha256, String file) {
+    return HexFormat.of().formatHex(sha256) + "  " + file + "\n";
+  }
+
+  /** The directory of the backup, or of its archive; empty in S3. */
+  Optional<Path> root() {
+    return store instanceof DirectoryStore directory
+        ? Optional.of(directory.root().toAbsolutePath().normalize())
+        : Optional.empty();
+  }
+
+  private String location() {
+    return folder.isEmpty() ? store.toString() : store + "/" + folder;
   }
 
   BackupManifest manifest() {
     return manifest;
   }
 
-  BackupInfo info() {
-    return manifest.describe(path, bytes);
+  public BackupInfo info() {
+    return root()
+        .map(path -> manifest.describe(path.resolve(folder), bytes))
+        .orElseGet(() -> manifest.describe(location(), bytes));
   }
 
   /** Compares all files with their checksums. */
   public BackupInfo verify(Consumer<BackupProgress> progress) {
     var done = new AtomicLong();
-    for (var file : manifest.files()) {
-      readChunks(
-          file,
-          chunk ->
-              progress.accept(
-                  new BackupProgress(done.addAndGet(chunk.length), (double) done.get() / bytes)));
-    }
+    verifyFiles(
+        size ->
+            progress.accept(new BackupProgress(done.addAndGet(size), (double) done.get() / bytes)));
     return info();
+  }
+
+  /**
+   * @param progress gets the size of each read
+   */
+  public void verifyFiles(LongConsumer progress) {
+    manifest.files().forEach(file -> readChunks(file, chunk -> progress.accept(chunk.length)));
+  }
+
+  /** Like {@link #verifyFiles}, for one entity group. */
+  public void verifyGroup(int group) {
+    readChunks(BackupManifest.entityFile(group), chunk -> {});
+  }
+
+  /**
+   * @param to exclusive
+   */
+  public long bytesOfGroups(int from, int to) {
+    return IntStream.range(from, to)
+        .mapToLong(group -> sizes.get(folder + BackupManifest.entityFile(group)))
+        .sum();
+  }
+
+  public byte[] readAll(String file) {
+    var content = new ByteArrayOutputStream();
+    readChunks(file, content::writeBytes);
+    return content.toByteArray();
   }
 
   /** Passes on the bytes of a file, and compares its checksum at the end. */
@@ -114,7 +161,7 @@ public final class BackupDirectory {
   }
 
   /** Like {@link #readChunks}, for the pages of an entity group. */
-  void readPages(int group, Consumer<Mutations> pages) {
+  public void readPages(int group, Consumer<Mutations> pages) {
     read(
         BackupManifest.entityFile(group),
         in -> {
@@ -130,41 +177,42 @@ public final class BackupDirectory {
     var digest = Sha256.newDigest();
     try (var in =
         new BufferedInputStream(
-            new DigestInputStream(Files.newInputStream(require(file)), digest), BUFFER_BYTES)) {
+            new DigestInputStream(
+                store.open(require(file)).orElseThrow(() -> missing(file)), digest),
+            BUFFER_BYTES)) {
       for (var piece = reader.next(in); piece.length > 0; piece = reader.next(in)) {
         pieces.accept(piece);
       }
     } catch (IOException e) {
-      throw unreadable(path, e);
+      throw store.failure(folder + file, e);
     }
     if (!HexFormat.of().formatHex(digest.digest()).equals(checksums.get(file))) {
       throw damaged("is damaged: " + file + " does not match its checksum");
     }
   }
 
-  private Path require(String file) {
+  private String require(String file) {
     if (!checksums.containsKey(file)) {
       throw damaged("is damaged: " + CHECKSUMS + " has no line for " + file);
-    } else if (Files.notExists(path.resolve(file))) {
-      throw damaged("is incomplete: " + file + " is missing");
+    } else if (!sizes.containsKey(folder + file)) {
+      throw missing(file);
     }
-    return path.resolve(file);
+    return folder + file;
+  }
+
+  private BackupException missing(String file) {
+    return damaged("is incomplete: " + file + " is missing");
   }
 
   private BackupException damaged(String problem) {
     return new BackupException(
         BackupException.Reason.DAMAGED,
-        "The backup in [" + path + "] " + problem + ". Use another copy or another backup.");
-  }
-
-  private static BackupException unreadable(Path path, IOException cause) {
-    return new BackupException(
-        BackupException.Reason.FAILED,
         "The backup in ["
-            + path
-            + "] can't be read: "
-            + cause
-            + ". Check the disk and the permissions.",
-        cause);
+            + location()
+            + "] "
+            + problem
+            + (folder.isEmpty()
+                ? ". Use another copy or another backup."
+                : ". If you remove this base backup, restores use the one before it."));
   }
 }

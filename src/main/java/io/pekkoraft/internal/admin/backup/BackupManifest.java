@@ -84,11 +84,15 @@ record BackupManifest(
   }
 
   BackupInfo describe(Path directory, long bytes) {
+    return describe(hostName() + ":" + directory.toAbsolutePath().normalize(), bytes);
+  }
+
+  BackupInfo describe(String location, long bytes) {
     return new BackupInfo(
         id,
         Instant.parse(time),
         bytes,
-        hostName() + ":" + directory.toAbsolutePath().normalize(),
+        location,
         entityGroups,
         plainGroups.stream().map(PlainGroup::name).toList());
   }

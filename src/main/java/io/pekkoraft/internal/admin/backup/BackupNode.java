@@ -29,6 +29,7 @@ import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.Extension;
 import org.apache.pekko.pattern.StatusReply;
+import org.jspecify.annotations.Nullable;
 
 /** This node's part in backups: it makes them, and serves other nodes that do. Thread-safe. */
 public final class BackupNode implements Extension {
@@ -155,16 +156,19 @@ public final class BackupNode implements Extension {
   private CompletionStage<StatusReply<byte[]>> serve(byte[] content) {
     return CompletableFuture.completedStage(content)
         .thenCompose(json -> handle(AdminJson.read(json, BackupRequest.class)))
-        .handle(
-            (reply, failure) ->
-                failure == null
-                    ? StatusReply.success(reply)
-                    : StatusReply.error(
-                        new RaftException.ChangeRefused(
-                            RaftException.ChangeRefused.Reason.FAILED, reasonOf(failure))));
+        .handle(BackupNode::replyOf);
   }
 
-  static String reasonOf(Throwable failure) {
+  /** The answer of a service to another node. */
+  public static StatusReply<byte[]> replyOf(byte[] result, @Nullable Throwable failure) {
+    return failure == null
+        ? StatusReply.success(result)
+        : StatusReply.error(
+            new RaftException.ChangeRefused(
+                RaftException.ChangeRefused.Reason.FAILED, reasonOf(failure)));
+  }
+
+  public static String reasonOf(Throwable failure) {
     var cause = Causes.unwrapped(failure);
     return cause instanceof TimeoutException
         ? "no answer in time"

@@ -2,8 +2,10 @@ package io.pekkoraft.internal.admin.backup;
 
 import io.pekkoraft.Bytes;
 import io.pekkoraft.PeerId;
+import io.pekkoraft.internal.admin.api.AdminJson;
 import io.pekkoraft.internal.common.files.DataDirectory;
 import io.pekkoraft.internal.common.util.FormatVersions;
+import io.pekkoraft.internal.eventstore.replica.Fence;
 import io.pekkoraft.internal.eventstore.rocksdb.StorageEngine;
 import io.pekkoraft.internal.group.SnapshotExports;
 import io.pekkoraft.internal.placement.Placement;
@@ -15,16 +17,20 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
+import java.util.Iterator;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.apache.pekko.actor.typed.ActorSystem;
 
 /** The snapshots and views that a backup reads. The methods block. Not thread-safe. */
-final class BackupSource implements AutoCloseable {
+public final class BackupSource implements AutoCloseable {
   private static final int CHUNK_BYTES = 256 << 10;
 
   /** For how long a step is repeated, for example during an election. */
@@ -44,7 +50,7 @@ final class BackupSource implements AutoCloseable {
   /**
    * @throws RuntimeException with the reason if no backup can be made
    */
-  BackupSource(
+  public BackupSource(
       ActorSystem<?> system,
       BackupNode node,
       Optional<EntityData> entities,
@@ -148,6 +154,23 @@ final class BackupSource implements AutoCloseable {
         snapshots.get(file - manifest.entityGroups()).content().read(snapshotOffset, CHUNK_BYTES);
     snapshotOffset = chunk.size() == 0 ? 0 : snapshotOffset + chunk.size();
     return chunk;
+  }
+
+  /** The fence of each entity group at the cut. */
+  public List<Fence> fences() {
+    return cut.orElseThrow().fences();
+  }
+
+  /** The contents of the manifest and the data files, by their names. Read them in this order. */
+  public Map<String, Iterator<Bytes>> files() {
+    var files = new LinkedHashMap<String, Iterator<Bytes>>();
+    files.put(BackupManifest.FILE, List.of(Bytes.wrap(AdminJson.write(manifest))).iterator());
+    for (var name : manifest.files()) {
+      var file = files.size() - 1;
+      files.put(
+          name, Stream.generate(() -> next(file)).takeWhile(chunk -> chunk.size() > 0).iterator());
+    }
+    return files;
   }
 
   @Override

@@ -19,7 +19,6 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
-import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CancellationException;
@@ -186,7 +185,7 @@ public final class BackupWriter {
   }
 
   private void addChecksum(byte[] sha256, String name) {
-    checksums.append(HexFormat.of().formatHex(sha256)).append("  ").append(name).append('\n');
+    checksums.append(BackupDirectory.checksumLine(sha256, name));
   }
 
   private Path writeSmall(String name, byte[] content) throws IOException {

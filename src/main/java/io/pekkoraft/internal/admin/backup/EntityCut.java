@@ -10,11 +10,13 @@ import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.IntFunction;
@@ -32,13 +34,14 @@ import org.apache.pekko.actor.Address;
  *
  * <p>The methods block. Not thread-safe.
  */
-final class EntityCut implements AutoCloseable {
+public final class EntityCut implements AutoCloseable {
   private static final Duration LOCATE_TIMEOUT = Duration.ofSeconds(10);
   private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(20);
 
   private final String id = UUID.randomUUID().toString();
   private final BackupNode node;
   private final List<Holder> holders;
+  private final Map<Integer, Fence> fences = new ConcurrentSkipListMap<>();
   private long renewedNanos;
 
   /**
@@ -67,7 +70,10 @@ final class EntityCut implements AutoCloseable {
         forAll(count, group -> locate(data, group), deadline(LOCATE_TIMEOUT), "has no leader");
     var cut = new EntityCut(node, holders);
     try {
-      collectTwice(count, cut::hold, group -> readFence(data, group).thenApply(Fence::lastBatch));
+      collectTwice(
+          count,
+          cut::hold,
+          group -> readFence(data, group).thenApply(fence -> cut.note(group, fence)));
       cut.renew();
       return cut;
     } catch (RuntimeException e) {
@@ -92,6 +98,15 @@ final class EntityCut implements AutoCloseable {
             "Group " + Placement.groupName(group) + " has changed while it should pause.");
       }
     }
+  }
+
+  private long note(int group, Fence fence) {
+    fences.put(group, fence);
+    return fence.lastBatch();
+  }
+
+  List<Fence> fences() {
+    return List.copyOf(fences.values());
   }
 
   private static CompletionStage<Fence> readFence(EntityData data, int group) {
@@ -137,7 +152,13 @@ final class EntityCut implements AutoCloseable {
     return System.nanoTime() + timeout.toNanos();
   }
 
-  private static <T> List<T> forAll(
+  /**
+   * Asks all groups at once, and waits for their answers.
+   *
+   * @param deadline a value of {@link System#nanoTime}
+   * @throws IllegalStateException with the first group that fails, and {@code problem}
+   */
+  public static <T> List<T> forAll(
       int count, IntFunction<CompletionStage<T>> request, long deadline, String problem) {
     var replies = IntStream.range(0, count).mapToObj(request).toList();
     var results = new ArrayList<T>();

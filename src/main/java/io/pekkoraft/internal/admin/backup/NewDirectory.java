@@ -25,12 +25,20 @@ final class NewDirectory {
    * @throws BackupException if the path is a file, or a directory with content
    */
   NewDirectory(Path directory) {
+    this(directory, false);
+  }
+
+  /**
+   * @param isResumed whether the directory may have an unfinished restore
+   */
+  NewDirectory(Path directory, boolean isResumed) {
     this.path = directory.toAbsolutePath().normalize();
     this.missing =
         Stream.iterate(path, each -> each != null && Files.notExists(each), Path::getParent)
             .toList();
     try {
-      if (missing.isEmpty() && (!Files.isDirectory(path) || !entriesOf(path).isEmpty())) {
+      if (missing.isEmpty()
+          && (!Files.isDirectory(path) || entriesOf(path).size() > (isResumed ? 1 : 0))) {
         throw new BackupException(
             BackupException.Reason.REFUSED,
             "[" + path + "] has data. Nothing was changed. Choose a new or empty directory.");
@@ -69,7 +77,7 @@ final class NewDirectory {
     }
   }
 
-  private static void deleteTree(Path root) throws IOException {
+  static void deleteTree(Path root) throws IOException {
     if (Files.isDirectory(root, LinkOption.NOFOLLOW_LINKS)) {
       for (var entry : entriesOf(root)) {
         deleteTree(entry);

@@ -1,6 +1,7 @@
 package io.pekkoraft.internal.admin.backup;
 
 import io.pekkoraft.backup.BackupException;
+import io.pekkoraft.backup.BackupInfo;
 import io.pekkoraft.backup.BackupProgress;
 import io.pekkoraft.backup.RestoreResult;
 import io.pekkoraft.backup.RestoreTarget;
@@ -31,6 +32,9 @@ public final class Restore {
   private static final double VERIFICATION = 0.25;
 
   private final BackupDirectory backup;
+  private final Optional<Increments> increments;
+  private final Optional<RestoreProgress> notes;
+  private final boolean isResumed;
   private final RestoreResult plan;
   private final List<NewDirectory> targets;
 
@@ -40,10 +44,46 @@ public final class Restore {
    * @throws BackupException if the target has data, or does not suit the backup
    */
   public Restore(BackupDirectory backup, RestoreTarget target) {
+    this(backup, Optional.empty(), backup.info(), target);
+  }
+
+  /** A restore from an archive, which resumes if it was interrupted before. */
+  public Restore(Increments increments, RestoreTarget target) {
+    this(increments.base(), Optional.of(increments), describe(increments), target);
+  }
+
+  private static BackupInfo describe(Increments increments) {
+    var base = increments.base().info();
+    return new BackupInfo(
+        base.id(),
+        increments.time(),
+        base.bytes() + increments.bytes(),
+        base.location(),
+        base.entityGroups(),
+        base.plainGroups());
+  }
+
+  private Restore(
+      BackupDirectory backup,
+      Optional<Increments> increments,
+      BackupInfo info,
+      RestoreTarget target) {
     this.backup = backup;
-    this.plan = RestorePlan.of(backup.manifest(), backup.info(), target);
-    this.targets = target.directories().stream().map(NewDirectory::new).toList();
-    var paths = new ArrayList<>(List.of(backup.path().toAbsolutePath().normalize()));
+    this.increments = increments;
+    this.plan = RestorePlan.of(backup.manifest(), info, target);
+    RestorePlan.require(
+        increments.isEmpty() || plan.groups() == info.entityGroups(),
+        "An archive keeps its number of groups. Restore it, make a backup, and restore that with"
+            + " the new number.");
+    var staged =
+        target.directories().stream()
+            .map(it -> it.toAbsolutePath().normalize().resolve(DataDirectory.UNFINISHED_RESTORE))
+            .toList();
+    this.notes = increments.map(it -> new RestoreProgress(staged, it, plan));
+    this.isResumed = notes.filter(RestoreProgress::isResumed).isPresent();
+    this.targets =
+        target.directories().stream().map(it -> new NewDirectory(it, isResumed)).toList();
+    var paths = new ArrayList<>(backup.root().stream().toList());
     for (var each : targets) {
       var path = each.path();
       for (var other : paths) {
@@ -61,22 +101,42 @@ public final class Restore {
    * @throws BackupException if the backup is damaged, or a disk fails
    */
   public RestoreResult run(Consumer<BackupProgress> progress) {
-    backup.verify(step -> progress.accept(new BackupProgress(0, step.fraction() * VERIFICATION)));
+    if (!isResumed) {
+      verify(progress);
+    }
+    var isResumable = isResumed;
     var done = new AtomicLong();
     var written = new ArrayList<Path>();
     try {
       for (var target : targets) {
         var staged = target.path().resolve(DataDirectory.UNFINISHED_RESTORE);
         // Throws if another process has used the directory during the verification.
-        DataDirectory.create(new NewDirectory(target.path()).path());
+        DataDirectory.create(new NewDirectory(target.path(), isResumed).path());
         written.add(staged);
         FormatMarker.raise(staged, backup.manifest().format());
       }
       var staged = List.copyOf(written);
+      if (notes.isPresent()) {
+        isResumable = true;
+        notes.get().begin();
+      }
       write(staged, bytes -> progress.accept(progressAt(done.addAndGet(bytes))));
+      if (notes.isPresent()) {
+        isResumable = false;
+        notes.get().delete();
+      }
       publish(staged, written);
       return plan;
     } catch (IOException | RuntimeException e) {
+      notes.ifPresent(RestoreProgress::close);
+      if (isResumable
+          && !(e instanceof BackupException known
+              && known.reason() != BackupException.Reason.FAILED)) {
+        throw new BackupException(
+            BackupException.Reason.FAILED,
+            "The restore has stopped. Repeat it to resume. The cause: " + BackupNode.reasonOf(e),
+            e);
+      }
       Collections.reverse(written); // The marks of the unfinished restore go last.
       for (var target = targets.size() - 1; target >= 0; target--) {
         targets.get(target).undo(written, e);
@@ -90,6 +150,15 @@ public final class Restore {
     }
   }
 
+  private void verify(Consumer<BackupProgress> progress) {
+    var total = backup.info().bytes();
+    var done = new AtomicLong();
+    LongConsumer read =
+        bytes ->
+            progress.accept(new BackupProgress(0, VERIFICATION * done.addAndGet(bytes) / total));
+    increments.ifPresentOrElse(it -> it.verifyBase(read), () -> backup.verifyFiles(read));
+  }
+
   private BackupProgress progressAt(long bytes) {
     var share = (double) bytes / Math.max(1, plan.backup().bytes());
     return new BackupProgress(bytes, VERIFICATION + (1 - VERIFICATION) * share);
@@ -100,7 +169,11 @@ public final class Restore {
         plan.groups() == 0
             ? Optional.<RestoredEntities>empty()
             : Optional.of(new RestoredEntities(plan, backup.manifest().format(), directories));
-    entities.ifPresent(present -> present.fillStores(backup, progress));
+    if (increments.isPresent()) {
+      entities.orElseThrow().fillStores(increments.get(), notes.orElseThrow(), progress);
+    } else {
+      entities.ifPresent(present -> present.fillStores(backup, progress));
+    }
     var plainGroups = new LinkedHashMap<BackupManifest.PlainGroup, NewGroup>();
     for (var group : backup.manifest().plainGroups()) {
       plainGroups.put(group, NewGroup.of(group.name(), plan.peers().get(group.name())));

@@ -11,6 +11,7 @@ import io.pekkoraft.internal.eventstore.replica.Mutations;
 import io.pekkoraft.internal.eventstore.replica.NewStore;
 import io.pekkoraft.internal.eventstore.replica.ReplicaStateMachine;
 import io.pekkoraft.internal.eventstore.schema.Regrouping;
+import io.pekkoraft.internal.eventstore.schema.WriterHandover;
 import io.pekkoraft.internal.group.NewGroup;
 import io.pekkoraft.internal.group.OfflineNode;
 import io.pekkoraft.internal.placement.LocalPlacement;
@@ -125,6 +126,42 @@ final class RestoredEntities {
    * @param progress gets the size of each page
    */
   void fillStores(BackupDirectory backup, LongConsumer progress) {
+    withStores((target, flush) -> copy(backup, target, progress));
+  }
+
+  /** Like the other method, for a base and its increments, from the last note on. */
+  void fillStores(Increments increments, RestoreProgress notes, LongConsumer progress) {
+    var first = notes.note().groups();
+    progress.accept(increments.base().bytesOfGroups(0, first));
+    increments.resume(notes.note().checkpoint(), progress);
+    withStores(
+        (target, flush) -> {
+          try {
+            for (var group : IntStream.range(first, plan.groups()).toArray()) {
+              increments
+                  .base()
+                  .readPages(
+                      group,
+                      page -> {
+                        target.accept(group, page);
+                        progress.accept(Integer.BYTES + page.size());
+                      });
+              notes.advance(group + 1, increments.checkpoint(), flush);
+            }
+            while (increments.applyNext(target, progress)) {
+              notes.advance(plan.groups(), increments.checkpoint(), flush);
+            }
+          } finally {
+            notes.save(flush);
+          }
+        });
+  }
+
+  private interface Filler {
+    void fill(BiConsumer<Integer, Mutations> target, Runnable flush);
+  }
+
+  private void withStores(Filler filler) {
     OptionalDependency.ROCKSDB.requireFor("Entities");
     var stores = new ArrayList<NewStore>();
     try {
@@ -137,14 +174,29 @@ final class RestoredEntities {
           }
         }
       }
-      copy(
-          backup,
+      filler.fill(
           (group, changes) ->
               stores.forEach(store -> store.write(Placement.groupName(group), changes)),
-          progress);
+          () -> stores.forEach(NewStore::flush));
+      raiseCeilings(stores);
       stores.forEach(NewStore::flush);
     } finally {
       stores.forEach(NewStore::close);
+    }
+  }
+
+  /**
+   * Offsets may be ahead of the clocks, and no group may write below that of a reader that resumes.
+   */
+  private void raiseCeilings(List<NewStore> stores) {
+    var highest =
+        stores.stream()
+            .flatMap(store -> store.readAll(WriterHandover::read).stream())
+            .mapToLong(it -> Math.max(it.lastOffset(), it.ceiling()))
+            .max()
+            .orElseThrow();
+    for (var store : stores) {
+      groups.forEach(group -> store.write(group.name(), WriterHandover.raiseCeiling(highest)));
     }
   }
 

@@ -150,7 +150,7 @@ final class EntitiesRoute extends AdminDirectives {
     }
   }
 
-  private static EventView view(StoredEvent event, StoredEntities entities) {
+  static EventView view(StoredEvent event, StoredEntities entities) {
     var tree = Optional.<JsonNode>empty();
     var text = Optional.<String>empty();
     var unreadable = Optional.<String>empty();

@@ -56,6 +56,7 @@ public final class NodeRoutes extends AllDirectives {
             path(PathMatchers.segment("raft").slash("may-stop"), this::mayStop),
             RaftRoutes.ofAllGroups(system),
             BackupRoute.of(system),
+            new ArchiveRoute(system, store).route(),
             pages,
             new MonitoringRoute(system).route(),
             pathPrefixTest(PathMatchers.segment("raft").slash("placement"), this::entities),

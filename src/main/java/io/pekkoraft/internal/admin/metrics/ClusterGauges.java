@@ -55,6 +55,7 @@ final class ClusterGauges {
         RaftMeter.CLUSTER_BACKUP_TIME,
         status.lastBackup().map(backup -> backup.time().getEpochSecond()));
     setRows(RaftMeter.READER_LAG, lagOfOwnReaders(status));
+    set(RaftMeter.ARCHIVE_AGE, status.archive().map(archive -> archive.age().toMillis() / 1e3));
     set(
         RaftMeter.DATA_SIZE,
         status.nodes().stream()

@@ -81,6 +81,11 @@ public enum RaftMeter {
       "cluster.tolerated.failures",
       Kind.NODE_GAUGE,
       "Further nodes that may fail before a group loses its quorum."),
+  ARCHIVE_AGE(
+      "archive.age",
+      Kind.NODE_GAUGE,
+      Unit.SECONDS,
+      "Age of the newest instant that the archive can restore."),
   CLUSTER_BACKUP_TIME(
       "cluster.backup.time",
       Kind.NODE_GAUGE,

@@ -177,6 +177,7 @@ final class StatusCollector {
         TrafficWindow.sum(usages.values().stream().map(NodeUsage::traffic).toList()),
         readers(ownName),
         Backups.get(system).last(),
+        Backups.get(system).archive(),
         Stream.concat(warnings().stream(), clockWarning().stream()).toList());
   }
 

@@ -8,6 +8,11 @@ import java.util.List;
  */
 public enum OptionalDependency {
   ACTOR_TYPED(SupportedStack.pekkoModule("actor-typed"), "org.apache.pekko.actor.typed.Behavior"),
+  AWS_S3(
+      "software.amazon.awssdk:s3 and url-connection-client 2.30 or later",
+      "software.amazon.awssdk.services.s3.S3Client",
+      "software.amazon.awssdk.core.checksums.RequestChecksumCalculation",
+      "software.amazon.awssdk.http.urlconnection.UrlConnectionHttpClient"),
   BOUNCY_CASTLE("org.bouncycastle:bcpkix-jdk18on", "org.bouncycastle.openssl.PEMParser"),
   JACKSON(
       SupportedStack.pekkoModule("serialization-jackson"),

@@ -26,6 +26,7 @@ import io.pekkoraft.internal.eventstore.EventRequest.Purge;
 import io.pekkoraft.internal.eventstore.EventRequest.Replay;
 import io.pekkoraft.internal.eventstore.EventRequest.SaveSnapshot;
 import io.pekkoraft.internal.eventstore.EventRequest.SaveState;
+import io.pekkoraft.internal.eventstore.EventRequest.Undelete;
 import io.pekkoraft.internal.eventstore.EventRequest.Watch;
 import io.pekkoraft.internal.eventstore.RecordInput;
 import io.pekkoraft.internal.eventstore.RecordOutput;
@@ -159,6 +160,7 @@ public final class RequestFormat {
           new Kind<>("delete-snapshots/1", DeleteSnapshots.class, DONE),
           new Kind<>("delete-events/1", DeleteEvents.class, DONE),
           new Kind<>("delete-entity/1", DeleteEntity.class),
+          new Kind<>("undelete/1", Undelete.class, DONE),
           new Kind<>("purge/1", Purge.class),
           new Kind<>("load-state/2", LoadState.class, STATE.optional()),
           new Kind<>("save-state/2", SaveState.class, SAVE_STATE, DONE),

@@ -28,11 +28,15 @@ import java.util.function.Supplier;
  * object orders the writes; peers never take it.
  */
 final class Database {
+  /** After a release of this size, the backlog is compacted without waiting for new data. */
+  private static final long LARGE_RELEASE_BYTES = 64 << 20;
+
   private final Supplier<StorageEngine> opener;
   private final Executor writer;
   private final BiConsumer<Database, StoreException> onFailure;
   private final BatchQueue queue;
   private final SpaceReclaimer reclaimer;
+  private final Backlog backlog;
   private final Object flushLock = new Object();
   private final Object copyLock = new Object();
   private final Map<String, StoredReplica> catalog = new TreeMap<>();
@@ -50,8 +54,10 @@ final class Database {
   Database(
       Supplier<StorageEngine> opener,
       NodeStore.Environment environment,
+      Backlog backlog,
       BiConsumer<Database, StoreException> onFailure) {
     this.opener = opener;
+    this.backlog = backlog;
     this.writer = environment.writer();
     this.onFailure = onFailure;
     this.queue = new BatchQueue(environment.maxQueuedBytes());
@@ -105,6 +111,10 @@ final class Database {
       catalog.values().forEach(replica -> used.add(replica.range()));
       lastRange = used.last();
       for (var range : store.ranges()) {
+        if (range == Backlog.RANGE) {
+          backlog.load(store);
+          continue;
+        }
         lastRange = Math.max(lastRange, range);
         if (!used.contains(range)) {
           drop(store, range); // A crash has interrupted a copy or an erasure.
@@ -144,6 +154,9 @@ final class Database {
             writes++;
             reclaimer.written();
           }
+          if (backlog.clearIfTooLarge()) {
+            drop(store, Backlog.RANGE);
+          }
         });
     for (var batch : batches) {
       batch.source().markIfDiverged();
@@ -169,6 +182,7 @@ final class Database {
                 });
         catalog.put(name, new StoredReplica(range, batch.source().group(), batch.fence()));
         changed.add(name);
+        backlog.add(batch, changes);
         for (var view : pinned) {
           view.record(batch);
         }
@@ -269,6 +283,22 @@ final class Database {
     if (opened != null && !hasFailed()) {
       run(store -> reclaimer.compactDue(store::compact, nanoTime));
     }
+  }
+
+  // The archive.
+
+  void release(Map<Long, Long> archived) {
+    var total = 0L;
+    for (var bytes = releaseSome(archived); bytes > 0; bytes = releaseSome(archived)) {
+      total += bytes;
+    }
+    if (total > LARGE_RELEASE_BYTES) {
+      reclaimer.dropped(Backlog.RANGE);
+    }
+  }
+
+  private synchronized long releaseSome(Map<Long, Long> archived) {
+    return call(store -> backlog.releaseSome(store, archived));
   }
 
   // The scrub.

@@ -60,8 +60,11 @@ public record Fence(long epoch, long lastBatch, long digest, List<Long> ended) {
   }
 
   Fence after(Batch batch) {
-    var hash = (digest + 1) * DIGEST_MULTIPLIER + Checksum.of(batch.mutations().bytes());
-    return new Fence(epoch, batch.number(), hash, ended);
+    return new Fence(epoch, batch.number(), digestAfter(digest, batch.mutations()), ended);
+  }
+
+  static long digestAfter(long digest, Mutations batch) {
+    return (digest + 1) * DIGEST_MULTIPLIER + Checksum.of(batch.bytes());
   }
 
   byte[] encode() {

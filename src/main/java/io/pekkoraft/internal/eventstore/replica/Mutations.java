@@ -2,6 +2,9 @@ package io.pekkoraft.internal.eventstore.replica;
 
 import io.pekkoraft.Bytes;
 import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 
@@ -11,6 +14,7 @@ import java.util.function.Consumer;
  *
  * <pre>
  *   mutation := key length (4 bytes), value length (4 bytes; -1 for a delete), key, value
+ *   stamp    := 0 (4 bytes), -2 (4 bytes), first offset (8 bytes), last offset (8 bytes)
  * </pre>
  */
 public record Mutations(Bytes bytes) {
@@ -20,6 +24,15 @@ public record Mutations(Bytes bytes) {
   public static final Mutations NONE = new Mutations(Bytes.EMPTY);
 
   private static final int DELETE = -1;
+  private static final int STAMP = -2;
+
+  /**
+   * Ends a write, and names its offsets, so that a restore can stop between two writes of a batch.
+   * It changes no data.
+   */
+  public record Stamp(long first, long last) {
+    public static final int BYTES = OVERHEAD + 2 * Long.BYTES;
+  }
 
   public static Builder builder() {
     return new Builder();
@@ -39,6 +52,8 @@ public record Mutations(Bytes bytes) {
       buffer.get(key);
       if (valueLength == DELETE) {
         delete.accept(key);
+      } else if (valueLength == STAMP) {
+        buffer.position(buffer.position() + bodyBytes(STAMP));
       } else {
         var value = new byte[valueLength];
         buffer.get(value);
@@ -55,14 +70,46 @@ public record Mutations(Bytes bytes) {
     while (buffer.hasRemaining()) {
       var keyLength = buffer.remaining() < OVERHEAD ? -1 : buffer.getInt();
       var valueLength = keyLength < 0 ? 0 : buffer.getInt();
-      var length = (long) keyLength + Math.max(0, valueLength);
-      if (keyLength < 0 || valueLength < DELETE || length > buffer.remaining()) {
+      var length = (long) keyLength + bodyBytes(valueLength);
+      if (keyLength < 0 || valueLength < STAMP || length > buffer.remaining()) {
         throw new IllegalArgumentException(
             "The mutation before byte " + buffer.position() + " has an invalid length.");
       }
       buffer.position(buffer.position() + (int) length);
     }
     return this;
+  }
+
+  private static int bodyBytes(int valueLength) {
+    return valueLength == STAMP ? Stamp.BYTES - OVERHEAD : Math.max(0, valueLength);
+  }
+
+  /** The stamps of the writes that end here, in ascending order. */
+  public List<Stamp> stamps() {
+    return List.copyOf(stampsByEnd().values());
+  }
+
+  /** The beginning, up to the end of the last write that has no offset above {@code offset}. */
+  public Mutations through(long offset) {
+    var stamps = stampsByEnd();
+    stamps.values().removeIf(stamp -> stamp.last() > offset);
+    return stamps.isEmpty()
+        ? NONE
+        : new Mutations(new Bytes(bytes.array(), bytes.offset(), stamps.lastKey()));
+  }
+
+  private SortedMap<Integer, Stamp> stampsByEnd() {
+    var stamps = new TreeMap<Integer, Stamp>();
+    for (var buffer = bytes.buffer(); buffer.hasRemaining(); ) {
+      var keyLength = buffer.getInt();
+      var valueLength = buffer.getInt();
+      var end = buffer.position() + keyLength + bodyBytes(valueLength);
+      if (valueLength == STAMP) {
+        stamps.put(end, new Stamp(buffer.getLong(), buffer.getLong()));
+      }
+      buffer.position(end);
+    }
+    return stamps;
   }
 
   @Override
@@ -87,6 +134,11 @@ public record Mutations(Bytes bytes) {
 
     public Builder delete(byte[] key) {
       reserve(OVERHEAD + key.length).putInt(key.length).putInt(DELETE).put(key);
+      return this;
+    }
+
+    public Builder stamp(Stamp stamp) {
+      reserve(Stamp.BYTES).putInt(0).putInt(STAMP).putLong(stamp.first()).putLong(stamp.last());
       return this;
     }
 

@@ -5,9 +5,11 @@ import io.pekkoraft.PeerId;
 import io.pekkoraft.internal.eventstore.rocksdb.RocksEngine;
 import io.pekkoraft.internal.eventstore.rocksdb.StorageEngine;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Function;
 
 /**
  * Fills the event store of a node that has never run. All data of a replica counts as its first
@@ -51,6 +53,17 @@ public final class NewStore implements AutoCloseable {
                   (key, value) -> changes.put(range, key, value),
                   key -> changes.delete(range, key)));
     }
+  }
+
+  /** Applies {@code reader} to each replica. */
+  public <T> List<T> readAll(Function<StoreView, T> reader) {
+    var results = new ArrayList<T>();
+    for (var name : StoredReplica.listAll(store).keySet()) {
+      try (var view = new ReplicaView(store.view(), name, failure -> {})) {
+        results.add(reader.apply(view));
+      }
+    }
+    return results;
   }
 
   /** Makes all writes durable. */

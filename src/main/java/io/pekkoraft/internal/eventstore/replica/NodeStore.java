@@ -13,6 +13,7 @@ import java.util.function.Function;
 import java.util.function.IntConsumer;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import org.apache.pekko.actor.setup.Setup;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.Extension;
@@ -36,6 +37,7 @@ public final class NodeStore implements Extension, AutoCloseable {
   private final Map<String, Replica> replicas = new TreeMap<>();
   private final IncomingCopies incomingCopies;
   private Database database;
+  private volatile long maxBacklogBytes;
 
   /** Guards the two fields below, and is held during I/O. */
   private final Object openLock = new Object();
@@ -165,6 +167,34 @@ public final class NodeStore implements Extension, AutoCloseable {
     return find(group, peer).export();
   }
 
+  /** Turns the {@link Backlog} on. Call it before the store opens, which otherwise drops it. */
+  public void keepBacklog(long maxBytes) {
+    maxBacklogBytes = maxBytes;
+  }
+
+  /** The last batch that a peer has applied; empty unless it runs here, in a group. Blocks. */
+  public Optional<BatchPosition> position(String group, PeerId peer) {
+    return find(group, peer).attachment().flatMap(ReplicaBinding::position);
+  }
+
+  /** The kept batches that follow a position, until they reach {@code maxBytes}. Blocks. */
+  public Backlog.Page backlog(BatchPosition after, int maxBytes) {
+    database().writeQueued();
+    try (var view = database().view()) {
+      return Backlog.read(view, after, maxBytes);
+    }
+  }
+
+  /**
+   * Removes the batches up to these positions, and those of other groups, from the backlog. Blocks.
+   */
+  public void release(List<BatchPosition> archived) {
+    database()
+        .release(
+            archived.stream()
+                .collect(Collectors.toMap(BatchPosition::group, BatchPosition::batch)));
+  }
+
   private synchronized Replica find(String group, PeerId peer) {
     return replicas.computeIfAbsent(group + "/" + peer, name -> new Replica(name, environment));
   }
@@ -193,7 +223,13 @@ public final class NodeStore implements Extension, AutoCloseable {
 
   private synchronized Database database() {
     if (database == null || database.hasFailed()) {
-      database = new Database(this::reopen, environment, this::failed);
+      var backlog =
+          new Backlog(
+              () ->
+                  maxBacklogBytes == 0
+                      ? 0
+                      : Math.min(maxBacklogBytes, environment.spareBytes().getAsLong()));
+      database = new Database(this::reopen, environment, backlog, this::failed);
     }
     return database;
   }

@@ -187,6 +187,12 @@ final class ReplicaBinding implements DiskState {
     }
   }
 
+  Optional<BatchPosition> position() {
+    return stopped || failure.isPresent() || group.equals(GroupId.NONE)
+        ? Optional.empty()
+        : Optional.of(BatchPosition.of(group.value(), stored().fence()));
+  }
+
   // Checkpoints and copies.
 
   @Override

@@ -80,6 +80,11 @@ public record Head(
         highest, deletedTo, sweptTo, erasedAt, firstOffset, revision, true, mayHaveSnapshots);
   }
 
+  /** For a deleted entity that is put back. */
+  Head continuedAt(long newDeletedTo, long newErasedAt) {
+    return new Head(newDeletedTo, newDeletedTo, sweptTo, newErasedAt, 0, revision, true, false);
+  }
+
   Head withSnapshot() {
     return new Head(highest, deletedTo, sweptTo, erasedAt, firstOffset, revision, true, true);
   }

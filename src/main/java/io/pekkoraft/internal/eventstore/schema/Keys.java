@@ -75,6 +75,18 @@ final class Keys {
     return numbered('s', ~sequenceNr);
   }
 
+  /** Whether a key has data of this id. A piece names only its slice. */
+  boolean mayOwn(byte[] key) {
+    if (key.length <= ID_START || sliceOf(key) != slice) {
+      return false;
+    }
+    return switch (key[0]) {
+      case 'h', 'd' -> Arrays.equals(key, key((char) key[0], slice, id));
+      case 'e', 's' -> Arrays.equals(key, numbered((char) key[0], numberOf(key)));
+      default -> key[0] == 'p';
+    };
+  }
+
   private byte[] numbered(char kind, long number) {
     return begin(kind, slice, Short.BYTES + id.length + Long.BYTES)
         .putShort((short) id.length)

@@ -23,6 +23,7 @@ import io.pekkoraft.internal.eventstore.EventRequest.Replay;
 import io.pekkoraft.internal.eventstore.EventRequest.SaveSnapshot;
 import io.pekkoraft.internal.eventstore.EventRequest.SaveState;
 import io.pekkoraft.internal.eventstore.EventRequest.Sweep;
+import io.pekkoraft.internal.eventstore.EventRequest.Undelete;
 import io.pekkoraft.internal.eventstore.IdSummary;
 import io.pekkoraft.internal.eventstore.Loaded;
 import io.pekkoraft.internal.eventstore.SequenceConflict;
@@ -198,6 +199,8 @@ public final class RequestRules {
       return new Deletion(id, head, view).ofEvents(delete.toSequenceNr());
     } else if (request instanceof DeleteEntity delete) {
       return new Deletion(id, head, view).ofEntity(delete.expectedSequenceNr());
+    } else if (request instanceof Undelete undelete) {
+      return Undeletion.decide(undelete, head, view);
     } else if (request instanceof Purge) {
       return new Deletion(id, head, view).purge();
     } else if (request instanceof Sweep) {

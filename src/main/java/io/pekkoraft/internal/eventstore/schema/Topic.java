@@ -2,6 +2,7 @@ package io.pekkoraft.internal.eventstore.schema;
 
 import io.pekkoraft.internal.eventstore.EventRequest.Append;
 import io.pekkoraft.internal.eventstore.EventRequest.IdRequest;
+import io.pekkoraft.internal.eventstore.EventRequest.Undelete;
 import io.pekkoraft.internal.eventstore.Feed;
 import io.pekkoraft.internal.eventstore.Feed.Kind;
 import java.util.TreeSet;
@@ -25,6 +26,10 @@ public record Topic(Kind kind, String name) {
   public static void forEachOf(IdRequest<?> write, Consumer<Topic> visitor) {
     var id = write.persistenceId();
     var type = Index.typeOf(id);
+    if (write instanceof Undelete undelete && !undelete.history().events().isEmpty()) {
+      forEachOf(
+          new Append(write.persistenceId(), Append.ANY, undelete.history().events()), visitor);
+    }
     if (write instanceof Append append) {
       visitor.accept(new Topic(Kind.IDS, Index.name(id, "")));
       visitor.accept(new Topic(Kind.ALL_EVENTS, Index.name(id, "")));

@@ -24,8 +24,8 @@ public record WriterHandover(
     List<Mutations> cleanup,
     List<String> unswept,
     FencedNodes fenced) {
-  /** The most that {@link #putLastOffset} adds to a batch. */
-  public static final int LAST_OFFSET_BYTES = Mutations.OVERHEAD + 11;
+  /** The most that the last stamp and {@link #putLastOffset} add to a batch. */
+  public static final int LAST_OFFSET_BYTES = Mutations.Stamp.BYTES + Mutations.OVERHEAD + 11;
 
   /**
    * @throws IllegalStateException if the group has a newer format version. This build would erase

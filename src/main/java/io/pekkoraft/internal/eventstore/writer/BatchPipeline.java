@@ -79,7 +79,7 @@ final class BatchPipeline<W> {
   }
 
   /** Adds a write, which is committed with the last of its steps. */
-  void add(W write, List<Mutations> steps, long lastOffset) {
+  void add(W write, List<Mutations> steps, Mutations.Stamp offsets) {
     for (var i = 0; i < steps.size() - 1; i++) {
       var index = i;
       unsent.add(new Unsent<>());
@@ -87,7 +87,8 @@ final class BatchPipeline<W> {
     }
     addStep(steps.get(steps.size() - 1));
     unsent.getLast().writes.add(write);
-    unsent.getLast().lastOffset = lastOffset;
+    unsent.getLast().mutations.stamp(offsets);
+    unsent.getLast().lastOffset = offsets.last();
   }
 
   /**

@@ -43,6 +43,9 @@ public final class EventWriter implements EventGroup {
   /** The local peer that was last seen leading. */
   private @Nullable LocalReplica replica;
 
+  /** Like {@link #replica}, but for all threads, and null once that peer has stepped down. */
+  private volatile @Nullable LocalReplica leading;
+
   private @Nullable WriterSession epoch;
 
   /** The last epoch for which {@link #poll} was started. */
@@ -115,6 +118,7 @@ public final class EventWriter implements EventGroup {
    * Claims the group without waiting for a request, since a deposed writer may wait. Thread-safe.
    */
   public void leadershipGained(LocalReplica leader) {
+    leading = leader;
     host.execute(
         () -> {
           replica = leader;
@@ -127,6 +131,7 @@ public final class EventWriter implements EventGroup {
 
   /** Ends the epoch. Held watches do not touch the fence, and would not notice. Thread-safe. */
   public void leadershipLost() {
+    leading = null;
     host.execute(
         () -> {
           claim = null;
@@ -152,6 +157,12 @@ public final class EventWriter implements EventGroup {
           host.schedule(limit, () -> pauses.remove(pause));
         });
     return () -> host.execute(() -> pauses.remove(pause));
+  }
+
+  /** Whether a local peer takes itself for the leader. Does not wake the group. Thread-safe. */
+  public boolean isLeading() {
+    var leader = leading;
+    return leader != null && leader.isRunning();
   }
 
   private void reportDrained() {

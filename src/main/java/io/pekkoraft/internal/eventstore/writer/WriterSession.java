@@ -241,7 +241,8 @@ final class WriterSession {
       pipeline.addStep(OffsetGaps.step(watermark.lastCommitted(), floor));
     }
     watermark.assigned(floor, write.lastOffset());
-    pipeline.add(write, steps, write.lastOffset());
+    var first = Offsets.next(floor, write.job().request.slice());
+    pipeline.add(write, steps, new Mutations.Stamp(first, write.lastOffset()));
   }
 
   private void beginFormat(int format) {

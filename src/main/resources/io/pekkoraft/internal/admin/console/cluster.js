@@ -76,10 +76,21 @@ function totals(status) {
   groupsIn('t-unavailable', 'unavailable');
   groupsIn('t-under', 'under-replicated');
   total('t-moves', number(status.moves.length));
+  if (status.archive) {
+    showArchive(status.archive, status.time);
+    return;
+  }
   const backup = status.lastBackup;
   total('t-backup', backup ? age(backup.time, status.time) : 'None', backup ? '' : 'degraded');
   text($('t-backup').querySelector('dt'), backup ? `Last backup, ${bytes(backup.bytes)}` : 'Last backup');
   attribute($('t-backup'), 'title', backup ? `${backup.time}, ${backup.location}` : 'ctl backup DIR takes one');
+}
+
+function showArchive({ location, newest, age: millis, problem }, now) {
+  const value = millis < 120000 ? `${Math.round(millis / 1000)} s ago` : age(newest, now);
+  total('t-backup', newest ? value : 'None', newest && !problem && millis < 60000 ? '' : 'degraded');
+  text($('t-backup').querySelector('dt'), newest ? `Restorable to ${newest.slice(11, 19)} UTC` : 'Restorable instant');
+  attribute($('t-backup'), 'title', [newest, location, problem].filter(Boolean).join(', '));
 }
 
 const withDownTime = (node, now) => ({ ...node, downFor: node.info?.downSince && elapsed(node.info.downSince, now) });

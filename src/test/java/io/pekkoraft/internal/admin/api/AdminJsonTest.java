@@ -66,7 +66,7 @@ class AdminJsonTest {
   void cluster() throws Exception {
     var json =
         """
-        {"time": "2026-01-01T00:00:00Z", "self": "n1", "paused": true, "lastBackup": null, "warnings": ["No TLS."],
+        {"time": "2026-01-01T00:00:00Z", "self": "n1", "paused": true, "lastBackup": null, "archive": null, "warnings": ["No TLS."],
          "condition": "degraded", "toleratedFailures": 0, "toleratedZoneFailures": null,
          "summary": "1 of 1 group is under-replicated.", "problems": ["1 of 1 group is under-replicated."],
          "nodes": [{"name": "n1", "state": "up", "down": false, "zone": null, "replicas": 1, "leaders": 1,

@@ -60,6 +60,7 @@ class GroupRulesTest {
         List.of(),
         List.of(),
         Optional.empty(),
+        Optional.empty(),
         List.of());
   }
 

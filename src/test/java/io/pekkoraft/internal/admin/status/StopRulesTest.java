@@ -31,6 +31,7 @@ class StopRulesTest {
         List.of(),
         List.of(),
         Optional.empty(),
+        Optional.empty(),
         List.of());
   }
 

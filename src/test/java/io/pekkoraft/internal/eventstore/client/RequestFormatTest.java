@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.pekkoraft.Bytes;
 import io.pekkoraft.GoldenFile;
 import io.pekkoraft.RaftException.CommandRefused;
+import io.pekkoraft.internal.eventstore.EventPage;
 import io.pekkoraft.internal.eventstore.EventRequest;
 import io.pekkoraft.internal.eventstore.EventRequest.DeleteEntity;
 import io.pekkoraft.internal.eventstore.EventRequest.DeleteEvents;
@@ -59,6 +60,12 @@ class RequestFormatTest {
             new ListIds(0, 1023, "A|", "", 5),
             new ListTypes(0, 1023),
             new DeleteEntity("A|1", 2),
+            new EventRequest.Undelete(
+                "A|1",
+                3,
+                new EventPage(TestEvents.append("A|1", 2, 2).events(), false, 2, 1, 0),
+                Optional.of(TestEvents.snapshot(1, 3)),
+                Optional.of(TestEvents.state(1, -5, 3))),
             new Purge("A|1"))
         .forEach(this::assertGolden);
     assertGolden(Watch.until(1, 2), new GroupProgress(5, 4, 3, 2, Optional.of(List.of(-6))));

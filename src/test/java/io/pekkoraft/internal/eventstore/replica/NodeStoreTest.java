@@ -23,11 +23,13 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Queue;
+import java.util.function.LongSupplier;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class NodeStoreTest {
@@ -346,5 +348,50 @@ class NodeStoreTest {
       assertThat(RocksFiles.hasTables(directory.resolve(quarantine.names().get(0)))).isTrue();
       assertThatThrownBy(() -> machine.reassignTo(GroupId.of(8))).hasMessageContaining("last copy");
     }
+  }
+
+  private void restartWithBacklog(long maxBytes, LongSupplier spareBytes) {
+    writerThread.clear();
+    store =
+        new NodeStore(
+            files::open,
+            new NodeStore.Environment(
+                writerThread::add, workload -> Runnable::run, 10_000, spareBytes, bytes -> {}));
+    store.keepBacklog(maxBytes);
+  }
+
+  private List<Mutations> backlogAfter(long batch) {
+    return store.backlog(new BatchPosition(GROUP.value(), batch, 0), Integer.MAX_VALUE).batches();
+  }
+
+  @Test
+  @DisplayName(
+      "the backlog survives a restart, until its batches are released or the archive is turned off")
+  void backlog() {
+    restartWithBacklog(1000, () -> 1000);
+    new Run("p1").put("a", 400).put("b", 400).disk.flush();
+    restartWithBacklog(1000, () -> 1000);
+    assertThat(backlogAfter(0)).hasSize(2);
+
+    store.release(List.of(new BatchPosition(GROUP.value(), 1, 0)));
+    new Run("p1").put("a", 400).put("b", 400).put("c", 400).disk.flush();
+    assertThat(backlogAfter(0)).isEmpty();
+    assertThat(backlogAfter(1)).hasSize(2);
+
+    store = restart();
+    assertThat(backlogAfter(1)).isEmpty();
+  }
+
+  @ParameterizedTest
+  @CsvSource({"1000, 9000", "9000, 1000"})
+  @DisplayName(
+      "the backlog is dropped at its limit, and before it fills the disk; the writes go on")
+  void backlogLimit(long maxBytes, long spareBytes) {
+    restartWithBacklog(maxBytes, () -> spareBytes);
+    var run = new Run("p1").put("a", 600).put("b", 600);
+
+    assertThat(backlogAfter(0)).isEmpty();
+    assertThat(run.put("c", 600).content()).hasSize(3);
+    assertThat(backlogAfter(2)).hasSize(1);
   }
 }

@@ -15,6 +15,7 @@ import io.pekkoraft.internal.eventstore.Sender;
 import io.pekkoraft.internal.eventstore.TestEvents;
 import io.pekkoraft.internal.eventstore.Workload;
 import io.pekkoraft.internal.eventstore.replica.Fence;
+import io.pekkoraft.internal.eventstore.replica.Mutations;
 import io.pekkoraft.internal.eventstore.replica.ReplicaCommand;
 import io.pekkoraft.internal.eventstore.replica.StoreView;
 import io.pekkoraft.internal.eventstore.schema.InMemoryEventGroup;
@@ -38,6 +39,7 @@ final class ScriptedGroup {
   final InMemoryEventGroup data = new InMemoryEventGroup(TestEvents.MAX_BATCH_BYTES, () -> 1);
   final Deque<Proposal> uncommitted = new ArrayDeque<>();
   final List<Runnable> reads = new ArrayList<>();
+  final List<Mutations> log = new ArrayList<>();
   Fence fence = Fence.INITIAL;
   Optional<String> writeRefusal = Optional.empty();
   int fenceReads;
@@ -180,6 +182,7 @@ final class ScriptedGroup {
     } else if (batch.epoch() == fence.epoch() && batch.number() == fence.lastBatch() + 1) {
       assertThat(batch.mutations().size()).isLessThanOrEqualTo(TestEvents.MAX_BATCH_BYTES);
       data.write(batch.mutations());
+      log.add(batch.mutations());
       fence = new Fence(fence.epoch(), batch.number(), 0, fence.ended());
     }
   }

@@ -1,0 +1,51 @@
+package io.pekkoraft.internal.admin.archive;
+
+import io.pekkoraft.internal.admin.objectstore.DirectoryStore;
+import io.pekkoraft.internal.admin.objectstore.ObjectStore;
+import io.pekkoraft.internal.common.files.DataDirectory;
+import io.pekkoraft.internal.common.util.SettingsReader;
+import java.time.Duration;
+import java.util.Optional;
+import org.apache.pekko.actor.typed.ActorSystem;
+
+/** The section {@code pekko-raft.archive}; see reference.conf. */
+public record ArchiveSettings(
+    String location,
+    Duration interval,
+    Duration baseInterval,
+    Duration retention,
+    long maxBacklogBytes) {
+  public ArchiveSettings {
+    require(interval.toMillis() >= 100, "interval must be at least 100 ms");
+    require(baseInterval.compareTo(interval) >= 0, "base-interval must not be below the interval");
+    require(retention.compareTo(interval) >= 0, "retention must not be below the interval");
+    require(maxBacklogBytes >= 1 << 20, "max-backlog-size must be at least 1 MiB");
+  }
+
+  /**
+   * Empty if the archive is off.
+   *
+   * @throws IllegalArgumentException if a setting is invalid
+   * @throws IllegalStateException if the application lacks the AWS SDK
+   */
+  public static Optional<ArchiveSettings> of(ActorSystem<?> system) {
+    var config = DataDirectory.settingsOf(system);
+    var settings = SettingsReader.read(ArchiveSettings.class, config, "archive");
+    if (settings.location().isEmpty() || settings.location().equals("off")) {
+      return Optional.empty();
+    }
+    try (var store = ObjectStore.at(settings.location())) {
+      require(
+          !(store instanceof DirectoryStore directory
+              && directory.overlaps(config.getString("data-dir"))),
+          "location must be apart from pekko-raft.data-dir, or both are lost together");
+    }
+    return Optional.of(settings);
+  }
+
+  private static void require(boolean isValid, String rule) {
+    if (!isValid) {
+      throw new IllegalArgumentException("pekko-raft.archive." + rule + ".");
+    }
+  }
+}

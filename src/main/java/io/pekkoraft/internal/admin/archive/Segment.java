@@ -1,0 +1,77 @@
+package io.pekkoraft.internal.admin.archive;
+
+import io.pekkoraft.internal.eventstore.RecordInput;
+import io.pekkoraft.internal.eventstore.RecordOutput;
+import io.pekkoraft.internal.eventstore.replica.BatchPosition;
+import io.pekkoraft.internal.eventstore.replica.Mutations;
+import io.pekkoraft.internal.eventstore.replica.Mutations.Stamp;
+import java.util.Comparator;
+import java.util.List;
+
+/**
+ * The writes of all groups with offsets above {@code from}, up to {@code to}. No write has offsets
+ * on both sides of {@code to}. A batch that also has later writes is repeated in the next segment.
+ *
+ * @param tails by the numbers of the groups
+ */
+record Segment(int format, long from, long to, List<Tail> tails) {
+  /** The lowest offset from {@code offset} on that divides no atomic write. */
+  long cutAtOrAfter(long offset) {
+    var cut = offset;
+    for (var write : sorted(tails, Comparator.comparingLong(Stamp::first))) {
+      if (write.first() <= cut) {
+        cut = Math.max(cut, write.last());
+      }
+    }
+    return cut;
+  }
+
+  /** The highest offset up to {@code offset} that divides no atomic write. */
+  static long cutAtOrBefore(long offset, List<Tail> tails) {
+    var cut = offset;
+    for (var write : sorted(tails, Comparator.comparingLong(Stamp::last).reversed())) {
+      if (write.last() > cut) {
+        cut = Math.min(cut, write.first() - 1);
+      }
+    }
+    return cut;
+  }
+
+  private static List<Stamp> sorted(List<Tail> tails, Comparator<Stamp> order) {
+    return tails.stream()
+        .flatMap(Tail::stamps)
+        .filter(it -> it.first() < it.last())
+        .sorted(order)
+        .toList();
+  }
+
+  byte[] encode() {
+    var out = new RecordOutput().number(format).number(from).number(to).number(tails.size());
+    for (var tail : tails) {
+      out.number(tail.start().group()).number(tail.start().batch()).number(tail.start().digest());
+      write(out, tail.batches());
+    }
+    return out.toArray();
+  }
+
+  static Segment decode(byte[] content) {
+    var in = new RecordInput(content);
+    return new Segment(
+        Archive.supported(in.integer()),
+        in.number(),
+        in.number(),
+        in.list(
+            tail ->
+                new Tail(
+                    new BatchPosition(tail.number(), tail.number(), tail.number()),
+                    batchesIn(tail))));
+  }
+
+  static RecordOutput write(RecordOutput out, List<Mutations> batches) {
+    return out.list(batches, (each, batch) -> each.bytes(batch.bytes()));
+  }
+
+  static List<Mutations> batchesIn(RecordInput in) {
+    return in.list(each -> new Mutations(each.bytes()).requireWellFormed());
+  }
+}

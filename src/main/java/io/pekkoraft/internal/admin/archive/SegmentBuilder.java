@@ -1,0 +1,154 @@
+package io.pekkoraft.internal.admin.archive;
+
+import io.pekkoraft.internal.eventstore.replica.Backlog;
+import io.pekkoraft.internal.eventstore.replica.BatchPosition;
+import io.pekkoraft.internal.eventstore.replica.Fence;
+import io.pekkoraft.internal.placement.Placement;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.List;
+import java.util.stream.IntStream;
+
+/**
+ * Fetches the batches for the segment after a head from the backlogs of the replicas. For one use.
+ */
+final class SegmentBuilder {
+  private static final int MAX_PAGE_BYTES = 256 << 10;
+
+  private final Archive archive;
+  private final ChainHead head;
+  private final int maxBytes;
+  private final List<Cursor> cursors;
+  private long bytes;
+
+  /** No replica that answers has kept the next batch of a group. */
+  static final class Gap extends RuntimeException {
+    private static final long serialVersionUID = 1L;
+
+    Gap(int group, long batch) {
+      super("No replica of " + Placement.groupName(group) + " has kept batch " + batch + ".");
+    }
+  }
+
+  /**
+   * @param maxBytes a segment ends at about this size before compression
+   */
+  SegmentBuilder(Archive archive, ChainHead head, List<Groups.Survey> surveys, int maxBytes) {
+    this.archive = archive;
+    this.head = head;
+    this.maxBytes = maxBytes;
+    this.cursors =
+        IntStream.range(0, surveys.size())
+            .mapToObj(group -> new Cursor(group, surveys.get(group)))
+            .toList();
+  }
+
+  /**
+   * Whether no write follows the head. Batches without one, such as ceilings, wait for the next
+   * segment.
+   */
+  boolean isIdle() {
+    for (var cursor : cursors) {
+      if (cursor.end.batch() < cursor.survey.newest().batch()) {
+        cursor.fetch();
+      }
+      if (!cursor.survey.isConfirmed()
+          || !cursor.end.equals(cursor.survey.newest())
+          || cursor.tail.stamps().findAny().isPresent()) {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  /**
+   * Always reads on in the group that is furthest behind, so that a segment of limited size gets
+   * far.
+   *
+   * @param fences read after all writes up to {@code target} were committed
+   */
+  Segment build(int format, long target, List<Fence> fences) {
+    cursors.forEach(cursor -> cursor.readUpTo(fences.get(cursor.group)));
+    while (true) {
+      var last = Collections.min(cursors, Comparator.comparingLong(Cursor::horizon));
+      if (last.horizon() >= target) {
+        return segment(format, target);
+      } else if (isFull()) {
+        var segment = segment(format, last.horizon());
+        if (head.after(segment).batches() > head.batches()) {
+          return segment;
+        }
+      }
+      last.fetch();
+    }
+  }
+
+  boolean isFull() {
+    return bytes >= maxBytes;
+  }
+
+  private Segment segment(int format, long limit) {
+    var tails = cursors.stream().map(cursor -> cursor.tail).toList();
+    var to = Math.max(head.through(), Segment.cutAtOrBefore(limit, tails));
+    return new Segment(
+        format, head.through(), to, tails.stream().map(tail -> tail.through(to)).toList());
+  }
+
+  private final class Cursor {
+    private final int group;
+    private final Groups.Survey survey;
+    private final Tail tail;
+    private BatchPosition end;
+    private long lastOffset = head.through();
+    private long lastBatch;
+
+    Cursor(int group, Groups.Survey survey) {
+      this.group = group;
+      this.survey = survey;
+      this.end = head.positions().get(group);
+      this.tail = new Tail(end, new ArrayList<>());
+    }
+
+    /** A copy of the cluster's disks has the same ids, but not the same history. */
+    void readUpTo(Fence fence) {
+      lastBatch = fence.lastBatch();
+      if (lastBatch <= end.batch() && !BatchPosition.of(end.group(), fence).equals(end)) {
+        throw archive.foreign();
+      }
+    }
+
+    /** The tail has all of the group's writes that begin up to this offset, or up to the target. */
+    long horizon() {
+      return end.batch() >= lastBatch ? Long.MAX_VALUE : lastOffset;
+    }
+
+    void fetch() {
+      var page = nextPage();
+      end = end.after(page.batches());
+      if (end.digest() != page.digest()) {
+        throw archive.foreign();
+      }
+      for (var batch : page.batches()) {
+        tail.batches().add(batch);
+        bytes += batch.size();
+        batch.stamps().forEach(stamp -> lastOffset = Math.max(lastOffset, stamp.last()));
+      }
+    }
+
+    private Backlog.Page nextPage() {
+      for (var backlog : survey.backlogs()) {
+        var page = backlog.read(end, Math.min(MAX_PAGE_BYTES, maxBytes / 4 / cursors.size()));
+        if (!page.batches().isEmpty()) {
+          return page;
+        }
+      }
+      throw survey.isConfirmed() && survey.newest().batch() > end.batch()
+          ? new Gap(group, end.batch() + 1)
+          : new IllegalStateException(
+              "No replica of "
+                  + Placement.groupName(group)
+                  + " that answers has its newest batch.");
+    }
+  }
+}

@@ -1,0 +1,40 @@
+package io.pekkoraft.internal.admin.backup;
+
+import io.pekkoraft.backup.BackupException;
+import io.pekkoraft.internal.eventstore.replica.Mutations;
+import java.time.Instant;
+import java.util.function.BiConsumer;
+import java.util.function.LongConsumer;
+
+/**
+ * The writes that bring a base backup to a later instant. For one use. The methods block, and throw
+ * a {@link BackupException}.
+ */
+public interface Increments {
+  BackupDirectory base();
+
+  Instant time();
+
+  /** The size of all steps. */
+  long bytes();
+
+  /** Equal for two restores that write the same data. */
+  String id();
+
+  /**
+   * @param progress gets the size of each read
+   */
+  void verifyBase(LongConsumer progress);
+
+  /**
+   * Passes on the changes of one step, with the numbers of their groups.
+   *
+   * @return false after the last step
+   */
+  boolean applyNext(BiConsumer<Integer, Mutations> target, LongConsumer progress);
+
+  /** Describes the steps so far, for {@link #resume}. */
+  String checkpoint();
+
+  void resume(String checkpoint, LongConsumer progress);
+}

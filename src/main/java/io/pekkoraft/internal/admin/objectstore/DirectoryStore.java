@@ -1,0 +1,121 @@
+package io.pekkoraft.internal.admin.objectstore;
+
+import io.pekkoraft.Bytes;
+import io.pekkoraft.internal.common.files.DataDirectory;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.channels.FileChannel;
+import java.nio.file.DirectoryNotEmptyException;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
+import java.util.Iterator;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+
+/** Keeps each object in a file. Several processes may share the directory. */
+public record DirectoryStore(Path root) implements ObjectStore {
+  /** Small enough that a WAL on the same disk hardly waits for a sync. */
+  private static final int SYNC_BYTES = 2 << 20;
+
+  @Override
+  public void put(String name, Iterator<Bytes> content) {
+    var file = root.resolve(name);
+    var unfinished = root.resolve(name + "." + UUID.randomUUID() + ".new");
+    try {
+      DataDirectory.create(file.getParent());
+      try {
+        write(unfinished, content);
+        Files.move(unfinished, file, StandardCopyOption.ATOMIC_MOVE);
+      } finally {
+        Files.deleteIfExists(unfinished);
+      }
+      DataDirectory.sync(file.getParent());
+    } catch (IOException e) {
+      throw failure(name, e);
+    }
+  }
+
+  private static void write(Path file, Iterator<Bytes> content) throws IOException {
+    try (var channel =
+        FileChannel.open(file, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE)) {
+      var unsynced = 0L;
+      while (content.hasNext()) {
+        for (var buffer = content.next().buffer(); buffer.hasRemaining(); ) {
+          unsynced += channel.write(buffer);
+        }
+        if (unsynced >= SYNC_BYTES) {
+          channel.force(false);
+          unsynced = 0;
+        }
+      }
+      channel.force(true);
+    }
+  }
+
+  @Override
+  public Optional<InputStream> open(String name) {
+    try {
+      return Optional.of(Files.newInputStream(root.resolve(name)));
+    } catch (NoSuchFileException e) {
+      return Optional.empty();
+    } catch (IOException e) {
+      throw failure(name, e);
+    }
+  }
+
+  @Override
+  public SortedMap<String, Long> list(String folder) {
+    var sizes = new TreeMap<String, Long>();
+    try (var entries = Files.newDirectoryStream(root.resolve(folder))) {
+      for (var entry : entries) {
+        if (!Files.isDirectory(entry)) {
+          sizes.put(folder + entry.getFileName(), entry.toFile().length());
+        } else if (!entry.endsWith("lost+found")) {
+          sizes.putAll(list(folder + entry.getFileName() + "/"));
+        }
+      }
+      return sizes;
+    } catch (NoSuchFileException e) {
+      return sizes;
+    } catch (IOException e) {
+      throw failure(folder, e);
+    }
+  }
+
+  /** Looks only at the directory itself. False if it can't be read. */
+  public boolean hasEntry(Predicate<String> name) {
+    return Stream.ofNullable(root.toFile().list()).flatMap(Stream::of).anyMatch(name);
+  }
+
+  /** Whether one of the two directories contains the other. */
+  public boolean overlaps(String directory) {
+    var own = root.toAbsolutePath().normalize();
+    var other = Path.of(directory).toAbsolutePath().normalize();
+    return own.startsWith(other) || other.startsWith(own);
+  }
+
+  @Override
+  public void delete(String name) {
+    try {
+      for (var path = Path.of(name); path != null; path = path.getParent()) {
+        Files.deleteIfExists(root.resolve(path));
+      }
+    } catch (DirectoryNotEmptyException e) {
+      // Only empty folders are removed.
+    } catch (IOException e) {
+      throw failure(name, e);
+    }
+  }
+
+  @Override
+  public String toString() {
+    return root.toString();
+  }
+}

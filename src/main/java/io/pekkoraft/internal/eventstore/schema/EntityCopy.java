@@ -1,0 +1,96 @@
+package io.pekkoraft.internal.eventstore.schema;
+
+import io.pekkoraft.RaftException.CommandRefused;
+import io.pekkoraft.internal.eventstore.EventPage;
+import io.pekkoraft.internal.eventstore.EventRequest.Replay;
+import io.pekkoraft.internal.eventstore.EventRequest.Undelete;
+import io.pekkoraft.internal.eventstore.SequenceConflict;
+import io.pekkoraft.internal.eventstore.SnapshotCriteria;
+import io.pekkoraft.internal.eventstore.replica.Mutations;
+import java.util.ArrayList;
+import java.util.Optional;
+
+/**
+ * The data of one entity in memory, picked from the changes of its group. Once filled, any thread
+ * may read it.
+ */
+public final class EntityCopy {
+  private final String id;
+  private final Keys keys;
+  private final long maxBytes;
+  private final InMemoryEventGroup data = new InMemoryEventGroup(Integer.MAX_VALUE, () -> 0);
+  private long bytes;
+
+  public EntityCopy(String persistenceId, long maxBytes) {
+    this.id = persistenceId;
+    this.keys = new Keys(persistenceId);
+    this.maxBytes = maxBytes;
+  }
+
+  /**
+   * @throws CommandRefused if the copy gets too large
+   */
+  public void add(Mutations changes) {
+    changes.forEach(
+        (key, value) -> replace(key, Optional.of(value)), key -> replace(key, Optional.empty()));
+    if (bytes > maxBytes) {
+      throw new CommandRefused(
+          CommandRefused.Reason.TOO_LARGE,
+          id
+              + " and the large payloads of its slice need more than "
+              + (maxBytes >> 20)
+              + " MiB of this node's heap. Restore the archive into a spare directory instead.");
+    }
+  }
+
+  private void replace(byte[] key, Optional<byte[]> value) {
+    if (keys.mayOwn(key)) {
+      bytes += sizeOf(key, value) - sizeOf(key, data.get(key));
+      var change = Mutations.builder();
+      data.write((value.isPresent() ? change.put(key, value.get()) : change.delete(key)).build());
+    }
+  }
+
+  private static int sizeOf(byte[] key, Optional<byte[]> value) {
+    return value.map(present -> key.length + present.length).orElse(0);
+  }
+
+  public boolean exists() {
+    return Head.read(data, id).exists();
+  }
+
+  public EventPage events(long fromSequenceNr, long max) {
+    return Events.replay(
+        new Replay(id, fromSequenceNr, Long.MAX_VALUE, max), Head.read(data, id), data);
+  }
+
+  /**
+   * The request that puts back all events, the newest snapshot and the durable state.
+   *
+   * @throws SequenceConflict if the snapshot belongs to events in another journal
+   */
+  public Undelete undelete(long tombstone) {
+    var head = Head.read(data, id);
+    var page = events(1, Long.MAX_VALUE);
+    var events = new ArrayList<>(page.events());
+    while (page.hasMore()) {
+      page = events(page.nextSequenceNr(), Long.MAX_VALUE);
+      events.addAll(page.events());
+    }
+    var snapshot = Snapshots.load(id, SnapshotCriteria.ALL, Long.MAX_VALUE, head, data);
+    if (snapshot.filter(it -> it.sequenceNr() > head.highest()).isPresent()) {
+      throw new SequenceConflict(
+          id
+              + " has its events in another journal, whose numbers its snapshot would no longer"
+              + " fit.");
+    }
+    return new Undelete(
+        id,
+        tombstone,
+        new EventPage(events, false, head.highest(), head.deletedTo(), head.erasedAt()),
+        snapshot,
+        States.read(id, head, data)
+            .map(stored -> stored.load(data))
+            .filter(it -> it.payload().isPresent()));
+  }
+}

@@ -1,0 +1,63 @@
+package io.pekkoraft.internal.eventstore.schema;
+
+import io.pekkoraft.internal.eventstore.EventRequest.Append;
+import io.pekkoraft.internal.eventstore.EventRequest.SaveSnapshot;
+import io.pekkoraft.internal.eventstore.EventRequest.SaveState;
+import io.pekkoraft.internal.eventstore.EventRequest.Undelete;
+import io.pekkoraft.internal.eventstore.SequenceConflict;
+import io.pekkoraft.internal.eventstore.SnapshotRecord;
+import io.pekkoraft.internal.eventstore.StateRecord;
+import io.pekkoraft.internal.eventstore.replica.StoreView;
+import java.util.ArrayList;
+import org.apache.pekko.Done;
+
+/** Writes the former data of a deleted entity behind its tombstone. */
+final class Undeletion {
+  private Undeletion() {}
+
+  static Decision<Done> decide(Undelete request, Head head, StoreView view) {
+    var id = request.persistenceId();
+    if (head.exists()) {
+      throw new SequenceConflict(id + " exists. To replace it, delete it first.");
+    }
+    head.requireHighest(id, request.expectedSequenceNr());
+    var shift = head.highest();
+    var history = request.history();
+    var begun = head.continuedAt(shift + history.deletedTo(), shift + history.erasedAt());
+    var state =
+        request
+            .state()
+            .map(
+                it ->
+                    new StateRecord(
+                        head.revision() + 1,
+                        it.timestamp(),
+                        States.ADMIN_WRITE_ID,
+                        it.payload(),
+                        it.tag()));
+    var withState = state.map(it -> begun.withRevision(it.revision())).orElse(begun);
+    var snapshot =
+        request
+            .snapshot()
+            .map(
+                it ->
+                    new SnapshotRecord(
+                        shift + it.sequenceNr(), it.timestamp(), it.payload(), it.metadata()));
+    var events =
+        history.events().stream().map(it -> it.withSequenceNr(shift + it.sequenceNr())).toList();
+    var parts = new ArrayList<Decision<Done>>();
+    state.ifPresent(it -> parts.add(States.save(new SaveState(id, it), begun, view)));
+    snapshot.ifPresent(it -> parts.add(Snapshots.save(new SaveSnapshot(id, it), withState, view)));
+    if (!events.isEmpty()) {
+      parts.add(
+          Events.appendLarge(
+              new Append(id, Append.ANY, events),
+              snapshot.isPresent() ? withState.withSnapshot() : withState));
+    }
+    return change -> {
+      change.putHead(new Keys(id), begun);
+      parts.forEach(part -> part.applyTo(change));
+      return Done.done();
+    };
+  }
+}

@@ -1,0 +1,142 @@
+package io.pekkoraft.tool.cli;
+
+import io.pekkoraft.backup.ArchiveStatus;
+import io.pekkoraft.backup.RestorableRange;
+import io.pekkoraft.internal.admin.api.ArchiveApi.EntityRequest;
+import io.pekkoraft.internal.admin.api.ArchiveApi.RangesRequest;
+import io.pekkoraft.internal.admin.api.ArchiveApi.Reply;
+import java.io.PrintWriter;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.OffsetDateTime;
+import java.time.format.DateTimeParseException;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.ITypeConverter;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.TypeConversionException;
+
+/** The commands for which a running node reads its archive. */
+final class ArchiveCommands {
+  private static final Duration TIMEOUT = Duration.ofSeconds(30);
+
+  private ArchiveCommands() {}
+
+  /** Needs a zone, so that a time means the same on each machine. */
+  static final class Time implements ITypeConverter<Instant> {
+    @Override
+    public Instant convert(String text) {
+      try {
+        return OffsetDateTime.parse(text).toInstant();
+      } catch (DateTimeParseException e) {
+        throw new TypeConversionException(
+            "A time looks like 2027-01-31T14:05:00Z or 2027-01-31T15:05+01:00.");
+      }
+    }
+  }
+
+  static String describe(ArchiveStatus archive) {
+    return "Archive: "
+        + archive
+            .newest()
+            .map(time -> "restorable to " + time + ", " + archive.age().toSeconds() + " s ago")
+            .orElse("no restorable instant is known")
+        + ", in "
+        + archive.location()
+        + "."
+        + archive.problem().map(" "::concat).orElse("");
+  }
+
+  static void print(List<RestorableRange> ranges, boolean isVerified, PrintWriter out) {
+    if (isVerified) {
+      out.println("The archive is intact.");
+    }
+    ranges.forEach(range -> out.println("Restorable: " + range));
+    if (ranges.isEmpty()) {
+      out.println("The archive has no restorable instant.");
+    }
+  }
+
+  /** Repeats a request until the node has read what it needs. */
+  static Reply ask(CtlCommand ctl, BackupCommand.Progress progress, String action, Object request) {
+    return progress.of(
+        listener -> {
+          while (true) {
+            var reply =
+                ctl.endpoints(TIMEOUT)
+                    .post("/raft/archive/" + action, request, Reply.class)
+                    .value();
+            if (reply.pending().isEmpty()) {
+              return reply;
+            }
+            listener.accept(reply.pending().get());
+          }
+        });
+  }
+
+  @Command(
+      name = "archive",
+      description = "Lists the times that the cluster's archive can restore.")
+  static final class Ranges extends CtlCommand.Subcommand {
+    @Option(names = "--verify", description = "Lets the node read and check the whole archive.")
+    private boolean verifies;
+
+    @Mixin private BackupCommand.Progress progress;
+
+    @Override
+    public Integer call() {
+      var ranges =
+          ask(ctl, progress, "ranges", new RangesRequest(Optional.of(verifies)))
+              .ranges()
+              .orElseThrow();
+      return ctl.show(ranges, () -> print(ranges, verifies, ctl.out()));
+    }
+  }
+
+  @Command(
+      name = "undelete-entity",
+      description = {
+        "Puts a deleted entity back from the archive, as it was at a time.",
+        "Projections receive its events again, with new offsets and higher sequence numbers."
+      })
+  static final class Undelete extends EntityCommands.TypeSubcommand {
+    @Parameters(index = "1", paramLabel = "ENTITY", description = "Id of the entity.")
+    private String entity;
+
+    @Option(
+        names = "--time",
+        paramLabel = "TIME",
+        required = true,
+        converter = Time.class,
+        description = "A time before the deletion, such as 2027-01-31T14:05:00Z.")
+    private Instant time;
+
+    @Mixin private BackupCommand.Progress progress;
+
+    @Override
+    public Integer call() {
+      var result =
+          ask(ctl, progress, "undelete", new EntityRequest(type, entity, time, Optional.empty()))
+              .undeleted()
+              .orElseThrow();
+      return ctl.show(
+          result,
+          () ->
+              ctl.println(
+                  String.format(
+                      Locale.ROOT,
+                      "Entity %s of type %s is back with %s%s%s. Its sequence numbers are higher by"
+                          + " %d.",
+                      entity,
+                      type,
+                      BackupCommand.count(result.events(), "event"),
+                      result.snapshot() ? " and a snapshot" : "",
+                      result.state() ? " and its state" : "",
+                      result.shift())));
+    }
+  }
+}

@@ -1,0 +1,58 @@
+package io.pekkoraft.internal.eventstore.writer;
+
+import io.pekkoraft.internal.eventstore.EventRequest;
+import io.pekkoraft.internal.eventstore.replica.Mutations;
+import io.pekkoraft.internal.eventstore.schema.InMemoryEventGroup;
+import io.pekkoraft.internal.node.Node;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+
+/** Real writers on a {@link ScriptedGroup}, for the tests of what reads their batches. */
+public final class LoggedGroup {
+  private final ScriptedGroup group = new ScriptedGroup();
+
+  public LoggedGroup() {
+    elect(0, 0);
+    group.settle();
+  }
+
+  /**
+   * @param surviving how many of the uncommitted proposals the new leader has
+   */
+  public void elect(long skewMicros, int surviving) {
+    var node = group.new Node();
+    node.skewMicros = skewMicros;
+    group.elect(node, surviving);
+  }
+
+  /** Commits nothing. */
+  public <R> CompletableFuture<R> submit(EventRequest<R> request) {
+    var result = group.leader.submit(request);
+    group.decide();
+    return result;
+  }
+
+  /** Commits one proposal; false if there is none. */
+  public boolean commit() {
+    group.decide();
+    if (group.uncommitted.isEmpty()) {
+      return false;
+    }
+    group.commitOne();
+    group.decide();
+    return true;
+  }
+
+  public void pass(Duration time) {
+    group.host.pass(time);
+  }
+
+  public List<Mutations> log() {
+    return group.log;
+  }
+
+  public InMemoryEventGroup data() {
+    return group.data;
+  }
+}

@@ -1,0 +1,134 @@
+package io.pekkoraft.internal.plugin;
+
+import static io.pekkoraft.Futures.await;
+import static io.pekkoraft.Futures.awaitUntil;
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.pekkoraft.Bytes;
+import io.pekkoraft.backup.javadsl.Backups;
+import io.pekkoraft.internal.eventstore.EventRecord;
+import io.pekkoraft.internal.eventstore.EventRequest.Append;
+import io.pekkoraft.internal.eventstore.Payload;
+import io.pekkoraft.internal.eventstore.client.EventClient;
+import io.pekkoraft.internal.node.Node;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.apache.pekko.actor.typed.ActorSystem;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Loads two clusters in one JVM in turn, one of them with an archive in a directory. {@code
+ * -Darchive.windows=12} takes four minutes, and writes {@code target/archive-cost.txt}.
+ */
+@EnabledIfSystemProperty(named = "archive.windows", matches = "\\d+")
+class ArchiveCostTest {
+  private static final int WRITERS = 192;
+  private static final int WARM_UP = 4;
+
+  /** Two rounds of the archive. */
+  private static final Duration WINDOW = Duration.ofSeconds(10);
+
+  @Test
+  @DisplayName("the cost of the archive is measured")
+  void measure(@TempDir Path directory) throws Exception {
+    try (var one = new PersistenceSystems(directory.resolve("off"));
+        var other = new PersistenceSystems(directory.resolve("on"))) {
+      var clusters = List.of(start(one, "off"), start(other, directory.resolve("archive")));
+      var report = new StringBuilder();
+      for (var window = -WARM_UP; window < Integer.getInteger("archive.windows"); window++) {
+        var which = (window + WARM_UP + 1) / 2 % 2; // This order cancels a steady drift.
+        var before = cpu();
+        var writes = load(clusters.get(which));
+        report.append(
+            String.format(
+                Locale.ROOT,
+                "%3d %-3s %6d writes/s %5d us of CPU/write%n",
+                window,
+                which == 0 ? "off" : "on",
+                writes / WINDOW.toSeconds(),
+                cpu().minus(before).toNanos() / 1000 / writes));
+        Files.writeString(Path.of("target/archive-cost.txt"), report);
+      }
+    }
+  }
+
+  private static Duration cpu() {
+    return ProcessHandle.current().info().totalCpuDuration().orElseThrow();
+  }
+
+  private static List<ActorSystem<Void>> start(PersistenceSystems systems, Object location)
+      throws Exception {
+    var settings =
+        "pekko-raft { event-store.groups = 16, client.timeout = 60s, archive.location = \""
+            + location
+            + "\" }";
+    var nodes =
+        Stream.of("n1", "n2", "n3")
+            .map(name -> systems.startNode(name, "store", settings))
+            .toList();
+    for (var node : nodes) {
+      await(Node.get(node).ready());
+    }
+    return nodes;
+  }
+
+  /** Returns the number of writes, when the archive has them all. */
+  private static long load(List<ActorSystem<Void>> nodes) throws Exception {
+    var end = Instant.now().plus(WINDOW);
+    var writers =
+        IntStream.range(0, WRITERS)
+            .mapToObj(
+                i ->
+                    write(
+                        Node.get(nodes.get(i % 3)).client(), "Writer|" + UUID.randomUUID(), 1, end))
+            .toList();
+    var writes = 0L;
+    for (var writer : writers) {
+      writes += await(writer);
+    }
+    awaitUntil(
+        () ->
+            nodes.stream()
+                .map(node -> Backups.get(node).archive())
+                .anyMatch(
+                    it -> it.isEmpty() || it.get().newest().filter(end::isBefore).isPresent()));
+    return writes;
+  }
+
+  /** Without persistent actors, whose work would make the archive's share look smaller. */
+  private static CompletionStage<Long> write(
+      EventClient client, String id, long number, Instant end) {
+    var text = Long.toString(ThreadLocalRandom.current().nextLong()).repeat(5);
+    var event =
+        new EventRecord(
+            number,
+            0,
+            id,
+            new Payload(20, "", Bytes.wrap(text.getBytes(UTF_8))),
+            "",
+            Optional.empty(),
+            Set.of());
+    return client
+        .ask(new Append(id, Append.ANY, List.of(event)), Notebook.TIMEOUT)
+        .thenCompose(
+            done ->
+                Instant.now().isAfter(end)
+                    ? CompletableFuture.completedStage(number)
+                    : write(client, id, number + 1, end));
+  }
+}
