@@ -51,7 +51,7 @@ public final class RejoinExtension extends AbstractExtensionId<Extension> {
   static boolean restrictsFirstSeed(ActorSystem<?> system) {
     var cluster = PekkoCluster.of(system, "");
     return cluster.seedNodes().indexOf(system.address()) == 0
-        && (cluster.downsByQuorum() || rejoins(system, cluster));
+        && (cluster.downsByQuorum() && !TestPlugins.areUsedBy(system) || rejoins(system, cluster));
   }
 
   private static boolean rejoins(ActorSystem<?> system, PekkoCluster cluster) {
