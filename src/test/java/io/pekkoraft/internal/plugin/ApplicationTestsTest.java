@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.FreePorts;
+import io.pekkoraft.FullTier;
 import io.pekkoraft.internal.common.files.DataDirectory;
 import io.pekkoraft.internal.node.Node;
 import io.pekkoraft.persistence.javadsl.RaftReadJournal;
@@ -26,6 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
  * An application's tests put their settings on top of those for production. None touches its data
  * directory.
  */
+@FullTier
 class ApplicationTestsTest {
   private static final String TEST = "include \"pekko-raft-test\"\n";
 
