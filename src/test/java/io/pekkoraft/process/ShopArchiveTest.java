@@ -69,7 +69,7 @@ class ShopArchiveTest {
       cluster.start(1, 2, 3);
       load.awaitSales();
       var first = awaitArchived(cluster);
-      outage(s3, cluster, load);
+      var failedSales = outage(s3, cluster, load);
       for (var victim : List.of(1, 2, 3)) {
         load.atFullSpeed(() -> cluster.kill(victim));
         awaitArchived(cluster);
@@ -94,10 +94,12 @@ class ShopArchiveTest {
             .isEqualTo(order.headMap(Offsets.at(EpochMicros.of(time)), true));
         cluster.report("%s has %d of %d events", time, restored.size(), order.size());
       }
+      assertThat(failedSales).isZero();
     }
   }
 
-  private static void outage(S3Server s3, ShopCluster cluster, Load load) throws Exception {
+  /** Returns the number of sales that have failed meanwhile. */
+  private static long outage(S3Server s3, ShopCluster cluster, Load load) throws Exception {
     var unanswered = load.unanswered();
     s3.kill();
     for (var seconds = 10; seconds <= Integer.getInteger("archive.away"); seconds += 10) {
@@ -111,7 +113,8 @@ class ShopArchiveTest {
     awaitArchived(cluster);
     cluster.poll(() -> age(cluster), age -> age < ALERT_SECONDS);
     load.awaitSales();
-    assertThat(load.unanswered()).isEqualTo(unanswered);
+    cluster.report("%d sales have failed", load.unanswered() - unanswered);
+    return load.unanswered() - unanswered;
   }
 
   private static void destroyAndRestore(ShopCluster cluster, Load load, S3Server s3)

@@ -14,6 +14,8 @@ import io.pekkoraft.backup.BackupProgress;
 import io.pekkoraft.backup.RestoreTarget;
 import io.pekkoraft.backup.javadsl.Backups;
 import io.pekkoraft.internal.common.util.Sha256;
+import io.pekkoraft.internal.eventstore.replica.NewStore;
+import io.pekkoraft.internal.eventstore.schema.WriterHandover;
 import io.pekkoraft.internal.node.Node;
 import io.pekkoraft.internal.raft.wal.WalExtension;
 import io.pekkoraft.javadsl.RaftGroup;
@@ -192,6 +194,22 @@ class BackupAndRestoreTest {
         .extracting(EventEnvelope::event)
         .containsExactly("A", ".", "B", "C", "D");
     PersistenceSystems.stop(system);
+  }
+
+  @Test
+  @DisplayName(
+      "each restored group continues above the offsets of all groups, whatever the clocks say")
+  void ceilings() {
+    restore(backup, directory).exits(0);
+
+    try (var store = new NewStore(directory)) {
+      var groups = store.readAll(WriterHandover::read);
+      var highest = groups.stream().mapToLong(WriterHandover::lastOffset).max().orElseThrow();
+      assertThat(groups)
+          .hasSize(3)
+          .allMatch(
+              group -> group.ceiling() >= highest && group.ceiling() == groups.get(0).ceiling());
+    }
   }
 
   private enum Damage {

@@ -146,6 +146,22 @@ public final class RequestFormat {
           },
           in -> new SaveState(in.text(), STATE.read.apply(in), in.number()));
 
+  private static final Format<Undelete> UNDELETE =
+      new Format<>(
+          (out, undelete) -> {
+            out.text(undelete.persistenceId()).number(undelete.expectedSequenceNr());
+            PAGE.write.accept(out, undelete.history());
+            out.optional(undelete.snapshot(), SNAPSHOT.write)
+                .optional(undelete.state(), STATE.write);
+          },
+          in ->
+              new Undelete(
+                  in.text(),
+                  in.number(),
+                  PAGE.read.apply(in),
+                  in.optional(SNAPSHOT.read),
+                  in.optional(STATE.read)));
+
   /** The requests that leave their node. The others come only from beside the writer. */
   private static final List<Kind<?, ?>> KINDS =
       List.of(
@@ -160,7 +176,7 @@ public final class RequestFormat {
           new Kind<>("delete-snapshots/1", DeleteSnapshots.class, DONE),
           new Kind<>("delete-events/1", DeleteEvents.class, DONE),
           new Kind<>("delete-entity/1", DeleteEntity.class),
-          new Kind<>("undelete/1", Undelete.class, DONE),
+          new Kind<>("undelete/1", Undelete.class, UNDELETE, DONE),
           new Kind<>("purge/1", Purge.class),
           new Kind<>("load-state/2", LoadState.class, STATE.optional()),
           new Kind<>("save-state/2", SaveState.class, SAVE_STATE, DONE),
