@@ -110,11 +110,12 @@ class LargeDataTest {
       }
       var before = terms(nodes.get(0));
 
-      for (var node : nodes) {
+      for (var i = 0; i < nodes.size(); i++) {
+        var node = nodes.get(i);
         // The ids share a group, so one node writes locally, and two through the network.
-        var id = TestEvents.idInGroup("Large" + nodes.indexOf(node), 0, 16);
+        var id = TestEvents.idInGroup("Large" + i, 0, 16);
         assertStoredThrough(node, id);
-        var many = TestEvents.idInGroup("Many" + nodes.indexOf(node), 0, 16);
+        var many = TestEvents.idInGroup("Many" + i, 0, 16);
         write(node, many, 32, 1 << 20);
         assertThat(countByTag(node, many)).isZero();
         write(node, many, 20_000, 840);

@@ -88,6 +88,7 @@ class WritesComeFirstTest {
 
     assertThat(commitsUntil(one.submit(append("A|1", 1, 1))))
         .isLessThanOrEqualTo(LargeSnapshots.MAX_UNCOMMITTED + 1);
+    group.settle();
     saves.forEach(
         save ->
             assertThat(one.run(new Load(save.persistenceId())).join().snapshot())
