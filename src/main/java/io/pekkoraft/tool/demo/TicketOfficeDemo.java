@@ -35,7 +35,7 @@ public final class TicketOfficeDemo {
    * The timeout of each step that waits for all nodes: to start, to become ready, to join the
    * cluster, and to stop.
    */
-  private static final int NODES_TIMEOUT_SECONDS = 60;
+  private static final int NODES_TIMEOUT_SECONDS = 120;
 
   private static final Duration WARM_UP_TIMEOUT = Duration.ofSeconds(20);
 

@@ -55,10 +55,10 @@ public record FirstTable(NodeDirectory directory, List<ClusterMember> members, i
   /** Describes what the first table waits for. */
   public String describeWait() {
     var silent = silentMembers();
-    return "Entities start for the first time when "
+    return "This node knows no event store yet. If the cluster has none, it is founded when "
         + replicas
         + " nodes with a data directory are present (pekko-raft.event-store.replicas), and all"
-        + " nodes have called RaftSharding.init. Nodes with a data directory so far: "
+        + " members have answered. Nodes with a data directory so far: "
         + dataDirs().stream().map(DataDir::node).toList()
         + (silent.isEmpty() ? "" : ". Nodes that have not answered yet: " + silent)
         + ".";
