@@ -200,8 +200,8 @@ class SelfHealingTest {
   @DisplayName("a follower replaces a damaged record of its WAL that it still needs")
   void walRecord() throws Exception {
     leadFrom("n1");
-    var text = "NEEDED".repeat(12_000);
-    await(write(nodes.get("n1"), "Note|large", text));
+    var text = "NEEDED".repeat(100);
+    await(write(nodes.get("n1"), "Note|large", text.repeat(120)));
     recoverAndWrite(); // Seals the segment, which the large record has to itself.
     var segment = awaitValue(() -> segmentWith("n2", text), Optional::isPresent).get();
     var status = ScrubStatus.get(nodes.get("n2"));
