@@ -35,8 +35,8 @@ import org.junit.jupiter.api.io.TempDir;
 import shop.Shop;
 
 /**
- * The reference application archives to S3 with the default settings. It takes eight minutes, and
- * runs with {@code -Darchive.away=300}, the seconds of S3's outage.
+ * The reference application archives to S3 with the default settings. It runs with {@code
+ * -Darchive.away=300}, the seconds of S3's outage.
  */
 @Processes
 @EnabledIfSystemProperty(named = "archive.away", matches = "\\d+")

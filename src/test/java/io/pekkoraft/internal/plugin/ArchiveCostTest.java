@@ -33,7 +33,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Loads two clusters in one JVM in turn, one of them with an archive in a directory. {@code
- * -Darchive.windows=12} takes four minutes, and writes {@code target/archive-cost.txt}.
+ * -Darchive.windows=12} writes {@code target/archive-cost.txt}.
  */
 @EnabledIfSystemProperty(named = "archive.windows", matches = "\\d+")
 class ArchiveCostTest {
