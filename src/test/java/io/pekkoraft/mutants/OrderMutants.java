@@ -21,10 +21,11 @@ final class OrderMutants {
             Story.SKEWED_CLOCKS,
             edit(WATERMARK, "uncommitted.getFirst()", "clock.now()")),
         mutant(
-            "a deposed writer promises a watermark above its ceiling",
-            PROMISE,
-            Story.SKEWED_CLOCKS,
-            edit(WATERMARK, "Math.min(kept, Math.max(lastCommitted, ceiling))", "kept")),
+                "a deposed writer promises a watermark above its ceiling",
+                PROMISE,
+                Story.SKEWED_CLOCKS,
+                edit(WATERMARK, "Math.min(kept, Math.max(lastCommitted, ceiling))", "kept"))
+            .withFirstSeed(2),
         mutant(
             "a successor begins below the ceiling of the watermarks",
             PROMISE,

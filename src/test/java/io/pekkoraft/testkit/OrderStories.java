@@ -47,6 +47,8 @@ public final class OrderStories {
     /** Continues with one current query after the other, instead of a live one. */
     boolean polls;
 
+    boolean hasEnded;
+
     void resumeOn(Host host, boolean isLive) {
       process = host.process();
       var run = ++runs;
@@ -70,12 +72,14 @@ public final class OrderStories {
                   hosts
                       .world()
                       .fail(new AssertionError("A reader has failed: " + failure, failure));
-                } else if (!entries.isEmpty()) {
+                } else if (entries.isEmpty()) {
+                  hasEnded = true;
+                } else {
                   entries.stream()
                       .filter(entry -> !entry.persistenceId().startsWith("Account"))
                       .forEach(view::add);
                   hosts.later(
-                      upTo(random.nextInt(30) == 0 ? 1000 : 2),
+                      upTo(!isOver && random.nextInt(30) == 0 ? 1000 : 2),
                       () -> own.execute(() -> follow(reader, own, run)));
                 }
               });
@@ -190,6 +194,7 @@ public final class OrderStories {
     var rebuilt = new Projection();
     rebuilt.resumeOn(anyHost(), false);
     hosts.runFor(Duration.ofSeconds(15));
+    require(rebuilt.hasEnded, "A rebuild has not ended.");
     var order = rebuilt.events();
 
     assertThat(customerOfOrder).as("orders").hasSizeGreaterThan(20);

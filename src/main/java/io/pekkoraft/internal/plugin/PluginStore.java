@@ -6,7 +6,6 @@ import io.pekkoraft.internal.common.util.Namespace;
 import io.pekkoraft.internal.common.util.PersistenceIds;
 import io.pekkoraft.internal.common.util.Stages;
 import io.pekkoraft.internal.eventstore.EventRequest;
-import io.pekkoraft.internal.eventstore.FeedPage;
 import io.pekkoraft.internal.eventstore.Payload;
 import io.pekkoraft.internal.eventstore.client.EventClient;
 import io.pekkoraft.internal.eventstore.client.PayloadCodec;
@@ -74,24 +73,8 @@ public final class PluginStore {
     return shared.timeout;
   }
 
-  /** Deserializes a payload of an entry. A query reads many ids, so the error names the entry. */
-  public CompletionStage<Optional<Object>> decode(FeedPage.Entry entry, Optional<Payload> payload) {
-    return Stages.mapIfPresent(payload, this::decode)
-        .exceptionally(
-            failure -> {
-              var e = Causes.unwrapped(failure);
-              throw new IllegalStateException(
-                  "Event or revision "
-                      + entry.number()
-                      + " of "
-                      + entry.persistenceId()
-                      + " can't be deserialized on this node: "
-                      + e
-                      + ". To step over it, continue from Offset.sequence("
-                      + entry.offset()
-                      + ").",
-                  e);
-            });
+  public CompletionStage<Optional<Object>> decodeIfPresent(Optional<Payload> payload) {
+    return Stages.mapIfPresent(payload, this::decode);
   }
 
   public boolean hasAsyncSerializer() {

@@ -1,5 +1,6 @@
 package io.pekkoraft.internal.plugin.query;
 
+import io.pekkoraft.internal.common.util.Causes;
 import io.pekkoraft.internal.common.util.Namespace;
 import io.pekkoraft.internal.common.util.Slices;
 import io.pekkoraft.internal.common.util.Stages;
@@ -69,13 +70,39 @@ public record Feeds(PluginStore store) {
       long start) {
     var results =
         entries.map(
-            entry -> decode.apply(entry).thenApply(values -> elements(entry, values, start)));
+            entry ->
+                decode
+                    .apply(entry)
+                    .handle(
+                        (values, failure) -> {
+                          if (failure != null) {
+                            throw unreadable(entry, Causes.unwrapped(failure));
+                          }
+                          return elements(entry, values, start);
+                        }));
     if (store.hasAsyncSerializer()) { // Other streams need not read ahead.
       results =
           results.mapAsync(
               ASYNC_DESERIALIZATIONS, result -> result.handle((value, failure) -> result));
     }
     return results.mapConcat(Stages::await);
+  }
+
+  /**
+   * For the failure of a serializer or an adapter. A query reads many ids, so it names the entry.
+   */
+  private static IllegalStateException unreadable(Entry entry, Throwable cause) {
+    return new IllegalStateException(
+        "Event or revision "
+            + entry.number()
+            + " of "
+            + entry.persistenceId()
+            + " can't be deserialized on this node: "
+            + cause
+            + ". To step over it, continue from Offset.sequence("
+            + entry.offset()
+            + ").",
+        cause);
   }
 
   /** The events of one persistence id. Both bounds are inclusive. */

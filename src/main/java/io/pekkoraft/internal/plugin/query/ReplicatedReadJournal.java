@@ -190,12 +190,12 @@ final class ReplicatedReadJournal implements RaftReadJournal {
 
   private CompletionStage<List<Adapted>> adapted(Entry entry) {
     return store
-        .decode(entry, entry.payload())
+        .decodeIfPresent(entry.payload())
         .thenApply(Optional::orElseThrow)
         .thenApply(
             event -> adapters.get(event.getClass()).fromJournal(event, entry.adapterManifest()))
         .thenCombine(
-            store.decode(entry, entry.metadata()),
+            store.decodeIfPresent(entry.metadata()),
             (parts, metadata) ->
                 CollectionConverters.asJava(parts.events()).stream()
                     .map(part -> new Adapted(part, OptionConverters.toScala(metadata)))

@@ -171,7 +171,7 @@ public final class ReplicatedDurableStateStore
             feed,
             offset,
             mode,
-            entry -> store.decode(entry, entry.payload()).thenApply(state -> List.of(state)))
+            entry -> store.decodeIfPresent(entry.payload()).thenApply(state -> List.of(state)))
         .map(
             change -> {
               var entry = change.entry();
