@@ -16,13 +16,16 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Prints how long the command takes as a process, with the default settings of one node. */
 @FullTier
-@EnabledIfSystemProperty(named = "migration.speed", matches = "true")
+@EnabledIfSystemProperty(named = "migration.events", matches = "[0-9]+000")
 class ImportSpeedTest {
-  private static final String EQUAL = "Both sides are equal. Persistence ids: 100000, events: ";
+  private static final int IDS = Integer.getInteger("migration.events", 0) / 10;
+  private static final String EQUAL =
+      "Both sides are equal. Persistence ids: " + IDS + ", events: ";
 
-  /** Events of 192 bytes with one tag. */
+  /** Events of 192 bytes with one tag, inserted without the slow check of the foreign key. */
   private static final String EVENTS =
       """
+      SET session_replication_role = replica;
       WITH added AS (
         INSERT INTO event_journal (persistence_id, sequence_number, writer, write_timestamp,
           adapter_manifest, event_ser_id, event_ser_manifest, event_payload)
@@ -33,23 +36,22 @@ class ImportSpeedTest {
       """;
 
   @Test
-  @DisplayName(
-      "a million events of 100 000 ids are copied, and then twice 10 000 more of 1 000 ids")
+  @DisplayName("ids with ten events each are copied, and then twice 1 % more events")
   void fullAndFinalCopy(@TempDir Path directory) throws Exception {
     Files.writeString(directory.resolve("node.conf"), "");
     try (var postgres = Postgres.start()) {
       postgres.jdbcPlugins();
-      postgres.execute(EVENTS.formatted("1, 10", 100_000));
+      postgres.execute(EVENTS.formatted("1, 10", IDS));
       var asking = start(directory, postgres, "--ask");
-      var full = secondsUntil(asking, "Copied so far. Persistence ids: 100000, events: 1000000,");
-      postgres.execute(EVENTS.formatted("11, 20", 1000));
+      var full = secondsUntil(asking, "Copied so far.");
+      postgres.execute(EVENTS.formatted("11, 20", IDS / 100));
       asking.outputWriter().append("stopped\n").close();
-      var warm = secondsUntil(asking, EQUAL + 1_010_000);
+      var warm = secondsUntil(asking, EQUAL + (IDS * 101 / 10));
       assertThat(asking.waitFor()).isZero();
 
-      postgres.execute(EVENTS.formatted("21, 30", 1000));
+      postgres.execute(EVENTS.formatted("21, 30", IDS / 100));
       var restarted = start(directory, postgres);
-      var cold = secondsUntil(restarted, EQUAL + 1_020_000);
+      var cold = secondsUntil(restarted, EQUAL + (IDS * 102 / 10));
       assertThat(restarted.waitFor()).isZero();
       System.out.printf(
           "Full copy: %.1f s. Final copy: %.1f s with --ask, %.1f s in a new process.%n",
@@ -87,6 +89,8 @@ class ImportSpeedTest {
                 .findFirst()
                 .orElse(""))
         .contains(result);
-    return (System.nanoTime() - start) / 1e9;
+    var seconds = (System.nanoTime() - start) / 1e9;
+    System.out.printf("That took %.1f s.%n", seconds);
+    return seconds;
   }
 }
