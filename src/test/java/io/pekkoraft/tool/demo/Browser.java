@@ -9,8 +9,10 @@ import java.time.Duration;
 import java.util.Base64;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Function;
 import java.util.logging.Level;
 import org.openqa.selenium.By;
+import org.openqa.selenium.StaleElementReferenceException;
 import org.openqa.selenium.WebDriverException;
 import org.openqa.selenium.WebElement;
 import org.openqa.selenium.chrome.ChromeDriver;
@@ -29,6 +31,7 @@ final class Browser implements AutoCloseable {
   private static final int MIN_DESKTOP_WIDTH_PIXELS = 600;
 
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
+  private static final int MAX_READS = 20;
 
   private final ChromeDriver driver;
 
@@ -121,7 +124,20 @@ final class Browser implements AutoCloseable {
   }
 
   String text(String css) {
-    return find(css).getText();
+    return read(css, WebElement::getText);
+  }
+
+  /** Reads from an element, and looks it up again if the page has redrawn it meanwhile. */
+  <T> T read(String css, Function<WebElement, T> property) {
+    for (var attempt = 1; ; attempt++) {
+      try {
+        return property.apply(find(css));
+      } catch (StaleElementReferenceException redrawn) {
+        if (attempt == MAX_READS) {
+          throw redrawn;
+        }
+      }
+    }
   }
 
   /** Clicks an element. Retries while the element is missing, disabled or being redrawn. */

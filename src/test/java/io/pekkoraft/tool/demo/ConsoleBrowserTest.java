@@ -39,6 +39,7 @@ import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.openqa.selenium.WebElement;
 
 /**
  * The console of a cluster of three storing nodes and one without a disk in a real browser, with an
@@ -175,7 +176,7 @@ class ConsoleBrowserTest {
         browser.await(
             "the page begins with " + headline,
             () -> browser.text("main").replaceFirst("^\\W+", "").startsWith(headline + "\n"));
-        assertThat(browser.find("h1").getRect().getY()).isLessThan(150);
+        assertThat(browser.read("h1", WebElement::getRect).getY()).isLessThan(150);
         assertThat(browser.run("return document.documentElement.scrollWidth"))
             .isEqualTo(browser.run("return document.documentElement.clientWidth"));
         browser.saveScreenshot(name + "-" + scheme + "-" + width);

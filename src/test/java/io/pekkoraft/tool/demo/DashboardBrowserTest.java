@@ -108,7 +108,7 @@ class DashboardBrowserTest {
   }
 
   private boolean hasRole(String peer, String role) {
-    return role.equals(browser.find(row(peer)).getAttribute("data-role"));
+    return role.equals(browser.read(row(peer), it -> it.getAttribute("data-role")));
   }
 
   private void put(String key, String value) {

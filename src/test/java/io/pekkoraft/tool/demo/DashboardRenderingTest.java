@@ -29,6 +29,7 @@ import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.openqa.selenium.WebElement;
 
 /**
  * How a browser renders the dashboard. Most tests replace the responses of the server with prepared
@@ -165,7 +166,7 @@ class DashboardRenderingTest {
     assertThat(browser.text("#log tr[data-peer=n3]")).contains("No reply");
     assertThat(browser.text(row("n3"))).contains("no reply");
     assertThat(browser.find("#latency-note").isDisplayed()).isTrue();
-    assertThat(browser.find(row("n1") + " [data-action=power]").isDisplayed()).isFalse();
+    assertThat(browser.read(row("n1") + " [data-action=power]", WebElement::isDisplayed)).isFalse();
   }
 
   @ParameterizedTest
