@@ -4,6 +4,7 @@ import static io.pekkoraft.internal.placement.plan.SamplePlacement.TABLE_ID;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.FullTier;
+import io.pekkoraft.Seeds;
 import io.pekkoraft.internal.placement.plan.PlacementRules.Observation;
 import io.pekkoraft.internal.placement.plan.PlacementTable.DataDir;
 import io.pekkoraft.internal.placement.plan.PlacementTable.DataDirState;
@@ -20,9 +21,10 @@ import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /** Simulates the placement driver. Each step represents one second. */
 @FullTier
@@ -206,11 +208,15 @@ class PlacementSimulationTest {
     return (int) all.stream().filter(filter).count();
   }
 
+  static LongStream seeds() {
+    return LongStream.rangeClosed(1, Seeds.count(1));
+  }
+
   @ParameterizedTest
   @DisplayName(
       "after nodes join, restart, fail or drain, the data directories are balanced again with at"
           + " most 30 % more moves than necessary")
-  @ValueSource(longs = {1, 2})
+  @MethodSource("seeds")
   void balances(long seed) {
     random = new SplittableRandom(seed);
     addNodes(20);
