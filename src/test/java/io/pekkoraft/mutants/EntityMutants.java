@@ -51,15 +51,16 @@ final class EntityMutants {
                     "internal/entity/region/CommandChannel.java",
                     "if (local.isBusy(id)) {",
                     "if (false) {"))
-            .withFirstSeed(18),
+            .withFirstSeed(20),
         mutant(
-            "a command to an entity is sent to the new leader before the former leader has returned"
-                + " earlier commands",
-            COMMAND_ORDER,
-            Story.ENTITIES,
-            edit(
-                "internal/entity/region/CommandChannel.java",
-                "if (!shared.isStarted || local.isChangingLeader()) {",
-                "if (!shared.isStarted) {")));
+                "a command to an entity is sent to the new leader before the former leader has"
+                    + " returned earlier commands",
+                COMMAND_ORDER,
+                Story.ENTITIES,
+                edit(
+                    "internal/entity/region/CommandChannel.java",
+                    "if (!shared.isStarted || local.isChangingLeader()) {",
+                    "if (!shared.isStarted) {"))
+            .withFirstSeed(20));
   }
 }

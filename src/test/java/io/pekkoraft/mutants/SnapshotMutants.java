@@ -25,14 +25,13 @@ final class SnapshotMutants {
                 "return count - oldest + 1;",
                 "return count - oldest;")),
         mutant(
-                "the cleanup of old snapshots deletes a new one that the peer does not use yet",
-                "§7",
-                Story.SNAPSHOTS,
-                edit(
-                    "internal/raft/persistence/SnapshotWriter.java",
-                    "neededIds.addAll(newSnapshots);",
-                    ""))
-            .withFirstSeed(52),
+            "the cleanup of old snapshots deletes a new one that the peer does not use yet",
+            "§7",
+            Story.SNAPSHOT_FILES,
+            edit(
+                "internal/raft/persistence/SnapshotWriter.java",
+                "neededIds.addAll(newSnapshots);",
+                "")),
         mutant(
                 "the log is discarded beyond the snapshot",
                 "§7",
@@ -41,7 +40,7 @@ final class SnapshotMutants {
                     "internal/raft/peer/PeerSnapshots.java",
                     "state.discardThrough(taken.meta().position().index());",
                     "state.discardThrough(state.log().committed());"))
-            .withFirstSeed(4));
+            .withFirstSeed(11));
   }
 
   private static List<Mutant> content() {

@@ -55,6 +55,7 @@ enum Story implements LongFunction<String> {
   REPLIES_BEFORE_TRANSFER(10, LeadershipStories::repliesBeforeTransfer),
   STALLED_DISK(20, LeadershipStories::stalledDisk),
   SNAPSHOTS(100, SnapshotStories::snapshots),
+  SNAPSHOT_FILES(1, new UnitTests("raft.persistence.SnapshotWriterTest")),
   RETAINED_ENTRIES(100, SnapshotStories::retainedEntries),
   SNAPSHOT_OVER_CONFLICT(20, SnapshotStories::snapshotOverConflict),
   SNAPSHOT_UNDER_LOAD(10, SnapshotStories::snapshotUnderLoad),

@@ -1,12 +1,17 @@
 package io.pekkoraft.mutants;
 
+import java.io.IOException;
 import java.lang.annotation.Annotation;
 import java.lang.reflect.Method;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.function.LongConsumer;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.platform.commons.support.AnnotationSupport;
 import org.junit.platform.commons.support.HierarchyTraversalMode;
 import org.junit.platform.commons.support.ReflectionSupport;
@@ -27,6 +32,7 @@ record UnitTests(String className) implements LongConsumer {
             .getOrThrow(IllegalStateException::new);
     for (var test : methods(type, Test.class)) {
       var instance = ReflectionSupport.newInstance(type);
+      injectTempDirs(instance);
       try {
         methods(type, BeforeEach.class)
             .forEach(setUp -> ReflectionSupport.invokeMethod(setUp, instance));
@@ -34,6 +40,21 @@ record UnitTests(String className) implements LongConsumer {
       } catch (AssertionError e) {
         throw new AssertionError(
             "Seed " + seed + " failed: " + test.getAnnotation(DisplayName.class).value(), e);
+      } finally {
+        methods(type, AfterEach.class)
+            .forEach(tearDown -> ReflectionSupport.invokeMethod(tearDown, instance));
+      }
+    }
+  }
+
+  private static void injectTempDirs(Object instance) {
+    for (var field : AnnotationSupport.findAnnotatedFields(instance.getClass(), TempDir.class)) {
+      try {
+        var parent = Files.createDirectories(Path.of("target", "mutants").toAbsolutePath());
+        ReflectionSupport.makeAccessible(field)
+            .set(instance, Files.createTempDirectory(parent, null));
+      } catch (IOException | IllegalAccessException e) {
+        throw new IllegalStateException(e);
       }
     }
   }
