@@ -25,7 +25,7 @@ final class OrderMutants {
                 PROMISE,
                 Story.SKEWED_CLOCKS,
                 edit(WATERMARK, "Math.min(kept, Math.max(lastCommitted, ceiling))", "kept"))
-            .withFirstSeed(2),
+            .withFirstSeed(6),
         mutant(
             "a successor begins below the ceiling of the watermarks",
             PROMISE,
@@ -49,6 +49,11 @@ final class OrderMutants {
             "own: a reader skips nothing",
             Story.READERS,
             edit("internal/eventstore/reader/Cursor.java", "readTo < changedTo", "isBehind()")),
+        mutant(
+            "a reader takes a page although it has dropped the entries before it",
+            "own: a reader skips nothing",
+            Story.READERS,
+            edit("internal/eventstore/reader/Cursor.java", "readTo < request.after()", "false")),
         mutant(
             "messages do not carry the logical clock",
             CAUSE,

@@ -28,6 +28,7 @@ final class Cursor {
   private long lastDelivered;
   private SequenceRange numbers;
   private int pageBytes = FIRST_PAGE_BYTES;
+  private int lastPageEntries;
   private int nextBytes;
   private boolean isFetching;
   private boolean wasDropped;
@@ -107,11 +108,16 @@ final class Cursor {
    */
   void refill(boolean isNext) {
     var isLarge = nextBytes > FeedPage.MAX_BYTES;
-    if (!isFetching && !hasEntry() && isBehind() && (isNext || !isLarge && !wasDropped)) {
+    if (!isFetching && isLow() && isBehind() && (isNext || !isLarge && !wasDropped)) {
       wasDropped = false;
       isFetching = true;
       (isLarge ? readers.largeFetches : group.fetches).add(this);
     }
+  }
+
+  /** If only empty cursors fetched, the merge would wait for a round trip to each group in turn. */
+  private boolean isLow() {
+    return !hasEntry() || buffer.size() < lastPageEntries && readers.budget.isAmple();
   }
 
   void fetch(Runnable onDone) {
@@ -130,7 +136,9 @@ final class Cursor {
         request,
         (page, failure) -> {
           isFetching = false;
-          if (failure == null) {
+          if (failure == null && readTo < request.after()) {
+            reader.advance(); // The entries before this page were dropped meanwhile.
+          } else if (failure == null) {
             received(page);
           } else if (FeedReader.isOutage(failure)) {
             group.failed(failure);
@@ -144,7 +152,8 @@ final class Cursor {
   private void received(FeedPage page) {
     if (!reader.hasEnded()) {
       buffer.addAll(page.entries());
-      buffer.forEach(entry -> readers.budget.add(entry.bytes()));
+      page.entries().forEach(entry -> readers.budget.add(entry.bytes()));
+      lastPageEntries = page.entries().size();
       readTo = page.readTo();
       nextBytes = page.nextBytes();
       reader.advance();

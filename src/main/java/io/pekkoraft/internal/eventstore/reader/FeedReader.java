@@ -24,8 +24,6 @@ import org.jspecify.annotations.Nullable;
  * one. The reader sends requests only while its consumer waits. The public methods are thread-safe.
  */
 public final class FeedReader {
-  /** The consumer holds this much outside the budget, or one larger entry. */
-  private static final int CHUNK_BYTES = 16 << 10;
 
   private static final long CAUGHT_UP = Long.MAX_VALUE;
   private static final Comparator<Cursor> NEXT_FIRST =
@@ -175,10 +173,11 @@ public final class FeedReader {
 
   private List<Entry> takeChunk() {
     var chunk = new ArrayList<Entry>();
+    var maxBytes = readers.chunkBytes();
     var bytes = 0L;
     for (var next = nextCursor(); next.hasEntry(); next = nextCursor()) {
       bytes += next.bytesOfEntry();
-      if (bytes > CHUNK_BYTES && !chunk.isEmpty()) {
+      if (bytes > maxBytes && !chunk.isEmpty()) {
         break;
       }
       chunk.add(next.take());

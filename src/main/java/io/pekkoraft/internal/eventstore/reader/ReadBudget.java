@@ -10,6 +10,8 @@ import java.util.Set;
  * and fetch them again, so no reader waits for another's memory.
  */
 final class ReadBudget {
+  private static final int MIN_CHUNK_BYTES = 16 << 10;
+
   private final long maxBufferedBytes;
   private final int maxPageBytes;
 
@@ -25,6 +27,19 @@ final class ReadBudget {
 
   int maxPageBytes() {
     return maxPageBytes;
+  }
+
+  /**
+   * How much a consumer takes at a time, and then holds outside the budget. Each chunk waits for a
+   * turn of a thread that writes also use, so few readers get large ones.
+   */
+  long chunkBytes(int readers) {
+    return Math.max(MIN_CHUNK_BYTES, Math.min(FeedPage.MAX_BYTES, maxBufferedBytes / 8 / readers));
+  }
+
+  /** Whether a cursor may fetch before it is empty. */
+  boolean isAmple() {
+    return bufferedBytes < maxBufferedBytes / 2;
   }
 
   long bufferedBytes() {

@@ -94,6 +94,11 @@ public final class Readers {
         Slices.groupOfSlice(feed.maxSlice(), groups.size()) + 1);
   }
 
+  /** Only for a reader that has not ended. */
+  long chunkBytes() {
+    return budget.chunkBytes(open.size());
+  }
+
   void closed(FeedReader reader) {
     open.remove(reader);
   }

@@ -18,6 +18,7 @@ import io.pekkoraft.internal.eventstore.writer.ScriptedStore;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.DisplayName;
@@ -75,6 +76,40 @@ class ReadersTest {
     readers.running().forEach(FeedReader::close);
     host.runTasks();
     assertThat(readers.budget.bufferedBytes()).isZero();
+  }
+
+  private void writeToRandomGroups(int events) {
+    new Random(1).longs(events).forEach(id -> store.write(append("A|" + id, 1, 1)));
+  }
+
+  @Test
+  @DisplayName("a reader that catches up takes few turns, and fetches from all groups at once")
+  void catchesUp() {
+    writeToRandomGroups(4000);
+    var reader =
+        new Readers(store, host, Duration.ZERO, 16 << 20).open(FeedQuery.resuming(TAG, 0, false));
+
+    var read = IntStream.range(0, 12).map(turn -> next(reader).getNow(null).size()).sum();
+
+    assertThat(read).isEqualTo(4000);
+  }
+
+  @Test
+  @DisplayName("a reader that loses its entries while it fetches the next ones skips nothing")
+  void droppedWhileFetching() {
+    writeToRandomGroups(1000);
+    var reader = open(TAG, false);
+    var read = new ArrayList<Entry>();
+    for (var turn = 0; turn < 6; turn++) {
+      var chunk = reader.next().toCompletableFuture();
+      host.execute(() -> readers.budget.evict(reader));
+      host.runTasks();
+      read.addAll(chunk.getNow(null));
+      read.addAll(next(reader).getNow(null));
+    }
+    read.addAll(rest(reader));
+
+    assertThat(read).hasSize(1000).isEqualTo(rest(open(TAG, false)));
   }
 
   @Test
