@@ -41,6 +41,8 @@ public final class RaftHttp {
    *   <li>A chunk may be as large as a whole body; {@link RequestBodyLimit} limits the body.
    *   <li>Headers are not parsed, because Pekko HTTP would return a parsed header in another form
    *       than the client sent.
+   *   <li>After a rejected body, Pekko HTTP would reset the connection within 100 ms. A cold or
+   *       busy node takes longer to send the error.
    * </ul>
    */
   private static final String SETTINGS =
@@ -49,6 +51,7 @@ public final class RaftHttp {
           """
             pekko.http.server {
               transparent-head-requests = on
+              stream-cancellation-delay = 3s
               socket-options.so-send-buffer-size = 64k
               parsing {
                 error-handler = "%s"

@@ -3,10 +3,8 @@ package io.pekkoraft.internal.admin.http;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.typesafe.config.ConfigFactory;
-import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.net.Socket;
-import java.net.SocketException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
@@ -43,6 +41,7 @@ class RequestBodyLimitTest {
     var limited = new RequestBodyLimit(10, timeout).around(echo);
     return Http.get(kit.system())
         .newServerAt("127.0.0.1", 0)
+        .withSettings(RaftHttp.settings(kit.system().settings().config()))
         .bind(new ProblemHandler().around(limited))
         .toCompletableFuture()
         .join()
@@ -126,16 +125,7 @@ class RequestBodyLimitTest {
       for (var part : parts) {
         socket.getOutputStream().write(part.getBytes(StandardCharsets.US_ASCII));
       }
-      var response = new ByteArrayOutputStream();
-      try {
-        socket.getInputStream().transferTo(response);
-      } catch (SocketException reset) {
-        // After a request that it could not read, the server may close with a reset.
-        if (response.size() == 0) {
-          throw reset;
-        }
-      }
-      return response.toString(StandardCharsets.US_ASCII);
+      return new String(socket.getInputStream().readAllBytes(), StandardCharsets.US_ASCII);
     }
   }
 }
