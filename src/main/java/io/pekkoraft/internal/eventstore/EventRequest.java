@@ -138,6 +138,12 @@ public sealed interface EventRequest<R> {
     }
   }
 
+  /**
+   * Like {@link Load}, but linearizable. The page ends before the first event above 32 KiB, so it
+   * may be empty although it has more.
+   */
+  record Recover(String persistenceId, SnapshotCriteria criteria) implements IdRequest<Loaded> {}
+
   /** Reads a page of at most {@code max} events. Both bounds are inclusive. */
   record Replay(String persistenceId, long fromSequenceNr, long toSequenceNr, long max)
       implements IdRequest<EventPage> {}

@@ -10,6 +10,7 @@ import io.pekkoraft.internal.eventstore.EventRequest.Load;
 import io.pekkoraft.internal.eventstore.EventRequest.LoadSnapshot;
 import io.pekkoraft.internal.eventstore.EventRequest.LoadState;
 import io.pekkoraft.internal.eventstore.EventRequest.Purge;
+import io.pekkoraft.internal.eventstore.EventRequest.Recover;
 import io.pekkoraft.internal.eventstore.EventRequest.Replay;
 import io.pekkoraft.internal.eventstore.EventRequest.Sweep;
 import java.util.EnumMap;
@@ -43,6 +44,7 @@ public enum Workload {
         || request instanceof Load
         || request instanceof LoadSnapshot
         || request instanceof LoadState
+        || request instanceof Recover
         || request instanceof Replay) {
       return RECOVERY;
     } else if (request instanceof DeleteEvents

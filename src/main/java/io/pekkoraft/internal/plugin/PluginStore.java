@@ -81,6 +81,10 @@ public final class PluginStore {
     return shared.codec.hasAsyncSerializer();
   }
 
+  public RecoveryPrefetch prefetch() {
+    return shared.prefetch;
+  }
+
   public SequenceGaps gaps() {
     return shared.gaps;
   }

@@ -33,6 +33,7 @@ public final class Plugins implements Extension {
   final EntityTraffic traffic;
   final Executor serializers;
   final SequenceGaps gaps = new SequenceGaps();
+  final RecoveryPrefetch prefetch;
   private final long readerBytes;
   private volatile @Nullable Readers readers;
   private volatile @Nullable EventClient client;
@@ -48,6 +49,8 @@ public final class Plugins implements Extension {
     }
     this.readerBytes =
         Math.max(MIN_READER_BYTES, MemoryBudget.get(system).bytesFor(MemoryBudget.Share.QUERIES));
+    this.prefetch =
+        new RecoveryPrefetch(MemoryBudget.get(system).bytesFor(MemoryBudget.Share.RECOVERIES));
     this.sections = new PluginSections(system.settings().config());
     this.codec = new PayloadCodec(system);
     this.traffic = EntityTraffic.get(system);

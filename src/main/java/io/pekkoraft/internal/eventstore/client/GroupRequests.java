@@ -10,6 +10,7 @@ import io.pekkoraft.internal.eventstore.EventRequest;
 import io.pekkoraft.internal.eventstore.EventRequest.Insertion;
 import io.pekkoraft.internal.eventstore.EventRequest.LoadSnapshot;
 import io.pekkoraft.internal.eventstore.EventRequest.LoadState;
+import io.pekkoraft.internal.eventstore.EventRequest.Recover;
 import io.pekkoraft.internal.eventstore.EventRequest.Replay;
 import io.pekkoraft.internal.eventstore.routing.LeaderChannel;
 import io.pekkoraft.internal.eventstore.writer.WriterHost;
@@ -79,6 +80,7 @@ public final class GroupRequests extends LeaderChannel<GroupRequests.Call<?>> {
 
     long bytes() {
       if (request instanceof Replay
+          || request instanceof Recover
           || request instanceof LoadSnapshot
           || request instanceof LoadState) {
         return ASSUMED_LOAD_BYTES;

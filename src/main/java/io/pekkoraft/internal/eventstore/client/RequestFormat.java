@@ -23,11 +23,13 @@ import io.pekkoraft.internal.eventstore.EventRequest.ListTypes;
 import io.pekkoraft.internal.eventstore.EventRequest.LoadSnapshot;
 import io.pekkoraft.internal.eventstore.EventRequest.LoadState;
 import io.pekkoraft.internal.eventstore.EventRequest.Purge;
+import io.pekkoraft.internal.eventstore.EventRequest.Recover;
 import io.pekkoraft.internal.eventstore.EventRequest.Replay;
 import io.pekkoraft.internal.eventstore.EventRequest.SaveSnapshot;
 import io.pekkoraft.internal.eventstore.EventRequest.SaveState;
 import io.pekkoraft.internal.eventstore.EventRequest.Undelete;
 import io.pekkoraft.internal.eventstore.EventRequest.Watch;
+import io.pekkoraft.internal.eventstore.Loaded;
 import io.pekkoraft.internal.eventstore.RecordInput;
 import io.pekkoraft.internal.eventstore.RecordOutput;
 import io.pekkoraft.internal.eventstore.Sender;
@@ -114,6 +116,12 @@ public final class RequestFormat {
               new SnapshotRecord(
                   in.number(), in.number(), in.payload(), in.optional(RecordInput::payload)));
 
+  private static final Format<Loaded> LOADED =
+      new Format<>(
+          (out, loaded) ->
+              PAGE.write.accept(out.optional(loaded.snapshot(), SNAPSHOT.write), loaded.page()),
+          in -> new Loaded(in.optional(SNAPSHOT.read), PAGE.read.apply(in)));
+
   private static final Format<SaveSnapshot> SAVE_SNAPSHOT =
       new Format<>(
           (out, save) -> {
@@ -166,6 +174,7 @@ public final class RequestFormat {
   private static final List<Kind<?, ?>> KINDS =
       List.of(
           new Kind<>("append/1", Append.class, APPEND, DONE),
+          new Kind<>("recover/1", Recover.class, LOADED),
           new Kind<>("replay/1", Replay.class, PAGE),
           new Kind<>(
               "fetch/1", Fetch.class, new Format<>(FeedFormat::writePage, FeedFormat::readPage)),

@@ -21,6 +21,16 @@ public interface StoreView {
   void scan(byte[] from, byte[] to, BiPredicate<byte[], byte[]> visitor);
 
   /**
+   * Like {@link #scan}, but may give up after {@code maxSkipped} deleted keys in a row, and then
+   * returns false.
+   */
+  default boolean tryScan(
+      byte[] from, byte[] to, int maxSkipped, BiPredicate<byte[], byte[]> visitor) {
+    scan(from, to, visitor);
+    return true;
+  }
+
+  /**
    * Announces that a value will be put together in memory. Throws if there is no room for it now.
    */
   default void reserve(long bytes) {}

@@ -173,9 +173,19 @@ final class Events {
   }
 
   static EventPage replay(Replay request, Head head, StoreView view) {
+    return replayUntil(stored -> false, request, head, view);
+  }
+
+  /** Ends the page before an event whose payload has pieces. */
+  static EventPage replaySmall(Replay request, Head head, StoreView view) {
+    return replayUntil(stored -> stored.blob().isPresent(), request, head, view);
+  }
+
+  private static EventPage replayUntil(
+      Predicate<Stored> endsPage, Replay request, Head head, StoreView view) {
     var from = Math.max(request.fromSequenceNr(), head.deletedTo() + 1);
     var to = Math.min(request.toSequenceNr(), head.highest());
-    var page = new Page(request.max(), view);
+    var page = new Page(request.max(), endsPage, view);
     if (from <= to && request.max() > 0) {
       var keys = new Keys(request.persistenceId());
       if (to - from < MAX_LOOKUPS) {
@@ -192,19 +202,22 @@ final class Events {
   private static final class Page {
     private final List<EventRecord> events = new ArrayList<>();
     private final long max;
+    private final Predicate<Stored> endsPage;
     private final StoreView view;
     private int bytes;
     private boolean hasMore;
 
-    Page(long max, StoreView view) {
+    Page(long max, Predicate<Stored> endsPage, StoreView view) {
+      this.endsPage = endsPage;
       this.view = view;
       this.max = max;
     }
 
     boolean offer(byte[] value) {
-      hasMore = events.size() >= max || bytes >= PAGE_BYTES;
+      var stored = Stored.decode(value);
+      hasMore |= events.size() >= max || bytes >= PAGE_BYTES || endsPage.test(stored);
       if (!hasMore) {
-        var event = Stored.decode(value).load(view);
+        var event = stored.load(view);
         events.add(event);
         bytes += Math.max(value.length, event.payload().bytes().size());
       }

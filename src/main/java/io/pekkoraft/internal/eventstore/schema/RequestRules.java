@@ -19,6 +19,7 @@ import io.pekkoraft.internal.eventstore.EventRequest.Load;
 import io.pekkoraft.internal.eventstore.EventRequest.LoadSnapshot;
 import io.pekkoraft.internal.eventstore.EventRequest.LoadState;
 import io.pekkoraft.internal.eventstore.EventRequest.Purge;
+import io.pekkoraft.internal.eventstore.EventRequest.Recover;
 import io.pekkoraft.internal.eventstore.EventRequest.Replay;
 import io.pekkoraft.internal.eventstore.EventRequest.SaveSnapshot;
 import io.pekkoraft.internal.eventstore.EventRequest.SaveState;
@@ -124,13 +125,22 @@ public final class RequestRules {
 
     @Override
     public void scan(byte[] from, byte[] to, BiPredicate<byte[], byte[]> visitor) {
-      view.scan(
-          from,
-          to,
-          (key, value) -> {
-            bytes += key.length + value.length;
-            return visitor.test(key, value);
-          });
+      view.scan(from, to, metered(visitor));
+    }
+
+    @Override
+    public boolean tryScan(
+        byte[] from, byte[] to, int maxSkipped, BiPredicate<byte[], byte[]> visitor) {
+      var isComplete = view.tryScan(from, to, maxSkipped, metered(visitor));
+      bytes += isComplete ? 0 : (long) maxSkipped * from.length;
+      return isComplete;
+    }
+
+    private BiPredicate<byte[], byte[]> metered(BiPredicate<byte[], byte[]> visitor) {
+      return (key, value) -> {
+        bytes += key.length + value.length;
+        return visitor.test(key, value);
+      };
     }
   }
 
@@ -176,11 +186,10 @@ public final class RequestRules {
           : result(Events.requireRepetition(append, head, view));
     } else if (request instanceof Load load) {
       var snapshot = Snapshots.load(id, load.criteria(), load.maxSnapshotBytes(), head, view);
-      var from = snapshot.map(SnapshotRecord::sequenceNr).orElse(0L) + 1;
-      return result(
-          new Loaded(
-              snapshot,
-              Events.replay(new Replay(id, from, Long.MAX_VALUE, Long.MAX_VALUE), head, view)));
+      return result(new Loaded(snapshot, Events.replay(after(id, snapshot), head, view)));
+    } else if (request instanceof Recover recover) {
+      var snapshot = Snapshots.load(id, recover.criteria(), Long.MAX_VALUE, head, view);
+      return result(new Loaded(snapshot, Events.replaySmall(after(id, snapshot), head, view)));
     } else if (request instanceof Replay replay) {
       return result(Events.replay(replay, head, view));
     } else if (request instanceof LoadSnapshot load) {
@@ -207,6 +216,11 @@ public final class RequestRules {
       return new Deletion(id, head, view).sweep();
     }
     throw new IllegalArgumentException("There is no rule for " + request + ".");
+  }
+
+  private static Replay after(String id, Optional<SnapshotRecord> snapshot) {
+    var from = snapshot.map(SnapshotRecord::sequenceNr).orElse(0L) + 1;
+    return new Replay(id, from, Long.MAX_VALUE, Long.MAX_VALUE);
   }
 
   private static List<IdSummary> list(ListIds request, StoreView view) {

@@ -25,7 +25,7 @@ record PagedReplay(
     return read.apply(range).thenComposeAsync(page -> begin(range, page), executor);
   }
 
-  /** Pekko has loaded the snapshot with an earlier request, and would revive a deleted state. */
+  /** A snapshot that an earlier request has loaded could revive a deleted state. */
   private CompletionStage<Void> begin(Replay range, EventPage page) {
     var snapshot = range.fromSequenceNr() - 1;
     if (snapshot > 0 && snapshot < page.erasedAt()) {

@@ -6,6 +6,7 @@ import io.pekkoraft.internal.common.pekko.RejectionAwareJournal;
 import io.pekkoraft.internal.common.util.CallOrder;
 import io.pekkoraft.internal.common.util.Causes;
 import io.pekkoraft.internal.common.util.Stages;
+import io.pekkoraft.internal.eventstore.EventPage;
 import io.pekkoraft.internal.eventstore.EventRecord;
 import io.pekkoraft.internal.eventstore.EventRequest.Append;
 import io.pekkoraft.internal.eventstore.EventRequest.DeleteEvents;
@@ -23,6 +24,8 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.apache.pekko.actor.ActorRef;
 import org.apache.pekko.persistence.AtomicWrite;
 import org.apache.pekko.persistence.PersistentRepr;
 import org.apache.pekko.persistence.journal.Tagged;
@@ -74,8 +77,7 @@ final class ReplicatedJournal extends RejectionAwareJournal {
     var id = idOf(all.get(0));
     var counters = store.countersOf(id);
     return PluginStore.toScala(
-        order
-            .run(id, () -> store.offActor(() -> write(id, all, rejections)))
+        change(id, () -> store.offActor(() -> write(id, all, rejections)))
             .whenComplete(
                 (done, failure) ->
                     counters.completed(
@@ -153,7 +155,7 @@ final class ReplicatedJournal extends RejectionAwareJournal {
   public Future<Void> doAsyncDeleteMessagesTo(String localId, long toSequenceNr) {
     var persistenceId = store.namespace().qualify(localId);
     return PluginStore.toScala(
-        order.run(
+        change(
             persistenceId,
             () ->
                 highest(persistenceId)
@@ -172,20 +174,39 @@ final class ReplicatedJournal extends RejectionAwareJournal {
                     .thenAccept(done -> {})));
   }
 
+  /** The snapshot store does not wait for these calls, so its events may lack their effect. */
+  private <R> CompletionStage<R> change(String id, Supplier<CompletionStage<R>> call) {
+    return order.run(
+        id, () -> call.get().whenComplete((result, failure) -> store.prefetch().discard(id)));
+  }
+
   /** Pekko passes the number of the snapshot from which the actor recovers. */
   @Override
   public Future<Long> doAsyncReadHighestSequenceNr(String localId, long fromSequenceNr) {
     var persistenceId = store.namespace().qualify(localId);
+    var actor = sender();
     return PluginStore.toScala(
         order.run(
             persistenceId,
             () ->
-                highest(persistenceId)
+                highestFor(actor, persistenceId)
                     .thenApply(
                         highest -> {
                           gaps.update(persistenceId, highest, fromSequenceNr);
                           return highest;
                         })));
+  }
+
+  private CompletionStage<Long> highestFor(ActorRef actor, String persistenceId) {
+    var prefetched = store.prefetch().takeHighest(persistenceId, actor);
+    return prefetched
+        .map(CompletableFuture::completedStage)
+        .orElseGet(() -> highest(persistenceId));
+  }
+
+  private CompletionStage<EventPage> page(Replay range) {
+    var prefetched = store.prefetch().takePage(range);
+    return prefetched.map(CompletableFuture::completedStage).orElseGet(() -> store.ask(range));
   }
 
   private CompletionStage<Long> highest(String persistenceId) {
@@ -201,7 +222,7 @@ final class ReplicatedJournal extends RejectionAwareJournal {
       Consumer<PersistentRepr> replay) {
     var pages =
         new PagedReplay(
-            store::ask, store.executor(), events -> deliver(persistenceId, events, replay));
+            this::page, store.executor(), events -> deliver(persistenceId, events, replay));
     return PluginStore.toScala(
         pages.run(
             new Replay(

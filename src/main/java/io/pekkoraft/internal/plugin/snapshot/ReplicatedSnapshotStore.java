@@ -6,6 +6,7 @@ import io.pekkoraft.internal.common.util.Stages;
 import io.pekkoraft.internal.common.util.TestPlugins;
 import io.pekkoraft.internal.eventstore.EventRequest.DeleteSnapshots;
 import io.pekkoraft.internal.eventstore.EventRequest.LoadSnapshot;
+import io.pekkoraft.internal.eventstore.EventRequest.Recover;
 import io.pekkoraft.internal.eventstore.EventRequest.SaveSnapshot;
 import io.pekkoraft.internal.eventstore.SnapshotCriteria;
 import io.pekkoraft.internal.eventstore.SnapshotRecord;
@@ -46,6 +47,13 @@ final class ReplicatedSnapshotStore extends SnapshotStore {
     this.order = new CallOrder(store.executor());
   }
 
+  /** Each recovery begins with a message, but Pekko itself answers one that wants no snapshot. */
+  @Override
+  public void aroundReceive(PartialFunction<Object, BoxedUnit> receive, Object message) {
+    store.prefetch().discardOf(sender());
+    super.aroundReceive(receive, message);
+  }
+
   @Override
   public PartialFunction<Object, BoxedUnit> receivePluginInternal() {
     return ReceiveBuilder.create()
@@ -61,16 +69,16 @@ final class ReplicatedSnapshotStore extends SnapshotStore {
       return Future.successful(Optional.empty());
     }
     var persistenceId = store.namespace().qualify(localId);
+    var request = new Recover(persistenceId, bounded(criteria, criteria.maxSequenceNr()));
+    var prefetch = store.prefetch().begin(persistenceId, sender());
     return PluginStore.toScala(
         order
-            .run(
-                persistenceId,
-                () ->
-                    store.ask(
-                        new LoadSnapshot(
-                            persistenceId, bounded(criteria, criteria.maxSequenceNr()))))
+            .run(persistenceId, () -> store.ask(request))
             .thenComposeAsync(
-                found -> Stages.mapIfPresent(found, snapshot -> selected(localId, snapshot)),
+                loaded -> {
+                  prefetch.accept(loaded);
+                  return Stages.mapIfPresent(loaded.snapshot(), found -> selected(localId, found));
+                },
                 store.executor()));
   }
 

@@ -46,8 +46,17 @@ public final class MemoryBudget implements Extension {
   public enum Share {
     /** Loaded {@code RaftEntity}s. */
     ENTITIES(2),
+    /** The events that were read together with a snapshot, until their replay. */
+    RECOVERIES(16),
+
     /** The pages that queries have read ahead. */
     QUERIES(8),
+    /** The requests that wait in the writers, except large writes. */
+    REQUESTS(8),
+
+    /** The large writes that wait in the writers. */
+    LARGE_WRITES(16),
+
     /** Large values on their way from or to other nodes. */
     TRANSFERS(8);
 

@@ -19,6 +19,7 @@ import io.pekkoraft.internal.eventstore.EventRequest.ListTypes;
 import io.pekkoraft.internal.eventstore.EventRequest.LoadSnapshot;
 import io.pekkoraft.internal.eventstore.EventRequest.LoadState;
 import io.pekkoraft.internal.eventstore.EventRequest.Purge;
+import io.pekkoraft.internal.eventstore.EventRequest.Recover;
 import io.pekkoraft.internal.eventstore.EventRequest.SaveSnapshot;
 import io.pekkoraft.internal.eventstore.EventRequest.SaveState;
 import io.pekkoraft.internal.eventstore.EventRequest.Watch;
@@ -52,6 +53,7 @@ class RequestFormatTest {
             new Fetch(0, new Feed(Feed.Kind.EVENTS_BY_TAG, "a"), 0),
             new SaveSnapshot("A|1", TestEvents.snapshot(1, 3)),
             new LoadSnapshot("A|1", SnapshotCriteria.ALL),
+            new Recover("A|1", SnapshotCriteria.ALL),
             new DeleteSnapshots("A|1", new SnapshotCriteria(1, 2, 3, 4)),
             new DeleteEvents("A|1", 1),
             new SaveState("A|1", TestEvents.state(1, -5, 3)),

@@ -18,11 +18,13 @@ import io.pekkoraft.internal.eventstore.EventRequest.Confirm;
 import io.pekkoraft.internal.eventstore.EventRequest.DeleteEntity;
 import io.pekkoraft.internal.eventstore.EventRequest.Describe;
 import io.pekkoraft.internal.eventstore.EventRequest.Load;
+import io.pekkoraft.internal.eventstore.EventRequest.Recover;
 import io.pekkoraft.internal.eventstore.EventRequest.Replay;
 import io.pekkoraft.internal.eventstore.EventRequest.SaveSnapshot;
 import io.pekkoraft.internal.eventstore.EventRequest.SaveState;
 import io.pekkoraft.internal.eventstore.RecordOutput;
 import io.pekkoraft.internal.eventstore.SequenceConflict;
+import io.pekkoraft.internal.eventstore.SnapshotCriteria;
 import io.pekkoraft.internal.eventstore.TestEvents;
 import java.time.Duration;
 import java.util.LinkedHashMap;
@@ -102,7 +104,7 @@ class EventWriterTest {
   @Test
   @DisplayName("the batches in flight and the waiting bytes are bounded")
   void bounds() {
-    var large = snapshot(0, JobQueue.MAX_BYTES / 2);
+    var large = snapshot(0, ScriptedGroup.QUEUE_BYTES / 2);
     one.submit(new SaveSnapshot("A|1", large));
     one.submit(new SaveSnapshot("A|2", large));
 
@@ -190,6 +192,16 @@ class EventWriterTest {
     var read = one.submit(new Confirm("A|1", 1));
     assertThat(failureOf(one.run(append("A|2", 3, 3)))).isInstanceOf(NotLeader.class);
     assertThat(failureOf(read)).isInstanceOf(NotLeader.class);
+  }
+
+  @Test
+  @DisplayName("a deposed writer serves no recovery")
+  void staleRecovery() {
+    group.elect(two, 0);
+    group.settle();
+
+    assertThat(failureOf(one.run(new Recover("A|1", SnapshotCriteria.ALL))))
+        .isInstanceOf(NotLeader.class);
   }
 
   @Test

@@ -18,8 +18,8 @@ import io.pekkoraft.internal.eventstore.EventRequest.DeleteEvents;
 import io.pekkoraft.internal.eventstore.EventRequest.DeleteSnapshots;
 import io.pekkoraft.internal.eventstore.EventRequest.DeleteState;
 import io.pekkoraft.internal.eventstore.EventRequest.Describe;
-import io.pekkoraft.internal.eventstore.EventRequest.LoadSnapshot;
 import io.pekkoraft.internal.eventstore.EventRequest.LoadState;
+import io.pekkoraft.internal.eventstore.EventRequest.Recover;
 import io.pekkoraft.internal.eventstore.EventRequest.SaveSnapshot;
 import io.pekkoraft.internal.eventstore.EventRequest.SaveState;
 import io.pekkoraft.internal.eventstore.IdSummary;
@@ -283,7 +283,7 @@ public final class FencingStories {
             List.<EventRequest<?>>of(
                 new Describe(id),
                 replay(id, 1),
-                new LoadSnapshot(id, SnapshotCriteria.ALL),
+                new Recover(id, SnapshotCriteria.ALL),
                 new LoadState(id)));
     successor.learnEvictions();
     successor.member.ask(read).thenAccept(result -> recoveries.add(new Recovery(read, result)));
