@@ -38,7 +38,7 @@ public final class EventWriter implements EventGroup {
   private final Duration doubtTimeout;
   private final IntSupplier activeFormat;
   private final Supplier<List<Eviction>> evictions;
-  private final JobQueue jobs = new JobQueue();
+  private final JobQueue jobs;
 
   /** The local peer that was last seen leading. */
   private @Nullable LocalReplica replica;
@@ -76,12 +76,14 @@ public final class EventWriter implements EventGroup {
   public EventWriter(
       WriterHost host,
       HybridClock clock,
+      QueueBudget budget,
       int maxBatchBytes,
       Duration doubtTimeout,
       IntSupplier activeFormat,
       Supplier<List<Eviction>> evictions) {
     this.host = new AdvancingHost(host);
     this.clock = clock;
+    this.jobs = new JobQueue(budget);
     this.maxBatchBytes = maxBatchBytes;
     this.doubtTimeout = doubtTimeout;
     this.activeFormat = activeFormat;

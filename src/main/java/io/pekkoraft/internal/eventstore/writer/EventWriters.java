@@ -8,6 +8,7 @@ import io.pekkoraft.internal.common.util.LogicalClock;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
 import io.pekkoraft.internal.eventstore.replica.ReplicaStateMachine;
 import io.pekkoraft.internal.placement.plan.Eviction;
+import io.pekkoraft.internal.raft.persistence.MemoryBudget;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.function.IntSupplier;
@@ -38,6 +39,12 @@ public final class EventWriters {
       IntSupplier activeFormat,
       Supplier<List<Eviction>> evictions) {
     var timeout = raft.client().timeout();
+    var memory = MemoryBudget.get(system);
+    var budget =
+        new QueueBudget(
+            memory.bytesFor(MemoryBudget.Share.REQUESTS),
+            memory.bytesFor(MemoryBudget.Share.LARGE_WRITES),
+            groups.size());
     var clock = new HybridClock(LogicalClock.get(system), wallMicros);
     var writers = new LinkedHashMap<String, EventWriter>();
     for (var group : groups) {
@@ -47,6 +54,7 @@ public final class EventWriters {
           new EventWriter(
               host,
               clock,
+              budget,
               ReplicaStateMachine.maxBatchBytes(raft),
               timeout,
               activeFormat,

@@ -21,24 +21,25 @@ import org.slf4j.LoggerFactory;
  * persistence id has ended, so it is always decided on committed data.
  */
 final class JobQueue {
-  /** Requests are refused while the unanswered ones of their workload have this size. */
-  static final int MAX_BYTES = 16 << 20;
-
   private static final int MAX_ATTEMPTS = 3;
   private static final Logger LOG = LoggerFactory.getLogger(JobQueue.class);
 
   private final Deque<WriterRequest> ready = new ArrayDeque<>();
   private final Map<String, WriterRequest> lastById = new LinkedHashMap<>();
-  private final long[] bytesByWorkload = new long[Workload.values().length];
+  private final Map<Workload, QueueBudget.Account> accounts;
 
   /** The ids that wait for their turn to sweep. One sweeps at a time, so that writes pass. */
   private final Set<String> unswept = new LinkedHashSet<>();
 
   private boolean isSweeping;
 
+  JobQueue(QueueBudget budget) {
+    this.accounts = Workload.each(budget::open);
+  }
+
   void offer(WriterRequest job) {
-    var bytes = bytesByWorkload[job.workload.ordinal()];
-    if (bytes < MAX_BYTES) {
+    var account = accounts.get(job.workload);
+    if (account.hasRoom()) {
       add(job);
     } else {
       reply(
@@ -46,8 +47,9 @@ final class JobQueue {
           null,
           new Overloaded(
               "Requests with "
-                  + bytes
-                  + " bytes wait for one group of the event store. Try again later."));
+                  + account.bytes()
+                  + " bytes wait for one group of the event store, and fill its share of"
+                  + " pekko-raft.memory-budget. Try again later."));
     }
   }
 
@@ -71,7 +73,7 @@ final class JobQueue {
   }
 
   private void add(WriterRequest job) {
-    bytesByWorkload[job.workload.ordinal()] += job.bytes;
+    accounts.get(job.workload).add(job.bytes);
     var previous =
         job.request instanceof IdRequest<?> ofId ? lastById.put(ofId.persistenceId(), job) : null;
     if (previous == null) {
@@ -114,7 +116,7 @@ final class JobQueue {
   }
 
   void end(WriterRequest job, @Nullable Object result, @Nullable Throwable failure) {
-    bytesByWorkload[job.workload.ordinal()] -= job.bytes;
+    accounts.get(job.workload).add(-job.bytes);
     if (job.next != null) {
       ready.add(job.next);
     } else if (job.request instanceof IdRequest<?> ofId) {

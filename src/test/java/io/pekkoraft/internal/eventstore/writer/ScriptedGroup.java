@@ -33,6 +33,7 @@ import java.util.stream.Stream;
 
 /** A group with a fence, whose commits and replies the test controls. */
 final class ScriptedGroup {
+  static final int QUEUE_BYTES = 16 << 20;
   static final Duration DOUBT_TIMEOUT = Duration.ofSeconds(5);
 
   final ManualHost host = new ManualHost();
@@ -60,6 +61,7 @@ final class ScriptedGroup {
         new EventWriter(
             host,
             clock,
+            new QueueBudget(QUEUE_BYTES, QUEUE_BYTES, 1),
             TestEvents.MAX_BATCH_BYTES,
             DOUBT_TIMEOUT,
             () -> activeFormat,

@@ -1,0 +1,44 @@
+package io.pekkoraft.internal.eventstore.writer;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.pekkoraft.internal.eventstore.Workload;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Test;
+
+class QueueBudgetTest {
+  private static final int MIB = 1 << 20;
+
+  private final QueueBudget budget = new QueueBudget(16 * MIB, 8 * MIB, 16);
+
+  private static long fill(QueueBudget.Account account) {
+    while (account.hasRoom()) {
+      account.add(1024);
+    }
+    return account.bytes();
+  }
+
+  @Test
+  @DisplayName("all queues together stay within the budget, and each has room beside full ones")
+  void bounded() {
+    var sizes =
+        Stream.of(Workload.values())
+            .flatMap(workload -> Stream.generate(() -> budget.open(workload)).limit(16))
+            .mapToLong(QueueBudgetTest::fill)
+            .summaryStatistics();
+
+    assertThat(sizes.getSum()).isEqualTo(24 * MIB);
+    assertThat(sizes.getMin()).isEqualTo(MIB / 8);
+  }
+
+  @Test
+  @DisplayName("a queue borrows what another has returned, also beside a very large write")
+  void borrows() {
+    var first = budget.open(Workload.WRITE);
+    first.add(-fill(first));
+    budget.open(Workload.LARGE_WRITE).add(64 * MIB);
+
+    assertThat(fill(budget.open(Workload.WRITE))).isEqualTo(8 * MIB + MIB / 8);
+  }
+}
