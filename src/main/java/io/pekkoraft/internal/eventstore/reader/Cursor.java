@@ -31,6 +31,7 @@ final class Cursor {
   private int lastPageEntries;
   private int nextBytes;
   private boolean isFetching;
+  private boolean isQueued;
   private boolean wasDropped;
 
   Cursor(Readers readers, FeedReader reader, GroupWatch group) {
@@ -111,6 +112,7 @@ final class Cursor {
     if (!isFetching && isLow() && isBehind() && (isNext || !isLarge && !wasDropped)) {
       wasDropped = false;
       isFetching = true;
+      isQueued = true;
       (isLarge ? readers.largeFetches : group.fetches).add(this);
     }
   }
@@ -120,7 +122,13 @@ final class Cursor {
     return !hasEntry() || buffer.size() < lastPageEntries && readers.budget.isAmple();
   }
 
+  /** Whether it is empty, and its fetch waits for those of other readers. */
+  boolean awaitsTurn() {
+    return isQueued && !hasEntry();
+  }
+
   void fetch(Runnable onDone) {
+    isQueued = false;
     var bytes = Math.min(pageBytes, readers.budget.maxPageBytes());
     pageBytes = 2 * bytes;
     var request =

@@ -43,6 +43,10 @@ public final class FeedReader {
   private long alignedEnd;
 
   private @Nullable CompletableFuture<List<Entry>> demand;
+
+  /** The cursor that held up the merge when it last stopped. */
+  private @Nullable Cursor awaited;
+
   private boolean hasEnded;
   private @Nullable Throwable failure;
   private volatile long behindSinceMillis = CAUGHT_UP;
@@ -153,6 +157,16 @@ public final class FeedReader {
         });
   }
 
+  /**
+   * For news of a group. They come with each write and to all readers of its topic, so they must
+   * cost nothing for a reader that is stalled, or that its fetch will advance anyway.
+   */
+  void wake() {
+    if (demand != null && (awaited == null || !awaited.awaitsTurn())) {
+      advance();
+    }
+  }
+
   void advance() {
     if (demand != null && checks == 0 && !hasEnded) {
       var chunk = takeChunk();
@@ -192,6 +206,7 @@ public final class FeedReader {
   /** Asks for entries and for watermarks at the same time, which saves a round trip. */
   private void requestMore() {
     var next = nextCursor();
+    awaited = next;
     var pendingTo = cursors.stream().mapToLong(Cursor::pendingTo).max().orElseThrow();
     if (pendingTo == 0) {
       behindSinceMillis = CAUGHT_UP;

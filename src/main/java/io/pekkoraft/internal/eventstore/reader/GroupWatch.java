@@ -84,7 +84,7 @@ final class GroupWatch {
     }
   }
 
-  /** Advances the reader after the next answer, which may still be below {@code offset}. */
+  /** Wakes the reader after the next answer, which may still be below {@code offset}. */
   void raiseWatermark(long offset, FeedReader reader) {
     awaitingWatermark.add(reader);
     wantedWatermark = Math.max(wantedWatermark, offset);
@@ -120,7 +120,7 @@ final class GroupWatch {
     }
     lastOffset = Math.max(lastOffset, progress.lastOffset());
     watermark = Math.max(watermark, progress.watermark());
-    woken.forEach(FeedReader::advance);
+    woken.forEach(FeedReader::wake);
     return !woken.isEmpty();
   }
 

@@ -78,6 +78,27 @@ class ReadersTest {
     assertThat(readers.budget.bufferedBytes()).isZero();
   }
 
+  @Test
+  @DisplayName("writes cause no work for the readers that wait for their turn to fetch")
+  void queued() {
+    var id = TestEvents.idInGroup("A", 15, 16);
+    store.write(append(TestEvents.idInGroup("A", 0, 16), 1, 1));
+    next(open(new Feed(Kind.EVENTS_BY_TAG, "idle"), true));
+    store.loseQuorum(0);
+    for (var i = 0; i < GroupWatch.MAX_FETCHES; i++) {
+      next(open(new Feed(Kind.EVENTS_BY_TAG, "other"), true));
+    }
+    var queued = IntStream.range(0, 100).mapToObj(i -> next(open(TAG, true))).toList();
+
+    store.write(append(id, 1, 1));
+    pass(Duration.ofMillis(100));
+
+    assertThat(store.fetchedBytes()).isZero();
+    store.regainQuorum();
+    pass(Duration.ofMillis(100));
+    assertThat(queued).allMatch(entries -> !entries.getNow(List.of()).isEmpty());
+  }
+
   private void writeToRandomGroups(int events) {
     new Random(1).longs(events).forEach(id -> store.write(append("A|" + id, 1, 1)));
   }
