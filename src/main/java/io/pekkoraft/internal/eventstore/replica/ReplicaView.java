@@ -55,6 +55,16 @@ final class ReplicaView implements StoreView, AutoCloseable {
     scan(from, Optional.of(to), visitor);
   }
 
+  @Override
+  public boolean tryScan(
+      byte[] from, byte[] to, int maxSkipped, BiPredicate<byte[], byte[]> visitor) {
+    try {
+      return view.tryScan(stored.range(), from, to, maxSkipped, visitor);
+    } catch (StorageEngine.Failure e) {
+      throw report(e);
+    }
+  }
+
   void scan(byte[] from, Optional<byte[]> to, BiPredicate<byte[], byte[]> visitor) {
     try {
       view.scan(stored.range(), from, to, visitor);

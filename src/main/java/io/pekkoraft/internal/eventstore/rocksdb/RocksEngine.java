@@ -7,7 +7,6 @@ import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -20,7 +19,6 @@ import java.util.function.IntConsumer;
 import org.rocksdb.ReadOptions;
 import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
-import org.rocksdb.Slice;
 import org.rocksdb.Snapshot;
 import org.rocksdb.SstFileWriter;
 import org.rocksdb.WriteBatch;
@@ -300,23 +298,21 @@ public final class RocksEngine implements StorageEngine {
     @Override
     public void scan(
         int range, byte[] from, Optional<byte[]> to, BiPredicate<byte[], byte[]> visitor) {
-      run(
+      var end = to.isPresent() ? key(range, to.get()) : key(range + 1, FIRST);
+      scan(new RocksScan(key(range, from), end, to.isPresent(), RocksScan.NO_LIMIT), visitor);
+    }
+
+    @Override
+    public boolean tryScan(
+        int range, byte[] from, byte[] to, int maxSkipped, BiPredicate<byte[], byte[]> visitor) {
+      return scan(new RocksScan(key(range, from), key(range, to), true, maxSkipped), visitor);
+    }
+
+    private boolean scan(RocksScan scan, BiPredicate<byte[], byte[]> visitor) {
+      return call(
           () -> {
             requireOpen();
-            try (var end =
-                    new Slice(to.isPresent() ? key(range, to.get()) : key(range + 1, FIRST));
-                var bounded =
-                    new ReadOptions(read).setIterateUpperBound(end).setFillCache(to.isPresent());
-                var iterator = db.newIterator(bounded)) {
-              for (iterator.seek(key(range, from)); iterator.isValid(); iterator.next()) {
-                var key = iterator.key();
-                if (!visitor.test(
-                    Arrays.copyOfRange(key, Integer.BYTES, key.length), iterator.value())) {
-                  return;
-                }
-              }
-              iterator.status(); // An error also ends the iteration.
-            }
+            return scan.run(db, read, visitor);
           });
     }
 

@@ -72,6 +72,18 @@ public interface StorageEngine extends AutoCloseable {
      */
     void scan(int range, byte[] from, Optional<byte[]> to, BiPredicate<byte[], byte[]> visitor);
 
+    /**
+     * Like {@link #scan}, but may give up, and then returns false.
+     *
+     * @param maxSkipped how many deleted or replaced values, which await a compaction, it passes in
+     *     a row; at least 1
+     */
+    default boolean tryScan(
+        int range, byte[] from, byte[] to, int maxSkipped, BiPredicate<byte[], byte[]> visitor) {
+      scan(range, from, Optional.of(to), visitor);
+      return true;
+    }
+
     @Override
     void close();
   }

@@ -10,7 +10,6 @@ import io.pekkoraft.internal.eventstore.Offsets;
 import io.pekkoraft.internal.eventstore.RecordInput;
 import io.pekkoraft.internal.eventstore.SequenceConflict;
 import io.pekkoraft.internal.eventstore.replica.StoreView;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -29,6 +28,9 @@ final class FeedScan {
   /** Reading the head of a further id counts as passing this many entries. */
   private static final int ENTRIES_PER_HEAD = 16;
 
+  /** Of each {@link IndexScan}. A page among deleted keys ends then, even if it is empty. */
+  private static final int MAX_STEPS = 192;
+
   private record Reference(long offset, String persistenceId, long number) {}
 
   private record Id(Keys keys, Head head) {}
@@ -42,7 +44,6 @@ final class FeedScan {
   private long readTo;
   private long bytes;
   private int nextBytes;
-  private int hiddenEntries;
 
   private FeedScan(Fetch request, StoreView view) {
     this.request = request;
@@ -114,45 +115,57 @@ final class FeedScan {
 
   /** Merges the indexes of the entity types, so that a write needs no further key. */
   private void collectAllTypes(Namespace namespace) {
-    var index = new byte[] {(byte) Index.EVENTS_BY_TYPE.kind()};
-    var found = new ArrayDeque<String>();
-    for (var from = index; ; ) {
-      view.scan(from, Keys.endOf(index), (key, value) -> !found.add(Keys.nameOf(key)));
-      var type = found.poll();
-      if (type == null) {
-        return;
-      }
-      if (namespace.contains(type)) {
-        collect(Index.EVENTS_BY_TYPE, type);
-      }
-      from = Keys.indexEntry(Index.EVENTS_BY_TYPE, type, Long.MAX_VALUE);
-    }
+    var types = IndexNames.of(view, Index.EVENTS_BY_TYPE).stream().filter(namespace::contains);
+    collect(Index.EVENTS_BY_TYPE, types.toArray(String[]::new));
   }
 
-  /** Adds index entries to the references, of which only the lowest are kept. */
-  private void collect(Index index, String name) {
-    var limit = Math.min(MAX_INDEX_ENTRIES, 1 + request.maxBytes() / FeedPage.ENTRY_OVERHEAD_BYTES);
-    var to = Math.min(readTo, end);
-    var hasEvents = index == Index.EVENTS_BY_TYPE || index == Index.EVENTS_BY_TAG;
-    hiddenEntries = 0;
-    if (request.after() < to) {
-      view.scan(
-          Keys.indexEntry(index, name, request.after() + 1),
-          Keys.indexEntry(index, name, to + 1),
-          (key, value) -> {
-            var offset = Keys.numberOf(key);
-            var in = new RecordInput(value);
-            var reference = new Reference(offset, in.text(), in.number());
-            var cost = ids.containsKey(reference.persistenceId()) ? 1 : ENTRIES_PER_HEAD;
-            if (hasEvents && isHidden(reference)) {
-              return pass(offset, cost);
-            }
-            references.put(offset, reference);
-            if (references.size() > limit) {
-              readTo = Math.min(readTo, references.pollLastEntry().getKey() - 1);
-            }
-            return offset <= readTo;
-          });
+  /** The names take turns, so that none passes deleted keys beyond the end of the page. */
+  private void collect(Index index, String... names) {
+    var open = new ArrayList<Collector>();
+    for (var name : names) {
+      open.add(new Collector(index, name));
+    }
+    for (var step = 0; step < MAX_STEPS && !open.isEmpty(); step++) {
+      open.removeIf(collector -> collector.scan.step(Math.min(readTo, end), collector::visit));
+    }
+    open.forEach(collector -> endAt(collector.scan.position()));
+  }
+
+  private void endAt(long offset) {
+    readTo = Math.min(readTo, offset);
+    references.tailMap(readTo, false).clear();
+  }
+
+  /** Adds the index entries of one name to the references, of which only the lowest are kept. */
+  private final class Collector {
+    final int limit =
+        Math.min(MAX_INDEX_ENTRIES, 1 + request.maxBytes() / FeedPage.ENTRY_OVERHEAD_BYTES);
+    final IndexScan scan;
+    final boolean hasEvents;
+    int hiddenEntries;
+
+    Collector(Index index, String name) {
+      this.scan = new IndexScan(view, index, name, request.after());
+      this.hasEvents = index == Index.EVENTS_BY_TYPE || index == Index.EVENTS_BY_TAG;
+    }
+
+    boolean visit(byte[] key, byte[] value) {
+      var offset = Keys.numberOf(key);
+      var in = new RecordInput(value);
+      var reference = new Reference(offset, in.text(), in.number());
+      var cost = ids.containsKey(reference.persistenceId()) ? 1 : ENTRIES_PER_HEAD;
+      if (hasEvents && isHidden(reference)) {
+        hiddenEntries += cost;
+        if (hiddenEntries >= MAX_HIDDEN_ENTRIES) {
+          endAt(offset);
+        }
+      } else {
+        references.put(offset, reference);
+        if (references.size() > limit) {
+          readTo = Math.min(readTo, references.pollLastEntry().getKey() - 1);
+        }
+      }
+      return offset < readTo;
     }
   }
 
@@ -162,16 +175,6 @@ final class FeedScan {
         ids.computeIfAbsent(
             reference.persistenceId(), name -> new Id(new Keys(name), Head.read(view, name)));
     return reference.number() <= id.head().deletedTo() || reference.number() > id.head().highest();
-  }
-
-  /** Passes a hidden entry, and returns whether the page goes on. */
-  private boolean pass(long offset, int cost) {
-    hiddenEntries += cost;
-    if (hiddenEntries >= MAX_HIDDEN_ENTRIES) {
-      readTo = Math.min(readTo, offset);
-      references.tailMap(readTo, false).clear();
-    }
-    return offset < readTo;
   }
 
   private Optional<Entry> load(Reference reference) {

@@ -1,0 +1,42 @@
+package io.pekkoraft.internal.eventstore.rocksdb;
+
+import java.util.Arrays;
+import java.util.function.BiPredicate;
+import org.rocksdb.ReadOptions;
+import org.rocksdb.RocksDB;
+import org.rocksdb.RocksDBException;
+import org.rocksdb.Slice;
+import org.rocksdb.Status;
+
+/** One pass of an iterator. The bounds include the number of the range; the visited keys do not. */
+record RocksScan(byte[] from, byte[] to, boolean fillsCache, int maxSkipped) {
+  static final int NO_LIMIT = 0;
+
+  /** Returns false if it has given up after {@link #maxSkipped} keys. */
+  boolean run(RocksDB db, ReadOptions read, BiPredicate<byte[], byte[]> visitor)
+      throws RocksDBException {
+    try (var end = new Slice(to);
+        var bounded =
+            new ReadOptions(read)
+                .setIterateUpperBound(end)
+                .setFillCache(fillsCache)
+                .setMaxSkippableInternalKeys(maxSkipped);
+        var iterator = db.newIterator(bounded)) {
+      for (iterator.seek(from); iterator.isValid(); iterator.next()) {
+        var key = iterator.key();
+        if (!visitor.test(Arrays.copyOfRange(key, Integer.BYTES, key.length), iterator.value())) {
+          return true;
+        }
+      }
+      iterator.status(); // An error also ends the iteration.
+      return true;
+    } catch (RocksDBException e) {
+      if (maxSkipped == NO_LIMIT
+          || e.getStatus() == null
+          || e.getStatus().getCode() != Status.Code.Incomplete) {
+        throw e;
+      }
+      return false;
+    }
+  }
+}

@@ -1,0 +1,95 @@
+package io.pekkoraft.internal.eventstore.schema;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.pekkoraft.internal.eventstore.EventRequest.Append;
+import io.pekkoraft.internal.eventstore.Feed;
+import io.pekkoraft.internal.eventstore.FeedPage;
+import io.pekkoraft.internal.eventstore.TestEvents;
+import io.pekkoraft.internal.eventstore.replica.StoreView;
+import io.pekkoraft.internal.eventstore.rocksdb.RocksEngine;
+import io.pekkoraft.internal.eventstore.rocksdb.StorageEngine;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.BiPredicate;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Test;
+
+/** Feeds on RocksDB, which keeps deleted keys until a compaction. */
+class DeletedKeysTest {
+  private static final int RANGE = 2;
+  private static final long DELETED = 500_000;
+
+  /** Fails if a scan passes more deleted keys than a step may. */
+  private record BoundedView(StorageEngine.View view) implements StoreView {
+    @Override
+    public long lastBatch() {
+      return 1;
+    }
+
+    @Override
+    public Optional<byte[]> get(byte[] key) {
+      return view.get(RANGE, key);
+    }
+
+    @Override
+    public void scan(byte[] from, byte[] to, BiPredicate<byte[], byte[]> visitor) {
+      assertThat(tryScan(from, to, IndexScan.MAX_SKIPPED, visitor)).isTrue();
+    }
+
+    @Override
+    public boolean tryScan(
+        byte[] from, byte[] to, int maxSkipped, BiPredicate<byte[], byte[]> visitor) {
+      return view.tryScan(RANGE, from, to, maxSkipped, visitor);
+    }
+  }
+
+  private static void put(StorageEngine.Changes changes, InMemoryEventGroup group) {
+    group.scan(
+        new byte[0],
+        new byte[] {-1},
+        (key, value) -> {
+          changes.put(RANGE, key, value);
+          return true;
+        });
+  }
+
+  private static void deleteEntries(StorageEngine.Changes changes, String type, long count) {
+    for (var offset = 1; offset <= count; offset++) {
+      changes.delete(RANGE, Keys.indexEntry(Index.EVENTS_BY_TYPE, type, offset));
+    }
+  }
+
+  @Test
+  @DisplayName("a feed passes deleted keys in several pages, and finds the events between them")
+  void betweenDeletedKeys() {
+    var group = new InMemoryEventGroup(1 << 20, () -> 1);
+    var ids = List.of("Order|1", "Cart|1", "Cart|2", "A|1", "Order|2", "Cart|3");
+    var offsets = List.of(7L, 20_000L, 20_001L, 30_000L, DELETED - 1, DELETED + 1);
+    for (var i = 0; i < ids.size(); i++) {
+      group.execute(
+          Append.imported(
+              ids.get(i), List.of(TestEvents.event(1, "w", 1)), List.of(offsets.get(i))));
+    }
+    try (var engine = RocksEngine.inMemory(256 << 20)) {
+      engine.write(
+          changes -> {
+            deleteEntries(changes, "Cart", DELETED);
+            deleteEntries(changes, "Gone", 10_000);
+            deleteEntries(changes, "B", 3);
+            put(changes, group);
+          });
+      var view = new BoundedView(engine.view());
+      var carts = new Feed(Feed.Kind.EVENTS_BY_TYPE, "Cart");
+
+      assertThat(TestEvents.pages(view, carts))
+          .hasSizeBetween(2, 6)
+          .flatMap(FeedPage::entries)
+          .map(FeedPage.Entry::persistenceId)
+          .containsExactly("Cart|1", "Cart|2", "Cart|3");
+      assertThat(TestEvents.entries(view, new Feed(Feed.Kind.ALL_EVENTS, "")))
+          .map(FeedPage.Entry::persistenceId)
+          .isEqualTo(ids);
+    }
+  }
+}
