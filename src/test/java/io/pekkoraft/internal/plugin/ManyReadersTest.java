@@ -6,11 +6,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.pekkoraft.persistence.javadsl.RaftReadJournal;
 import java.lang.management.ManagementFactory;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.Collections;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.TimeUnit;
 import org.apache.pekko.persistence.query.Offset;
 import org.apache.pekko.persistence.query.PersistenceQuery;
 import org.junit.jupiter.api.DisplayName;
@@ -19,15 +17,14 @@ import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Measures what queries cost a node with 16 groups. {@code -Dreaders=1000} takes about a minute.
+ * Measures what stalled queries cost a node with 16 groups. {@code -Dreaders=1000} takes about a
+ * minute.
  */
 @EnabledIfSystemProperty(named = "readers", matches = "\\d+")
 class ManyReadersTest {
-  private static final Duration WINDOW = Duration.ofSeconds(8);
 
   @Test
-  @DisplayName(
-      "stalled readers need little heap, idle ones little processor time, and writes go on")
+  @DisplayName("stalled readers need little heap, and writes go on")
   void measure(@TempDir Path directory) throws Exception {
     int count = Integer.getInteger("readers");
     try (var systems = new PersistenceSystems(directory)) {
@@ -60,20 +57,9 @@ class ManyReadersTest {
         slowestWrite = Math.max(slowestWrite, (System.nanoTime() - start) / 1_000_000);
       }
       var heapAfter = heapMiB();
-      for (var i = 0; i < count; i++) {
-        journal.eventsByTag("idle" + i, Offset.noOffset()).run(system);
-      }
-      percentOfCore(); // They begin with a fetch from each group.
-
       System.out.printf(
-          "Readers: heap from %d to %d of %d MiB; the slowest of %d writes took %d ms; idle: %.1f"
-              + " %% of a core%n",
-          heapBefore,
-          heapAfter,
-          Runtime.getRuntime().maxMemory() >> 20,
-          writes,
-          slowestWrite,
-          percentOfCore());
+          "Readers: heap from %d to %d of %d MiB; the slowest of %d writes took %d ms%n",
+          heapBefore, heapAfter, Runtime.getRuntime().maxMemory() >> 20, writes, slowestWrite);
       assertThat(heapAfter - heapBefore).isLessThan(32 + count / 16);
     }
   }
@@ -81,15 +67,5 @@ class ManyReadersTest {
   private static long heapMiB() {
     System.gc();
     return ManagementFactory.getMemoryMXBean().getHeapMemoryUsage().getUsed() >> 20;
-  }
-
-  private static double percentOfCore() throws InterruptedException {
-    var before = processorMillis();
-    TimeUnit.MILLISECONDS.sleep(WINDOW.toMillis());
-    return 100.0 * (processorMillis() - before) / WINDOW.toMillis();
-  }
-
-  private static long processorMillis() {
-    return ProcessHandle.current().info().totalCpuDuration().orElseThrow().toMillis();
   }
 }
