@@ -33,6 +33,7 @@
   <!-- INFO includes each change of a role and each snapshot. -->
   <logger name="io.pekkoraft" level="${PEKKO_RAFT_LOG:-INFO}"/>
 
+  <logger name="io.pekkoraft.audit" level="INFO"/>
   <root level="WARN">
     <appender-ref ref="async"/>
   </root>

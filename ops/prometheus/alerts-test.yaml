@@ -139,6 +139,19 @@ tests:
         eval_time: 7m
         exp_samples: []
 
+  - name: one node does not erase
+    interval: 1m
+    input_series:
+      - series: 'pekko_raft_erasure_overdue_seconds{job="shop", instance="n1"}'
+        values: 0+60x20
+      - series: 'pekko_raft_erasure_overdue_seconds{job="shop", instance="n2"}'
+        values: 0+0x20
+    promql_expr_test:
+      - expr: count by (alertname, instance, type, event) (ALERTS{alertstate="firing"})
+        eval_time: 20m
+        exp_samples:
+          - {labels: '{alertname="RaftErasureOverdue", instance="n1"}', value: 1}
+
   - name: backups stop
     interval: 1m
     input_series:

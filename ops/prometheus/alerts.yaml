@@ -53,6 +53,12 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "The newest restorable instant is {{ $value | humanizeDuration }} old. `ctl status` says why."
+      - alert: RaftErasureOverdue
+        expr: pekko_raft_erasure_overdue_seconds > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} still has deleted data after its deadline. Its log and `ctl erase` say why."
       - alert: RaftBackupOld
         # Silent until the first backup. Adapt the age to your schedule.
         expr: time() - max by (job) (pekko_raft_cluster_backup_time_seconds) > 26 * 3600

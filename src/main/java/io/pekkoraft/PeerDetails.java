@@ -12,13 +12,15 @@ import java.util.Optional;
  * @param snapshot the last entry that the current snapshot includes; empty without a snapshot
  * @param first the index of the first entry of {@code tail}
  * @param tail the last entries of the log, at most as many as requested
+ * @param durableIndex the last entry that is on the peer's disk
  */
 public record PeerDetails(
     RaftStatus status,
     Optional<Countdown> electionTimeout,
     Optional<LogPosition> snapshot,
     LogIndex first,
-    List<LogEntry> tail) {
+    List<LogEntry> tail,
+    LogIndex durableIndex) {
   /** The maximum number of log entries that a peer returns at once. */
   public static final int MAX_ENTRIES = 256;
 

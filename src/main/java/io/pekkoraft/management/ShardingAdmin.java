@@ -1,5 +1,6 @@
 package io.pekkoraft.management;
 
+import io.pekkoraft.internal.admin.erasure.ClusterErasure;
 import io.pekkoraft.internal.admin.http.EventStoreAdmin;
 import io.pekkoraft.internal.node.Node;
 import io.pekkoraft.internal.placement.Upgrade;
@@ -30,5 +31,10 @@ record ShardingAdmin(ActorSystem<?> system) implements EventStoreAdmin {
   @Override
   public Upgrade upgrade() {
     return Node.get(system).placement().upgrade();
+  }
+
+  @Override
+  public ClusterErasure erasure() {
+    return Node.get(system).erasure();
   }
 }

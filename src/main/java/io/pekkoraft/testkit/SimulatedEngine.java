@@ -1,8 +1,10 @@
 package io.pekkoraft.testkit;
 
+import io.pekkoraft.internal.common.util.Waiter;
 import io.pekkoraft.internal.eventstore.rocksdb.StorageEngine;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
@@ -214,6 +216,11 @@ public final class SimulatedEngine {
 
     @Override
     public void compact(int range) {
+      flush();
+    }
+
+    @Override
+    public void eraseDeleted(Collection<Integer> erased, Waiter waiter) {
       flush();
     }
 

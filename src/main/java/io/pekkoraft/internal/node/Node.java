@@ -8,6 +8,8 @@ import io.pekkoraft.internal.admin.archive.ArchiveNode;
 import io.pekkoraft.internal.admin.archive.ArchiveSettings;
 import io.pekkoraft.internal.admin.backup.BackupNode;
 import io.pekkoraft.internal.admin.backup.EntityData;
+import io.pekkoraft.internal.admin.erasure.ClusterErasure;
+import io.pekkoraft.internal.admin.erasure.Erasure;
 import io.pekkoraft.internal.admin.status.ClusterMonitor;
 import io.pekkoraft.internal.admin.status.RolloutLatch;
 import io.pekkoraft.internal.common.files.DataDirectory;
@@ -74,6 +76,7 @@ public final class Node implements Extension {
   private final EntityRuntime entities;
   private final List<RaftGroup> groups;
   private final Optional<Scrub> scrub;
+  private final ClusterErasure erasure;
   private final CompletableFuture<Done> ready = new CompletableFuture<>();
 
   private Node(ActorSystem<?> system) {
@@ -85,6 +88,7 @@ public final class Node implements Extension {
     var settings = ShardingSettings.create(system);
     var scrubSettings = Scrub.Settings.of(system);
     var archive = ArchiveSettings.of(system);
+    var ownErasure = Erasure.get(system);
     if (Placement.isClusterNode(system)) {
       requireDefaultDataCenter(system);
       DowningConfigCheck.run(system.settings().config());
@@ -126,7 +130,7 @@ public final class Node implements Extension {
       Downing.get(system).connect(started);
     }
 
-    // 5. The scrub, backups, health and status.
+    // 5. The scrub, backups, status, erasure and health.
     this.scrub =
         Placement.hasDataDir(system)
             ? Optional.of(new Scrub(system, scrubSettings, placement, settings.groups()))
@@ -142,6 +146,11 @@ public final class Node implements Extension {
                 placement::replicas,
                 placement::roster,
                 () -> placement.operations().flatMap(PlacementOperations::statusIfKnown)));
+    var erasing =
+        Optional.of(ownErasure)
+            .filter(it -> Placement.hasDataDir(system) && NodeStore.get(system).hasFiles());
+    erasing.ifPresent(Erasure::start);
+    this.erasure = new ClusterErasure(placement, erasing);
     observeStart();
   }
 
@@ -315,5 +324,9 @@ public final class Node implements Extension {
   /** Empty on a node without a data directory. */
   public Optional<Scrub> scrub() {
     return scrub;
+  }
+
+  public ClusterErasure erasure() {
+    return erasure;
   }
 }

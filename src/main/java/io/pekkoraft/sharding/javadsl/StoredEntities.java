@@ -120,7 +120,8 @@ public final class StoredEntities {
   /**
    * Deletes the events, snapshots and durable state of an entity, permanently. A {@code RaftEntity}
    * handles its next command with the empty state. A running persistent actor keeps its state until
-   * its next write, which fails. Only the id and its highest sequence number stay on disk.
+   * its next write, which fails. The payloads leave the disks within {@code
+   * pekko-raft.event-store.erase-within}; the id and its highest sequence number stay.
    *
    * @return whether the entity existed. Fails with {@link Overloaded} if it keeps changing
    */

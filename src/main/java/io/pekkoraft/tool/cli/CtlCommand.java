@@ -62,7 +62,8 @@ import picocli.CommandLine.Spec;
       EntityCommands.Events.class,
       EntityCommands.Delete.class,
       ArchiveCommands.Undelete.class,
-      EntityCommands.RemoveType.class
+      EntityCommands.RemoveType.class,
+      EraseCommand.class
     })
 final class CtlCommand implements Runnable {
   static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(10);

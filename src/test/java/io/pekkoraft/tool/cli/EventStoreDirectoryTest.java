@@ -104,7 +104,7 @@ class EventStoreDirectoryTest {
 
     try (var store = RocksEngine.openReadOnly(data.resolve("state"))) {
       assertThat(StoredReplica.listAll(store)).containsOnlyKeys("stored/p2", "stored/p3");
-      assertThat(store.ranges()).as("the catalog and two replicas").hasSize(3);
+      assertThat(store.ranges()).as("the catalog, two replicas and the erasure marks").hasSize(4);
     }
   }
 

@@ -67,6 +67,8 @@ class AdminTokenTest {
         "/raft/placement/pause",
         "/raft/placement/resume",
         "/raft/placement/finalize",
+        "/raft/placement/erase",
+        "/raft/placement/erasure",
         "/raft/entities/list",
         "/raft/entities/events",
         "/raft/entities/delete",

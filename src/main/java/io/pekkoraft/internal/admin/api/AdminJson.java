@@ -139,6 +139,7 @@ public final class AdminJson {
       addWords(ClusterStatus.GroupState.class);
       addWords(PlacementStatus.State.class);
       addWords(NodeInfo.Membership.class);
+      addWords(ErasureApi.State.class);
     }
 
     private <E extends Enum<E>> void addWords(Class<E> type) {

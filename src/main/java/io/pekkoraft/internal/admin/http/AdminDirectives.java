@@ -4,7 +4,6 @@ import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import java.util.function.Supplier;
-import org.apache.pekko.http.javadsl.model.HttpRequest;
 import org.apache.pekko.http.javadsl.server.AllDirectives;
 import org.apache.pekko.http.javadsl.server.Route;
 
@@ -16,12 +15,17 @@ public abstract class AdminDirectives extends AllDirectives {
   protected AdminDirectives() {}
 
   /**
-   * Accepts POST. If {@code pekko-raft.http} has an admin token, a request without this token gets
-   * status 401. The route must be bound by {@link RaftHttp}: any other server doesn't know the
-   * token, and answers each request to this route with status 500.
+   * Accepts POST, and writes the {@link AuditLog}. If {@code pekko-raft.http} has an admin token, a
+   * request without this token gets status 401. The route must be bound by {@link RaftHttp}: any
+   * other server doesn't know the token, and answers each request to this route with status 500.
    */
   protected final Route adminPost(Supplier<Route> inner) {
-    return guardedPost(AdminGuard::refusal, inner);
+    return post(
+        () ->
+            extractRequest(
+                request ->
+                    new AuditLog()
+                        .around(request, () -> unless(AdminGuard.refusal(request), inner))));
   }
 
   /**
@@ -29,7 +33,7 @@ public abstract class AdminDirectives extends AllDirectives {
    * A read-only server also serves it.
    */
   protected final Route adminRead(Supplier<Route> inner) {
-    return guardedPost(AdminGuard::refusalToRead, inner);
+    return post(() -> extractRequest(request -> unless(AdminGuard.refusalToRead(request), inner)));
   }
 
   /** Responds with the JSON of a result. */
@@ -45,15 +49,7 @@ public abstract class AdminDirectives extends AllDirectives {
     return () -> extractRequest(request -> answer(action.apply(JsonBody.of(request, body))));
   }
 
-  private Route guardedPost(
-      Function<HttpRequest, Optional<Problem>> refusal, Supplier<Route> inner) {
-    return post(
-        () ->
-            extractRequest(
-                request ->
-                    refusal
-                        .apply(request)
-                        .map(problem -> complete(problem.response()))
-                        .orElseGet(inner)));
+  private Route unless(Optional<Problem> refusal, Supplier<Route> inner) {
+    return refusal.map(problem -> complete(problem.response())).orElseGet(inner);
   }
 }

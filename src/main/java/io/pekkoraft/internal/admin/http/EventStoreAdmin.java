@@ -1,5 +1,6 @@
 package io.pekkoraft.internal.admin.http;
 
+import io.pekkoraft.internal.admin.erasure.ClusterErasure;
 import io.pekkoraft.internal.placement.Upgrade;
 import io.pekkoraft.sharding.javadsl.PlacementAdmin;
 import io.pekkoraft.sharding.javadsl.StoredEntities;
@@ -11,6 +12,8 @@ public interface EventStoreAdmin {
   PlacementAdmin placement();
 
   Upgrade upgrade();
+
+  ClusterErasure erasure();
 
   StoredEntities storedEntities(String typeName);
 

@@ -4,6 +4,9 @@ import io.pekkoraft.internal.admin.api.ClusterApi.NodeRequest;
 import io.pekkoraft.internal.admin.api.ClusterApi.PlanRequest;
 import io.pekkoraft.internal.admin.api.ClusterApi.RecoverRequest;
 import io.pekkoraft.internal.admin.api.ClusterApi.ReplicasRequest;
+import io.pekkoraft.internal.admin.api.ErasureApi.ErasureReport;
+import io.pekkoraft.internal.admin.api.ErasureApi.ErasureRequest;
+import io.pekkoraft.internal.admin.erasure.ClusterErasure;
 import io.pekkoraft.internal.common.util.Causes;
 import io.pekkoraft.sharding.PlacementStatus;
 import io.pekkoraft.sharding.RecoveryPlan;
@@ -33,6 +36,8 @@ import org.apache.pekko.http.javadsl.server.Route;
  *   POST /raft/placement/recover        {"lost": [NAME], "plan": ID} carries the plan out
  *   GET  /raft/placement/upgrade        returns the format versions of the cluster and its nodes
  *   POST /raft/placement/finalize       finalizes an upgrade, and returns the format versions
+ *   POST /raft/placement/erase          {"id": UUID} all nodes erase deleted data; returns their progress
+ *   POST /raft/placement/erasure        {"id": UUID} only returns the progress
  * </pre>
  *
  * <p>Every other successful response contains the placement. The requested change may not be
@@ -65,8 +70,16 @@ final class PlacementRoute extends AdminDirectives {
                 path(
                     "finalize",
                     () -> adminPost(() -> answer(withProblems(store.upgrade()::finalizeUpgrade)))),
+                path("erase", () -> adminPost(erasure(ClusterErasure::begin))),
+                path("erasure", () -> adminRead(erasure(ClusterErasure::progress))),
                 clusterRoute("pause", PlacementAdmin::pause),
                 clusterRoute("resume", PlacementAdmin::resume)));
+  }
+
+  private Supplier<Route> erasure(
+      BiFunction<ClusterErasure, ErasureRequest, CompletionStage<ErasureReport>> action) {
+    return answer(
+        ErasureRequest.class, body -> withProblems(() -> action.apply(store.erasure(), body)));
   }
 
   private Route nodeRoute(

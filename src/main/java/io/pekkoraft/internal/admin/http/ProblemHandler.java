@@ -37,7 +37,7 @@ final class ProblemHandler extends AllDirectives {
         .response();
   }
 
-  private ExceptionHandler exceptions() {
+  ExceptionHandler exceptions() {
     return ExceptionHandler.newBuilder()
         .matchAny(
             failure -> extractRequest(request -> complete(problemOf(request, failure).response())))

@@ -51,6 +51,7 @@ public final class RaftHttp {
           """
             pekko.http.server {
               transparent-head-requests = on
+            remote-address-attribute = on
               stream-cancellation-delay = 3s
               socket-options.so-send-buffer-size = 64k
               parsing {

@@ -4,6 +4,7 @@ import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.MultiGauge;
 import io.micrometer.core.instrument.MultiGauge.Row;
 import io.micrometer.core.instrument.Tags;
+import io.pekkoraft.internal.admin.erasure.Erasure;
 import io.pekkoraft.internal.downing.Downing;
 import io.pekkoraft.sharding.PlacementStatus.State;
 import io.pekkoraft.status.ClusterStatus;
@@ -63,6 +64,10 @@ final class ClusterGauges {
             .findFirst()
             .flatMap(ClusterStatus.Node::disk)
             .map(ClusterStatus.Disk::dataBytes));
+  }
+
+  void update(Erasure erasure) {
+    set(RaftMeter.ERASURE_OVERDUE, Optional.of(erasure.overdue().toMillis() / 1e3));
   }
 
   void update(Downing downing) {

@@ -10,6 +10,7 @@ import io.pekkoraft.RaftEvent.SnapshotInstalled;
 import io.pekkoraft.RaftEvent.SnapshotTaken;
 import io.pekkoraft.RaftStatus;
 import io.pekkoraft.RaftStatus.Role;
+import io.pekkoraft.internal.admin.erasure.Erasure;
 import io.pekkoraft.internal.admin.status.ClusterMonitor;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
 import io.pekkoraft.internal.downing.Downing;
@@ -151,6 +152,7 @@ final class MetricsCollector {
   private Behavior<Message> update(List<LocalPeerStatus.PeerReport> reports) {
     gauges.update(reports);
     clusterGauges.update(Downing.get(context.getSystem()));
+    clusterGauges.update(Erasure.get(context.getSystem()));
     maxLeaderChanges.register(
         List.of(Row.of(Tags.empty(), leaderChanges.max(System.nanoTime()))), true);
     timers.startSingleTimer(new Poll(), interval);

@@ -86,6 +86,11 @@ public enum RaftMeter {
       Kind.NODE_GAUGE,
       Unit.SECONDS,
       "Age of the newest instant that the archive can restore."),
+  ERASURE_OVERDUE(
+      "erasure.overdue",
+      Kind.NODE_GAUGE,
+      Unit.SECONDS,
+      "Time since this node should have erased deleted data."),
   CLUSTER_BACKUP_TIME(
       "cluster.backup.time",
       Kind.NODE_GAUGE,

@@ -9,6 +9,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.LongSupplier;
+import java.util.function.Predicate;
 
 /**
  * The batches that this node keeps until the archive has them. They are written atomically with the
@@ -129,6 +130,32 @@ public final class Backlog {
     return before - bytes;
   }
 
+  /**
+   * Returns a thread-safe test of whether the writes that are kept now have been released. The
+   * archive may leave batches without a write.
+   */
+  Predicate<StorageEngine> releaseOfKeptWrites() {
+    var kept = Map.copyOf(spans);
+    return store ->
+        kept.keySet().stream().noneMatch(group -> hasWrite(store, group, kept.get(group)));
+  }
+
+  private static boolean hasWrite(StorageEngine store, long group, Span span) {
+    var stamps = new ArrayList<Mutations.Stamp>();
+    try (var view = store.view()) {
+      view.scan(
+          RANGE,
+          key(group, span.first()),
+          Optional.of(key(group, span.last() + 1)),
+          (key, value) -> !stamps.addAll(batchIn(value).stamps()));
+    }
+    return !stamps.isEmpty();
+  }
+
+  private static Mutations batchIn(byte[] value) {
+    return new Mutations(new Bytes(value, Long.BYTES, value.length - Long.BYTES));
+  }
+
   static Page read(StorageEngine.View view, BatchPosition after, int maxBytes) {
     var batches = new ArrayList<Mutations>();
     var digest = after.digest();
@@ -139,7 +166,7 @@ public final class Backlog {
         break;
       }
       digest = ByteBuffer.wrap(value).getLong();
-      batches.add(new Mutations(new Bytes(value, Long.BYTES, value.length - Long.BYTES)));
+      batches.add(batchIn(value));
       size += value.length;
     }
     return new Page(batches, digest);

@@ -15,7 +15,6 @@ import java.util.concurrent.Executor;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Function;
-import java.util.function.IntConsumer;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
@@ -37,6 +36,7 @@ final class Database {
   private final BatchQueue queue;
   private final SpaceReclaimer reclaimer;
   private final Backlog backlog;
+  private final ErasureMarks marks = new ErasureMarks();
   private final Object flushLock = new Object();
   private final Object copyLock = new Object();
   private final Map<String, StoredReplica> catalog = new TreeMap<>();
@@ -73,7 +73,7 @@ final class Database {
   }
 
   /** Runs an operation on the store, which is opened if necessary. Any failure is final. */
-  private <T> T call(Function<StorageEngine, T> operation) {
+  <T> T call(Function<StorageEngine, T> operation) {
     if (failure.isPresent()) {
       throw new StoreException(failure.get().getMessage(), failure.get());
     }
@@ -110,14 +110,18 @@ final class Database {
       var used = new TreeSet<>(List.of(CATALOG, lastRange));
       catalog.values().forEach(replica -> used.add(replica.range()));
       lastRange = used.last();
-      for (var range : store.ranges()) {
+      var ranges = new TreeSet<>(store.ranges());
+      if (ranges.remove(ErasureMarks.RANGE)) {
+        marks.load(store);
+      }
+      for (var range : ranges) {
         if (range == Backlog.RANGE) {
           backlog.load(store);
           continue;
         }
         lastRange = Math.max(lastRange, range);
         if (!used.contains(range)) {
-          drop(store, range); // A crash has interrupted a copy or an erasure.
+          discard(store, range, changes -> {}); // A crash has interrupted a copy or a removal.
         }
       }
       reclaimer.opened(lastRange);
@@ -179,6 +183,7 @@ final class Database {
                 key -> {
                   changes.delete(range, key);
                   reclaimer.deletingIn(range);
+                  marks.mark(range, batch.mutations(), changes);
                 });
         catalog.put(name, new StoredReplica(range, batch.source().group(), batch.fence()));
         changed.add(name);
@@ -223,7 +228,7 @@ final class Database {
         copy.forEach(loader::put);
         loader.finish();
       } catch (IOException | RuntimeException e) {
-        run(store -> drop(store, range));
+        run(store -> discard(store, range, changes -> {}));
         throw e;
       }
       switchTo(replica, copy.stored().withRange(range));
@@ -234,15 +239,14 @@ final class Database {
     var name = replica.name();
     var before = stored(name);
     if (before.lastBatch() >= loaded.lastBatch()) {
-      run(store -> drop(store, loaded.range())); // The log has overtaken the copy.
+      run(
+          store ->
+              discard(store, loaded.range(), changes -> {})); // The log has overtaken the copy.
       return;
     }
-    run(
-        store -> {
-          store.write(changes -> changes.put(CATALOG, StoredReplica.key(name), loaded.encode()));
-          catalog.put(name, loaded);
-          drop(store, before.range());
-        });
+    var key = StoredReplica.key(name);
+    run(store -> discard(store, before.range(), it -> it.put(CATALOG, key, loaded.encode())));
+    catalog.put(name, loaded);
     replica.stored(loaded.lastBatch());
   }
 
@@ -251,24 +255,29 @@ final class Database {
     var before = stored(name);
     if (before.lastBatch() > 0) {
       var after = new StoredReplica(before.range(), group, before.fence());
-      run(
-          store ->
-              store.write(
-                  changes -> changes.put(CATALOG, StoredReplica.key(name), after.encode())));
+      write(changes -> changes.put(CATALOG, StoredReplica.key(name), after.encode()));
       catalog.put(name, after);
-      writes++;
     }
     return before.fence();
   }
 
   synchronized void erase(String name) {
     writeQueued();
-    run(
-        store -> {
-          store.write(changes -> changes.delete(CATALOG, StoredReplica.key(name)));
-          drop(store, stored(name).range());
-          catalog.remove(name);
-        });
+    var key = StoredReplica.key(name);
+    run(store -> discard(store, stored(name).range(), it -> it.delete(CATALOG, key)));
+    catalog.remove(name);
+  }
+
+  synchronized void write(Consumer<StorageEngine.Changes> content) {
+    run(store -> store.write(content));
+    writes++;
+  }
+
+  /** Drops a replica's range. No later deletion would mark the data that its files still have. */
+  private synchronized void discard(
+      StorageEngine store, int range, Consumer<StorageEngine.Changes> catalogChange) {
+    store.write(catalogChange.andThen(changes -> marks.mark(range, Mutations.NONE, changes)));
+    drop(store, range);
   }
 
   private synchronized void drop(StorageEngine store, int range) {
@@ -301,12 +310,21 @@ final class Database {
     return call(store -> backlog.releaseSome(store, archived));
   }
 
-  // The scrub.
+  // Erasure and the scrub.
 
-  /** Only damage fails this database: other errors of a check lose no write. */
-  void verify(IntConsumer throttle) {
+  synchronized Optional<PendingErasure> pendingErasure() {
+    return marks.pending(catalog.values().stream().map(StoredReplica::range).toList());
+  }
+
+  synchronized StoreErasure beginErasure() {
+    writeQueued();
+    return new StoreErasure(this, marks, backlog);
+  }
+
+  /** Only damage fails this database: other errors of such a task lose no write. */
+  void maintain(Consumer<StorageEngine> task) {
     try {
-      call(store -> store).verify(throttle);
+      task.accept(call(store -> store));
     } catch (StorageEngine.Damaged e) {
       throw fail(e);
     }

@@ -20,6 +20,7 @@ public final class NewStore implements AutoCloseable {
 
   private final StorageEngine store;
   private final Map<String, Integer> ranges = new HashMap<>();
+  private final ErasureMarks marks = new ErasureMarks();
   private int lastRange = StoredReplica.NONE.range();
 
   /**
@@ -51,7 +52,10 @@ public final class NewStore implements AutoCloseable {
           changes ->
               mutations.forEach(
                   (key, value) -> changes.put(range, key, value),
-                  key -> changes.delete(range, key)));
+                  key -> {
+                    changes.delete(range, key);
+                    marks.mark(range, mutations, changes);
+                  }));
     }
   }
 

@@ -7,6 +7,7 @@ import io.pekkoraft.internal.eventstore.rocksdb.StorageEngine;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.Executor;
 import java.util.function.Function;
@@ -137,7 +138,24 @@ public final class NodeStore implements Extension, AutoCloseable {
    * @param throttle gets the size of each read, and may pause or throw
    */
   public void verify(IntConsumer throttle) {
-    database().verify(throttle);
+    database().maintain(store -> store.verify(throttle));
+  }
+
+  /** The names of the replicas that have data, as {@code group/peer}. Blocks. */
+  public Set<String> replicaNames() {
+    return database().call(StoredReplica::listAll).keySet();
+  }
+
+  /** Empty if all deletions that the peers have applied are erased. Blocks. */
+  public Optional<PendingErasure> pendingErasure() {
+    var current = database();
+    current.writeQueued();
+    return current.pendingErasure();
+  }
+
+  /** Blocks. */
+  public StoreErasure beginErasure() {
+    return database().beginErasure();
   }
 
   /**

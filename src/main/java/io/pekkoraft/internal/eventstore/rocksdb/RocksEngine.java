@@ -2,11 +2,14 @@ package io.pekkoraft.internal.eventstore.rocksdb;
 
 import io.pekkoraft.internal.common.files.DataDirectory;
 import io.pekkoraft.internal.common.files.DirectoryLock;
+import io.pekkoraft.internal.common.util.Waiter;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -16,6 +19,7 @@ import java.util.concurrent.locks.ReentrantReadWriteLock;
 import java.util.function.BiPredicate;
 import java.util.function.Consumer;
 import java.util.function.IntConsumer;
+import org.rocksdb.CompactRangeOptions;
 import org.rocksdb.ReadOptions;
 import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
@@ -210,13 +214,23 @@ public final class RocksEngine implements StorageEngine {
 
   @Override
   public void compact(int range) {
+    compact(range, options.compact);
+  }
+
+  private void compact(int range, CompactRangeOptions how) {
     run(
         () ->
             db.compactRange(
-                db.getDefaultColumnFamily(),
-                key(range, FIRST),
-                key(range + 1, FIRST),
-                options.compact));
+                db.getDefaultColumnFamily(), key(range, FIRST), key(range + 1, FIRST), how));
+  }
+
+  @Override
+  public void eraseDeleted(Collection<Integer> ranges, Waiter waiter) {
+    var older = List.copyOf(resources);
+    waiter.until("a backup or a copy to end", () -> Collections.disjoint(resources, older));
+    flush();
+    ranges.forEach(range -> compact(range, options.rewrite));
+    files.awaitObsoleteTables(() -> call(this::liveFiles), waiter);
   }
 
   @Override
@@ -244,6 +258,7 @@ public final class RocksEngine implements StorageEngine {
       return;
     }
     options.compact.setCanceled(true);
+    options.rewrite.setCanceled(true);
     usage.writeLock().lock();
     try {
       closed = true;

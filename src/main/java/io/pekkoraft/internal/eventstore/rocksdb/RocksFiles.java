@@ -3,6 +3,7 @@ package io.pekkoraft.internal.eventstore.rocksdb;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.pekkoraft.internal.common.files.ChecksummedFile;
+import io.pekkoraft.internal.common.util.Waiter;
 import io.pekkoraft.internal.eventstore.rocksdb.StorageEngine.Damaged;
 import io.pekkoraft.internal.eventstore.rocksdb.StorageEngine.Failure;
 import java.io.IOException;
@@ -12,8 +13,10 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.IntConsumer;
 import java.util.function.Supplier;
 import java.util.zip.CRC32C;
@@ -41,8 +44,23 @@ public final class RocksFiles {
 
   /** Whether a directory holds flushed data. */
   public static boolean hasTables(Path directory) {
+    return !tablesIn(directory).isEmpty();
+  }
+
+  private static Set<String> tablesIn(Path directory) {
     var tables = directory.toFile().list((parent, name) -> name.endsWith(".sst"));
-    return tables != null && tables.length > 0;
+    return new HashSet<>(tables == null ? List.of() : List.of(tables));
+  }
+
+  /** RocksDB deletes a replaced table only after the scans and compactions that began before. */
+  void awaitObsoleteTables(Supplier<Live> live, Waiter waiter) {
+    var obsolete = tablesIn(directory);
+    waiter.until(
+        "RocksDB to delete its old files",
+        () -> {
+          live.get().tables().forEach(table -> obsolete.remove(table.fileName().substring(1)));
+          return Collections.disjoint(tablesIn(directory), obsolete);
+        });
   }
 
   /** Why a directory is marked as damaged; empty if it is not. */

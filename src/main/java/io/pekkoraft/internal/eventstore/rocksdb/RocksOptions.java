@@ -36,6 +36,16 @@ final class RocksOptions implements AutoCloseable {
   final FlushOptions flush = own(new FlushOptions()).setWaitForFlush(true).setAllowWriteStall(true);
   final CompactRangeOptions compact =
       own(new CompactRangeOptions()).setExclusiveManualCompaction(false).setCanceled(false);
+
+  /**
+   * Also rewrites the last level, where a value stays that a view needed at its last compaction.
+   */
+  final CompactRangeOptions rewrite =
+      own(new CompactRangeOptions())
+          .setExclusiveManualCompaction(false)
+          .setCanceled(false)
+          .setBottommostLevelCompaction(CompactRangeOptions.BottommostLevelCompaction.kForce);
+
   final IngestExternalFileOptions ingest = own(new IngestExternalFileOptions()).setMoveFiles(true);
   final EnvOptions files = own(new EnvOptions()).setBytesPerSync(MIB);
 

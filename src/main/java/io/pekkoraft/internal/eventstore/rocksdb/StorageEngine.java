@@ -1,5 +1,7 @@
 package io.pekkoraft.internal.eventstore.rocksdb;
 
+import io.pekkoraft.internal.common.util.Waiter;
+import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.BiPredicate;
@@ -38,6 +40,12 @@ public interface StorageEngine extends AutoCloseable {
 
   /** Frees the disk space of the deleted keys of a range that no view needs. */
   void compact(int range);
+
+  /**
+   * Returns when no file has a value of these ranges that was deleted or replaced before the call.
+   * Rewrites the ranges, and waits for the views that are open now.
+   */
+  void eraseDeleted(Collection<Integer> ranges, Waiter waiter);
 
   /**
    * Reads all files, past the engine's cache, and compares their checksums.

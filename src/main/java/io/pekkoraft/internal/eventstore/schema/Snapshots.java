@@ -10,7 +10,6 @@ import io.pekkoraft.internal.eventstore.SnapshotCriteria;
 import io.pekkoraft.internal.eventstore.SnapshotRecord;
 import io.pekkoraft.internal.eventstore.replica.StoreView;
 import java.util.ArrayList;
-import java.util.List;
 import java.util.Optional;
 import java.util.function.Predicate;
 import org.apache.pekko.Done;
@@ -52,10 +51,12 @@ final class Snapshots {
     }
     var keys = new Keys(request.persistenceId());
     var key = keys.snapshot(snapshot.sequenceNr());
-    var replaced =
-        view.get(key).map(value -> Stored.decode(key, value).blob().pieceKeys()).orElse(List.of());
+    var replaced = view.get(key).map(value -> Stored.decode(key, value).blob().pieceKeys());
     return change -> {
-      replaced.forEach(change::delete);
+      if (replaced.isPresent()) {
+        change.delete(key); // Only a deletion leads to an erasure.
+        replaced.get().forEach(change::delete);
+      }
       var blob = change.putBlob(keys, snapshot.payload());
       change.put(
           key,

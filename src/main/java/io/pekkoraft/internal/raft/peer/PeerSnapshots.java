@@ -195,7 +195,7 @@ public final class PeerSnapshots {
    * Makes the snapshot in effect and the older records of the journal unneeded, even if no entry
    * was applied since that snapshot.
    */
-  public void replaceDamaged() {
+  public void renew() {
     if (applier.lastApplied().isAfter(LogIndex.ZERO) && !state.dataLoss().isSnapshotLost()) {
 
       takeIfApplied(lastIncludedIndex());

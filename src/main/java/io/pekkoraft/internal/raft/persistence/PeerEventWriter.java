@@ -105,6 +105,10 @@ public final class PeerEventWriter {
     }
   }
 
+  public void discardThrough(LogIndex index) {
+    persistence.tell(new PeerPersistence.Discard(index));
+  }
+
   /** Whether a write is in progress. */
   public boolean isWriting() {
     return lastSentEvent > lastDurableEvent;

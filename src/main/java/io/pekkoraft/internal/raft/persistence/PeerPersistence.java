@@ -43,6 +43,9 @@ public record PeerPersistence(String persistenceId, String journalPluginId, long
    */
   static final String NO_SNAPSHOT_PERSISTENCE = "pekko.persistence.no-snapshot-store";
 
+  /** Precedes {@code group/peer} in a persistence id. */
+  public static final String ID_PREFIX = "raft|";
+
   private static final Logger LOG = LoggerFactory.getLogger(PeerPersistence.class);
 
   /** Starts the persistence actor of a peer. */
@@ -94,11 +97,14 @@ public record PeerPersistence(String persistenceId, String journalPluginId, long
     }
   }
 
+  /** From the next snapshot on, no {@link Retain} keeps the entries through this index. */
+  record Discard(LogIndex through) implements Command {}
+
   /** The journal has been replayed, or has failed to do so. */
   private record ReplayEnded(Optional<Throwable> failure) {}
 
   public static String persistenceId(String group, PeerId peer) {
-    return "raft|" + group + "/" + peer.value();
+    return ID_PREFIX + group + "/" + peer.value();
   }
 
   /**
@@ -223,6 +229,7 @@ public record PeerPersistence(String persistenceId, String journalPluginId, long
           .match(Write.class, this::onWrite)
           .match(Read.class, this::onRead)
           .match(Retain.class, this::onRetain)
+          .match(Discard.class, discard -> retained.discardThrough(discard.through()))
           .match(
               ReplayEnded.class,
               ended -> ended.failure().ifPresentOrElse(this::fail, this::onRecovered))

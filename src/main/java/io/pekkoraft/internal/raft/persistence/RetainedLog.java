@@ -46,6 +46,9 @@ final class RetainedLog {
   /** The entries through this index must not be read. It may be after the base. */
   private LogIndex released = LogIndex.ZERO;
 
+  /** The entries through this index are not retained for any follower. */
+  private LogIndex discarded = LogIndex.ZERO;
+
   private LogIndex base = LogIndex.ZERO;
   private LogIndex last = LogIndex.ZERO;
 
@@ -148,13 +151,17 @@ final class RetainedLog {
     last = position.index();
   }
 
+  void discardThrough(LogIndex index) {
+    discarded = index;
+  }
+
   /** Gives up the oldest blocks while they are not needed, or exceed their limit. */
   void trim(PeerPersistence.Retain needed) {
     var bytes = blocks.headMap(base, true).values().stream().mapToLong(Block::bytes).sum();
     while (!blocks.isEmpty() && base.isAtLeast(blocks.firstKey())) {
       var oldest = blocks.firstEntry().getValue();
       var end = oldest.last().min(base);
-      if (end.isAfter(floor()) && mustKeep(end, bytes, needed)) {
+      if (end.isAfter(floor().max(discarded)) && mustKeep(end, bytes, needed)) {
         break;
       }
       released = released.max(end);

@@ -1,5 +1,6 @@
 package io.pekkoraft.internal.raft.protocol;
 
+import io.pekkoraft.LogIndex;
 import io.pekkoraft.LogPosition;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.RaftMessage;
@@ -18,6 +19,7 @@ public sealed interface SelfMessage extends RaftMessage
         SelfMessage.ContinueApplying,
         SelfMessage.RetryApply,
         SelfMessage.FileDamaged,
+        SelfMessage.DiscardLog,
         SelfMessage.RetryDiscovery,
         SelfMessage.PeerDown,
         SelfMessage.Recovered,
@@ -65,6 +67,12 @@ public sealed interface SelfMessage extends RaftMessage
 
   /** The scrub could not read a snapshot file of the peer, or a segment of the WAL. */
   record FileDamaged() implements SelfMessage {}
+
+  /**
+   * An erasure needs a new snapshot, and the applied entries through this index deleted, even if a
+   * follower lacks them.
+   */
+  record DiscardLog(LogIndex through) implements SelfMessage {}
 
   /**
    * The state that the peer has recovered from its journal. The peer's persistence actor sends it

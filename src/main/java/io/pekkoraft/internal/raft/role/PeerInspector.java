@@ -56,7 +56,8 @@ record PeerInspector(Peer peer, PeerState state, RoleTransitions transitions, Ro
         peer.electionTimer().countdown(),
         peer.snapshots().inEffect().map(SnapshotMeta::position),
         LogIndex.of(first),
-        tail);
+        tail,
+        peer.persistence().durableIndex());
   }
 
   PeerFacts facts() {

@@ -234,7 +234,12 @@ public final class Recovering extends AbstractBehavior<RaftMessage> {
         .replyTo()
         .tell(
             new PeerDetails(
-                status(), Optional.empty(), Optional.empty(), LogIndex.of(1), List.of()));
+                status(),
+                Optional.empty(),
+                Optional.empty(),
+                LogIndex.of(1),
+                List.of(),
+                LogIndex.ZERO));
     return this;
   }
 

@@ -123,6 +123,7 @@ public abstract class Role extends AbstractBehavior<RaftMessage> {
         .onMessage(ContinueApplying.class, next -> onContinueApplying())
         .onMessage(RetryApply.class, retry -> onRetryApply())
         .onMessage(SelfMessage.FileDamaged.class, damaged -> onFileDamaged())
+        .onMessage(SelfMessage.DiscardLog.class, this::onDiscardLog)
         .onMessage(CheckDisk.class, check -> onCheckDisk())
         .onMessage(SnapshotProgress.Digested.class, this::onDigested)
         .onMessage(SnapshotProgress.TakeResult.class, this::onSnapshotTakeResult)
@@ -508,7 +509,13 @@ public abstract class Role extends AbstractBehavior<RaftMessage> {
   }
 
   Role onFileDamaged() {
-    peer.snapshots().replaceDamaged();
+    peer.snapshots().renew();
+    return this;
+  }
+
+  private Role onDiscardLog(SelfMessage.DiscardLog request) {
+    peer.persistence().discardThrough(request.through());
+    peer.snapshots().renew();
     return this;
   }
 

@@ -194,6 +194,17 @@ final class EventIndex {
         persistenceId, sequenceNr, segment, (int) (position - segment.start()), size);
   }
 
+  synchronized Map<String, StoredEvents> stored() {
+    var stored = new HashMap<String, StoredEvents>();
+    byId.forEach(
+        (id, events) -> {
+          if (events.highest > events.deletedThrough) {
+            stored.put(id, new StoredEvents(events.deletedThrough + 1, events.highest));
+          }
+        });
+    return stored;
+  }
+
   synchronized SortedSet<String> persistenceIds() {
     return new TreeSet<>(byId.keySet());
   }

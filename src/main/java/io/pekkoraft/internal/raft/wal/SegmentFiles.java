@@ -8,6 +8,7 @@ import java.nio.file.StandardCopyOption;
 import java.util.List;
 import java.util.Locale;
 import java.util.NavigableSet;
+import java.util.Set;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -26,6 +27,9 @@ final class SegmentFiles {
   private final Path directory;
   private final int segmentBytes;
   private final NavigableSet<Path> spares = new TreeSet<>();
+
+  /** The files that must not become spares, because their content is being erased. */
+  private Set<Path> retired = Set.of();
 
   SegmentFiles(Path directory, int segmentBytes) throws IOException {
     this.directory = directory;
@@ -73,11 +77,19 @@ final class SegmentFiles {
   }
 
   private void remove(Path file) throws IOException {
-    if (spares.size() < MAX_SPARES && Files.size(file) == segmentBytes) {
+    if (spares.size() < MAX_SPARES && Files.size(file) == segmentBytes && !retired.contains(file)) {
       Path spare = file.resolveSibling(file.getFileName() + SPARE_SUFFIX);
       spares.add(Files.move(file, spare, StandardCopyOption.ATOMIC_MOVE));
     } else {
       Files.delete(file);
+    }
+  }
+
+  /** Ends the reuse of all present files: a reused file keeps its old content beyond the new. */
+  void retireAll() throws IOException {
+    retired = Set.copyOf(list(directory));
+    while (!spares.isEmpty()) {
+      Files.delete(spares.pollFirst());
     }
   }
 

@@ -1,15 +1,13 @@
 package io.pekkoraft.internal.raft.wal;
 
+import io.pekkoraft.internal.common.files.DataDirectory;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.IntConsumer;
 
-/**
- * Reads the sealed segments of an open log. A damaged one is removed if its needed records are
- * intact.
- */
+/** Replaces the segments of an open log that are damaged, or may hold deleted events. */
 record SegmentScrub(SegmentedLog log, GroupCommit commits) {
   /** See {@link WalExtension#scrub}. */
   Optional<String> run(IntConsumer throttle, Consumer<String> onRepaired) throws IOException {
@@ -18,11 +16,10 @@ record SegmentScrub(SegmentedLog log, GroupCommit commits) {
       var damage = LogScan.damageOf(segment);
       // The log may have removed the segment meanwhile, and reused its file.
       if (damage.isPresent() && log.sealed().contains(segment)) {
-        commits.commit(() -> evacuate(segment), 0).join();
-        if (log.sealed().contains(segment)) {
-          remaining = damage;
-        } else {
+        if (evacuate(segment)) {
           onRepaired.accept(damage.get());
+        } else {
+          remaining = damage;
         }
       }
       throttle.accept(Math.toIntExact(segment.end() - segment.start()));
@@ -30,13 +27,38 @@ record SegmentScrub(SegmentedLog log, GroupCommit commits) {
     return remaining;
   }
 
-  /** Runs as a write without records, because only the committing thread may change the log. */
-  private List<LogRecord> evacuate(Segment segment) {
-    try {
-      log.evacuate(segment);
-      return List.of();
-    } catch (IOException e) {
-      throw new IllegalStateException("a damaged segment could not be replaced: " + e, e);
+  /** See {@link WalExtension#eraseDeleted}. Writes pass between two segments. */
+  void eraseDeleted() throws IOException {
+    change(log::retireFiles);
+    for (var segment : log.sealed()) {
+      if (log.sealed().contains(segment) && !evacuate(segment)) {
+        throw new IOException("The file [" + segment + "] is damaged.");
+      }
     }
+    DataDirectory.sync(log.directory());
+  }
+
+  /** Returns whether the segment is gone. */
+  private boolean evacuate(Segment segment) {
+    change(() -> log.evacuate(segment));
+    return !log.sealed().contains(segment);
+  }
+
+  private interface Change {
+    void run() throws IOException;
+  }
+
+  /** Runs as a write without records, because only the committing thread may change the log. */
+  private void change(Change change) {
+    GroupCommit.AtomicWrite write =
+        () -> {
+          try {
+            change.run();
+            return List.of();
+          } catch (IOException e) {
+            throw new IllegalStateException("a segment could not be replaced: " + e, e);
+          }
+        };
+    commits.commit(write, 0).join();
   }
 }

@@ -150,6 +150,12 @@ final class SegmentedLog implements AutoCloseable {
     }
   }
 
+  /** Continues in a new file. The present files are deleted, not reused, once they are unneeded. */
+  synchronized void retireFiles() throws IOException {
+    files.retireAll();
+    roll(manifest);
+  }
+
   List<Segment> sealed() {
     return List.copyOf(segments.sealed());
   }

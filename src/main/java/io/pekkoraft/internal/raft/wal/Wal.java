@@ -9,6 +9,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -310,6 +311,10 @@ final class Wal implements AutoCloseable {
     } catch (IOException | JournalException.Damaged e) {
       throw new IllegalStateException("disk space could not be freed: " + e, e);
     }
+  }
+
+  Map<String, StoredEvents> stored() {
+    return log.index().stored();
   }
 
   SegmentScrub scrub() {

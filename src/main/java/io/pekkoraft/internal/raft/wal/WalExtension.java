@@ -8,6 +8,7 @@ import io.pekkoraft.journal.JournalException;
 import io.pekkoraft.journal.JournalMetrics;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -212,15 +213,29 @@ public final class WalExtension implements Extension {
   public static Optional<String> scrub(
       ClassicActorSystemProvider system, IntConsumer throttle, Consumer<String> onRepaired)
       throws IOException {
+    var wal = ifUsed(system);
+    return wal.isEmpty() ? Optional.empty() : wal.get().scrub().run(throttle, onRepaired);
+  }
+
+  /** Moves the remaining events to new files, and deletes all older files. Blocks. */
+  public static void eraseDeleted(ClassicActorSystemProvider system) throws IOException {
+    var wal = ifUsed(system);
+    if (wal.isPresent()) {
+      wal.get().scrub().eraseDeleted();
+    }
+  }
+
+  /** The persistence ids that have events. May block like {@link #hasEverStored}. */
+  public static Map<String, StoredEvents> stored(ClassicActorSystemProvider system) {
+    return ifUsed(system).map(Wal::stored).orElse(Map.of());
+  }
+
+  private static Optional<Wal> ifUsed(ClassicActorSystemProvider system) {
     if (!system.classicSystem().hasExtension(ID)) {
       return Optional.empty();
     }
     open(system);
-    return ID.get(system)
-        .wal
-        .use(wal -> completedFuture(wal.scrub()))
-        .join()
-        .run(throttle, onRepaired);
+    return Optional.of(ID.get(system).wal.use(CompletableFuture::completedFuture).join());
   }
 
   /** Why the journal is unavailable; empty if it works, or if the actor system does not use it. */

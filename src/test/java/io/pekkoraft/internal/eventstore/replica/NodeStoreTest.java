@@ -8,6 +8,7 @@ import io.pekkoraft.Bytes;
 import io.pekkoraft.GroupId;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.internal.eventstore.BitFlips;
+import io.pekkoraft.internal.eventstore.Offsets;
 import io.pekkoraft.internal.eventstore.replica.ReplicaCommand.Batch;
 import io.pekkoraft.internal.eventstore.rocksdb.RocksEngine;
 import io.pekkoraft.internal.eventstore.rocksdb.RocksFiles;
@@ -18,6 +19,7 @@ import java.io.ByteArrayInputStream;
 import java.io.EOFException;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
@@ -34,6 +36,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 class NodeStoreTest {
   private static final GroupId GROUP = GroupId.of(7);
+  private static final Instant DELETED = Instant.parse("2026-01-01T00:00:00Z");
 
   private boolean failsWrites;
   private boolean failsReads;
@@ -75,7 +78,19 @@ class NodeStoreTest {
 
     /** Applies a batch that stores a value of {@code size} bytes. */
     Run put(String key, int size) {
-      var mutations = Mutations.builder().put(key.getBytes(UTF_8), new byte[size]).build();
+      return apply(Mutations.builder().put(key.getBytes(UTF_8), new byte[size]).build());
+    }
+
+    Run deleteAt(Instant time) {
+      var offset = Offsets.at(time.toEpochMilli() * 1000);
+      return apply(
+          Mutations.builder()
+              .delete(new byte[1])
+              .stamp(new Mutations.Stamp(offset, offset))
+              .build());
+    }
+
+    private Run apply(Mutations mutations) {
       fence = fence.after(new Batch(0, fence.lastBatch() + 1, mutations));
       disk.enqueue(fence, mutations);
       return this;
@@ -234,7 +249,7 @@ class NodeStoreTest {
     store.erase("g", PeerId.of("p1"));
 
     assertThat(second).isCompletedExceptionally();
-    assertThat(files.open().ranges()).isEmpty();
+    assertThat(files.open().ranges()).containsExactly(ErasureMarks.RANGE);
   }
 
   @Test
@@ -252,7 +267,9 @@ class NodeStoreTest {
 
     assertThat(new Run("p2").content()).containsExactly("a=1", "b=2");
     assertThat(new Run("p2").disk.view(true).lastBatch()).isEqualTo(2);
-    assertThat(files.open().ranges()).as("the catalog and two replicas").hasSize(3);
+    assertThat(files.open().ranges())
+        .as("the catalog, two replicas and the erasure marks")
+        .hasSize(4);
   }
 
   @Test
@@ -270,7 +287,7 @@ class NodeStoreTest {
     store.reclaimSpace(() -> 0);
 
     assertThat(new Run("p2").content()).containsExactly("a=1");
-    assertThat(files.open().ranges()).hasSize(3);
+    assertThat(files.open().ranges()).hasSize(4).contains(ErasureMarks.RANGE);
   }
 
   @Test
@@ -393,5 +410,67 @@ class NodeStoreTest {
     assertThat(backlogAfter(0)).isEmpty();
     assertThat(run.put("c", 600).content()).hasSize(3);
     assertThat(backlogAfter(2)).hasSize(1);
+  }
+
+  @Test
+  @DisplayName(
+      "a deletion keeps its time through crashes, until an erasure that began after it has ended")
+  void pendingErasure() {
+    var run = new Run("p1").put("a", 1);
+    assertThat(store.pendingErasure()).isEmpty();
+    run.deleteAt(DELETED).deleteAt(DELETED.plusSeconds(1)).disk.flush();
+    store.beginErasure();
+    store = restart();
+    assertThat(store.pendingErasure()).contains(new PendingErasure(DELETED, false));
+
+    var erasure = store.beginErasure();
+    var restarted = new Run("p1");
+    restarted.fence = run.fence;
+    restarted.deleteAt(DELETED.plusSeconds(2)).content();
+    erasure.end();
+    store = restart();
+    assertThat(store.pendingErasure()).contains(new PendingErasure(DELETED.plusSeconds(2), false));
+
+    store.beginErasure().end();
+    store = restart();
+    assertThat(store.pendingErasure()).isEmpty();
+    store.erase("g", PeerId.of("p1"));
+    assertThat(store.pendingErasure().orElseThrow().hasDroppedReplica()).isTrue();
+  }
+
+  @Test
+  @DisplayName("an erasure waits until the archive has the earlier writes, and not for later ones")
+  void erasureOfBacklog() {
+    restartWithBacklog(1000, () -> 1000);
+    var run = new Run("p1").put("a", 1).deleteAt(DELETED);
+    var erasure = store.beginErasure();
+    run.deleteAt(DELETED).content();
+    var answers = new ArrayList<Boolean>();
+
+    erasure.rewrite(
+        (subject, isArchived) -> {
+          for (var batch = 1; batch <= 2; batch++) {
+            store.release(List.of(new BatchPosition(GROUP.value(), batch, 0)));
+            answers.add(isArchived.getAsBoolean());
+          }
+        });
+
+    assertThat(answers).containsExactly(false, true);
+  }
+
+  @Test
+  @DisplayName("the deletions that a restore replays are still to be erased")
+  void erasureAfterRestore(@TempDir Path directory) {
+    try (var restored = new NewStore(directory)) {
+      restored.addReplica("g", PeerId.of("p1"), GROUP);
+      restored.write("g", Mutations.builder().delete(new byte[1]).build());
+      restored.flush();
+    }
+    try (var real =
+        new NodeStore(
+            () -> RocksEngine.open(directory.resolve("state"), 16 << 20),
+            NodeStore.Environment.on(Runnable::run))) {
+      assertThat(real.pendingErasure()).isPresent();
+    }
   }
 }

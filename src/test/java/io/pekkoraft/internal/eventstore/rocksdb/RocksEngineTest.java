@@ -3,6 +3,7 @@ package io.pekkoraft.internal.eventstore.rocksdb;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.pekkoraft.Marker;
 import io.pekkoraft.internal.eventstore.BitFlips;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -207,5 +208,35 @@ class RocksEngineTest extends StorageEngineContract {
       System.out.println("flushed");
       System.in.read();
     }
+  }
+
+  @Test
+  @DisplayName("an erasure waits for older views, and removes what a compaction has kept for them")
+  void erases() throws IOException {
+    var deleted = Marker.random();
+    var compressed = new Marker("AB".repeat(300));
+    store.write(
+        changes -> {
+          changes.put(2, hex("01"), deleted.bytes());
+          changes.put(2, hex("02"), compressed.bytes());
+        });
+    var view = store.view();
+    store.write(changes -> changes.put(2, hex("01"), hex("")));
+    store.compact(2);
+    assertThat(deleted.filesIn(directory)).isNotEmpty();
+
+    store.eraseDeleted(
+        List.of(2),
+        (subject, condition) -> {
+          while (!condition.getAsBoolean()) {
+            view.close();
+          }
+        });
+
+    assertThat(deleted.filesIn(directory)).isEmpty();
+    var table = directory.resolve(compressed.filesIn(directory).get(0));
+    assertThat(compressed.isIn(Files.readAllBytes(table)))
+        .as("visible without unpacking")
+        .isFalse();
   }
 }

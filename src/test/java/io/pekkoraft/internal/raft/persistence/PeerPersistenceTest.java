@@ -573,4 +573,18 @@ class PeerPersistenceTest {
     assertThat(termsFrom(1)).isEmpty();
     assertThat(termsFrom(1)).hasSize(1);
   }
+
+  @Test
+  @DisplayName("discarded entries are deleted although a follower needs them, and later ones stay")
+  void discardsEntries() {
+    expectRecovered();
+    restartKeeping(1 << 20);
+    persistence.tell(new PeerPersistence.Discard(LogIndex.of(4)));
+    for (var index = 1; index <= 6; index++) {
+      write(index, entries(LogIndex.of(index), 1), compacted(LogIndex.of(index)));
+    }
+    expectStored(6);
+    assertThat(termsFrom(5)).hasSize(2);
+    awaitEventsInJournal(4);
+  }
 }

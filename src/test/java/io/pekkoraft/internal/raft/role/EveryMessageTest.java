@@ -147,6 +147,7 @@ class EveryMessageTest {
         new SelfMessage.ContinueApplying(),
         new SelfMessage.RetryApply(),
         new SelfMessage.FileDamaged(),
+        new SelfMessage.DiscardLog(LogIndex.ZERO),
         new ClientMessage.SkipEntry(
             LogIndex.of(1), TestInbox.<StatusReply<LogPosition>>create().getRef()),
         new SelfMessage.RetryDiscovery());

@@ -11,6 +11,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.pekkoraft.Futures;
+import io.pekkoraft.Marker;
 import io.pekkoraft.journal.JournalException;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -280,6 +281,32 @@ class WalTest {
       await(wal.deleteThrough("a", 100));
       wal.maintain();
       assertThat(SegmentFiles.list(directory)).hasSizeLessThan(3);
+    }
+  }
+
+  @Test
+  @DisplayName(
+      "an erasure removes deleted events from shared, spare and reused files, and keeps the others")
+  void erases() throws Exception {
+    var marker = Marker.random();
+    try (Wal wal = open(directory, JournalFixture.SMALL_SEGMENT_BYTES)) {
+      append(wal, "kept", 1, 1);
+      for (int sequenceNr = 1; sequenceNr <= 50; sequenceNr++) {
+        await(wal.append(List.of(event("deleted", sequenceNr, marker.text().repeat(200)))));
+      }
+      await(wal.deleteThrough("deleted", 50));
+      JournalFixture.appendLarge(wal, "kept", 2, 18);
+      assertThat(marker.filesIn(directory))
+          .anyMatch(it -> it.endsWith(".spare"))
+          .anyMatch(it -> it.endsWith(".segment"));
+
+      wal.scrub().eraseDeleted();
+
+      assertThat(marker.filesIn(directory)).isEmpty();
+    }
+    try (Wal wal = open(directory)) {
+      assertThat(replayed(wal, "kept")).hasSize(18);
+      assertThat(await(wal.highestSequenceNr("deleted"))).isEqualTo(50);
     }
   }
 }

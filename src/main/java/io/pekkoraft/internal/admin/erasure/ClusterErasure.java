@@ -1,0 +1,105 @@
+package io.pekkoraft.internal.admin.erasure;
+
+import io.pekkoraft.PeerId;
+import io.pekkoraft.internal.admin.api.AdminJson;
+import io.pekkoraft.internal.admin.api.ErasureApi.ErasureReport;
+import io.pekkoraft.internal.admin.api.ErasureApi.ErasureRequest;
+import io.pekkoraft.internal.admin.api.ErasureApi.NodeProgress;
+import io.pekkoraft.internal.admin.api.ErasureApi.Progress;
+import io.pekkoraft.internal.admin.backup.BackupNode;
+import io.pekkoraft.internal.placement.Placement;
+import io.pekkoraft.sharding.PlacementStatus;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
+import org.apache.pekko.pattern.StatusReply;
+
+/** Asks all nodes with a data directory to erase, and answers for this one. Thread-safe. */
+public final class ClusterErasure {
+  private static final String SERVICE = "raft-erasure/1";
+  private static final Duration TIMEOUT = Duration.ofSeconds(5);
+  private static final Progress SILENT = Progress.absent("It does not answer.");
+
+  private final Placement placement;
+  private final Optional<Erasure> own;
+
+  private record Call(String id, boolean begins) {}
+
+  /**
+   * @param own empty if this node has no files
+   */
+  public ClusterErasure(Placement placement, Optional<Erasure> own) {
+    this.placement = placement;
+    this.own = own;
+    placement
+        .node()
+        .ifPresent(node -> node.serve(SERVICE, (content, timeout) -> Optional.of(serve(content))));
+  }
+
+  public CompletionStage<ErasureReport> begin(ErasureRequest request) {
+    return askAll(new Call(request.id().toString(), true));
+  }
+
+  public CompletionStage<ErasureReport> progress(ErasureRequest request) {
+    return askAll(new Call(request.id().toString(), false));
+  }
+
+  private CompletionStage<StatusReply<byte[]>> serve(byte[] content) {
+    return CompletableFuture.completedStage(content)
+        .thenApply(json -> AdminJson.write(answer(AdminJson.read(json, Call.class))))
+        .handle(BackupNode::replyOf);
+  }
+
+  private Progress answer(Call call) {
+    if (call.begins()) {
+      own.ifPresent(it -> it.request(call.id()));
+    }
+    return own.map(it -> it.progress(call.id())).orElse(Progress.ERASED);
+  }
+
+  private CompletionStage<ErasureReport> askAll(Call call) {
+    if (placement.operations().isEmpty()) {
+      return CompletableFuture.completedStage(
+          new ErasureReport(List.of(new NodeProgress("local", answer(call)))));
+    }
+    return placement
+        .operations()
+        .get()
+        .status()
+        .thenCompose(
+            status -> {
+              var replies =
+                  status.dataDirs().stream()
+                      .map(
+                          dataDir ->
+                              ask(dataDir, call)
+                                  .thenApply(it -> new NodeProgress(dataDir.node(), it)))
+                      .toList();
+              return CompletableFuture.allOf(replies.toArray(CompletableFuture<?>[]::new))
+                  .thenApply(
+                      all ->
+                          new ErasureReport(
+                              replies.stream().map(CompletableFuture::join).toList()));
+            });
+  }
+
+  private CompletableFuture<Progress> ask(PlacementStatus.DataDir dataDir, Call call) {
+    var node = placement.node().orElseThrow();
+    var address = placement.nodeOf(PeerId.of(dataDir.peer()));
+    // A node with another directory may have taken over the address of one that is away.
+    if (address.isEmpty()
+        || dataDir.state() == PlacementStatus.State.DOWN
+        || dataDir.state() == PlacementStatus.State.LOST) {
+      return CompletableFuture.completedFuture(SILENT);
+    } else if (address.get().equals(node.address())) {
+      return CompletableFuture.completedFuture(answer(call));
+    }
+    return node.call(address.get(), SERVICE, AdminJson.write(call), TIMEOUT)
+        .thenApply(reply -> AdminJson.read(reply.getValue(), Progress.class))
+        .orTimeout(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
+        .exceptionally(failure -> SILENT);
+  }
+}

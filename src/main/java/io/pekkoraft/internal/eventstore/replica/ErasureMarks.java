@@ -1,0 +1,94 @@
+package io.pekkoraft.internal.eventstore.replica;
+
+import io.pekkoraft.internal.eventstore.Offsets;
+import io.pekkoraft.internal.eventstore.rocksdb.StorageEngine;
+import java.nio.ByteBuffer;
+import java.time.Instant;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+
+/**
+ * The ranges whose deleted data may still be in files. A mark is written atomically with the first
+ * deletion after an erasure, so no crash forgets it, and further deletions write nothing. Guarded
+ * by the monitor of its {@link Database}.
+ *
+ * <pre>
+ *   range (4 bytes)  ->  time of its oldest such deletion, in milliseconds since 1970 (8 bytes)
+ * </pre>
+ */
+final class ErasureMarks {
+  static final int RANGE = Backlog.RANGE - 1;
+
+  private final Map<Integer, Instant> stored = new TreeMap<>();
+
+  /** The marks that remain when the erasure that began last ends. */
+  private final Map<Integer, Instant> later = new TreeMap<>();
+
+  private static byte[] key(int range) {
+    return ByteBuffer.allocate(Integer.BYTES).putInt(range).array();
+  }
+
+  void load(StorageEngine store) {
+    try (var view = store.view()) {
+      view.scan(
+          RANGE,
+          new byte[0],
+          Optional.empty(),
+          (key, value) -> {
+            stored.put(
+                ByteBuffer.wrap(key).getInt(),
+                Instant.ofEpochMilli(ByteBuffer.wrap(value).getLong()));
+            return true;
+          });
+    }
+  }
+
+  /**
+   * @param batch has the deletion, and its time, which may be long ago after a restart. Without a
+   *     stamp, the time is now
+   */
+  void mark(int range, Mutations batch, StorageEngine.Changes changes) {
+    if (!later.containsKey(range)) {
+      var millis =
+          batch.stamps().stream()
+              .map(stamp -> Offsets.microsOf(stamp.first()) / 1000)
+              .reduce(System.currentTimeMillis(), Math::min);
+      later.put(range, Instant.ofEpochMilli(millis));
+      if (!stored.containsKey(range)) {
+        put(range, later.get(range), changes);
+      }
+    }
+  }
+
+  private void put(int range, Instant time, StorageEngine.Changes changes) {
+    stored.put(range, time);
+    changes.put(
+        RANGE, key(range), ByteBuffer.allocate(Long.BYTES).putLong(time.toEpochMilli()).array());
+  }
+
+  /**
+   * @param inUse the ranges of the replicas
+   */
+  Optional<PendingErasure> pending(Collection<Integer> inUse) {
+    return stored.values().stream()
+        .min(Comparator.naturalOrder())
+        .map(oldest -> new PendingErasure(oldest, !inUse.containsAll(stored.keySet())));
+  }
+
+  /** Returns the ranges that an erasure must rewrite. */
+  Set<Integer> begin() {
+    later.clear();
+    return new TreeSet<>(stored.keySet());
+  }
+
+  void end(StorageEngine.Changes changes) {
+    stored.keySet().forEach(range -> changes.delete(RANGE, key(range)));
+    stored.clear();
+    later.forEach((range, time) -> put(range, time, changes));
+  }
+}

@@ -1,0 +1,85 @@
+package io.pekkoraft;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.UUID;
+import java.util.stream.IntStream;
+import java.util.zip.GZIPInputStream;
+import org.rocksdb.Options;
+import org.rocksdb.ReadOptions;
+import org.rocksdb.RocksDBException;
+import org.rocksdb.SstFileReader;
+
+/**
+ * A text to look for in files, also inside gzip and RocksDB's tables. A table's reader hides
+ * replaced values, so the raw bytes are searched too, for any third of the text: LZ4 stores the
+ * first occurrence of random text literally.
+ */
+public record Marker(String text) {
+  public static Marker random() {
+    return new Marker(UUID.randomUUID().toString().toUpperCase(Locale.ROOT));
+  }
+
+  public byte[] bytes() {
+    return text.getBytes(ISO_8859_1);
+  }
+
+  /** The paths of the files that have the text. Starts again if a file vanishes meanwhile. */
+  public List<String> filesIn(Path directory) throws IOException {
+    try (var files = Files.walk(directory)) {
+      var found = new ArrayList<String>();
+      for (var file : files.filter(it -> !Files.isDirectory(it)).toList()) {
+        if (isIn(file)) {
+          found.add(directory.relativize(file).toString());
+        }
+      }
+      return found;
+    } catch (NoSuchFileException | UncheckedIOException e) {
+      if (Files.notExists(directory)) {
+        throw e;
+      }
+      return filesIn(directory);
+    }
+  }
+
+  public boolean isIn(byte[] bytes) {
+    var content = new String(bytes, ISO_8859_1);
+    var third = text.length() / 3;
+    return IntStream.range(0, 3)
+        .anyMatch(i -> content.contains(text.substring(i * third, (i + 1) * third)));
+  }
+
+  private boolean isIn(Path file) throws IOException {
+    var bytes = Files.readAllBytes(file);
+    if (file.toString().endsWith(".gz")) {
+      return isIn(new GZIPInputStream(new ByteArrayInputStream(bytes)).readAllBytes());
+    }
+    return isIn(bytes) || file.toString().endsWith(".sst") && isInTable(file);
+  }
+
+  private boolean isInTable(Path file) {
+    try (var options = new Options();
+        var read = new ReadOptions();
+        var table = new SstFileReader(options)) {
+      table.open(file.toString());
+      try (var values = table.newIterator(read)) {
+        values.seekToFirst();
+        while (values.isValid() && !isIn(values.value())) {
+          values.next();
+        }
+        return values.isValid();
+      }
+    } catch (RocksDBException unfinished) {
+      return false;
+    }
+  }
+}
