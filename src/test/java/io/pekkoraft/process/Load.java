@@ -149,7 +149,7 @@ final class Load implements AutoCloseable {
     cluster.report("the view is exact");
   }
 
-  private void readProducts() throws Exception {
+  void readProducts() throws Exception {
     for (var client : clients) {
       awaitUntil(client::read);
     }

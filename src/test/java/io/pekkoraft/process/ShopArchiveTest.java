@@ -1,12 +1,10 @@
 package io.pekkoraft.process;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.pekkoraft.Bytes;
+import io.pekkoraft.Programs;
 import io.pekkoraft.S3Server;
-import io.pekkoraft.backup.RestoreTarget;
-import io.pekkoraft.backup.javadsl.Backups;
 import io.pekkoraft.internal.common.util.EpochMicros;
 import io.pekkoraft.internal.eventstore.Offsets;
 import io.pekkoraft.internal.eventstore.RecordInput;
@@ -19,15 +17,13 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
-import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.Random;
 import java.util.TreeMap;
-import java.util.concurrent.CancellationException;
-import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
@@ -36,16 +32,13 @@ import shop.Shop;
 
 /**
  * The reference application archives to S3 with the default settings. It runs with {@code
- * -Darchive.away=300}, the seconds of S3's outage.
+ * -Darchive.away=300}, the seconds of S3's outage; the alert needs 200. {@link ShopOperationsTest}
+ * has a short form.
  */
 @Processes
 @EnabledIfSystemProperty(named = "archive.away", matches = "\\d+")
 class ShopArchiveTest {
-  private static final Pattern AGE =
-      Pattern.compile("(?m)^pekko_raft_archive_age_seconds\\S* (\\S+)");
-
-  /** Of the alert RaftArchiveBehind, which AlertsTest shows to fire on such values. */
-  private static final int ALERT_SECONDS = 60;
+  private static final int SCRAPE_SECONDS = 10;
 
   @TempDir Path directory;
 
@@ -57,9 +50,9 @@ class ShopArchiveTest {
     try (var s3 = new S3Server(directory.resolve("s3"));
         var cluster = ShopCluster.create("archived", Shop.class, 4);
         var load = new Load(cluster)) {
-      var location = s3.location("first");
+      var disaster = new Disaster(cluster, s3::location);
+      var location = disaster.location();
       cluster.set("pekko.cluster.sharding.rebalance-interval = 1h"); // A rebalance drops requests.
-      cluster.set("pekko-raft.archive.location = \"" + location + "\"");
       cluster
           .nodes(1, 2, 3)
           .forEach(
@@ -68,19 +61,25 @@ class ShopArchiveTest {
                       (key, value) -> node.addJvmOption("-D" + key + "=" + value)));
       cluster.start(1, 2, 3);
       load.awaitSales();
-      var first = awaitArchived(cluster);
-      var failedSales = outage(s3, cluster, load);
+      var first = disaster.awaitArchived();
+      var unanswered = load.unanswered();
+      var ages = outage(s3, cluster, disaster);
+      load.awaitSales();
+      var failedSales = load.unanswered() - unanswered;
+      cluster.report(
+          "%d sales have failed, with %s sold; the metric was %s", failedSales, load.sold(), ages);
       for (var victim : List.of(1, 2, 3)) {
         load.atFullSpeed(() -> cluster.kill(victim));
-        awaitArchived(cluster);
+        disaster.awaitArchived();
         cluster.start(victim);
       }
       var last = Instant.now();
       var backup = directory.resolve("backup").toString();
       cluster.node(1).ctl("backup", backup).exits(0);
-      awaitArchived(cluster);
 
-      destroyAndRestore(cluster, load, s3);
+      var lost = disaster.strike(load, Duration.ofSeconds(20));
+      disaster.awaitArchived();
+      cluster.kill(1, 2, 3);
 
       assertThat(Shell.run("backup", "verify", location).exits(0).out())
           .containsOnlyOnce("Restorable");
@@ -94,98 +93,56 @@ class ShopArchiveTest {
             .isEqualTo(order.headMap(Offsets.at(EpochMicros.of(time)), true));
         cluster.report("%s has %d of %d events", time, restored.size(), order.size());
       }
+      requireAlertUntilLast(ages);
+      assertThat(lost).isLessThan(Duration.ofSeconds(15));
       assertThat(failedSales).isZero();
     }
   }
 
-  /** Returns the number of sales that have failed meanwhile. */
-  private static long outage(S3Server s3, ShopCluster cluster, Load load) throws Exception {
-    var unanswered = load.unanswered();
-    s3.kill();
-    for (var seconds = 10; seconds <= Integer.getInteger("archive.away"); seconds += 10) {
-      cluster.runFor(Duration.ofSeconds(10));
-      if (seconds > ALERT_SECONDS + 20) {
-        assertThat(age(cluster)).isGreaterThan(ALERT_SECONDS);
-      }
-    }
-    cluster.report("the metric is %.0f s", age(cluster));
-    s3.start();
-    awaitArchived(cluster);
-    cluster.poll(() -> age(cluster), age -> age < ALERT_SECONDS);
-    load.awaitSales();
-    cluster.report("%d sales have failed", load.unanswered() - unanswered);
-    return load.unanswered() - unanswered;
-  }
-
-  private static void destroyAndRestore(ShopCluster cluster, Load load, S3Server s3)
+  /** Returns the values of the metric; the last is from after the outage. */
+  private static List<Double> outage(S3Server s3, ShopCluster cluster, Disaster disaster)
       throws Exception {
-    var soldBy = new TreeMap<Instant, Map<String, Long>>();
-    var shown = Instant.MIN;
-    var oldest = 0L;
-    for (var end = Instant.now().plusSeconds(20); Instant.now().isBefore(end); ) {
-      cluster.runFor(Duration.ofMillis(100));
-      var sold = load.sold();
-      soldBy.put(Instant.now(), sold);
-      shown = shown(cluster);
-      oldest = Math.max(oldest, shown.until(Instant.now(), ChronoUnit.MILLIS));
+    var ages = new ArrayList<Double>();
+    s3.kill();
+    while (ages.size() * SCRAPE_SECONDS < Integer.getInteger("archive.away")) {
+      cluster.runFor(Duration.ofSeconds(SCRAPE_SECONDS));
+      ages.add(disaster.age());
     }
-    cluster.kill(1, 2, 3);
-    var killed = Instant.now();
-    var nodes = cluster.nodes(1, 2, 3);
-    nodes.forEach(ShopNode::wipe);
-    var target = RestoreTarget.of(nodes.stream().map(ShopNode::dataDir).toList());
-    assertThatThrownBy(
-            () ->
-                Backups.restoreArchive(
-                    s3.location("first"),
-                    Optional.empty(),
-                    target,
-                    step -> {
-                      if (step.fraction() > 0.9) {
-                        throw new CancellationException();
-                      }
-                    }))
-        .hasMessageContaining("resume");
-    var restored =
-        Backups.restoreArchive(s3.location("first"), Optional.empty(), target, step -> {})
-            .backup()
-            .time();
-    cluster.report(
-        "lost %s; the shown instant was at most %d ms old",
-        Duration.between(restored, killed), oldest);
-    assertThat(restored).isAfterOrEqualTo(shown).isAfter(killed.minusSeconds(15));
-
-    load.rewindTo(soldBy.floorEntry(restored).getValue());
-    cluster.set("pekko-raft.archive.location = \"" + s3.location("second") + "\"");
-    cluster.start(1, 2, 3);
-    load.audit();
-    awaitArchived(cluster);
-    cluster.kill(1, 2, 3);
+    s3.start();
+    disaster.awaitArchived();
+    cluster.runFor(Duration.ofSeconds(SCRAPE_SECONDS));
+    ages.add(disaster.age());
+    return ages;
   }
 
-  private static double age(ShopCluster cluster) throws Exception {
-    return Double.parseDouble(
-        AGE.matcher(cluster.anyNode().admin("/metrics").body())
-            .results()
-            .findFirst()
-            .orElseThrow()
-            .group(1));
-  }
-
-  private static Instant shown(ShopCluster cluster) throws Exception {
-    var newest =
-        cluster
-            .poll(() -> cluster.anyNode().admin("/raft/cluster"), ShopNode.Response::isOk)
-            .json()
-            .at("/archive/newest");
-    return newest.isTextual() ? Instant.parse(newest.asText()) : Instant.EPOCH;
-  }
-
-  private static Instant awaitArchived(ShopCluster cluster) throws Exception {
-    var now = Instant.now();
-    var shown = cluster.poll(() -> shown(cluster), now::isBefore);
-    cluster.report("archived after %s", Duration.between(now, Instant.now()));
-    return shown;
+  /** Lets Prometheus apply our rules to the values. */
+  private void requireAlertUntilLast(List<Double> ages) throws IOException {
+    var test =
+        """
+        rule_files: [%s]
+        evaluation_interval: %ds
+        tests:
+          - interval: %<ds
+            input_series: [{series: '%s{job="shop"}', values: %s}]
+            promql_expr_test:
+              - expr: count(%s)
+                eval_time: %ds
+                exp_samples: [{labels: '{}', value: 1}]
+              - expr: count(%5$s)
+                eval_time: %ds
+                exp_samples: []
+        """
+            .formatted(
+                Path.of("ops/prometheus/alerts.yaml").toAbsolutePath(),
+                SCRAPE_SECONDS,
+                Disaster.METRIC,
+                ages.stream().map(String::valueOf).collect(Collectors.joining(" ")),
+                "ALERTS{alertname='RaftArchiveBehind',alertstate='firing'}",
+                (ages.size() - 2) * SCRAPE_SECONDS,
+                (ages.size() - 1) * SCRAPE_SECONDS);
+    var file = Files.writeString(directory.resolve("alert.yaml"), test);
+    Host.run(
+        Programs.require("prometheus", "promtool").toString(), "test", "rules", file.toString());
   }
 
   /** The stored events by their offsets. */

@@ -8,8 +8,7 @@ import io.pekkoraft.FourEventLoops;
 import io.pekkoraft.tool.cli.Shell;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
-import java.util.List;
+import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -29,6 +28,7 @@ class ShopOperationsTest {
   private ShopCluster cluster;
   private Load load;
   private Catalog catalog;
+  private Disaster disaster;
 
   @BeforeAll
   void start() throws Exception {
@@ -37,6 +37,9 @@ class ShopOperationsTest {
     // for.
     cluster.set("pekko.cluster.sharding.rebalance-interval = 1h");
     load = new Load(cluster);
+    disaster =
+        new Disaster(
+            cluster, name -> cluster.directory().resolve("data/archive-" + name).toString());
     cluster.start(1, 2, 3);
     catalog = Catalog.write(cluster);
   }
@@ -123,7 +126,8 @@ class ShopOperationsTest {
   @Test
   @Order(3)
   @DisplayName(
-      "no sale fails during a backup, which restores all earlier sales after the loss of all disks")
+      "no sale fails during a backup, and after the loss of all disks the archive restores what the"
+          + " console has shown")
   void backupAndRestore(@TempDir Path backup) throws Exception {
     var before = load.sold();
     var unanswered = load.unanswered();
@@ -132,16 +136,9 @@ class ShopOperationsTest {
     load.auditProducts();
     assertThat(load.unanswered()).isEqualTo(unanswered);
 
-    var restore = new ArrayList<>(List.of("backup", "restore", backup.toString()));
-    for (var node : cluster.nodes(1, 2, 3)) {
-      node.wipe();
-      restore.add(node.dataDir().toString());
-    }
-    Shell.run(restore.toArray(String[]::new)).exits(0);
-    load.rewindTo(before);
-    cluster.start(1, 2, 3);
+    load.awaitSales();
+    disaster.strike(load, Duration.ZERO);
 
-    load.audit();
     catalog.audit();
   }
 
