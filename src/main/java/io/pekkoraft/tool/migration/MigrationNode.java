@@ -75,6 +75,8 @@ public record MigrationNode(ActorSystem<Void> system) implements AutoCloseable {
           given
               .withOnlyPath(path)
               .withoutPath(METRICS_CLASS)
+              // A restore would take an unfinished copy for complete data.
+              .withoutPath("pekko-raft.archive")
               .withoutPath("pekko-raft.persistence.query")
               .withFallback(config);
     }

@@ -30,6 +30,16 @@ class MigrationNodeTest {
   }
 
   @Test
+  @DisplayName("an unfinished copy does not reach the application's archive")
+  void noArchive() {
+    var settings =
+        MigrationNode.settingsFor(
+            ConfigFactory.parseString("pekko-raft.archive.location = shared"));
+
+    assertThat(settings.getString("pekko-raft.archive.location")).isEqualTo("off");
+  }
+
+  @Test
   @DisplayName("a cluster without seed nodes is refused")
   void noSeedNodes() {
     assertThatThrownBy(() -> MigrationNode.start(ConfigFactory.parseString(CLUSTER)))

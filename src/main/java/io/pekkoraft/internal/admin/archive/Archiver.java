@@ -24,12 +24,17 @@ final class Archiver {
   /** For so many rounds, a node waits silently for the archiver to begin. */
   private static final int MAX_MISSES = 3;
 
+  /** A new chain begins when the head has stood still at a gap for so many rounds. */
+  static final int GAP_ROUNDS = 3;
+
   private final Archive archive;
   private final Groups groups;
   private final BaseBackups bases;
   private final InstantSource clock;
   private final int segmentBytes;
   private int misses;
+  private int gapRounds;
+  private Optional<ChainHead> storedAtGap = Optional.empty();
   private volatile Optional<ChainHead> head = Optional.empty();
   private volatile Optional<ChainHead> written = Optional.empty();
 
@@ -118,13 +123,21 @@ final class Archiver {
       beginChain(surveys, stored);
       return false;
     }
+    var trusted = head;
     adopt(known.get(), cluster);
-    var before = head.orElseThrow();
     try {
-      return extend(before, surveys, began);
+      return extend(head.orElseThrow(), surveys, began);
     } catch (SegmentBuilder.Gap gap) {
+      // Across a gap, no hash tells this cluster from a copy of its disks. But a head that still
+      // advances has another writer, whose archive this cluster must neither take nor show.
+      gapRounds = stored.equals(storedAtGap) ? gapRounds + 1 : 0;
+      storedAtGap = stored;
+      if (gapRounds < GAP_ROUNDS) {
+        head = trusted;
+        throw gap;
+      }
       if (beginChain(surveys, stored)) {
-        LOG.warn("The archive continues with a new base backup. {}", gap.getMessage());
+        LOG.warn("The archive has a gap, and continues with a new base backup.");
       }
       return false;
     }
@@ -160,7 +173,9 @@ final class Archiver {
       publish(before.withNewest(bases.newestRestorable(before, began)));
       return false;
     }
-    var target = groups.settle(Math.max(needed, Instants.offsetAt(began)));
+    var target =
+        groups.settle(
+            Collections.max(List.of(needed, before.through() + 1, Instants.offsetAt(began))));
     var next = archive.append(before, builder.build(groups.format(), target, groups.fences()));
     var complete = Collections.min(List.of(began, Instants.lastWithin(next.through())));
     publish(next.withNewest(bases.newestRestorable(next, complete)));

@@ -81,7 +81,10 @@ final class BaseBackups {
         .orElse(0);
   }
 
-  /** Returns {@code complete} if a base leads there. */
+  /**
+   * Returns {@code complete} if a base leads there. Offsets may be ahead of time, but the result is
+   * not: it would hide an outage.
+   */
   Optional<Instant> newestRestorable(ChainHead head, Instant complete) {
     var offset = Math.min(head.through(), Instants.offsetAt(complete));
     return listingOf(head)
@@ -89,7 +92,7 @@ final class BaseBackups {
             it ->
                 it.bases().stream().anyMatch(base -> base.to() <= offset)
                     ? Optional.of(complete)
-                    : it.newest())
+                    : it.newest().filter(time -> !time.isAfter(complete)))
         .orElse(head.newest());
   }
 
@@ -119,7 +122,7 @@ final class BaseBackups {
                   && current.get().filter(it -> it.chain() == head.chain()).isPresent());
       catalog = list(head);
     }
-    expire(catalog);
+    expire(catalog, head);
   }
 
   private boolean isBaseDue(ChainHead head) {
@@ -159,8 +162,8 @@ final class BaseBackups {
   }
 
   /** Deletes nothing until the base that becomes the oldest has been read back. */
-  private void expire(Catalog catalog) {
-    var oldest = catalog.baseAt(offsetBefore(settings.retention()));
+  private void expire(Catalog catalog, ChainHead head) {
+    var oldest = catalog.baseAt(offsetBefore(settings.retention()), head);
     var expired = oldest.map(catalog::before).orElse(List.of());
     if (!expired.isEmpty()
         && !isDamaged(

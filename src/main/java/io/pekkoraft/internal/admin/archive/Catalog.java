@@ -156,12 +156,19 @@ public final class Catalog {
   public RollForward to(Optional<Instant> time) {
     requireAny();
     if (time.isEmpty()) {
-      var run = usable().reduce((older, newer) -> newer).orElseThrow();
+      var run =
+          usable()
+              .reduce((older, newer) -> older.end() > newer.end() ? older : newer)
+              .orElseThrow();
       requireHead();
       requireUnbroken(run);
-      if (head.get().chain() > run.base().chain()) {
+      if (head.get().chain() != run.base().chain()) {
         throw withLastGood(
-            archive.damaged("its newest writes have no complete base backup"), run.end());
+            archive.damaged(
+                "its newest writes have no complete base backup, or "
+                    + Archive.HEAD
+                    + " belongs to other objects"),
+            run.end());
       }
       return new RollForward(this, run, run.end(), rangeOf(run).last());
     }
@@ -235,11 +242,14 @@ public final class Catalog {
     return ranges();
   }
 
-  /** The newest restorable base at or before an offset. All later instants need nothing older. */
-  Optional<ObjectName> baseAt(long offset) {
+  /**
+   * The newest restorable base at or before an offset. All later instants need nothing older. A
+   * chain above that of {@code end} is abandoned or foreign, and replaces nothing.
+   */
+  Optional<ObjectName> baseAt(long offset, ChainHead end) {
     return usable()
         .map(Run::base)
-        .filter(base -> base.to() <= offset)
+        .filter(base -> base.to() <= offset && base.chain() <= end.chain())
         .reduce((older, newer) -> newer);
   }
 

@@ -1,6 +1,8 @@
 package io.pekkoraft.internal.admin.archive;
 
 import io.pekkoraft.Bytes;
+import io.pekkoraft.PeerId;
+import io.pekkoraft.RaftStatus;
 import io.pekkoraft.backup.BackupInfo;
 import io.pekkoraft.internal.admin.api.AdminJson;
 import io.pekkoraft.internal.admin.backup.BackupNode;
@@ -23,6 +25,7 @@ import io.pekkoraft.internal.eventstore.replica.ReplicaCommand;
 import io.pekkoraft.internal.placement.Placement;
 import io.pekkoraft.internal.transport.node.RaftNode;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.Iterator;
@@ -58,9 +61,9 @@ final class ClusterGroups implements Groups {
   private record Request(Optional<BatchPosition> after, int maxBytes) {}
 
   /**
-   * @param leads whether a replica on the same node leads the group
+   * @param isApplied whether the position includes the whole log of the peer
    */
-  private record Report(int group, BatchPosition position, boolean leads) {}
+  private record Report(int group, BatchPosition position, boolean isApplied) {}
 
   /**
    * @param node empty for this node
@@ -100,7 +103,7 @@ final class ClusterGroups implements Groups {
         () -> {
           var request = AdminJson.read(content, Request.class);
           if (request.after().isEmpty()) {
-            return AdminJson.write(numbers().boxed().flatMap(this::reportsOf).toList());
+            return AdminJson.write(reports());
           }
           var page = NodeStore.get(system).backlog(request.after().get(), request.maxBytes());
           return Segment.write(new RecordOutput(), page.batches()).number(page.digest()).toArray();
@@ -108,14 +111,40 @@ final class ClusterGroups implements Groups {
         RaftDispatchers.blocking(system));
   }
 
-  private Stream<Report> reportsOf(int group) {
-    return placement.peers(group).stream()
-        .flatMap(
-            peer ->
-                NodeStore.ifUsed(system)
-                    .flatMap(store -> store.position(Placement.groupName(group), peer))
-                    .stream())
-        .map(position -> new Report(group, position, data.writers().get(group).isLeading()));
+  /** Reads each position after the status of its peer. Blocks. */
+  private List<Report> reports() {
+    record Asked(int group, PeerId peer, CompletableFuture<Optional<RaftStatus>> status) {}
+    var self = placement.node().map(RaftNode::address);
+    var asked = new ArrayList<Asked>();
+    for (var group : numbers().toArray()) {
+      for (var peer : placement.peers(group)) {
+        if (placement.nodeOf(peer).equals(self)) {
+          var status = data.groups().get(group).admin().status(peer).toCompletableFuture();
+          status.completeOnTimeout(
+              Optional.empty(), SURVEY_TIMEOUT.toMillis() / 2, TimeUnit.MILLISECONDS);
+          asked.add(new Asked(group, peer, status));
+        }
+      }
+    }
+    var reports = new ArrayList<Report>();
+    for (var each : asked) {
+      var isApplied = each.status().join().filter(ClusterGroups::hasAppliedItsLog).isPresent();
+      NodeStore.ifUsed(system)
+          .flatMap(store -> store.position(Placement.groupName(each.group()), each.peer()))
+          .ifPresent(position -> reports.add(new Report(each.group(), position, isApplied)));
+    }
+    return reports;
+  }
+
+  /**
+   * Each committed batch is in a log of any majority. A leader's position proves less: a new one
+   * may not have applied its predecessor's last batch, and a deposed one lacks those of its
+   * successor.
+   */
+  static boolean hasAppliedItsLog(RaftStatus peer) {
+    return (peer.role() == RaftStatus.Role.LEADER || peer.role() == RaftStatus.Role.FOLLOWER)
+        && peer.dataLoss().isEmpty()
+        && peer.lastApplied().equals(peer.lastIndex());
   }
 
   private CompletableFuture<byte[]> call(
@@ -174,8 +203,8 @@ final class ClusterGroups implements Groups {
     }
     return new Survey(
         Collections.max(positions, Comparator.comparingLong(BatchPosition::batch)),
-        2 * holders.size() > placement.peers(group).size()
-            && holders.stream().anyMatch(holder -> holder.report().leads()),
+        2 * holders.stream().filter(holder -> holder.report().isApplied()).count()
+            > placement.peers(group).size(),
         holders.stream().map(holder -> backlogOn(holder.node())).toList());
   }
 

@@ -25,7 +25,8 @@ interface Groups {
 
   /**
    * @param newest of the replica that has applied most
-   * @param isConfirmed whether the leader and a majority have answered
+   * @param isConfirmed whether {@code newest} certainly includes each batch that was committed
+   *     before the survey
    * @param backlogs of the replicas that have answered
    */
   record Survey(BatchPosition newest, boolean isConfirmed, List<BacklogReader> backlogs) {}

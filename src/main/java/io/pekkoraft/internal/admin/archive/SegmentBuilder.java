@@ -27,7 +27,13 @@ final class SegmentBuilder {
     private static final long serialVersionUID = 1L;
 
     Gap(int group, long batch) {
-      super("No replica of " + Placement.groupName(group) + " has kept batch " + batch + ".");
+      super(
+          "No replica of "
+              + Placement.groupName(group)
+              + " has kept batch "
+              + batch
+              + ". A new base backup follows, unless a copy of this cluster writes to the same"
+              + " location.");
     }
   }
 
@@ -45,21 +51,12 @@ final class SegmentBuilder {
   }
 
   /**
-   * Whether no write follows the head. Batches without one, such as ceilings, wait for the next
-   * segment.
+   * Whether no batch follows the head. One that ends no write counts too: it may have parts of an
+   * abandoned write, and leaves the backlogs only when it is archived.
    */
   boolean isIdle() {
-    for (var cursor : cursors) {
-      if (cursor.end.batch() < cursor.survey.newest().batch()) {
-        cursor.fetch();
-      }
-      if (!cursor.survey.isConfirmed()
-          || !cursor.end.equals(cursor.survey.newest())
-          || cursor.tail.stamps().findAny().isPresent()) {
-        return false;
-      }
-    }
-    return true;
+    return cursors.stream()
+        .allMatch(it -> it.survey.isConfirmed() && it.end.equals(it.survey.newest()));
   }
 
   /**
@@ -143,7 +140,7 @@ final class SegmentBuilder {
           return page;
         }
       }
-      throw survey.isConfirmed() && survey.newest().batch() > end.batch()
+      throw survey.newest().batch() > end.batch()
           ? new Gap(group, end.batch() + 1)
           : new IllegalStateException(
               "No replica of "

@@ -25,7 +25,7 @@ public interface ObjectStore extends AutoCloseable {
    * @throws IllegalStateException if the application lacks the AWS SDK
    */
   static ObjectStore at(String location) {
-    if (location.isBlank() || location.matches("(?s)\\w{2,}:/.*")) {
+    if (location.isBlank() || location.matches("(?is)\\W*\\w{2,}:/.*|s3:.*")) {
       var address = S3Address.parse(location);
       OptionalDependency.AWS_S3.requireFor("Archives in S3");
       return new S3Store(address);

@@ -12,7 +12,7 @@ import java.util.regex.Pattern;
  */
 record S3Address(String bucket, String prefix, Map<String, String> options) {
   private static final Pattern ADDRESS =
-      Pattern.compile("s3://([\\w.-]+)((?:/[^/?]+)*)/?(?:\\?(.+))?");
+      Pattern.compile("s3://([\\w.-]+)((?:/[^/?\\s]+)*)/?(?:\\?(.+))?");
   private static final Pattern OPTION =
       Pattern.compile(
           "endpoint=https?://[^@\\s]+|region=[\\w-]+|encryption=(AES256|aws:kms)|kms-key=\\S+");

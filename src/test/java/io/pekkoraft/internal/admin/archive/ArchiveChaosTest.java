@@ -160,8 +160,8 @@ class ArchiveChaosTest {
       member.maintain();
     } catch (BackupException e) {
       assertThat(e).hasMessageContaining("away");
-    } catch (IllegalStateException e) {
-      assertThat(e).hasMessageContaining("has its newest batch");
+    } catch (IllegalStateException | SegmentBuilder.Gap e) {
+      assertThat(e).hasMessageStartingWith("No replica of");
     } finally {
       busy.remove(number);
     }

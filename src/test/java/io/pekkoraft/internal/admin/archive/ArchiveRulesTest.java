@@ -4,6 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
+import io.pekkoraft.LogIndex;
+import io.pekkoraft.PeerId;
+import io.pekkoraft.RaftStatus;
 import io.pekkoraft.backup.BackupException;
 import io.pekkoraft.backup.RestorableRange;
 import io.pekkoraft.internal.eventstore.EventRequest.Append;
@@ -25,6 +28,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.regex.Pattern;
@@ -61,16 +65,19 @@ class ArchiveRulesTest {
 
   @Test
   @DisplayName(
-      "while nothing is written, the instant advances and no group wakes, unless a leader or"
-          + " majority is silent")
+      "while nothing is written, the instant advances, the backlog empties, and no group wakes"
+          + " unless its end is in doubt")
   void idle() {
     writeAndArchive();
     cluster.settle(Instants.offsetAt(cluster.instant().plusSeconds(1))); // A reader's ceilings.
+    member.rounds();
     var wakings = cluster.wakings;
 
     assertThat(member.catchUp()).isEqualTo(cluster.instant());
     assertThat(eventsAt(cluster.instant())).isOne();
     assertThat(cluster.wakings).isEqualTo(wakings);
+    assertThat(cluster.released)
+        .containsExactly(cluster.groups.stream().mapToLong(it -> it.log().size()).toArray());
     assertThatThrownBy(() -> eventsAt(cluster.instant().plusMillis(1)))
         .hasMessageContaining("can't restore");
 
@@ -89,7 +96,7 @@ class ArchiveRulesTest {
     cluster.dropBacklog();
     for (var round = 0; round < 3; round++) {
       cluster.pass(Duration.ofSeconds(1));
-      member.archiver.round();
+      member.rounds();
       assertThat(member.archiver.newest()).contains(before);
     }
     assertThatThrownBy(() -> cluster.restore(Optional.empty()))
@@ -182,6 +189,75 @@ class ArchiveRulesTest {
     store.put(planted, elsewhere.objects.get(planted));
     assertThatThrownBy(this::verify)
         .hasMessageContainingAll("belongs to another cluster", "last good instant");
+  }
+
+  @Test
+  @DisplayName(
+      "a copy of this cluster that has no backlog neither takes the archive over nor shows its"
+          + " instant")
+  void copyWithGap() {
+    var copy = new ModelCluster(100, store);
+    for (var number = 1; number <= 30; number++) {
+      for (var group = 0; group < ModelCluster.GROUPS; group++) {
+        copy.run(
+            TestEvents.append(
+                TestEvents.idInGroup("B", group, ModelCluster.GROUPS), number, number));
+      }
+    }
+    copy.dropBacklog();
+    var intruder = copy.new Member();
+    for (var round = 0; round < 2 * Archiver.GAP_ROUNDS; round++) {
+      writeAndArchive();
+      assertThatThrownBy(intruder.archiver::round).hasMessageContaining("a copy of this cluster");
+      assertThat(intruder.archiver.newest()).isEmpty();
+    }
+    assertThat(verify()).hasSize(1);
+  }
+
+  @Test
+  @DisplayName("a later chain that was abandoned neither hides the current one nor makes it expire")
+  void abandonedChain() {
+    writeAndArchive();
+    var released = cluster.released.clone();
+    var head = store.objects.remove(Archive.HEAD);
+    cluster.new Member().catchUp();
+    store.put(Archive.HEAD, head); // The former archiver returns, with its backlog.
+    System.arraycopy(released, 0, cluster.released, 0, released.length);
+    assertThatThrownBy(() -> cluster.restore(Optional.empty()))
+        .hasMessageContaining("last good instant");
+
+    for (var hour = 0; hour < 5; hour++) {
+      cluster.pass(Duration.ofHours(1));
+      assertThat(eventsAt(writeAndArchive())).isEqualTo(events);
+      assertThat(ArchiveChaosTest.orderOf(cluster.restore(Optional.empty()))).hasSize(events);
+    }
+  }
+
+  @Test
+  @DisplayName("a clock that is far ahead leads to no instant in the future, which would never age")
+  void clockAhead() {
+    cluster.groups.forEach(group -> group.elect(TimeUnit.DAYS.toMicros(1), 0));
+    cluster.run(TestEvents.append(ID, 1, 1));
+    member.work();
+    cluster.pass(BaseBackups.LISTING_INTERVAL);
+    member.work();
+
+    assertThat(member.archiver.newest()).isEmpty();
+    assertThat(ArchiveChaosTest.orderOf(cluster.restore(Optional.empty()))).hasSize(1);
+  }
+
+  @Test
+  @DisplayName("only a peer that has applied its whole, intact log confirms where its group ends")
+  void confirmation() {
+    var recovering = RaftStatus.recovering(PeerId.of("p1"), "group");
+    var follower = recovering.withRole(RaftStatus.Role.FOLLOWER);
+    var newLeader = recovering.withRole(RaftStatus.Role.LEADER).withLastIndex(LogIndex.of(2));
+
+    assertThat(
+            Stream.of(
+                recovering, follower, newLeader, follower.withDataLoss(Optional.of("its log"))))
+        .filteredOn(ClusterGroups::hasAppliedItsLog)
+        .containsExactly(follower);
   }
 
   @Test
@@ -283,6 +359,9 @@ class ArchiveRulesTest {
         "s3://",
         "s3:/b",
         "gs://b/p",
+        "s3:b/p",
+        " s3://b/p",
+        "s3://b/p\n",
         "s3://key:secret@b/p",
         "s3://b?password=secret",
         "s3://b?encryption=AES256&kms-key=k"

@@ -75,13 +75,29 @@ final class ModelCluster implements Groups, InstantSource {
       bases.maintain(archiver::written);
     }
 
-    /** Returns the newest restorable instant. */
-    Instant catchUp() {
+    /** Runs rounds until nothing is left, also across a gap. */
+    void rounds() {
+      for (var gaps = 0; ; gaps++) {
+        try {
+          while (archiver.round()) {}
+          return;
+        } catch (SegmentBuilder.Gap gap) {
+          assertThat(gaps).isLessThan(Archiver.GAP_ROUNDS);
+        }
+      }
+    }
+
+    void work() {
       pass(Duration.ofSeconds(1));
-      while (archiver.round()) {}
+      rounds();
       maintain();
       pass(Duration.ofSeconds(1));
-      while (archiver.round()) {}
+      rounds();
+    }
+
+    /** Returns the newest restorable instant. */
+    Instant catchUp() {
+      work();
       return archiver.newest().orElseThrow();
     }
   }
@@ -201,7 +217,7 @@ final class ModelCluster implements Groups, InstantSource {
     release(each(this::end));
   }
 
-  /** All keys but the ceiling, which is archived only with the next write. */
+  /** All keys but the ceiling, which each round may raise. */
   static Mutations content(StoreView view) {
     var puts = Mutations.builder();
     view.scan(
