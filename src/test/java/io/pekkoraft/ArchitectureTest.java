@@ -337,7 +337,8 @@ class ArchitectureTest {
                           resideInAnyPackage(
                               "io.pekkoraft.journal",
                               "io.pekkoraft.internal.raft.wal",
-                              "io.pekkoraft.internal.common.files"))));
+                              "io.pekkoraft.internal.common.files",
+                              "io.pekkoraft.internal.common.pekko"))));
 
   static final ArchRule ONLY_THE_GROUP_LAYER_OPENS_SNAPSHOT_FILES =
       classes()

@@ -1,14 +1,15 @@
 package io.pekkoraft.internal.raft.wal;
 
+import io.pekkoraft.internal.common.pekko.DirectJournal;
 import io.pekkoraft.journal.JournalException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 import org.apache.pekko.persistence.AtomicWrite;
 import org.apache.pekko.persistence.PersistentRepr;
 import org.apache.pekko.persistence.journal.Tagged;
-import org.apache.pekko.persistence.journal.japi.AsyncWriteJournal;
 import scala.concurrent.Future;
 import scala.jdk.javaapi.CollectionConverters;
 
@@ -16,7 +17,7 @@ import scala.jdk.javaapi.CollectionConverters;
  * The journal plugin {@code pekko-raft.local-journal}. It converts between Pekko's {@link
  * PersistentRepr} and {@link WalEvent}, and delegates reads and writes to the {@link Wal}.
  */
-final class EmbeddedJournal extends AsyncWriteJournal {
+final class EmbeddedJournal extends DirectJournal {
   /** Actors with such persistence ids check {@link WalExtension#lastLoss} themselves. */
   private static final String REPLICATED_ID_PREFIX = "raft|";
 
@@ -24,13 +25,17 @@ final class EmbeddedJournal extends AsyncWriteJournal {
   private final PayloadSerializer payloadSerializer = new PayloadSerializer(context().system());
 
   @Override
-  public Future<Iterable<Optional<Exception>>> doAsyncWriteMessages(Iterable<AtomicWrite> writes) {
+  protected CompletionStage<List<Optional<Exception>>> write(List<AtomicWrite> writes) {
     List<LogRecord> records = new ArrayList<>();
     List<Optional<Exception>> rejections = new ArrayList<>();
     for (AtomicWrite write : writes) {
       List<PersistentRepr> events = CollectionConverters.asJava(write.payload());
       try {
-        records.addAll(events.stream().map(this::toRecord).toList());
+        List<LogRecord> ofWrite = new ArrayList<>();
+        for (PersistentRepr event : events) {
+          ofWrite.add(toRecord(event));
+        }
+        records.addAll(ofWrite);
         rejections.add(Optional.empty());
       } catch (Exception notSerializable) {
         events.forEach(
@@ -38,7 +43,7 @@ final class EmbeddedJournal extends AsyncWriteJournal {
         rejections.add(Optional.of(notSerializable));
       }
     }
-    return extension.use(wal -> wal.append(records).thenApply(written -> rejections));
+    return extension.start(wal -> wal.append(records)).thenApply(written -> rejections);
   }
 
   @Override

@@ -171,7 +171,10 @@ final class Wal implements AutoCloseable {
       return commits.barrier();
     }
     LogRecord first = events.get(0);
-    long bytes = events.stream().mapToLong(LogRecord::size).sum();
+    long bytes = 0;
+    for (LogRecord event : events) {
+      bytes += event.size();
+    }
     if (bytes > MAX_WRITE_BYTES) {
       return CompletableFuture.failedFuture(
           new IllegalArgumentException(

@@ -264,25 +264,27 @@ public final class WalExtension implements Extension {
   }
 
   /** Runs an operation on the WAL. Every exception becomes a failed future. */
-  <T> Future<T> use(Function<Wal, CompletableFuture<T>> operation) {
-    Promise<T> promise = Promise.apply();
+  <T> CompletableFuture<T> start(Function<Wal, CompletableFuture<T>> operation) {
     try {
-      if (openFailure != null) {
-        throw openFailure;
-      }
-      wal.use(operation)
-          .whenComplete(
-              (value, failure) -> {
-                if (failure == null) {
-                  promise.success(value);
-                } else {
-                  promise.failure(causeOf(failure));
-                }
-              });
+      return openFailure == null ? wal.use(operation) : CompletableFuture.failedFuture(openFailure);
     } catch (Exception e) {
       // A serializer in Scala can throw checked exceptions that it does not declare.
-      promise.failure(e);
+      return CompletableFuture.failedFuture(e);
     }
+  }
+
+  /** Like {@link #start}, with a future of Scala. */
+  <T> Future<T> use(Function<Wal, CompletableFuture<T>> operation) {
+    Promise<T> promise = Promise.apply();
+    start(operation)
+        .whenComplete(
+            (value, failure) -> {
+              if (failure == null) {
+                promise.success(value);
+              } else {
+                promise.failure(causeOf(failure));
+              }
+            });
     return promise.future();
   }
 

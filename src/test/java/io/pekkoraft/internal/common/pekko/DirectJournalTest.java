@@ -1,0 +1,157 @@
+package io.pekkoraft.internal.common.pekko;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.typesafe.config.ConfigFactory;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
+import org.apache.pekko.actor.typed.javadsl.Adapter;
+import org.apache.pekko.persistence.AtomicWrite;
+import org.apache.pekko.persistence.JournalProtocol;
+import org.apache.pekko.persistence.NonPersistentRepr;
+import org.apache.pekko.persistence.Persistence;
+import org.apache.pekko.persistence.PersistentEnvelope;
+import org.apache.pekko.persistence.PersistentRepr;
+import org.apache.pekko.persistence.journal.WriteEventAdapter;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Test;
+import scala.concurrent.Future;
+import scala.jdk.javaapi.CollectionConverters;
+
+class DirectJournalTest {
+  private static final RuntimeException ERROR = new IllegalStateException("on purpose");
+  private static final int INSTANCE = 7;
+  private static final Object SUCCESSFUL = JournalProtocol.WriteMessagesSuccessful$.MODULE$;
+  private static final PersistentEnvelope DEFER = new NonPersistentRepr("deferred", null);
+  private static final Object DEFERRED =
+      new JournalProtocol.LoopMessageSuccess("deferred", INSTANCE);
+
+  private static final ActorTestKit KIT =
+      ActorTestKit.create(
+          ConfigFactory.parseString(
+                  """
+                  direct.class = "%s"
+                  direct.event-adapters.failing = "%s"
+                  direct.event-adapter-bindings { "java.lang.Integer" = failing }
+                  """
+                      .formatted(ScriptedJournal.class.getName(), FailingAdapter.class.getName()))
+              .withFallback(ConfigFactory.load()));
+
+  /** Does what the first event of each write says. */
+  static final class ScriptedJournal extends DirectJournal {
+    @Override
+    protected CompletionStage<List<Optional<Exception>>> write(List<AtomicWrite> writes) {
+      var rejections = new ArrayList<Optional<Exception>>();
+      for (var write : writes) {
+        switch ((String) write.payload().head().payload()) {
+          case "throw" -> throw ERROR;
+          case "fail" -> {
+            return CompletableFuture.failedFuture(ERROR).thenApply(never -> rejections);
+          }
+          case "reject" -> rejections.add(Optional.of(ERROR));
+          default -> rejections.add(Optional.empty());
+        }
+      }
+      return CompletableFuture.completedFuture(rejections);
+    }
+
+    @Override
+    public Future<Void> doAsyncDeleteMessagesTo(String id, long to) {
+      throw ERROR;
+    }
+
+    @Override
+    public Future<Void> doAsyncReplayMessages(
+        String id, long from, long to, long max, Consumer<PersistentRepr> replay) {
+      throw ERROR;
+    }
+
+    @Override
+    public Future<Long> doAsyncReadHighestSequenceNr(String id, long from) {
+      throw ERROR;
+    }
+  }
+
+  static final class FailingAdapter implements WriteEventAdapter {
+    @Override
+    public String manifest(Object event) {
+      return "";
+    }
+
+    @Override
+    public Object toJournal(Object event) {
+      throw ERROR;
+    }
+  }
+
+  @AfterAll
+  static void shutdown() {
+    KIT.shutdownTestKit();
+  }
+
+  private static PersistentRepr event(Object payload) {
+    return PersistentRepr.apply(payload, 1, "id", "", false, null, "writer");
+  }
+
+  private static AtomicWrite write(Object... payloads) {
+    var events = Stream.of(payloads).map(DirectJournalTest::event).toList();
+    return new AtomicWrite(CollectionConverters.asScala(events).toList());
+  }
+
+  private static void assertReplies(List<PersistentEnvelope> request, Object... replies) {
+    var actor = KIT.createTestProbe();
+    Persistence.get(KIT.system())
+        .journalFor("direct", ConfigFactory.empty())
+        .tell(
+            new JournalProtocol.WriteMessages(
+                CollectionConverters.asScala(request).toList(),
+                Adapter.toClassic(actor.getRef()),
+                INSTANCE),
+            null);
+    assertThat(actor.receiveSeveralMessages(replies.length)).containsExactly(replies);
+  }
+
+  @Test
+  @DisplayName("each event and each deferred handler gets its own reply, in order")
+  void repliesInOrder() {
+    assertReplies(List.of(DEFER), SUCCESSFUL, DEFERRED);
+    assertReplies(
+        List.of(write("a", "b"), DEFER, write("reject"), write("c")),
+        SUCCESSFUL,
+        new JournalProtocol.WriteMessageSuccess(event("a"), INSTANCE),
+        new JournalProtocol.WriteMessageSuccess(event("b"), INSTANCE),
+        DEFERRED,
+        new JournalProtocol.WriteMessageRejected(event("reject"), ERROR, INSTANCE),
+        new JournalProtocol.WriteMessageSuccess(event("c"), INSTANCE));
+  }
+
+  @Test
+  @DisplayName("a failure of the plugin fails all writes of the request, with its cause")
+  void failure() {
+    for (var how : List.of("fail", "throw")) {
+      assertReplies(
+          List.of(write("a"), write(how), DEFER),
+          new JournalProtocol.WriteMessagesFailed(ERROR, 2),
+          new JournalProtocol.WriteMessageFailure(event("a"), ERROR, INSTANCE),
+          new JournalProtocol.WriteMessageFailure(event(how), ERROR, INSTANCE),
+          DEFERRED);
+    }
+  }
+
+  @Test
+  @DisplayName("a failure of an event adapter rejects all writes of the request")
+  void adapter() {
+    assertReplies(
+        List.of(write("a"), write(1)),
+        SUCCESSFUL,
+        new JournalProtocol.WriteMessageRejected(event("a"), ERROR, INSTANCE),
+        new JournalProtocol.WriteMessageRejected(event(1), ERROR, INSTANCE));
+  }
+}
