@@ -34,8 +34,8 @@ import org.apache.pekko.pattern.StatusReply;
  * previous snapshot file is deleted only after the journal durably names the new one.
  */
 public final class PeerSnapshots {
-  /** With its data on disk, a peer keeps this part of {@code max-log-size} in memory: 512 KiB. */
-  private static final int LOADED_LOG_DIVISOR = 256;
+  /** With its data on disk, a peer keeps this part of {@code max-log-size} in memory: 256 KiB. */
+  private static final int LOADED_LOG_DIVISOR = 512;
 
   private final PeerContext context;
   private final PeerState state;

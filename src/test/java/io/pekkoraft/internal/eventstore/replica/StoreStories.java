@@ -28,7 +28,7 @@ public final class StoreStories {
 
   /** Peers keep only 1 KiB of entries in memory. */
   private static final String UNLOADING =
-      "\nsnapshots { max-size = 64 KiB, max-log-size = 256 KiB }";
+      "\nsnapshots { max-size = 64 KiB, max-log-size = 512 KiB }";
 
   private final Cluster cluster;
   private final SplittableRandom random;
