@@ -80,14 +80,20 @@ public record ElectionTimeout(Duration min, Duration max, int maxExtensionFactor
     if (required.compareTo(min) <= 0) {
       return this; // Fast path: this method runs for each message from the leader.
     }
-    var longest = min.multipliedBy(maxExtensionFactor);
+    var longest = longestMin();
     return atLeast(required.compareTo(longest) < 0 ? required : longest);
   }
 
   /** Whether {@code maxExtensionFactor} allows a timeout of twice {@code silence}. */
   @InternalApi
   public boolean canExtendFor(Duration silence) {
-    return requiredMin(silence).compareTo(min.multipliedBy(maxExtensionFactor)) <= 0;
+    return requiredMin(silence).compareTo(longestMin()) <= 0;
+  }
+
+  /** Avoids {@link Duration#multipliedBy}, which computes with {@code BigDecimal}. */
+  private Duration longestMin() {
+    return Duration.ofSeconds(
+        min.getSeconds() * maxExtensionFactor, (long) min.getNano() * maxExtensionFactor);
   }
 
   /**

@@ -21,6 +21,7 @@ import io.pekkoraft.internal.raft.protocol.PeerMessage.Reply;
 import io.pekkoraft.internal.raft.rules.membership.CatchUpMonitor;
 import io.pekkoraft.internal.raft.rules.membership.CatchUpMonitor.Verdict;
 import io.pekkoraft.internal.raft.rules.membership.ConfigurationFormat;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
@@ -105,7 +106,7 @@ public final class LeaderMembership {
   }
 
   private void startDeferred() {
-    if (!quiescence.isAvailabilityUnknown() && deferred.isPresent()) {
+    if (deferred.isPresent() && !quiescence.isAvailabilityUnknown()) {
       var request = deferred.get();
       deferred = Optional.empty();
       start(request);
@@ -417,10 +418,11 @@ public final class LeaderMembership {
 
   public void onHeartbeat() {
     checkCatchUp();
-    removedPeers.keySet().stream()
-        .filter(id -> removedPeers.get(id).countHeartbeat())
-        .toList()
-        .forEach(this::forget);
+    for (var id : List.copyOf(removedPeers.keySet())) {
+      if (removedPeers.get(id).countHeartbeat()) {
+        forget(id);
+      }
+    }
   }
 
   private void forget(PeerId other) {

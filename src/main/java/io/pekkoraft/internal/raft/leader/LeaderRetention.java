@@ -9,6 +9,8 @@ import io.pekkoraft.internal.raft.persistence.PeerEventWriter;
 import io.pekkoraft.internal.raft.persistence.PeerPersistence;
 import io.pekkoraft.internal.raft.protocol.PeerMessage.ReleaseLog;
 import io.pekkoraft.internal.raft.rules.replication.Progress;
+import java.util.Collections;
+import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
@@ -92,10 +94,10 @@ final class LeaderRetention {
             follower ->
                 !snapshots.isSendingTo(follower)
                     && followers.get(follower).match().isAtLeast(base));
-    var storedByAll =
-        followers.values().stream()
-            .map(Progress::match)
-            .reduce(persistence.durableIndex(), LogIndex::min);
+    var storedByAll = persistence.durableIndex();
+    for (var progress : followers.values()) {
+      storedByAll = storedByAll.min(progress.match());
+    }
     // The followers get one message for each snapshot, not for each heartbeat.
     if (storedByAll.min(state.log().compacted()).isAfter(released)) {
       released = storedByAll;
@@ -104,7 +106,9 @@ final class LeaderRetention {
     }
     persistence.retain(
         new PeerPersistence.Retain(
-            released, pins.values().stream().reduce(LogIndex::min), pinBytes));
+            released,
+            pins.isEmpty() ? Optional.empty() : Optional.of(Collections.min(pins.values())),
+            pinBytes));
   }
 
   void leave() {

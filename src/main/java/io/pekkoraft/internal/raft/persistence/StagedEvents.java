@@ -107,7 +107,9 @@ final class StagedEvents {
    */
   private static void mergeAppends(
       List<EntriesAppended> consecutiveAppends, List<PeerEvent> events) {
-    if (!consecutiveAppends.isEmpty()) {
+    if (consecutiveAppends.size() == 1) {
+      events.add(consecutiveAppends.remove(0));
+    } else if (!consecutiveAppends.isEmpty()) {
       var entries =
           EntryBatch.concat(consecutiveAppends.stream().map(EntriesAppended::entries).toList());
       events.add(new EntriesAppended(consecutiveAppends.get(0).first(), entries));

@@ -2,6 +2,7 @@ package io.pekkoraft.internal.raft.rules.log;
 
 import io.pekkoraft.LogEntry;
 import io.pekkoraft.LogIndex;
+import java.util.List;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -48,13 +49,14 @@ final class SkipEntries {
    * (exclusive) and {@code to} (inclusive).
    */
   Iterable<LogIndex> targets(LogIndex from, LogIndex to) {
-    return targets.subMap(from.next(), to.next()).values();
+    return targets.isEmpty() ? List.of() : targets.subMap(from.next(), to.next()).values();
   }
 
   /**
    * Whether a {@code SKIP} entry after {@code index} skips a command at or before {@code index}.
    */
   boolean spans(LogIndex index) {
-    return targets.tailMap(index.next()).values().stream().anyMatch(index::isAtLeast);
+    return !targets.isEmpty()
+        && targets.tailMap(index.next()).values().stream().anyMatch(index::isAtLeast);
   }
 }
