@@ -159,7 +159,10 @@ public record RaftSettings(
         new Leadership(
             priorities(config.getConfig("leadership.priorities")),
             durationOrOff(config, "leadership.return-leadership-after"),
-            config.getDuration("leadership.disk-timeout")),
+            config.getDuration("leadership.disk-timeout"),
+            config.getString("leadership.quorum-first").equals("auto")
+                ? Optional.empty()
+                : Optional.of(config.getBoolean("leadership.quorum-first"))),
         read(Monitoring.class, config, "monitoring"),
         read(Quiescence.class, config, "quiescence"),
         limits);
@@ -293,9 +296,14 @@ public record RaftSettings(
    *     log before the leader transfers leadership to that peer; empty for never
    * @param diskTimeout how long a write may take; after that, a leader transfers leadership, and a
    *     follower does not become a candidate
+   * @param quorumFirst whether a busy leader sends entries at once only to its fastest quorum, and
+   *     to the other voters with its heartbeats; empty if only the groups of the event store do so
    */
   public record Leadership(
-      LeaderPriorities priorities, Optional<Duration> returnLeadershipAfter, Duration diskTimeout) {
+      LeaderPriorities priorities,
+      Optional<Duration> returnLeadershipAfter,
+      Duration diskTimeout,
+      Optional<Boolean> quorumFirst) {
 
     public Leadership {
       returnLeadershipAfter.ifPresent(

@@ -50,6 +50,7 @@ class ChaosTest {
             .peers(GROUP_SIZES[(int) (seed % GROUP_SIZES.length)])
             .seed(seed)
             .settings(Chaos.settings(seed))
+            .settings("leadership.quorum-first = " + (seed % 3 == 0))
             .checkHistory(RegisterOrder::requireLinearizable)
             .run(
                 cluster ->

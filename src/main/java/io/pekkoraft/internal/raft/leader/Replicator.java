@@ -25,7 +25,9 @@ import io.pekkoraft.internal.raft.rules.log.EntryBatch;
 import io.pekkoraft.internal.raft.rules.log.RaftLog;
 import io.pekkoraft.internal.raft.rules.replication.HeartbeatRounds;
 import io.pekkoraft.internal.raft.rules.replication.Progress;
+import io.pekkoraft.internal.raft.rules.replication.QuorumFirst;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.Map;
 import java.util.Optional;
@@ -60,6 +62,7 @@ public final class Replicator {
   private final SortedMap<PeerId, Long> lastHeardAt = new TreeMap<>();
 
   private final HeartbeatRounds rounds;
+  private final QuorumFirst quorumFirst;
 
   /** The duration of the leader's lease, in nanoseconds. */
   private final long leaseNanos;
@@ -109,6 +112,10 @@ public final class Replicator {
     this.leaseNanos =
         context.settings().reads().leaseDuration(context.settings().electionTimeout()).toNanos();
     this.rounds = new HeartbeatRounds(state.id(), lastHeartbeatAtNanos);
+    this.quorumFirst =
+        new QuorumFirst(
+            context.settings().leadership().quorumFirst().orElse(context.diskState().isPresent()),
+            context.settings().limits().replication().maxBatchBytes() / 2);
     state.configuration().peersExcept(state.id()).forEach(this::startReplication);
   }
 
@@ -182,10 +189,37 @@ public final class Replicator {
     return state.log().lastIndex().isAfter(lastBatchedIndex);
   }
 
-  /** Passes the new entries to the persistence actor and sends them to the followers. */
+  /** Passes the new entries to the persistence actor and sends them to all followers. */
   public void endBatch() {
+    quorumFirst.releaseThrough(state.log().lastIndex());
+    endBatchQuorumFirst();
+  }
+
+  /** Like {@link #endBatch}, but the followers that {@link QuorumFirst} defers have to wait. */
+  public void endBatchQuorumFirst() {
     stageNew();
     followers.forEach(this::replicate);
+  }
+
+  /** Sends the entries that wait for the next heartbeat. */
+  public void sendDeferred() {
+    if (quorumFirst.isActive()) {
+      endBatch();
+    }
+  }
+
+  /** Learns the fastest quorum from the commit of {@code index}. */
+  public void committed(LogIndex index) {
+    if (quorumFirst.isActive()) {
+      followers.forEach(
+          (follower, progress) -> {
+            // A new voter's catch-up is timed, so only voters are deferred.
+            quorumFirst.committed(
+                follower,
+                index.isAfter(progress.match()) && state.configuration().isVoter(follower));
+            replicate(follower, progress);
+          });
+    }
   }
 
   /**
@@ -200,6 +234,7 @@ public final class Replicator {
       state.write(first, batch);
       lastBatchedIndex = lastBatchedIndex.plus(batch.size());
       commandLatency.sent(lastBatchedIndex, batch.size());
+      quorumFirst.batched(state.log().lastIndex(), batch.packed().size());
     }
   }
 
@@ -222,6 +257,7 @@ public final class Replicator {
   private boolean canSendEntries(PeerId follower, Progress progress) {
     return progress.maySend()
         && lastBatchedIndex.isAtLeast(progress.next())
+        && !quorumFirst.defers(follower, progress.next())
         && pages.logWithEntry(follower, progress.next()).isPresent();
   }
 
@@ -241,8 +277,7 @@ public final class Replicator {
   private void send(PeerId follower, Progress progress, EntryBatch batch, boolean mayCoalesce) {
     var index = progress.next().previous();
     // A follower that waits for a page or a snapshot gets a heartbeat with the log's base. Its
-    // rejection
-    // shows that it still follows.
+    // rejection shows that it still follows.
     var previous =
         pages.logAt(follower, index).map(log -> log.at(index)).orElse(state.log().base());
     if (previous.index().equals(index)) {
@@ -281,6 +316,7 @@ public final class Replicator {
     rounds.begin(context.nanoTime());
     if (asked.containsAll(followers.keySet())) {
       rounds.sentToAll();
+      quorumFirst.releaseThrough(state.log().lastIndex());
     }
     stageNew();
     followers.forEach(
@@ -302,10 +338,11 @@ public final class Replicator {
    * @param since the time before which silence does not count, in nanoseconds
    */
   public Duration quorumSilentFor(long since) {
-    var answered = new TreeSet<>(Set.of(state.id()));
+    var answered = new TreeSet<PeerId>();
+    answered.add(state.id());
     var silence = Duration.ZERO;
-    var shortestSilenceFirst =
-        silentFor(since).entrySet().stream().sorted(Map.Entry.comparingByValue()).toList();
+    var shortestSilenceFirst = new ArrayList<>(silentFor(since).entrySet());
+    shortestSilenceFirst.sort(Map.Entry.comparingByValue());
     for (var follower : shortestSilenceFirst) {
       if (state.configuration().isQuorum(answered)) {
         break;
@@ -328,11 +365,17 @@ public final class Replicator {
    * Sends a regular heartbeat, which may wait briefly to be combined with those of other groups.
    */
   void heartbeatOnSchedule() {
+    quorumFirst.intervalEnded(
+        state.log().lastIndex().value() - lastIndexAtRegularHeartbeat.value());
     lastIndexAtRegularHeartbeat = state.log().lastIndex();
     roundBeforeRegularHeartbeat = rounds.last();
     snapshots.tick();
-    var behindBulk =
-        followers.keySet().stream().filter(id -> followers.get(id).hasBulkInFlight()).toList();
+    var behindBulk = new ArrayList<PeerId>();
+    for (var follower : followers.entrySet()) {
+      if (follower.getValue().hasBulkInFlight()) {
+        behindBulk.add(follower.getKey());
+      }
+    }
     heartbeat(true);
     behindBulk.forEach(this::sendOutOfBandHeartbeat);
   }
@@ -370,9 +413,14 @@ public final class Replicator {
         && !snapshots.isSendingTo(follower);
   }
 
+  /**
+   * Whether a heartbeat must not wait for the timer. The timer is always a little late, and a
+   * second heartbeat just before it would cost each deferred follower another write.
+   */
   public boolean isHeartbeatDue() {
+    var interval = context.settings().heartbeatInterval().toNanos();
     return context.nanoTime() - lastHeartbeatAtNanos
-        >= context.settings().heartbeatInterval().toNanos();
+        >= interval + (quorumFirst.isActive() ? interval / 2 : 0);
   }
 
   HeartbeatRounds rounds() {

@@ -339,7 +339,7 @@ final class Leader extends Role {
 
   @Override
   Role onFlush() {
-    replicator.endBatch();
+    replicator.endBatchQuorumFirst();
     reads.beginRound(this::answer);
     return super.onFlush();
   }
@@ -417,7 +417,7 @@ final class Leader extends Role {
   private void adaptElectionTimeout() {
     var current = replicator.silentFor(quiescence.awakeSince());
     // No quorum depends on peers that are not voters.
-    current.keySet().retainAll(state.otherVoters());
+    current.keySet().removeIf(follower -> !state.configuration().isVoter(follower));
     lastSilence.forEach(
         (follower, before) -> {
           var silence = current.getOrDefault(follower, before);
@@ -578,6 +578,13 @@ final class Leader extends Role {
     return this;
   }
 
+  /** Sends deferred entries before the snapshot discards them. */
+  @Override
+  Role onSnapshotTakeResult(SnapshotProgress.TakeResult result) {
+    replicator.sendDeferred();
+    return super.onSnapshotTakeResult(result);
+  }
+
   @Override
   Collection<SnapshotMeta> snapshotsBeingSent() {
     return replicator.snapshots().beingSent();
@@ -591,8 +598,11 @@ final class Leader extends Role {
   }
 
   private Role commit() {
-    commitThrough(
-        CommitRule.committable(state.log(), state.configuration(), term, this::matchIndex));
+    var index = CommitRule.committable(state.log(), state.configuration(), term, this::matchIndex);
+    if (index.isAfter(state.log().committed())) {
+      replicator.committed(index);
+    }
+    commitThrough(index);
     reads.answer(this::answer);
     membership.continueChange();
     transfer.transferIfReady();

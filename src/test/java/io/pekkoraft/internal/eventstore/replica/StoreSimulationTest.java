@@ -7,6 +7,7 @@ import io.pekkoraft.Seeds;
 import io.pekkoraft.WithoutLogging;
 import io.pekkoraft.internal.eventstore.writer.FencingStories;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.DisplayName;
@@ -208,6 +209,49 @@ class StoreSimulationTest {
   @DisplayName("a replica whose store is behind its checkpoint gets a copy")
   void lostStores() {
     StoreStories.lostStores(1);
+  }
+
+  @Test
+  @DisplayName("a busy group sends few messages to its slower follower")
+  void quorumFirst() {
+    var messages = new ArrayList<Long>();
+    for (var setting : List.of("off", "auto")) {
+      StoreStories.run(
+          1,
+          "leadership.quorum-first = " + setting,
+          (cluster, story) -> {
+            story.write(100);
+            var before = cluster.network().messages();
+            story.write(300);
+            messages.add(cluster.network().messages() - before);
+          });
+    }
+    assertThat(messages.get(1)).isLessThan(messages.get(0) * 3 / 4);
+  }
+
+  @Test
+  @DisplayName("a stalled disk of any peer delays a busy group once, until the next heartbeat")
+  void stallInFastestQuorum() {
+    StoreStories.run(
+        1,
+        "",
+        (cluster, story) -> {
+          for (var peer : cluster.peers()) {
+            story.write(100);
+            cluster.disk(peer).stall(Duration.ofMillis(800));
+            var waits = new ArrayList<Long>();
+            for (var i = 0; i < 50; i++) {
+              var start = cluster.time();
+              story.commit(new ReplicaCommand.Claim());
+              waits.add(cluster.time().minus(start).toMillis());
+            }
+            assertThat(waits)
+                .allMatch(millis -> millis <= 70)
+                .filteredOn(millis -> millis > 20)
+                .hasSizeLessThan(2);
+            cluster.runFor(Duration.ofSeconds(1));
+          }
+        });
   }
 
   @Test
