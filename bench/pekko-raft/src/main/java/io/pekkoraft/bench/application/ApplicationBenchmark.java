@@ -129,11 +129,12 @@ public final class ApplicationBenchmark implements Callable<Integer> {
     var began = Instant.now();
     trial.start(backend, jvmOptions);
     System.out.printf("%s: first reply after %d s%n", backend, secondsSince(began));
-    if (cases.contains(Case.FIRST_MINUTE)) {
-      report.add(trial.measure(Case.FIRST_MINUTE, Case.FIRST_MINUTE.load));
+    if (cases.contains(Case.FIRST_200_SECONDS)) {
+      report.add(trial.measure(Case.FIRST_200_SECONDS, Case.FIRST_200_SECONDS.load));
     }
     warmUp(windowed(), trial);
     measureWindows(windowed(), trial, report);
+    System.out.printf("%s: the live heaps are %s MiB%n", backend, trial.liveHeapsMib());
     if (backend == Backend.POSTGRES) {
       trial.addStandby();
       warmUp(windowed(), trial);

@@ -7,7 +7,7 @@ import java.util.Locale;
 /** A row of the results. */
 enum Case {
   /** Begins with the first reply after the start, without a warm-up. */
-  FIRST_MINUTE(new Load(Kind.WRITE, Accounts.TEN_THOUSAND, 256, 0, 60_000)),
+  FIRST_200_SECONDS(new Load(Kind.WRITE, Accounts.TEN_THOUSAND, 256, 0, 200_000)),
   WRITES_256(Kind.WRITE, Accounts.TEN_THOUSAND, 256),
   WRITES_2048(Kind.WRITE, Accounts.TEN_THOUSAND, 2048),
   WRITES_16(Kind.WRITE, Accounts.TEN_THOUSAND, 16),

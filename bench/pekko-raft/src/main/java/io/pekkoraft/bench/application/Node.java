@@ -31,6 +31,9 @@ public final class Node {
   /** The line that makes a node flush the event stores of all nodes. */
   static final String FLUSH = "flush";
 
+  /** The line that makes a node collect its garbage, and answer with the bytes that remain. */
+  static final String LIVE_HEAP = "live heap";
+
   private static final Duration TIMEOUT = Duration.ofSeconds(5);
 
   private Node() {}
@@ -69,6 +72,12 @@ public final class Node {
       if (line.equals(FLUSH)) {
         flushStateStores(system);
         System.out.println("{}");
+        continue;
+      }
+      if (line.equals(LIVE_HEAP)) {
+        var memory = ManagementFactory.getMemoryMXBean();
+        memory.gc();
+        System.out.println("{\"bytes\":" + memory.getHeapMemoryUsage().getUsed() + "}");
         continue;
       }
       var load = json.readValue(line, Load.class);

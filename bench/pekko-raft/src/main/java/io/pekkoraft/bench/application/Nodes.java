@@ -66,6 +66,15 @@ final class Nodes implements AutoCloseable {
     answerOf(processes.get(0));
   }
 
+  List<Long> liveHeapsMib() throws IOException {
+    var heaps = new ArrayList<Long>();
+    for (var process : processes) {
+      process.outputWriter().append(Node.LIVE_HEAP).append('\n').flush();
+      heaps.add(json.readTree(answerOf(process)).get("bytes").asLong() >> 20);
+    }
+    return heaps;
+  }
+
   private String answerOf(Process process) throws IOException {
     while (true) {
       var line = process.inputReader().readLine();

@@ -125,6 +125,10 @@ final class Trial implements AutoCloseable {
     }
   }
 
+  List<Long> liveHeapsMib() throws IOException {
+    return nodes.liveHeapsMib();
+  }
+
   /** The size of one node's event store, divided by the acknowledged deposits. */
   long storedBytesPerEvent() throws IOException {
     nodes.flushStateStores();
