@@ -65,7 +65,7 @@ final class ClusterCommandRouter extends LeaderService implements CommandRouter 
               e);
       return Optional.of(CompletableFuture.completedStage(StatusReply.error(refusal)));
     }
-    return Optional.of(callOn(leaderNode.get(), content, timeout));
+    return Optional.of(calls().call(leaderNode.get(), content, timeout));
   }
 
   @Override

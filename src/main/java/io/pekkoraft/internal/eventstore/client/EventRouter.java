@@ -29,9 +29,11 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeoutException;
 import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.LongConsumer;
 import java.util.stream.IntStream;
+import org.apache.pekko.Done;
 import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.pattern.StatusReply;
@@ -54,6 +56,8 @@ public final class EventRouter extends LeaderService implements EventClient, Eve
   private final List<EventWriter> writers;
   private final List<GroupChannels> groups;
   private final MultipartServer server;
+  private final ActorHost host;
+  private final WriteChannel writes;
 
   /**
    * Encodes and decodes large values, which would delay the peers on the threads of the transport.
@@ -68,11 +72,16 @@ public final class EventRouter extends LeaderService implements EventClient, Eve
     this.placement = placement;
     this.uid = placement.incarnation().map(NodeIncarnation::uid).orElse(Sender.LOCAL.uid());
     this.writers = writers;
-    var host = new ActorHost(system, "raft-event-client", System::currentTimeMillis);
+    this.host = new ActorHost(system, "raft-event-client", System::currentTimeMillis);
     this.groups =
         IntStream.range(0, writers.size())
             .mapToObj(group -> new GroupChannels(group, this, host, ask::nanoTime))
             .toList();
+    this.writes =
+        new WriteChannel(
+            (node, list, timeout, parts) ->
+                calls().call(node, list, timeout, parts).thenApply(StatusReply::getValue),
+            host::execute);
     this.executor = RaftDispatchers.blocking(system);
     this.server =
         new MultipartServer(
@@ -103,7 +112,7 @@ public final class EventRouter extends LeaderService implements EventClient, Eve
 
   @Override
   public boolean isReachable(PeerId peer) {
-    return isLocal(peer) || remoteNodeOf(peer).isPresent();
+    return remoteNodeOf(peer).isPresent() || isLocal(peer);
   }
 
   @Override
@@ -119,16 +128,44 @@ public final class EventRouter extends LeaderService implements EventClient, Eve
     } else if (address.isEmpty()) {
       callback.accept(
           null, new NotLeader("The node of peer " + peer + " is not reachable.", Optional.empty()));
-    } else {
+    } else if (!sendInList(address.get(), sender, request, timeout, unknownAtTimeout(callback))) {
       sendTo(address.get(), sender, request, timeout).whenComplete(unknownAtTimeout(callback));
     }
+  }
+
+  /** Returns false unless the request is a small write. */
+  @SuppressWarnings("unchecked") // The result of an insertion is Done.
+  private <R> boolean sendInList(
+      Address node,
+      Sender sender,
+      EventRequest<R> request,
+      Duration timeout,
+      BiConsumer<@Nullable R, @Nullable Throwable> callback) {
+    if (!(request instanceof Insertion) || Workload.of(request) != Workload.WRITE) {
+      return false;
+    }
+    try {
+      var bytes = RequestFormat.writeRequest(sender, request);
+      if (bytes.size() > WriteChannel.MAX_BYTES) {
+        return false;
+      }
+      writes.send(
+          node,
+          bytes.toArrayUnsafe(),
+          timeout,
+          failure -> callback.accept(failure == null ? (R) Done.done() : null, failure));
+    } catch (RuntimeException refusal) {
+      callback.accept(null, refusal);
+    }
+    return true;
   }
 
   private <R> CompletionStage<R> sendTo(
       Address node, Sender sender, EventRequest<R> request, Duration timeout) {
     var call =
         new MultipartCall(
-            message -> callOn(node, message, timeout).thenApply(StatusReply::getValue), executor);
+            message -> calls().call(node, message, timeout).thenApply(StatusReply::getValue),
+            executor);
     Function<Object, CompletionStage<byte[]>> send =
         ready -> {
           SizeLimit.check(request);
@@ -141,6 +178,25 @@ public final class EventRouter extends LeaderService implements EventClient, Eve
                 .thenComposeAsync(send, executor)
             : CompletableFuture.completedStage(request).thenCompose(send);
     return reply.thenApply(bytes -> RequestFormat.readResult(request, bytes));
+  }
+
+  @Override
+  public Optional<CompletionStage<StatusReply<byte[]>>> call(
+      byte[] content, Duration timeout, Consumer<byte[]> earlierParts) {
+    if (!isPlaced() || content[0] != WriteChannel.MARK) {
+      return call(content, timeout);
+    }
+    var list = RequestFormat.readWrites(content);
+    var reply = new WriteListReply(list.size(), earlierParts, host::execute);
+    for (var i = 0; i < list.size(); i++) {
+      var position = i;
+      var write = list.get(position);
+      writers
+          .get(groupOf(write.request()))
+          .submit(
+              write.sender(), write.request(), (done, failure) -> reply.ended(position, failure));
+    }
+    return Optional.of(reply.lastPart.thenApply(StatusReply::success));
   }
 
   @Override

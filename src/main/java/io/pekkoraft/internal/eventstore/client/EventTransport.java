@@ -9,7 +9,7 @@ import java.time.Duration;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
-/** Reaches the writers of the groups. Thread-safe. */
+/** Reaches the writers of the groups. Only the host of the {@link GroupRequests} may send. */
 public interface EventTransport extends PeerLinks {
 
   /**

@@ -18,6 +18,7 @@ import io.pekkoraft.internal.eventstore.EventRequest.DeleteSnapshots;
 import io.pekkoraft.internal.eventstore.EventRequest.DeleteState;
 import io.pekkoraft.internal.eventstore.EventRequest.Describe;
 import io.pekkoraft.internal.eventstore.EventRequest.Fetch;
+import io.pekkoraft.internal.eventstore.EventRequest.Insertion;
 import io.pekkoraft.internal.eventstore.EventRequest.ListIds;
 import io.pekkoraft.internal.eventstore.EventRequest.ListTypes;
 import io.pekkoraft.internal.eventstore.EventRequest.LoadSnapshot;
@@ -37,13 +38,16 @@ import io.pekkoraft.internal.eventstore.SequenceConflict;
 import io.pekkoraft.internal.eventstore.SnapshotRecord;
 import io.pekkoraft.internal.eventstore.StateRecord;
 import io.pekkoraft.internal.raft.serialization.RaftCbor;
+import io.pekkoraft.internal.transport.request.SerializedRaftException;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
 import org.apache.pekko.Done;
 import org.apache.pekko.util.ByteString;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Requests and their results between nodes. A request begins with the manifest of its kind, whose
@@ -76,6 +80,9 @@ public final class RequestFormat {
   }
 
   private static final Format<Done> DONE = new Format<>((out, done) -> {}, in -> Done.done());
+
+  private static final Format<SerializedRaftException> FAILURE =
+      cbor(CBOR.constructType(SerializedRaftException.class));
 
   private static final Format<Append> APPEND =
       new Format<>(
@@ -206,7 +213,43 @@ public final class RequestFormat {
   }
 
   public static Received readRequest(byte[] bytes) {
-    var in = new RecordInput(bytes);
+    return readRequest(new RecordInput(bytes));
+  }
+
+  /** Reads a whole list of a {@link WriteChannel}, so that a malformed one has no effect. */
+  static List<Received> readWrites(byte[] list) {
+    var in = new RecordInput(list);
+    in.number(); // The mark.
+    var writes = new ArrayList<Received>();
+    do {
+      var write = readRequest(in);
+      if (!(write.request() instanceof Insertion) || writes.size() == WriteChannel.MAX_WRITES) {
+        throw new IllegalArgumentException(
+            "A list may have only writes, and at most " + WriteChannel.MAX_WRITES + ".");
+      }
+      writes.add(write);
+    } while (in.hasMore());
+    return writes;
+  }
+
+  /** The end of a write in a list: its failure, or null. */
+  static void writeOutcome(RecordOutput out, @Nullable Throwable failure) {
+    out.flag(failure == null);
+    if (failure instanceof SequenceConflict) {
+      out.flag(true).text(failure.getMessage());
+    } else if (failure != null) {
+      FAILURE.write.accept(out.flag(false), SerializedRaftException.of(failure));
+    }
+  }
+
+  static @Nullable Throwable readOutcome(RecordInput in) {
+    if (in.flag()) {
+      return null;
+    }
+    return in.flag() ? new SequenceConflict(in.text()) : FAILURE.read.apply(in).asException();
+  }
+
+  private static Received readRequest(RecordInput in) {
     var manifest = in.text();
     for (var kind : KINDS) {
       if (kind.manifest.equals(manifest)) {

@@ -5,12 +5,9 @@ import io.pekkoraft.internal.placement.Placement;
 import io.pekkoraft.internal.transport.node.ClockedCalls;
 import io.pekkoraft.internal.transport.node.RaftNode;
 import io.pekkoraft.internal.transport.request.NodeService;
-import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.CompletionStage;
 import org.apache.pekko.actor.Address;
-import org.apache.pekko.pattern.StatusReply;
 
 /** A service that runs on each node, and calls itself on the node of a group's leader. */
 public abstract class LeaderService implements PeerLinks, NodeService {
@@ -60,8 +57,8 @@ public abstract class LeaderService implements PeerLinks, NodeService {
     return placement.nodeOf(peer).filter(node.orElseThrow()::hasCapacity).isPresent();
   }
 
-  protected final CompletionStage<StatusReply<byte[]>> callOn(
-      Address other, byte[] content, Duration timeout) {
-    return new ClockedCalls(node.orElseThrow(), name).call(other, content, timeout);
+  /** For calls to this service on other nodes. */
+  protected final ClockedCalls calls() {
+    return new ClockedCalls(node.orElseThrow(), name);
   }
 }

@@ -6,7 +6,10 @@ import io.pekkoraft.internal.transport.request.NodeService;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.Arrays;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 import org.apache.pekko.actor.Address;
 import org.apache.pekko.pattern.StatusReply;
@@ -20,16 +23,32 @@ public record ClockedCalls(RaftNode node, String service) {
   public void serve(NodeService handler) {
     node.serve(
         service,
-        (content, timeout) ->
-            handler
-                .call(received(content), timeout)
-                .map(result -> result.thenApply(reply -> map(reply, this::stamped))));
+        new NodeService() {
+          @Override
+          public Optional<CompletionStage<StatusReply<byte[]>>> call(
+              byte[] content, Duration timeout) {
+            return call(content, timeout, part -> {});
+          }
+
+          @Override
+          public Optional<CompletionStage<StatusReply<byte[]>>> call(
+              byte[] content, Duration timeout, Consumer<byte[]> earlierParts) {
+            return handler
+                .call(received(content), timeout, part -> earlierParts.accept(stamped(part)))
+                .map(result -> result.thenApply(reply -> map(reply, ClockedCalls.this::stamped)));
+          }
+        });
+  }
+
+  public CompletableFuture<StatusReply<byte[]>> call(Address to, byte[] content, Duration timeout) {
+    return call(to, content, timeout, part -> {});
   }
 
   /** See {@link RaftNode#call}. */
-  public CompletableFuture<StatusReply<byte[]>> call(Address to, byte[] content, Duration timeout) {
+  public CompletableFuture<StatusReply<byte[]>> call(
+      Address to, byte[] content, Duration timeout, Consumer<byte[]> earlierParts) {
     var result = new CompletableFuture<StatusReply<byte[]>>();
-    node.call(to, service, stamped(content), timeout)
+    node.call(to, service, stamped(content), timeout, part -> earlierParts.accept(received(part)))
         .thenApply(reply -> map(reply, this::received))
         .whenComplete(
             (reply, failure) -> Ask.completing(result).accept(reply, Causes.unwrapped(failure)));

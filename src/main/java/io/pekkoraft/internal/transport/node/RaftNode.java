@@ -54,6 +54,7 @@ import org.apache.pekko.actor.typed.Extension;
 import org.apache.pekko.actor.typed.Scheduler;
 import org.apache.pekko.pattern.StatusReply;
 import org.apache.pekko.serialization.SerializationExtension;
+import org.jspecify.annotations.Nullable;
 import scala.concurrent.ExecutionContextExecutor;
 
 /**
@@ -425,11 +426,21 @@ public final class RaftNode implements Extension {
    * @return a {@link org.apache.pekko.pattern.StatusReply} with the service's reply, or with the
    *     failure; fails like {@link #ask}
    */
-  @SuppressWarnings("unchecked") // A service replies with this type.
   public CompletableFuture<StatusReply<byte[]>> call(
       Address node, String service, byte[] content, Duration timeout) {
+    return call(node, service, content, timeout, null);
+  }
+
+  /** Like the other {@code call}, for a {@link NodeService} that may answer in parts. */
+  @SuppressWarnings("unchecked") // A service replies with this type.
+  public CompletableFuture<StatusReply<byte[]>> call(
+      Address node,
+      String service,
+      byte[] content,
+      Duration timeout,
+      @Nullable Consumer<byte[]> earlierParts) {
     return (CompletableFuture<StatusReply<byte[]>>)
-        (CompletableFuture<?>) outboundRequests.call(node, service, content, timeout);
+        (CompletableFuture<?>) outboundRequests.call(node, service, content, timeout, earlierParts);
   }
 
   /**

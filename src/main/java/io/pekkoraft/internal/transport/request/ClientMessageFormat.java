@@ -40,8 +40,10 @@ import io.pekkoraft.internal.raft.serialization.RaftCbor;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.pattern.StatusReply;
@@ -185,6 +187,18 @@ public final class ClientMessageFormat {
       return StatusReply.success(new IndexedResult<>(result.value(), result.index()));
     }
     return StatusReply.success(reply);
+  }
+
+  // An earlier part of a service's reply has an empty name, and its content as it is.
+
+  static byte[] writePart(byte[] content) {
+    return ByteBuffer.allocate(1 + content.length).put((byte) 0).put(content).array();
+  }
+
+  static Optional<byte[]> readPart(byte[] reply) {
+    return reply.length > 0 && reply[0] == 0
+        ? Optional.of(Arrays.copyOfRange(reply, 1, reply.length))
+        : Optional.empty();
   }
 
   // Format: length of the name (1 byte), name (ASCII), content (CBOR).

@@ -35,6 +35,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
 import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.pattern.StatusReply;
@@ -131,7 +132,7 @@ public final class InboundRequests {
     try {
       reply =
           nodeRequest instanceof ServiceRequest serviceRequest
-              ? callService(serviceRequest)
+              ? callService(from, serviceRequest)
               : askPeer((ClientRequest) nodeRequest);
     } catch (Exception | LinkageError | StackOverflowError e) {
       if (e instanceof UnreadableRequestException) {
@@ -209,9 +210,12 @@ public final class InboundRequests {
             Optional.empty()));
   }
 
-  private Optional<? extends CompletionStage<?>> callService(ServiceRequest serviceRequest) {
+  private Optional<? extends CompletionStage<?>> callService(
+      Address from, ServiceRequest serviceRequest) {
+    Consumer<byte[]> parts =
+        part -> sendReply(from, serviceRequest, ClientMessageFormat.writePart(part));
     return Optional.ofNullable(services.get(serviceRequest.service()))
-        .flatMap(service -> service.call(serviceRequest.content(), serviceRequest.timeout()))
+        .flatMap(service -> service.call(serviceRequest.content(), serviceRequest.timeout(), parts))
         .map(reply -> withTimeout(reply, serviceRequest));
   }
 

@@ -3,6 +3,7 @@ package io.pekkoraft.internal.transport.request;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
 import org.apache.pekko.pattern.StatusReply;
 
 /**
@@ -21,6 +22,16 @@ public interface NodeService {
    *     not run on this node
    */
   Optional<CompletionStage<StatusReply<byte[]>>> call(byte[] content, Duration timeout);
+
+  /**
+   * For a service that answers in parts, of which the result is the last.
+   *
+   * @param earlierParts sends a part, which may be lost or repeated. Thread-safe
+   */
+  default Optional<CompletionStage<StatusReply<byte[]>>> call(
+      byte[] content, Duration timeout, Consumer<byte[]> earlierParts) {
+    return call(content, timeout);
+  }
 
   /** Whether nodes with unknown addresses may call this service, which then checks them itself. */
   default boolean acceptsNewcomers() {

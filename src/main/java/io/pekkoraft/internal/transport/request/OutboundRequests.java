@@ -29,6 +29,7 @@ import java.util.function.Function;
 import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.Cancellable;
 import org.apache.pekko.pattern.StatusReply;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Sends requests to other nodes, and completes their futures with a reply or an error. Limits the
@@ -46,8 +47,13 @@ public final class OutboundRequests {
    * A request in flight.
    *
    * @param expectsStatus whether the requester expects a {@link StatusReply}
+   * @param earlierParts null unless the reply may come in parts
    */
-  private record SentRequest(Address node, boolean expectsStatus, CompletableFuture<Object> reply) {
+  private record SentRequest(
+      Address node,
+      boolean expectsStatus,
+      @Nullable Consumer<byte[]> earlierParts,
+      CompletableFuture<Object> reply) {
     /**
      * Passes a reply to the requester.
      *
@@ -114,12 +120,13 @@ public final class OutboundRequests {
       content = format.write(request);
     } catch (RuntimeException e) {
       var reply = new CompletableFuture<Object>();
-      new SentRequest(node, expectsStatus, reply).fail(NodeTransport.notSerializable(e));
+      new SentRequest(node, expectsStatus, null, reply).fail(NodeTransport.notSerializable(e));
       return reply;
     }
     return ask(
         node,
         expectsStatus,
+        null,
         content,
         id ->
             new ClientRequest(
@@ -135,14 +142,20 @@ public final class OutboundRequests {
   /**
    * Sends a request to a {@link NodeService} of another node.
    *
+   * @param earlierParts gets the parts before the last; null unless the service answers in parts
    * @return the reply or an error status; fails with a {@link TimeoutException} if no reply arrives
    *     in time
    */
   public CompletableFuture<Object> call(
-      Address node, String service, byte[] content, Duration timeout) {
+      Address node,
+      String service,
+      byte[] content,
+      Duration timeout,
+      @Nullable Consumer<byte[]> earlierParts) {
     return ask(
         node,
         true,
+        earlierParts,
         content,
         id -> new ServiceRequest(nodeTransport.self(), id, service, timeout.toMillis(), content));
   }
@@ -150,10 +163,11 @@ public final class OutboundRequests {
   private CompletableFuture<Object> ask(
       Address node,
       boolean expectsStatus,
+      @Nullable Consumer<byte[]> earlierParts,
       byte[] content,
       Function<RequestId, NodeRequest> requestWithId) {
     var reply = new CompletableFuture<Object>();
-    var request = new SentRequest(node, expectsStatus, reply);
+    var request = new SentRequest(node, expectsStatus, earlierParts, reply);
     var refusal = errorIfTooManyOrTooLarge(content);
     if (refusal.isPresent()) {
       request.fail(refusal.get());
@@ -233,7 +247,15 @@ public final class OutboundRequests {
     }
     var number = reply.id().number();
     var request = inFlight.get(number);
-    if (request == null || !request.node().equals(node) || !inFlight.remove(number, request)) {
+    if (request == null || !request.node().equals(node)) {
+      return false;
+    }
+    var part = ClientMessageFormat.readPart(reply.content());
+    if (part.isPresent() && request.earlierParts() != null) {
+      request.earlierParts().accept(part.get());
+      return true;
+    }
+    if (!inFlight.remove(number, request)) {
       return false;
     }
     if (reply.content().length == 0) {

@@ -21,9 +21,9 @@ import java.util.Optional;
  * @param reason the name of the {@code Reason} constant, for a {@link ChangeRefused} or a {@link
  *     CommandRefused}; otherwise empty
  */
-record SerializedRaftException(
+public record SerializedRaftException(
     Type type, String message, Optional<PeerId> leader, Optional<String> reason) {
-  enum Type {
+  public enum Type {
     NOT_LEADER(NotLeader.class),
     CHANGE_REFUSED(ChangeRefused.class),
     OVERLOADED(Overloaded.class),
@@ -44,7 +44,7 @@ record SerializedRaftException(
    * Converts an exception. An exception that is not a {@link RaftException} gets the type {@code
    * OUTCOME_UNKNOWN}.
    */
-  static SerializedRaftException of(Throwable failure) {
+  public static SerializedRaftException of(Throwable failure) {
     var type =
         Arrays.stream(Type.values())
             .filter(candidate -> candidate.exceptionClass.isInstance(failure))
@@ -69,7 +69,7 @@ record SerializedRaftException(
    * Recreates the exception. A refusal whose reason this version does not know becomes an {@link
    * OutcomeUnknown}.
    */
-  RaftException asException() {
+  public RaftException asException() {
     return switch (type) {
       case NOT_LEADER -> new NotLeader(message, leader);
       case CHANGE_REFUSED ->

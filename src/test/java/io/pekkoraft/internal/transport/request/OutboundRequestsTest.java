@@ -114,6 +114,23 @@ class OutboundRequestsTest {
   }
 
   @Test
+  @DisplayName("the parts of a reply leave its request open, and a part after the last is late")
+  void replyInParts() {
+    var requests = outboundRequests(new ManualScheduler());
+    var parts = new ArrayList<byte[]>();
+    var reply = requests.call(NODE, "any", new byte[0], TIMEOUT, parts::add);
+    var part = ClientMessageFormat.writePart(new byte[] {7});
+
+    assertThat(deliverReply(requests, 1, part)).isTrue();
+    assertThat(reply).isNotDone();
+    deliverReply(requests, 1, format.writeReply(StatusReply.success(new byte[] {8})));
+
+    assertThat(reply).isDone();
+    assertThat(deliverReply(requests, 1, part)).isFalse();
+    assertThat(parts).containsExactly(new byte[] {7});
+  }
+
+  @Test
   @DisplayName("a request that times out at once is removed")
   void immediateTimeoutRemovesRequest() {
     var timers = new ManualScheduler();
@@ -247,7 +264,7 @@ class OutboundRequestsTest {
     var timers = new ManualScheduler();
     var outboundRequests = outboundRequests(timers);
     for (var timeout : List.of(Duration.ofDays(400), Duration.ZERO, Duration.ofSeconds(-5))) {
-      outboundRequests.call(NODE, "any", new byte[0], timeout);
+      outboundRequests.call(NODE, "any", new byte[0], timeout, null);
     }
     assertThat(timers.all().stream().map(timer -> timer.delay()))
         .containsExactly(Duration.ofDays(1), Duration.ofMillis(1), Duration.ofMillis(1));
