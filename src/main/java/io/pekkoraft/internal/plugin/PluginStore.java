@@ -17,7 +17,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Supplier;
 import org.apache.pekko.actor.ClassicActorSystemProvider;
 import org.apache.pekko.actor.typed.DispatcherSelector;
 import scala.util.Try;
@@ -89,13 +88,13 @@ public final class PluginStore {
     return shared.gaps;
   }
 
-  /** Runs a step that serializes. A slow serializer must not hold up the plugin's one actor. */
-  public <R> CompletionStage<R> offActor(Supplier<CompletionStage<R>> step) {
-    return CompletableFuture.supplyAsync(step, shared.serializers).thenCompose(stage -> stage);
+  /** Runs the steps that serialize. A slow serializer must not hold up the plugin's one actor. */
+  public Executor serializers() {
+    return shared.serializers;
   }
 
   /** See {@link PayloadCodec#encodeAsync}. */
-  public CompletionStage<Payload> encode(Object value) {
+  public CompletableFuture<Payload> encode(Object value) {
     return bounded(shared.codec.encodeAsync(value));
   }
 
@@ -105,7 +104,7 @@ public final class PluginStore {
   }
 
   /** An {@code AsyncSerializer} that never answers would hold up all later calls for its id. */
-  private <R> CompletionStage<R> bounded(CompletableFuture<R> result) {
+  private <R> CompletableFuture<R> bounded(CompletableFuture<R> result) {
     return result.isDone()
         ? result
         : result

@@ -37,6 +37,9 @@ public abstract class DirectJournal extends AsyncWriteJournal {
    */
   protected abstract CompletionStage<List<Optional<Exception>>> write(List<AtomicWrite> writes);
 
+  /** Called for each write that a throwing event adapter keeps from {@link #write}, in order. */
+  protected void onRejected(AtomicWrite write) {}
+
   @Override
   public final Future<Iterable<Optional<Exception>>> doAsyncWriteMessages(
       Iterable<AtomicWrite> writes) {
@@ -68,6 +71,11 @@ public abstract class DirectJournal extends AsyncWriteJournal {
     try {
       writes = CollectionConverters.asJava(preparePersistentBatch(request.messages()));
     } catch (Exception ofAdapter) {
+      for (var envelope : CollectionConverters.asJava(request.messages())) {
+        if (envelope instanceof AtomicWrite write) {
+          onRejected(write);
+        }
+      }
       return CompletableFuture.completedFuture(
           Collections.nCopies(writeCount(request), Optional.of(ofAdapter)));
     }

@@ -1,7 +1,5 @@
 package io.pekkoraft.internal.common.util;
 
-import java.util.ArrayList;
-import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -11,23 +9,6 @@ import java.util.function.Function;
 /** Combines asynchronous results. */
 public final class Stages {
   private Stages() {}
-
-  /** Starts all calls at once. The results have the order of the values. */
-  public static <A, R> CompletionStage<List<R>> mapAll(
-      List<A> values, Function<A, CompletionStage<R>> call) {
-    CompletionStage<List<R>> all =
-        CompletableFuture.completedFuture(new ArrayList<>(values.size()));
-    for (var value : values) {
-      all =
-          all.thenCombine(
-              call.apply(value),
-              (results, result) -> {
-                results.add(result);
-                return results;
-              });
-    }
-    return all;
-  }
 
   public static <A, R> CompletionStage<Optional<R>> mapIfPresent(
       Optional<A> value, Function<A, CompletionStage<R>> call) {

@@ -87,7 +87,9 @@ final class ReplicatedSnapshotStore extends SnapshotStore {
     var id = store.namespace().qualify(metadata.persistenceId());
     var required = store.gaps().requiredAt(id, metadata.sequenceNr());
     // The serializer does not wait for earlier calls, because a classic actor may change its state.
-    var snapshot = store.offActor(() -> toRecord(metadata, state));
+    var snapshot =
+        CompletableFuture.completedFuture(metadata)
+            .thenComposeAsync(of -> toRecord(of, state), store.serializers());
     return write(
         id,
         () -> snapshot.thenCompose(record -> store.ask(new SaveSnapshot(id, record, required))));

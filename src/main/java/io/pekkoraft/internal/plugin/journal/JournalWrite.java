@@ -1,0 +1,192 @@
+package io.pekkoraft.internal.plugin.journal;
+
+import io.pekkoraft.RaftException.CommandRefused;
+import io.pekkoraft.internal.common.util.Causes;
+import io.pekkoraft.internal.eventstore.EventRecord;
+import io.pekkoraft.internal.eventstore.EventRequest.Append;
+import io.pekkoraft.internal.eventstore.Payload;
+import io.pekkoraft.internal.eventstore.Workload;
+import io.pekkoraft.internal.group.EntityTraffic;
+import io.pekkoraft.internal.plugin.PluginStore;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.BiConsumer;
+import org.apache.pekko.persistence.AtomicWrite;
+import org.apache.pekko.persistence.PersistentRepr;
+import org.apache.pekko.persistence.journal.Tagged;
+import org.jspecify.annotations.Nullable;
+import scala.jdk.javaapi.CollectionConverters;
+
+/**
+ * Serializes and appends the atomic writes of one call to the journal. Only a refusal that every
+ * attempt must meet is a rejection, because a rejection promises that nothing was stored.
+ */
+final class JournalWrite {
+  private final PluginStore store;
+  private final String id;
+  private final List<AtomicWrite> writes;
+  private final EntityTraffic.Counters counters;
+  private final long startNanos = System.nanoTime();
+  private final CompletableFuture<List<Optional<Exception>>> result = new CompletableFuture<>();
+  private final List<Optional<Exception>> rejections = new ArrayList<>();
+  private final List<Serialized> serialized = new ArrayList<>();
+
+  /** The sequence number of the id's last stored event. */
+  private long stored;
+
+  private boolean hasRejected;
+
+  /** An atomic write, and its position in the call. */
+  private record Serialized(int position, List<EventRecord> events) {}
+
+  /** An event whose serializers may still be at work. */
+  private record Encoding(
+      PersistentRepr repr,
+      CompletableFuture<Payload> payload,
+      @Nullable CompletableFuture<Payload> metadata) {
+    EventRecord join() {
+      return new EventRecord(
+          repr.sequenceNr(),
+          repr.timestamp(),
+          repr.writerUuid(),
+          payload.join(),
+          repr.manifest(),
+          metadata == null ? Optional.empty() : Optional.of(metadata.join()),
+          repr.payload() instanceof Tagged tagged
+              ? Set.copyOf(CollectionConverters.asJava(tagged.tags()))
+              : Set.of());
+    }
+  }
+
+  JournalWrite(PluginStore store, String id, List<AtomicWrite> writes) {
+    this.store = store;
+    this.id = id;
+    this.writes = writes;
+    this.counters = store.countersOf(id);
+  }
+
+  /** Returns for each write why it was rejected; empty if it is stored. */
+  CompletionStage<List<Optional<Exception>>> start() {
+    store.serializers().execute(this::serialize);
+    return result;
+  }
+
+  private void serialize() {
+    try {
+      stored = store.gaps().storedAt(id, writes.get(0).lowestSequenceNr() - 1);
+      var running = new ArrayList<CompletableFuture<?>>();
+      var encodings = new ArrayList<List<Encoding>>();
+      for (var write : writes) {
+        var events = new ArrayList<Encoding>(write.size());
+        for (var repr : CollectionConverters.asJava(write.payload())) {
+          var event = repr.payload() instanceof Tagged tagged ? tagged.payload() : repr.payload();
+          events.add(
+              new Encoding(
+                  repr,
+                  encode(event, running),
+                  repr.metadata().isEmpty() ? null : encode(repr.metadata().get(), running)));
+        }
+        encodings.add(events);
+      }
+      if (running.isEmpty()) {
+        onSerialized(encodings);
+      } else {
+        CompletableFuture.allOf(running.toArray(CompletableFuture[]::new))
+            .whenComplete((all, failure) -> onSerialized(encodings));
+      }
+    } catch (RuntimeException | Error e) { // All later calls for the id wait for this one.
+      end(e);
+    }
+  }
+
+  private CompletableFuture<Payload> encode(Object value, List<CompletableFuture<?>> running) {
+    var payload = store.encode(value);
+    if (!payload.isDone()) {
+      running.add(payload);
+    }
+    return payload;
+  }
+
+  private void onSerialized(List<List<Encoding>> encodings) {
+    for (var write : encodings) {
+      var position = rejections.size();
+      rejections.add(Optional.empty());
+      try {
+        var events = new ArrayList<EventRecord>(write.size());
+        for (var event : write) {
+          events.add(event.join());
+        }
+        serialized.add(new Serialized(position, events));
+      } catch (RuntimeException | Error e) {
+        if (!(Causes.unwrapped(e) instanceof CommandRefused refused)) {
+          end(e);
+          return;
+        }
+        reject(position, refused);
+      }
+    }
+    append(0, serialized.size());
+  }
+
+  /** Appends a range of the serialized writes together, and then the rest. */
+  private void append(int from, int to) {
+    if (from == to) {
+      end(null);
+      return;
+    }
+    try {
+      var events = new ArrayList<EventRecord>();
+      for (var i = from; i < to; i++) {
+        events.addAll(serialized.get(i).events());
+      }
+      var last = events.get(events.size() - 1).sequenceNr();
+      var request = new Append(id, stored, events, /* repeatable= */ true);
+      BiConsumer<Object, @Nullable Throwable> next =
+          (done, failure) -> onAppended(from, to, last, Causes.unwrapped(failure));
+      if (Workload.of(request) == Workload.WRITE) {
+        store.ask(request).whenComplete(next);
+      } else { // Each event has its own reply, and so many would hold up an event loop.
+        store.ask(request).whenCompleteAsync(next, store.executor());
+      }
+    } catch (RuntimeException | Error e) {
+      end(e);
+    }
+  }
+
+  /** A range that is too large is halved. */
+  private void onAppended(int from, int to, long last, @Nullable Throwable failure) {
+    var next = Math.min(to + (to - from), serialized.size());
+    if (failure == null) {
+      stored = last;
+      append(to, next);
+    } else if (!(failure instanceof CommandRefused refused)
+        || refused.reason() != CommandRefused.Reason.TOO_LARGE) {
+      end(failure);
+    } else if (to - from > 1) {
+      append(from, (from + to) / 2);
+    } else {
+      reject(serialized.get(from).position(), refused);
+      append(to, serialized.size());
+    }
+  }
+
+  private void reject(int position, CommandRefused reason) {
+    rejections.set(position, Optional.of(reason));
+    hasRejected = true;
+  }
+
+  private void end(@Nullable Throwable failure) {
+    store.prefetch().discard(id);
+    counters.completed(startNanos, failure != null || hasRejected);
+    if (failure == null) {
+      store.gaps().update(id, stored, writes.get(writes.size() - 1).highestSequenceNr());
+      result.complete(rejections);
+    } else {
+      result.completeExceptionally(failure);
+    }
+  }
+}
