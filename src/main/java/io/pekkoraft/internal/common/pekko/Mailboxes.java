@@ -18,14 +18,24 @@ public final class Mailboxes {
     return ((Mailbox) mailbox).actor().self().path();
   }
 
-  /** The uid of the actor's topmost ancestor on the same dispatcher, or else its own. */
-  public static int ancestorUid(Runnable mailbox) {
+  /** A name for an actor that shares its event loop with the other such actors of a group. */
+  public static String nameInGroup(String name, String group) {
+    return name + '@' + group;
+  }
+
+  /**
+   * Actors with the same key share an event loop. It is that of the topmost ancestor on the same
+   * dispatcher: the hash of the group in its {@link #nameInGroup name}, or else its uid.
+   */
+  public static int loopKey(Runnable mailbox) {
     var top = ((Mailbox) mailbox).actor();
     while (top.parent() instanceof ActorRefWithCell parent
         && parent.underlying() instanceof ActorCell cell
         && cell.dispatcher() == top.dispatcher()) {
       top = cell;
     }
-    return top.self().path().uid();
+    var path = top.self().path();
+    var at = path.name().indexOf('@');
+    return at < 0 ? path.uid() : path.name().substring(at + 1).hashCode();
   }
 }

@@ -1,5 +1,6 @@
 package io.pekkoraft.internal.entity.region;
 
+import io.pekkoraft.internal.common.pekko.Mailboxes;
 import io.pekkoraft.internal.common.util.MessageBatcher;
 import io.pekkoraft.internal.common.util.PersistenceIds;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
@@ -92,7 +93,7 @@ public final class EntityRuntime {
           system.systemActorOf(
               GroupProcessor.create(
                   id -> types.get(PersistenceIds.typeOf(id)), environment, limits),
-              "raft-processor-" + Placement.groupName(number),
+              Mailboxes.nameInGroup("raft-processor", Placement.groupName(number)),
               RaftDispatchers.PEERS));
     }
     return processors;

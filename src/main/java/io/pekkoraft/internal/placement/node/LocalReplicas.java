@@ -1,5 +1,6 @@
 package io.pekkoraft.internal.placement.node;
 
+import io.pekkoraft.internal.common.pekko.Mailboxes;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
 import java.util.Map;
 import java.util.Optional;
@@ -46,7 +47,7 @@ final class LocalReplicas {
       var host =
           system.systemActorOf(
               host(peer.get(), stopped),
-              "raft-replica-" + group + "-" + ++starts,
+              Mailboxes.nameInGroup("raft-replica-" + ++starts, group),
               RaftDispatchers.PEERS);
       running.put(group, new Running(dataDir, host, stopped));
     }

@@ -65,7 +65,9 @@ public final class EventLoopExecutorConfigurator extends ExecutorServiceConfigur
     @Override
     public void execute(Runnable task) {
       var loop =
-          Mailboxes.isMailbox(task) ? loops.loop(Mailboxes.ancestorUid(task)) : loops.current();
+          loops.size() > 1 && Mailboxes.isMailbox(task)
+              ? loops.loop(Mailboxes.loopKey(task))
+              : loops.current();
       loop.execute(() -> run(task));
     }
 

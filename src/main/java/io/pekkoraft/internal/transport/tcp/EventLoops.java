@@ -67,6 +67,10 @@ final class EventLoops {
     return group;
   }
 
+  int size() {
+    return loops.length;
+  }
+
   /** The loop for a key. The same key always gets the same loop. */
   EventLoop loop(int key) {
     return loops[Math.floorMod(key, loops.length)];
