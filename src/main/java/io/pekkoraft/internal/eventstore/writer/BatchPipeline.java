@@ -9,6 +9,7 @@ import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -25,6 +26,10 @@ final class BatchPipeline<W> {
   /** A group is busy while so many writes are in flight. With fewer, latency matters more. */
   static final int BUSY_WRITES = 3;
 
+  /** A batch with so many writes gains little from further ones. */
+  static final int LARGE_BATCH_WRITES = 64;
+
+  private final Predicate<Runnable> linger;
   private final long epoch;
   private final int maxStepBytes;
   private final Deque<Unsent<W>> unsent = new ArrayDeque<>();
@@ -41,11 +46,18 @@ final class BatchPipeline<W> {
 
     /** Of the last write that ends in this batch; 0 if there is none. */
     long lastOffset;
+
+    boolean hasAskedToLinger;
+    boolean isLingering;
   }
 
   private record Sent<W>(long number, List<W> writes) {}
 
-  BatchPipeline(Fence claimed, int maxBatchBytes) {
+  /**
+   * @param linger see {@link BatchPacer#linger}
+   */
+  BatchPipeline(Fence claimed, int maxBatchBytes, Predicate<Runnable> linger) {
+    this.linger = linger;
     this.epoch = claimed.epoch();
     this.lastSent = claimed.lastBatch();
     this.lastCommitted = claimed.lastBatch();
@@ -96,7 +108,7 @@ final class BatchPipeline<W> {
    * because a batch costs the replicas several times as much as a write in it.
    */
   void send(Consumer<ReplicaCommand.Batch> propose) {
-    while (unsent.size() > (isBusy() ? 1 : 0) && sent.size() < MAX_IN_FLIGHT) {
+    while (sent.size() < MAX_IN_FLIGHT && isNextDue()) {
       var batch = unsent.remove();
       if (batch.reservedFor != null) {
         batch.mutations.addAll(batch.reservedFor.get());
@@ -107,6 +119,18 @@ final class BatchPipeline<W> {
       sent.add(new Sent<>(++lastSent, batch.writes));
       propose.accept(new ReplicaCommand.Batch(epoch, lastSent, batch.mutations.build()));
     }
+  }
+
+  private boolean isNextDue() {
+    if (unsent.size() != 1) {
+      return !unsent.isEmpty();
+    }
+    var batch = unsent.getFirst();
+    if (!batch.hasAskedToLinger) {
+      batch.hasAskedToLinger = true;
+      batch.isLingering = linger.test(() -> batch.isLingering = false);
+    }
+    return !isBusy() && (!batch.isLingering || batch.writes.size() >= LARGE_BATCH_WRITES);
   }
 
   private boolean isBusy() {

@@ -3,6 +3,7 @@ package io.pekkoraft.internal.eventstore.writer;
 import io.pekkoraft.RaftException.NotLeader;
 import io.pekkoraft.internal.eventstore.EventGroup;
 import io.pekkoraft.internal.eventstore.EventRequest;
+import io.pekkoraft.internal.eventstore.EventRequest.Insertion;
 import io.pekkoraft.internal.eventstore.Sender;
 import io.pekkoraft.internal.eventstore.Workload;
 import io.pekkoraft.internal.eventstore.replica.Fence;
@@ -34,6 +35,7 @@ public final class EventWriter implements EventGroup {
 
   private final WriterHost host;
   private final HybridClock clock;
+  private final BatchPacer pacer;
   private final int maxBatchBytes;
   private final Duration doubtTimeout;
   private final IntSupplier activeFormat;
@@ -76,6 +78,7 @@ public final class EventWriter implements EventGroup {
   public EventWriter(
       WriterHost host,
       HybridClock clock,
+      BatchPacer pacer,
       QueueBudget budget,
       int maxBatchBytes,
       Duration doubtTimeout,
@@ -83,6 +86,7 @@ public final class EventWriter implements EventGroup {
       Supplier<List<Eviction>> evictions) {
     this.host = new AdvancingHost(host);
     this.clock = clock;
+    this.pacer = pacer;
     this.jobs = new JobQueue(budget);
     this.maxBatchBytes = maxBatchBytes;
     this.doubtTimeout = doubtTimeout;
@@ -113,7 +117,14 @@ public final class EventWriter implements EventGroup {
       LongConsumer reservation,
       BiConsumer<@Nullable R, @Nullable Throwable> callback) {
     var job = new WriterRequest(sender, request, reservation, callback);
-    host.execute(() -> jobs.offer(job));
+    var submittedAt = pacer.nanoTime();
+    host.execute(
+        () -> {
+          if (request instanceof Insertion) {
+            pacer.arrived(submittedAt);
+          }
+          jobs.offer(job);
+        });
   }
 
   /**
@@ -248,7 +259,15 @@ public final class EventWriter implements EventGroup {
             claim = null;
             epoch =
                 new WriterSession(
-                    fence, handover, replica, host, clock, jobs, maxBatchBytes, activeFormat);
+                    fence,
+                    handover,
+                    replica,
+                    host,
+                    clock,
+                    jobs,
+                    new BatchPipeline<>(
+                        fence, maxBatchBytes, release -> pacer.linger(host, release)),
+                    activeFormat);
           }
         };
     var delay = Watermark.delayOfSuccessor(clock, handover);

@@ -4,6 +4,8 @@ import io.pekkoraft.PeerId;
 import io.pekkoraft.RaftEvent.RoleChanged;
 import io.pekkoraft.RaftSettings;
 import io.pekkoraft.RaftStatus;
+import io.pekkoraft.internal.common.pekko.Mailboxes;
+import io.pekkoraft.internal.common.util.Ask;
 import io.pekkoraft.internal.common.util.LogicalClock;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
 import io.pekkoraft.internal.eventstore.replica.ReplicaStateMachine;
@@ -46,14 +48,20 @@ public final class EventWriters {
             memory.bytesFor(MemoryBudget.Share.LARGE_WRITES),
             groups.size());
     var clock = new HybridClock(LogicalClock.get(system), wallMicros);
+    var pacer = new BatchPacer(Ask.in(system)::nanoTime);
     var writers = new LinkedHashMap<String, EventWriter>();
     for (var group : groups) {
-      var host = new ActorHost(system, "raft-writer-" + group, () -> wallMicros.getAsLong() / 1000);
+      var host =
+          new ActorHost(
+              system,
+              Mailboxes.nameInGroup("raft-writer", group),
+              () -> wallMicros.getAsLong() / 1000);
       writers.put(
           group,
           new EventWriter(
               host,
               clock,
+              pacer,
               budget,
               ReplicaStateMachine.maxBatchBytes(raft),
               timeout,

@@ -74,7 +74,7 @@ final class WriterSession {
   /** The batch that stores {@link #fenced}. No request begins until it is committed. */
   private long fencingBatch;
 
-  private record Write(
+  record Write(
       WriterRequest job,
       Object result,
       Optional<Head> head,
@@ -91,13 +91,13 @@ final class WriterSession {
       WriterHost host,
       HybridClock clock,
       JobQueue jobs,
-      int maxBatchBytes,
+      BatchPipeline<Write> pipeline,
       IntSupplier activeFormat) {
     this.number = claimed.epoch();
     this.replica = replica;
     this.host = host;
     this.jobs = jobs;
-    this.pipeline = new BatchPipeline<>(claimed, maxBatchBytes);
+    this.pipeline = pipeline;
     this.reads = new StoreReads(replica, host, this::onDecided, this::end);
     this.snapshots = new LargeSnapshots(pipeline);
     this.watermark = new Watermark(clock, handover);

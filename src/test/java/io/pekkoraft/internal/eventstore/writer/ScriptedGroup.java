@@ -57,10 +57,13 @@ final class ScriptedGroup {
         new HybridClock(
             new LogicalClock(),
             () -> TestEvents.START_MICROS + 1000 * host.currentTimeMillis() + skewMicros);
+    final BatchPacer pacer = new BatchPacer(() -> 1_000_000 * host.currentTimeMillis());
+
     final EventWriter writer =
         new EventWriter(
             host,
             clock,
+            pacer,
             new QueueBudget(QUEUE_BYTES, QUEUE_BYTES, 1),
             TestEvents.MAX_BATCH_BYTES,
             DOUBT_TIMEOUT,
