@@ -21,6 +21,7 @@ import io.pekkoraft.internal.node.Node;
 import io.pekkoraft.management.RaftManagement;
 import io.pekkoraft.persistence.javadsl.RaftReadJournal;
 import io.pekkoraft.tool.cli.Shell;
+import io.pekkoraft.tool.demo.Browser;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
@@ -197,6 +198,18 @@ class ArchiveOverNodesTest {
           return isQuiescent;
         });
     assertThat(ctl("status").out()).contains("Archive: restorable to", "s3://archives/notes");
+  }
+
+  @Test
+  @Order(3)
+  @DisplayName("the console shows the restorable instant and its age")
+  void console() throws Exception {
+    try (var browser = Browser.open()) {
+      browser.visit(endpoint + "/");
+      awaitValue(
+          () -> browser.text("#t-backup"),
+          it -> it.matches("(?is)(?=.*\\d s ago).*Restorable to [\\d:]{8} UTC.*"));
+    }
   }
 
   /**

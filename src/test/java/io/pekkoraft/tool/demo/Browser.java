@@ -26,7 +26,7 @@ import org.openqa.selenium.support.ui.WebDriverWait;
  * A headless Chromium or Chrome for tests. If the browser or its driver is not installed, the test
  * is skipped, except in CI, where it fails.
  */
-final class Browser implements AutoCloseable {
+public final class Browser implements AutoCloseable {
   /** A viewport that is narrower than this emulates a mobile device. */
   private static final int MIN_DESKTOP_WIDTH_PIXELS = 600;
 
@@ -39,7 +39,7 @@ final class Browser implements AutoCloseable {
     this.driver = driver;
   }
 
-  static Browser open() {
+  public static Browser open() {
     var chromium = Programs.require("chromium", "chromium", "google-chrome").toFile();
     var chromedriver = Programs.require("chromium-driver", "chromedriver").toFile();
     var logs = new LoggingPreferences();
@@ -68,7 +68,7 @@ final class Browser implements AutoCloseable {
     return browser;
   }
 
-  void visit(String url) {
+  public void visit(String url) {
     driver.get(url);
   }
 
@@ -123,7 +123,7 @@ final class Browser implements AutoCloseable {
     return driver.findElements(By.cssSelector(css)).size();
   }
 
-  String text(String css) {
+  public String text(String css) {
     return read(css, WebElement::getText);
   }
 

@@ -61,11 +61,12 @@ function outlook({ condition, groups, nodes, toleratedFailures, toleratedZoneFai
     : 'If another node fails, groups can become unavailable.');
 }
 
+function total(id, value, state = '') {
+  text($(id).querySelector('dd'), value);
+  attribute($(id), 'class', state);
+}
+
 function totals(status) {
-  const total = (id, value, state = '') => {
-    text($(id).querySelector('dd'), value);
-    attribute($(id), 'class', state);
-  };
   const groupsIn = (id, state) => {
     const count = status.groups.filter((group) => group.state === state).length;
     total(id, number(count), count ? state : '');
