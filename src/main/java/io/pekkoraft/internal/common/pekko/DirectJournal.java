@@ -2,10 +2,13 @@ package io.pekkoraft.internal.common.pekko;
 
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import org.apache.pekko.actor.ActorRef;
 import org.apache.pekko.persistence.AtomicWrite;
 import org.apache.pekko.persistence.JournalProtocol;
 import org.apache.pekko.persistence.JournalProtocol.WriteMessages;
@@ -16,6 +19,7 @@ import scala.PartialFunction;
 import scala.concurrent.Future;
 import scala.jdk.javaapi.CollectionConverters;
 import scala.runtime.BoxedUnit;
+import scala.util.control.NonFatal;
 
 /**
  * A journal plugin that answers a write from the thread that completes it. Pekko would pass the
@@ -24,10 +28,11 @@ import scala.runtime.BoxedUnit;
  */
 public abstract class DirectJournal extends AsyncWriteJournal {
   /**
-   * Keeps the replies to one request together. The first one lets the actor send its next request,
-   * which another thread may answer.
+   * Completes when an actor's latest request is answered. An actor matches replies to handlers by
+   * their order. It sends its next request at the first reply, and after a restart it takes the
+   * reply to its predecessor for that.
    */
-  private final Object replyLock = new Object();
+  private final Map<ActorRef, CompletableFuture<Void>> unanswered = new ConcurrentHashMap<>();
 
   /**
    * Stores the writes of one actor. Called within the plugin's actor.
@@ -49,28 +54,39 @@ public abstract class DirectJournal extends AsyncWriteJournal {
   @Override
   public final void aroundReceive(PartialFunction<Object, BoxedUnit> receive, Object message) {
     if (message instanceof WriteMessages request) {
-      start(request)
-          .whenComplete(
-              (rejections, failure) -> {
-                synchronized (replyLock) {
-                  reply(
-                      request,
-                      rejections,
-                      failure instanceof CompletionException && failure.getCause() != null
-                          ? failure.getCause()
-                          : failure);
-                }
-              });
+      onWrite(request);
     } else {
       super.aroundReceive(receive, message);
     }
   }
 
-  private CompletionStage<List<Optional<Exception>>> start(WriteMessages request) {
+  private void onWrite(WriteMessages request) {
+    var result = start(request);
+    var answered = new CompletableFuture<Void>();
+    var earlier = unanswered.put(request.persistentActor(), answered);
+    var inTurn = earlier == null ? result : earlier.thenCompose(done -> result);
+    inTurn.whenComplete(
+        (rejections, failure) -> {
+          reply(
+              request,
+              rejections,
+              failure instanceof CompletionException && failure.getCause() != null
+                  ? failure.getCause()
+                  : failure);
+          unanswered.remove(request.persistentActor(), answered);
+          answered.complete(null);
+        });
+  }
+
+  private CompletionStage<? extends List<? extends Optional<? extends Throwable>>> start(
+      WriteMessages request) {
     List<AtomicWrite> writes;
     try {
       writes = CollectionConverters.asJava(preparePersistentBatch(request.messages()));
-    } catch (Exception ofAdapter) {
+    } catch (Throwable ofAdapter) {
+      if (!NonFatal.apply(ofAdapter)) {
+        throw ofAdapter;
+      }
       for (var envelope : CollectionConverters.asJava(request.messages())) {
         if (envelope instanceof AtomicWrite write) {
           onRejected(write);
@@ -81,7 +97,10 @@ public abstract class DirectJournal extends AsyncWriteJournal {
     }
     try {
       return writes.isEmpty() ? CompletableFuture.completedFuture(List.of()) : write(writes);
-    } catch (Exception e) {
+    } catch (Throwable e) {
+      if (!NonFatal.apply(e)) {
+        throw e;
+      }
       return CompletableFuture.failedFuture(e);
     }
   }
@@ -91,7 +110,9 @@ public abstract class DirectJournal extends AsyncWriteJournal {
   }
 
   private void reply(
-      WriteMessages request, List<Optional<Exception>> rejections, @Nullable Throwable failure) {
+      WriteMessages request,
+      List<? extends Optional<? extends Throwable>> rejections,
+      @Nullable Throwable failure) {
     var actor = request.persistentActor();
     var instance = request.actorInstanceId();
     actor.tell(
@@ -118,7 +139,8 @@ public abstract class DirectJournal extends AsyncWriteJournal {
     }
   }
 
-  private static Object outcome(PersistentRepr event, Optional<Exception> rejection, int instance) {
+  private static Object outcome(
+      PersistentRepr event, Optional<? extends Throwable> rejection, int instance) {
     return rejection.isPresent()
         ? new JournalProtocol.WriteMessageRejected(event, rejection.get(), instance)
         : new JournalProtocol.WriteMessageSuccess(event, instance);

@@ -11,6 +11,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
+import org.apache.pekko.actor.testkit.typed.javadsl.TestProbe;
 import org.apache.pekko.actor.typed.javadsl.Adapter;
 import org.apache.pekko.persistence.AtomicWrite;
 import org.apache.pekko.persistence.JournalProtocol;
@@ -27,6 +28,8 @@ import scala.jdk.javaapi.CollectionConverters;
 
 class DirectJournalTest {
   private static final RuntimeException ERROR = new IllegalStateException("on purpose");
+  private static final Error NON_FATAL = new AssertionError("on purpose");
+  private static final CompletableFuture<Void> RELEASE = new CompletableFuture<>();
   private static final int INSTANCE = 7;
   private static final Object SUCCESSFUL = JournalProtocol.WriteMessagesSuccessful$.MODULE$;
   private static final PersistentEnvelope DEFER = new NonPersistentRepr("deferred", null);
@@ -54,6 +57,10 @@ class DirectJournalTest {
           case "throw" -> throw ERROR;
           case "fail" -> {
             return CompletableFuture.failedFuture(ERROR).thenApply(never -> rejections);
+          }
+          case "assert" -> throw NON_FATAL;
+          case "wait" -> {
+            return RELEASE.thenApply(released -> List.of(Optional.empty()));
           }
           case "reject" -> rejections.add(Optional.of(ERROR));
           default -> rejections.add(Optional.empty());
@@ -87,6 +94,9 @@ class DirectJournalTest {
 
     @Override
     public Object toJournal(Object event) {
+      if (event.equals(2)) {
+        throw NON_FATAL;
+      }
       throw ERROR;
     }
   }
@@ -107,6 +117,11 @@ class DirectJournalTest {
 
   private static void assertReplies(List<PersistentEnvelope> request, Object... replies) {
     var actor = KIT.createTestProbe();
+    send(actor, request);
+    assertThat(actor.receiveSeveralMessages(replies.length)).containsExactly(replies);
+  }
+
+  private static void send(TestProbe<Object> actor, List<PersistentEnvelope> request) {
     Persistence.get(KIT.system())
         .journalFor("direct", ConfigFactory.empty())
         .tell(
@@ -115,7 +130,6 @@ class DirectJournalTest {
                 Adapter.toClassic(actor.getRef()),
                 INSTANCE),
             null);
-    assertThat(actor.receiveSeveralMessages(replies.length)).containsExactly(replies);
   }
 
   @Test
@@ -153,5 +167,36 @@ class DirectJournalTest {
         SUCCESSFUL,
         new JournalProtocol.WriteMessageRejected(event("a"), ERROR, INSTANCE),
         new JournalProtocol.WriteMessageRejected(event(1), ERROR, INSTANCE));
+  }
+
+  @Test
+  @DisplayName("an error that Pekko takes for non-fatal is answered like an exception")
+  void nonFatalError() {
+    assertReplies(
+        List.of(write(2)),
+        SUCCESSFUL,
+        new JournalProtocol.WriteMessageRejected(event(2), NON_FATAL, INSTANCE));
+    assertReplies(
+        List.of(write("assert")),
+        new JournalProtocol.WriteMessagesFailed(NON_FATAL, 1),
+        new JournalProtocol.WriteMessageFailure(event("assert"), NON_FATAL, INSTANCE));
+  }
+
+  @Test
+  @DisplayName("a request is answered after the earlier ones of its actor, and waits for no other")
+  void orderOfOneActor() {
+    var actor = KIT.createTestProbe();
+    send(actor, List.of(write("wait")));
+    send(actor, List.of(DEFER));
+    assertReplies(List.of(DEFER), SUCCESSFUL, DEFERRED);
+
+    RELEASE.complete(null);
+
+    assertThat(actor.receiveSeveralMessages(4))
+        .containsExactly(
+            SUCCESSFUL,
+            new JournalProtocol.WriteMessageSuccess(event("wait"), INSTANCE),
+            SUCCESSFUL,
+            DEFERRED);
   }
 }
