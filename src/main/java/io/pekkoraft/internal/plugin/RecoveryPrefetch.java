@@ -69,8 +69,24 @@ public final class RecoveryPrefetch {
     if (byId.get(prefetch.id) == prefetch) {
       prefetch.page = loaded.page();
       prefetch.fromSequenceNr = loaded.snapshot().map(SnapshotRecord::sequenceNr).orElse(0L) + 1;
-      grow(prefetch, loaded.page().events().stream().mapToLong(RecoveryPrefetch::bytesOf).sum());
+      var bytes = retainedBy(loaded.page());
+      if (prefetch.bytes + bytes > maxBytes) {
+        remove(prefetch);
+      } else {
+        grow(prefetch, bytes);
+      }
     }
+  }
+
+  /** The events from another node share the array of its reply, which also has the snapshot. */
+  private static long retainedBy(EventPage page) {
+    var bytes = 0L;
+    var largestArray = 0;
+    for (var event : page.events()) {
+      bytes += bytesOf(event);
+      largestArray = Math.max(largestArray, event.payload().bytes().array().length);
+    }
+    return Math.max(bytes, largestArray);
   }
 
   private static long bytesOf(EventRecord event) {

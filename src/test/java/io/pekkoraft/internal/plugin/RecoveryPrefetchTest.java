@@ -12,6 +12,7 @@ import io.pekkoraft.internal.eventstore.EventRequest.Recover;
 import io.pekkoraft.internal.eventstore.SnapshotCriteria;
 import io.pekkoraft.internal.eventstore.TestEvents;
 import io.pekkoraft.internal.eventstore.client.EventClient;
+import io.pekkoraft.internal.eventstore.client.RequestFormat;
 import io.pekkoraft.internal.eventstore.schema.InMemoryEventGroup;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -200,5 +201,24 @@ class RecoveryPrefetchTest implements EventClient {
     assertThat(actors)
         .map(actor -> prefetch.takeHighest(actor.id, actor.self).isPresent())
         .containsExactly(false, true);
+  }
+
+  @Test
+  @DisplayName("events from another node count with the snapshot whose array they share")
+  void sharedArray() throws Exception {
+    await(write(system, "Shared|1", "x".repeat(20_000), "."));
+    await(write(system, "Shared|1", "a"));
+    var prefetch = new RecoveryPrefetch(10_000);
+    var actors = List.of(new Steps("Shared|new"), new Steps("Shared|1"));
+
+    for (var actor : actors) {
+      var request = new Recover(actor.id, SnapshotCriteria.ALL);
+      var reply = RequestFormat.writeResult(request, execute(request)).toArray();
+      prefetch.begin(actor.id, actor.self).accept(RequestFormat.readResult(request, reply));
+    }
+
+    assertThat(actors)
+        .map(actor -> prefetch.takeHighest(actor.id, actor.self).isPresent())
+        .containsExactly(true, false);
   }
 }
