@@ -17,7 +17,7 @@ final class Trace {
   private static final double NANOS_PER_SECOND = 1e9;
 
   private final int maxLines;
-  private final Deque<String> lines = new ArrayDeque<>();
+  private final Deque<Supplier<String>> lines = new ArrayDeque<>();
   private long hash = FNV_OFFSET;
   private long steps;
   private long lastStepNanos;
@@ -49,7 +49,7 @@ final class Trace {
   }
 
   List<String> lines() {
-    return List.copyOf(lines);
+    return lines.stream().map(Supplier::get).toList();
   }
 
   /** Records that a node executes a task. */
@@ -83,7 +83,7 @@ final class Trace {
   }
 
   /**
-   * Records a frequent event, whose text is created only if it is kept.
+   * Records a frequent event, whose text is created only if {@link #lines} returns it.
    *
    * @param eventHash identifies the event in the hash
    */
@@ -100,8 +100,9 @@ final class Trace {
         lines.removeFirst();
       }
       lines.addLast(
-          String.format(
-              Locale.ROOT, "%11.6f s  %-8s %s", now / NANOS_PER_SECOND, source, event.get()));
+          () ->
+              String.format(
+                  Locale.ROOT, "%11.6f s  %-8s %s", now / NANOS_PER_SECOND, source, event.get()));
     }
   }
 
