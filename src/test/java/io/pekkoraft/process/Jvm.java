@@ -3,6 +3,7 @@ package io.pekkoraft.process;
 import static java.nio.file.StandardOpenOption.CREATE;
 import static java.nio.file.StandardOpenOption.WRITE;
 
+import io.pekkoraft.ChildJvm;
 import io.pekkoraft.FourEventLoops;
 import java.io.File;
 import java.nio.channels.FileChannel;
@@ -13,11 +14,9 @@ import java.util.List;
 import java.util.stream.Collectors;
 import shop.Shop;
 
-/** Commands for JVMs that start cheaply: with C1, the serial collector and class data sharing. */
+/** Commands for the JVMs of the shop, which start cheaply through class data sharing. */
 final class Jvm {
   static final Path DIRECTORY = Path.of("target", "processes").toAbsolutePath();
-  private static final String JAVA =
-      Path.of(System.getProperty("java.home"), "bin", "java").toString();
   private static final List<String> CLASS_PATH =
       List.of(System.getProperty("java.class.path").split(File.pathSeparator));
 
@@ -40,25 +39,13 @@ final class Jvm {
     entries.addAll(classPath);
     CLASS_PATH.stream().filter(entry -> !entry.endsWith(".jar")).forEach(entries::add);
     var command =
-        new ArrayList<>(
-            List.of(
-                JAVA,
-                "-Xmx256m",
-                "-Xmn64m",
-                "-XX:MetaspaceSize=128m",
-                "-XX:+ExitOnOutOfMemoryError",
-                "-XX:+UseSerialGC",
-                "-XX:+IgnoreUnrecognizedVMOptions",
-                "-XX:+UseTransparentHugePages",
-                "-XX:TieredStopAtLevel=1",
-                "-XX:+UnlockDiagnosticVMOptions",
-                "-XX:-BytecodeVerificationRemote",
-                "-XX:-UsePerfData",
-                // The Pekko Discovery in target/sample-lib is older than the Pekko of this build.
-                "-Dpekko.fail-mixed-versions=off",
-                // On two cores, Pekko's ask would otherwise start a thread for each reply.
-                "-Djava.util.concurrent.ForkJoinPool.common.parallelism=2",
-                "-XX:SharedArchiveFile=" + ARCHIVE));
+        ChildJvm.command(
+            "-Xmx256m",
+            "-Xmn64m",
+            "-XX:+ExitOnOutOfMemoryError",
+            // The Pekko Discovery in target/sample-lib is older than the Pekko of this build.
+            "-Dpekko.fail-mixed-versions=off",
+            "-XX:SharedArchiveFile=" + ARCHIVE);
     var eventLoops = System.getProperty(FourEventLoops.SETTING);
     if (eventLoops != null) {
       command.add("-D" + FourEventLoops.SETTING + "=" + eventLoops);
@@ -89,7 +76,7 @@ final class Jvm {
         node.stop();
       }
       Host.run(
-          JAVA,
+          ChildJvm.JAVA,
           "-Xshare:dump",
           "-Xlog:disable",
           "-XX:+UnlockDiagnosticVMOptions",

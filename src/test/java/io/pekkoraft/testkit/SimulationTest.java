@@ -4,12 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.typesafe.config.ConfigFactory;
+import io.pekkoraft.ChildJvm;
 import io.pekkoraft.FullTier;
 import io.pekkoraft.testkit.CountingStateMachine.Count;
 import io.pekkoraft.testkit.CountingStateMachine.Mark;
 import java.lang.management.ManagementFactory;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -43,16 +43,16 @@ class SimulationTest {
   }
 
   @Test
+  @FullTier
   @DisplayName("one seed gives the same run in another process, which uses the replicated journal")
   void deterministicOverProcesses() throws Exception {
-    assertThat(outputOf(SimulationTest.class)).contains("hash " + story(7).hash());
+    assertThat(outputOf(SimulationTest.class, 1)).contains("hash " + story(7).hash());
   }
 
-  private static String outputOf(Class<?> program) throws Exception {
+  private static String outputOf(Class<?> program, int compilerLevel) throws Exception {
     var process =
-        new ProcessBuilder(
-                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                "-XX:+UseSerialGC",
+        ChildJvm.process(
+                "-XX:TieredStopAtLevel=" + compilerLevel,
                 "-Dconfig.resource=pekko-raft-persistence.conf",
                 "-cp",
                 System.getProperty("java.class.path"),
@@ -177,7 +177,7 @@ class SimulationTest {
   @DisplayName(
       "five peers without faults simulate at least 200 virtual seconds per second of CPU time")
   void simulationSpeed() throws Exception {
-    System.out.print(outputOf(Speed.class));
+    System.out.print(outputOf(Speed.class, 4));
   }
 
   /** Runs in its own process, because that of the tests lacks the optimizing compiler. */

@@ -4,6 +4,7 @@ import static io.pekkoraft.Futures.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.pekkoraft.ChildJvm;
 import io.pekkoraft.FullTier;
 import io.pekkoraft.internal.node.Node;
 import io.pekkoraft.mutants.NextRelease;
@@ -38,10 +39,7 @@ class OneJvmUpgradeTest {
   private void runIn(String build, String note) throws Exception {
     var log = directory.resolve("log");
     var process =
-        new ProcessBuilder(
-                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                "-XX:TieredStopAtLevel=1",
-                "-XX:+UseSerialGC",
+        ChildJvm.process(
                 "-cp",
                 build + File.pathSeparator + System.getProperty("java.class.path"),
                 getClass().getName(),

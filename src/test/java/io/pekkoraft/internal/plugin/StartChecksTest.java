@@ -5,6 +5,7 @@ import static io.pekkoraft.Futures.awaitUntil;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.pekkoraft.ChildJvm;
 import io.pekkoraft.FullTier;
 import io.pekkoraft.health.Health;
 import io.pekkoraft.internal.common.files.FormatMarker;
@@ -186,9 +187,7 @@ class StartChecksTest {
     FormatMarker.claim(directory.resolve("data"), FormatMarker.Mode.CLUSTER);
     var log = directory.resolve("log");
     var process =
-        new ProcessBuilder(
-                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                "-XX:TieredStopAtLevel=1",
+        ChildJvm.process(
                 "-cp",
                 System.getProperty("java.class.path"),
                 getClass().getName(),

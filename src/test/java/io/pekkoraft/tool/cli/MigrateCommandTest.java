@@ -3,11 +3,13 @@ package io.pekkoraft.tool.cli;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.nio.file.Path;
+import io.pekkoraft.ChildJvm;
+import io.pekkoraft.FullTier;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
 /** The driver refuses each of these URLs before it connects. */
+@FullTier
 class MigrateCommandTest {
   @Test
   @DisplayName("the password of a malformed URL is not printed")
@@ -25,9 +27,7 @@ class MigrateCommandTest {
 
   private static String outputWith(String url) throws Exception {
     var command =
-        new ProcessBuilder(
-            Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-            "-XX:TieredStopAtLevel=1",
+        ChildJvm.process(
             "-cp",
             System.getProperty("java.class.path"),
             Main.class.getName(),

@@ -1,5 +1,6 @@
 package io.pekkoraft.tool.demo;
 
+import io.pekkoraft.ChildJvm;
 import io.pekkoraft.tool.cli.Main;
 import java.io.BufferedReader;
 import java.io.File;
@@ -67,7 +68,7 @@ final class DemoProcess implements AutoCloseable {
 
   static DemoProcess ofJar(Path jar, String... arguments) {
     var command = javaCommand();
-    command.addAll(List.of("-jar", jar.toString()));
+    command.addAll(List.of("-XX:+BytecodeVerificationRemote", "-jar", jar.toString()));
     command.addAll(List.of(arguments));
     return run(command);
   }
@@ -108,10 +109,7 @@ final class DemoProcess implements AutoCloseable {
   }
 
   private static List<String> javaCommand() {
-    var command = new ArrayList<String>();
-    command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
-    command.addAll(List.of("-Xmx256m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1"));
-    return command;
+    return ChildJvm.command("-Xmx256m");
   }
 
   private static DemoProcess run(List<String> command) {

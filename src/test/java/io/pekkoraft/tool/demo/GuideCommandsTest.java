@@ -2,6 +2,7 @@ package io.pekkoraft.tool.demo;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.pekkoraft.ChildJvm;
 import io.pekkoraft.FullTier;
 import io.pekkoraft.Programs;
 import java.io.IOException;
@@ -102,12 +103,12 @@ class GuideCommandsTest {
    */
   private static String shellFunctions() {
     var java =
-        DemoProcess.mainClass().stream()
+        ChildJvm.command(DemoProcess.mainClass().toArray(String[]::new)).stream()
             .map(argument -> "'" + argument + "'")
             .collect(Collectors.joining(" "));
     return """
     curl() { command curl -sS --max-time 60 -w '%%{stderr}status %%{http_code}\\n' "$@"; }
-    java() { shift 2; command java -XX:TieredStopAtLevel=1 %s "$@"; }
+    java() { shift 2; %s "$@"; }
     """
         .formatted(java);
   }

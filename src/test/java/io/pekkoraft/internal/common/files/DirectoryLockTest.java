@@ -2,6 +2,7 @@ package io.pekkoraft.internal.common.files;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.pekkoraft.ChildJvm;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -45,10 +46,7 @@ class DirectoryLockTest {
 
   private String tryLockInAnotherProcess() throws Exception {
     var process =
-        new ProcessBuilder(
-                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                "-XX:TieredStopAtLevel=1",
-                "-XX:+UseSerialGC",
+        ChildJvm.process(
                 "-cp",
                 System.getProperty("java.class.path"),
                 OtherProcess.class.getName(),

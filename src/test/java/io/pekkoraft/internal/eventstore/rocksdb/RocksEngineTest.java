@@ -3,6 +3,7 @@ package io.pekkoraft.internal.eventstore.rocksdb;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.pekkoraft.ChildJvm;
 import io.pekkoraft.Marker;
 import io.pekkoraft.internal.eventstore.BitFlips;
 import java.io.IOException;
@@ -178,10 +179,8 @@ class RocksEngineTest extends StorageEngineContract {
       "a killed process keeps its flushed writes, and leaves no copy of the native library")
   void killed() throws Exception {
     store.close();
-    var java = Path.of(System.getProperty("java.home"), "bin", "java").toString();
     var process =
-        new ProcessBuilder(
-                java,
+        ChildJvm.process(
                 "-Djava.io.tmpdir=" + other,
                 "-cp",
                 System.getProperty("java.class.path"),

@@ -3,6 +3,7 @@ package io.pekkoraft.internal.raft.snapshotfile;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.contentOf;
 
+import io.pekkoraft.ChildJvm;
 import io.pekkoraft.FullTier;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -25,11 +26,8 @@ class LargeSnapshotTest {
   void installsSnapshotLargerThanHeap() throws IOException, InterruptedException {
     var output = directory.resolve("output.txt").toFile();
     var process =
-        new ProcessBuilder(
-                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+        ChildJvm.process(
                 "-Xmx64m",
-                "-XX:+UseSerialGC",
-                "-XX:TieredStopAtLevel=1",
                 "-cp",
                 System.getProperty("java.class.path"),
                 LargeSnapshotProcess.class.getName(),

@@ -4,6 +4,8 @@ import static io.pekkoraft.internal.raft.wal.JournalFixture.open;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.pekkoraft.ChildJvm;
+import io.pekkoraft.FullTier;
 import io.pekkoraft.journal.JournalException;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -32,6 +34,7 @@ class JournalLockTest {
   }
 
   @Test
+  @FullTier
   @DisplayName("a directory in use by another process is refused until that process closes it")
   void otherProcess() throws Exception {
     try (Wal wal = open(directory)) {
@@ -56,10 +59,7 @@ class JournalLockTest {
   private String outputOfOtherProcess() throws Exception {
     Path output = directory.resolveSibling(directory.getFileName() + ".output");
     Process process =
-        new ProcessBuilder(
-                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                "-XX:TieredStopAtLevel=1",
-                "-XX:+UseSerialGC",
+        ChildJvm.process(
                 "-cp",
                 System.getProperty("java.class.path"),
                 OtherProcess.class.getName(),

@@ -1,0 +1,38 @@
+package io.pekkoraft;
+
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+
+/** Commands for the JVMs that tests start. They are tuned for a cheap start, not for throughput. */
+public final class ChildJvm {
+  public static final String JAVA =
+      Path.of(System.getProperty("java.home"), "bin", "java").toString();
+
+  private static final List<String> OPTIONS =
+      List.of(
+          "-XX:TieredStopAtLevel=1",
+          "-XX:+UseSerialGC",
+          "-XX:MetaspaceSize=128m",
+          "-XX:+IgnoreUnrecognizedVMOptions",
+          "-XX:+UseTransparentHugePages",
+          "-XX:+UnlockDiagnosticVMOptions",
+          "-XX:-BytecodeVerificationRemote",
+          "-XX:-UsePerfData",
+          // On two cores, Pekko's ask would otherwise start a thread for each reply.
+          "-Djava.util.concurrent.ForkJoinPool.common.parallelism=2");
+
+  private ChildJvm() {}
+
+  /** Returns a modifiable command. An option among the arguments overrides those of this class. */
+  public static List<String> command(String... arguments) {
+    var command = new ArrayList<>(List.of(JAVA));
+    command.addAll(OPTIONS);
+    command.addAll(List.of(arguments));
+    return command;
+  }
+
+  public static ProcessBuilder process(String... arguments) {
+    return new ProcessBuilder(command(arguments));
+  }
+}
