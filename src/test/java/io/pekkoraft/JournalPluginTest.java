@@ -88,6 +88,7 @@ class JournalPluginTest {
   }
 
   @Test
+  @FullTier
   @DisplayName("a group survives a restart on a database, with pekko-persistence-jdbc")
   void jdbc() throws Exception {
     var config =

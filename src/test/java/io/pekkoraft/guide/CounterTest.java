@@ -2,6 +2,7 @@ package io.pekkoraft.guide;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.pekkoraft.FullTier;
 import io.pekkoraft.WithoutLogging;
 import io.pekkoraft.testkit.Chaos;
 import io.pekkoraft.testkit.Request;
@@ -36,6 +37,7 @@ class CounterTest {
   }
 
   @Test
+  @FullTier
   @DisplayName("accounts stay linearizable under random faults")
   void chaos() {
     Simulation.of(Accounts::new)

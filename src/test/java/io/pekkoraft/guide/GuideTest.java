@@ -8,6 +8,7 @@ import ch.qos.logback.classic.LoggerContext;
 import ch.qos.logback.classic.joran.JoranConfigurator;
 import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.FreePorts;
+import io.pekkoraft.FullTier;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.RaftEvent;
 import io.pekkoraft.guide.Counter.Add;
@@ -147,6 +148,7 @@ class GuideTest {
   }
 
   @Test
+  @FullTier
   @DisplayName("the three nodes of several-nodes.md form a group, and a fourth one joins it")
   void nodes() throws Exception {
     var applicationConf =

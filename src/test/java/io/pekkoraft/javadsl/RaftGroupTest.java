@@ -9,6 +9,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.Diagnostic;
 import io.pekkoraft.Explanation;
+import io.pekkoraft.FullTier;
 import io.pekkoraft.PeerDetails;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.RaftEvent;
@@ -384,6 +385,7 @@ class RaftGroupTest {
   }
 
   @Test
+  @FullTier
   @DisplayName("with direct callbacks, a failed request still completes its future with the error")
   void directCallbacksReportFailures() throws Exception {
     var group =

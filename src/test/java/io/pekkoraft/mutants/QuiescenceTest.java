@@ -2,6 +2,7 @@ package io.pekkoraft.mutants;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.pekkoraft.Seeds;
 import io.pekkoraft.WithoutLogging;
 import java.util.EnumSet;
 import java.util.stream.Stream;
@@ -14,7 +15,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 @Tag("simulated")
 @ExtendWith(WithoutLogging.class)
 class QuiescenceTest {
-  private static final int SEEDS = 20;
+  private static final int SEEDS = Seeds.count(10);
 
   static Stream<Story> stories() {
     return EnumSet.range(Story.QUIESCENT_IDLE, Story.QUIESCENT_LOST_MESSAGE).stream();

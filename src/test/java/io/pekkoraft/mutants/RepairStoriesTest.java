@@ -2,6 +2,7 @@ package io.pekkoraft.mutants;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.pekkoraft.Seeds;
 import io.pekkoraft.WithoutLogging;
 import java.util.EnumSet;
 import java.util.stream.Stream;
@@ -14,7 +15,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 @Tag("simulated")
 @ExtendWith(WithoutLogging.class)
 class RepairStoriesTest {
-  private static final int SEEDS = 6;
+  private static final int SEEDS = Seeds.count(6);
 
   static Stream<Story> stories() {
     return EnumSet.range(Story.LOST_END, Story.LOST_SNAPSHOTS).stream();

@@ -3,6 +3,7 @@ package io.pekkoraft.ops;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.pekkoraft.FullTier;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.Programs;
 import io.pekkoraft.RaftEvent.DataLost;
@@ -18,6 +19,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests the alerting rules in ops/prometheus. */
+@FullTier
 class AlertsTest {
   static final Path RULES = Path.of("ops/prometheus/alerts.yaml");
   private static final Path TESTS = Path.of("ops/prometheus/alerts-test.yaml");

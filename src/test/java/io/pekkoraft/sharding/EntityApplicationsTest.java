@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.pekkoraft.CborSerializable;
+import io.pekkoraft.FullTier;
 import io.pekkoraft.RaftException.CommandRefused;
 import io.pekkoraft.internal.eventstore.EventRecord;
 import io.pekkoraft.internal.eventstore.EventRequest.Append;
@@ -214,6 +215,7 @@ class EntityApplicationsTest {
   }
 
   @Test
+  @FullTier
   @DisplayName("a burst of 3000 told commands takes effect completely")
   void burst() throws Exception {
     var type = type("Burst", EntityApplicationsTest::mutableSum);

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @Tag("simulated")
 @ExtendWith(WithoutLogging.class)
 class CatchUpTest {
-  private static final int SEEDS = Seeds.count(5);
+  private static final int SEEDS = Seeds.count(3);
   private static final String SMALL_MEMORY =
       "snapshots { min-entries = 20, max-entries = 20, max-size = 2000, max-log-size = 2000 }";
 

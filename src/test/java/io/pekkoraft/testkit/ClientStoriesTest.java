@@ -2,6 +2,7 @@ package io.pekkoraft.testkit;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.pekkoraft.Seeds;
 import io.pekkoraft.WithoutLogging;
 import io.pekkoraft.testkit.Registers.Get;
 import io.pekkoraft.testkit.Registers.Put;
@@ -17,7 +18,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @Tag("simulated")
 @ExtendWith(WithoutLogging.class)
 class ClientStoriesTest {
-  private static final int SEEDS = 20;
+  private static final int SEEDS = Seeds.count(20);
 
   private static Simulation simulation() {
     return Simulation.of(Registers::new)

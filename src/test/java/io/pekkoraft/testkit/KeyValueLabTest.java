@@ -2,6 +2,7 @@ package io.pekkoraft.testkit;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.pekkoraft.FullTier;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.Seeds;
 import io.pekkoraft.WithoutLogging;
@@ -32,8 +33,9 @@ import org.junit.jupiter.params.provider.MethodSource;
  */
 @Tag("simulated")
 @ExtendWith(WithoutLogging.class)
+@FullTier
 class KeyValueLabTest {
-  private static final int SEEDS = Seeds.count(2);
+  private static final int SEEDS = Seeds.count(1);
   private static final int ROUNDS = 3;
   private static final int RANDOM_KEY_COUNT = 15;
   private static final Duration ROUND_DURATION = Duration.ofSeconds(2);

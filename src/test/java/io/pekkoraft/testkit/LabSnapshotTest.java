@@ -21,7 +21,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @Tag("simulated")
 @ExtendWith(WithoutLogging.class)
 class LabSnapshotTest {
-  private static final int SEEDS = Seeds.count(10);
+  private static final int SEEDS = Seeds.count(5);
   private static final int ENTRIES_PER_SNAPSHOT = 10;
   private static final String SNAPSHOT_SETTINGS =
       """

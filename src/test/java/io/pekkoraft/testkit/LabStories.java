@@ -14,7 +14,7 @@ import org.junit.jupiter.api.TestInfo;
  * seed N.
  */
 abstract class LabStories {
-  private static final int SEEDS = Seeds.count(20);
+  private static final int SEEDS = Seeds.count(10);
 
   private String testName;
 

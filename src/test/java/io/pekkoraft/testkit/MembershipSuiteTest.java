@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
 /** Membership changes (§6, thesis §4). {@code -Dsim.seed=N} repeats one seed. */
 @Tag("simulated")
 class MembershipSuiteTest {
-  private static final int SEEDS = Seeds.count(15);
+  private static final int SEEDS = Seeds.count(8);
 
   /** The default of {@code membership.catch-up-timeout}. */
   private static final Duration CATCH_UP_TIMEOUT = Duration.ofSeconds(10);

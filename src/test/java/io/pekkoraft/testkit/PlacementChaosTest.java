@@ -2,6 +2,7 @@ package io.pekkoraft.testkit;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.pekkoraft.FullTier;
 import io.pekkoraft.internal.placement.plan.PlacementTable;
 import java.time.Duration;
 import java.util.List;
@@ -101,6 +102,7 @@ class PlacementChaosTest {
   }
 
   @Test
+  @FullTier
   @DisplayName("a cut-off node with two empty newcomers does not stop the majority")
   void minorityWithNewcomers() {
     Hosts.run(
@@ -199,6 +201,7 @@ class PlacementChaosTest {
   }
 
   @Test
+  @FullTier
   @DisplayName("under random faults, no node founds a cluster while a member holds a lease")
   void foundingUnderFaults() {
     PlacementChaos.run(2);
@@ -212,6 +215,7 @@ class PlacementChaosTest {
   }
 
   @Test
+  @FullTier
   @DisplayName(
       "under load, three replicas become five, two nodes die, all groups serve, and shrink to the"
           + " survivors")
@@ -257,6 +261,7 @@ class PlacementChaosTest {
   }
 
   @Test
+  @FullTier
   @DisplayName("a run with random faults passes, and its seed replays it")
   void replays() {
     var seed = Long.getLong("sim.placement-seed", 1);

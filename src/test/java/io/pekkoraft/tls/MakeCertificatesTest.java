@@ -2,6 +2,7 @@ package io.pekkoraft.tls;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.pekkoraft.FullTier;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -16,6 +17,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests the script {@code tools/make-certificates}. */
+@FullTier
 class MakeCertificatesTest {
   @TempDir Path directory;
 

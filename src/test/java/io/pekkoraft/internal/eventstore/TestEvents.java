@@ -19,7 +19,9 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
+import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
+import java.util.random.RandomGenerator;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 
@@ -35,7 +37,9 @@ public final class TestEvents {
 
   public static Payload payload(int size) {
     var bytes = new byte[size];
-    new Random(size).nextBytes(bytes);
+    // The golden files have the bytes of Random, which is too slow for megabytes.
+    RandomGenerator random = size < 10_000 ? new Random(size) : new SplittableRandom(size);
+    random.nextBytes(bytes);
     return new Payload(33, "M", Bytes.wrap(bytes));
   }
 

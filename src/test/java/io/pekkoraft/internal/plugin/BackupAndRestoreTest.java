@@ -6,6 +6,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.pekkoraft.FullTier;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.SumMachine;
 import io.pekkoraft.backup.BackupException;
@@ -47,6 +48,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** Backs up one application with persistent actors and a plain group, as the guide does. */
+@FullTier
 class BackupAndRestoreTest {
   private static final String TOKEN = "a-token-for-this-test";
   private static final Set<PeerId> PEERS = PeerId.setOf("p1", "p2", "p3");

@@ -40,6 +40,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** The plugins in a cluster, under load. */
 @FourEventLoops
+@FullTier
 class ClusterPersistenceTest {
   private static final int ENTITIES = 12;
 
@@ -151,7 +152,6 @@ class ClusterPersistenceTest {
   }
 
   @Test
-  @FullTier
   @DisplayName("three replicas become five, two nodes die, and all groups serve with all events")
   void threeBecomeFive(@TempDir Path directory) throws Exception {
     try (var systems = new PersistenceSystems(directory)) {

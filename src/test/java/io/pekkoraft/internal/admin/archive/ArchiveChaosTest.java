@@ -2,6 +2,7 @@ package io.pekkoraft.internal.admin.archive;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.pekkoraft.FullTier;
 import io.pekkoraft.Seeds;
 import io.pekkoraft.backup.BackupException;
 import io.pekkoraft.internal.eventstore.EventRequest.Fetch;
@@ -35,6 +36,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 /**
  * Two archivers at once, with elections, skewed clocks, lost backlogs and a failing object store.
  */
+@FullTier
 class ArchiveChaosTest {
   private final MemoryStore store = new MemoryStore();
   private final ModelCluster cluster = new ModelCluster(100, store);

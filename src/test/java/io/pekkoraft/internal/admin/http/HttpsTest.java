@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.typesafe.config.ConfigFactory;
+import io.pekkoraft.FullTier;
 import io.pekkoraft.internal.transport.tls.TlsFiles;
 import io.pekkoraft.tls.Certificates;
 import java.io.IOException;
@@ -31,6 +32,7 @@ import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
 
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@FullTier
 class HttpsTest {
   private static final long MAX_BODY_BYTES = 1024;
   private static final Duration TIMEOUT = Duration.ofSeconds(10);

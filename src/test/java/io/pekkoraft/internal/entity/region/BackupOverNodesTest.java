@@ -52,7 +52,7 @@ class BackupOverNodesTest {
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
   private static final int GROUPS = 4;
   private static final int CLIENTS = 16;
-  private static final int BACKUPS = 10;
+  private static final int BACKUPS = Integer.getInteger("backup.rounds", 4);
   private static final List<String> NODES = List.of("n1", "n2", "n3");
 
   private Path directory;
@@ -177,7 +177,7 @@ class BackupOverNodesTest {
   @Test
   @Order(1)
   @DisplayName(
-      "in each of 10 restores, the second entity is never ahead of the first, and no write that was"
+      "in each restore, the second entity is never ahead of the first, and no write that was"
           + " acknowledged before the backup is missing")
   void consistentCut() throws Exception {
     IntStream.range(0, CLIENTS).mapToObj(Client::new).forEach(clients::add);

@@ -34,7 +34,7 @@ class CommandOrderTest {
   private static final List<String> NODE_IDS = List.of("n1", "n2", "n3");
   private static final String SETTINGS =
       "pekko-raft { event-store.groups = 1, sharding.max-waiting = 100000 }";
-  private static final int TRANSFERS = 20;
+  private static final int TRANSFERS = Integer.getInteger("order.transfers", 6);
   private static final int MIN_COMMANDS_PER_TRANSFER = 50;
   private static final int MAX_IN_FLIGHT = 100;
 

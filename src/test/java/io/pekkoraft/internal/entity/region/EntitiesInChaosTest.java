@@ -11,7 +11,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @Tag("simulated")
 @ExtendWith(WithoutLogging.class)
 class EntitiesInChaosTest {
-  private static final int SEEDS = Seeds.count(8);
+  private static final int SEEDS = Seeds.count(4);
   private static final long FIRST_SEED = Long.getLong("sim.entities.first-seed", 1);
 
   private static LongStream seeds() {

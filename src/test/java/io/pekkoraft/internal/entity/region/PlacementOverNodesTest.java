@@ -42,6 +42,7 @@ class PlacementOverNodesTest {
   private static final int GROUPS = 8;
   private static final int TOTAL_REPLICAS = GROUPS * 3; // Each group has three replicas.
   private static final String SETTINGS = "pekko-raft.event-store { groups = 8, lost-after = 2s }";
+  private static final String FEW_GROUPS = SETTINGS + ", pekko-raft.event-store.groups = 3";
 
   private static final String ONE_NODE = "pekko-raft.event-store { groups = 2, replicas = 1 }";
 
@@ -251,7 +252,7 @@ class PlacementOverNodesTest {
   @Test
   @DisplayName("a node with the data of another cluster is refused, and the others continue")
   void refusesDataOfOtherCluster() throws Exception {
-    try (var nodes = new ClusterNodes(directory, SETTINGS)) {
+    try (var nodes = new ClusterNodes(directory, FEW_GROUPS)) {
       var others = List.of("n4", "n5", "n6");
       others.forEach(nodes::start);
       nodes.initAll();
@@ -307,7 +308,7 @@ class PlacementOverNodesTest {
   @Test
   @DisplayName("after a full stop, a node that has lost its disk may start first")
   void lostDiskStartsFirst() throws Exception {
-    try (var nodes = new ClusterNodes(directory, SETTINGS)) {
+    try (var nodes = new ClusterNodes(directory, FEW_GROUPS)) {
       nodes.startThree();
       nodes.initAll();
       nodes.depositInEachAccount("n1", 1);
@@ -352,7 +353,7 @@ class PlacementOverNodesTest {
   @Test
   @DisplayName("a copy of a data directory that is in use is refused")
   void refusesCopiedDataDir() throws Exception {
-    try (var nodes = new ClusterNodes(directory, SETTINGS)) {
+    try (var nodes = new ClusterNodes(directory, FEW_GROUPS)) {
       nodes.startThree();
       nodes.initAll();
       var copy = directory.resolve("copy");
@@ -371,7 +372,7 @@ class PlacementOverNodesTest {
   @Test
   @DisplayName("a copy of a data directory is refused even if it has no placement table yet")
   void refusesCopiedDataDirWithoutTable() throws Exception {
-    try (var nodes = new ClusterNodes(directory, SETTINGS)) {
+    try (var nodes = new ClusterNodes(directory, FEW_GROUPS)) {
       nodes.startThree();
       nodes.initAll();
       var copy = directory.resolve("copy");

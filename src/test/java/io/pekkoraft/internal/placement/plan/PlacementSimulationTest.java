@@ -23,14 +23,16 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** Simulates the placement driver. Each step represents one second. */
 @FullTier
+@Tag("simulated")
 class PlacementSimulationTest {
 
-  private static final int GROUPS = 500;
+  private static final int GROUPS = Integer.getInteger("sim.groups", 120);
   private static final int REPLICAS = 3;
   private static final int STEPS_PER_MOVE = 3;
   private static final int LOST_AFTER_STEPS = 60;

@@ -4,6 +4,7 @@ import static io.pekkoraft.internal.raft.wal.JournalFixture.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.pekkoraft.FullTier;
 import io.pekkoraft.internal.raft.wal.GroupCommit.AtomicWrite;
 import io.pekkoraft.journal.JournalException;
 import io.pekkoraft.journal.JournalMetrics;
@@ -233,6 +234,7 @@ class GroupCommitTest {
   }
 
   @Test
+  @FullTier
   @DisplayName(
       "syncs run on a writer executor that may block, and move to slowWriter when they become slow")
   void usesSlowWriterIfSyncsAreSlow() {

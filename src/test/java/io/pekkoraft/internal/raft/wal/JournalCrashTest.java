@@ -16,6 +16,7 @@ import java.util.Map;
 import java.util.Random;
 import java.util.TreeMap;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -24,6 +25,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  * Runs the journal's log on a {@link ModelDisk}, through kills, I/O errors and power cuts at random
  * calls, also during recovery. {@code -Dsim.seeds=1000} makes a long run.
  */
+@Tag("simulated")
 class JournalCrashTest {
   private static final int SEEDS = Seeds.count(10);
   private static final int FAULTS_PER_SEED = 100;

@@ -3,15 +3,18 @@ package io.pekkoraft.internal.raft.rules.session;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 
+import io.pekkoraft.Seeds;
 import io.pekkoraft.SessionLimits;
 import io.pekkoraft.internal.raft.rules.session.SessionTable.SessionDecision;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Checks that sessions deduplicate commands while clients crash and the network loses, duplicates
  * and reorders messages.
  */
+@Tag("simulated")
 class ExactlyOnceTest {
   private static final int CLIENTS = 10;
   private static final int STEPS = 1500;
@@ -26,7 +29,7 @@ class ExactlyOnceTest {
   @Test
   @DisplayName("thesis §6.3 every command of an open session takes effect exactly once")
   void exactlyOnce() {
-    for (var seed = 0L; seed < 15; seed++) {
+    for (var seed = 0L; seed < Seeds.count(15); seed++) {
       var clients = new UnreliableClients(seed, GENEROUS_LIMITS);
       assertThatCode(() -> clients.run(CLIENTS, STEPS))
           .as("seed %s", seed)
@@ -47,7 +50,7 @@ class ExactlyOnceTest {
   void atMostOnce() {
     var moreClientsThanSessions = TIGHT_LIMITS.maxSessions() + 4;
     var crashes = 0L;
-    for (var seed = 0L; seed < 15; seed++) {
+    for (var seed = 0L; seed < Seeds.count(15); seed++) {
       var clients = new UnreliableClients(seed, TIGHT_LIMITS);
       assertThatCode(() -> clients.run(moreClientsThanSessions, STEPS))
           .as("seed %s", seed)
