@@ -45,6 +45,9 @@
     <pekko-management.version>1.1.1</pekko-management.version>
 
     <sim.soak>false</sim.soak>
+    <!-- .ci/run sets it, because it runs the simulations beside the other tests. -->
+    <sim.skip>${maven.test.skip}</sim.skip>
+    <maven.test.skip>false</maven.test.skip>
     <tests.full>false</tests.full>
     <tests.excluded>full</tests.excluded>
     <!-- Most tests are so short that the optimizing compiler would take longer than it saves. -->
@@ -486,7 +489,7 @@
         <version>3.5.3</version>
         <configuration>
           <!-- With only the C1 compiler, the code cache would have 48 MiB, which the tests fill. The other options save about 15 % of the time. -->
-          <argLine>-Xms1g -Xmx2g -XX:+UseSerialGC -XX:MetaspaceSize=256m -XX:ReservedCodeCacheSize=240m -XX:+IgnoreUnrecognizedVMOptions -XX:+UseTransparentHugePages -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote ${tests.compiler}</argLine>
+          <argLine>-Xms1g -Xmx2g -XX:+UseSerialGC -XX:MetaspaceSize=256m -XX:ReservedCodeCacheSize=240m -XX:+IgnoreUnrecognizedVMOptions -XX:+UseTransparentHugePages -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote -Djava.util.concurrent.ForkJoinPool.common.parallelism=2 ${tests.compiler}</argLine>
           <trimStackTrace>false</trimStackTrace>
           <systemPropertyVariables>
             <sim.soak>${sim.soak}</sim.soak>
@@ -521,6 +524,7 @@
             <goals><goal>test</goal></goals>
             <configuration>
               <groups>simulated</groups>
+              <skip>${sim.skip}</skip>
             </configuration>
           </execution>
           <execution>
@@ -541,6 +545,8 @@
             <goals><goal>test</goal></goals>
             <configuration>
               <groups>packaged</groups>
+              <forkCount>1</forkCount>
+              <includes><include>**/PackagedTest.java</include></includes>
             </configuration>
           </execution>
         </executions>

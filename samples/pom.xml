@@ -174,7 +174,7 @@
         <version>3.5.3</version>
         <configuration>
           <!-- The test is too short to gain from the optimizing compiler. -->
-          <argLine>-XX:TieredStopAtLevel=1</argLine>
+          <argLine>-XX:TieredStopAtLevel=1 -XX:+UseSerialGC</argLine>
         </configuration>
       </plugin>
       <plugin>
