@@ -4,11 +4,11 @@ import io.pekkoraft.internal.common.util.Waiter;
 import io.pekkoraft.internal.eventstore.rocksdb.StorageEngine;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.BiPredicate;
 import java.util.function.BooleanSupplier;
@@ -215,12 +215,12 @@ public final class SimulatedEngine {
     }
 
     @Override
-    public void compact(int range) {
+    public void compact(Set<Integer> compacted) {
       flush();
     }
 
     @Override
-    public void eraseDeleted(Collection<Integer> erased, Waiter waiter) {
+    public void eraseDeleted(Set<Integer> erased, Waiter waiter) {
       flush();
     }
 

@@ -5,7 +5,7 @@ import java.util.LinkedHashSet;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.function.IntConsumer;
+import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.stream.IntStream;
 
@@ -54,8 +54,8 @@ final class SpaceReclaimer {
   }
 
   /** Compacts the ranges that are due. Called regularly, by one thread at a time. */
-  void compactDue(IntConsumer compact, LongSupplier nanoTime) {
-    take(dropped).forEach(compact::accept);
+  void compactDue(Consumer<Set<Integer>> compact, LongSupplier nanoTime) {
+    compact.accept(take(dropped));
     var start = nanoTime.getAsLong();
     var isUrgent = spareBytes.getAsLong() < 0;
     if (!isUrgent && start - pausedUntil.orElse(start) < 0) {
@@ -66,7 +66,7 @@ final class SpaceReclaimer {
       due.addAll(take(unknown));
     }
     if (!due.isEmpty()) {
-      due.forEach(compact::accept);
+      compact.accept(due);
       var end = nanoTime.getAsLong();
       pausedUntil = OptionalLong.of(end + Math.max(MIN_PAUSE_NANOS, PAUSE_FACTOR * (end - start)));
     }

@@ -8,11 +8,11 @@ import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.locks.ReadWriteLock;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
@@ -213,23 +213,30 @@ public final class RocksEngine implements StorageEngine {
   }
 
   @Override
-  public void compact(int range) {
-    compact(range, options.compact);
+  public void compact(Set<Integer> ranges) {
+    compact(ranges, options.compact);
   }
 
-  private void compact(int range, CompactRangeOptions how) {
-    run(
-        () ->
-            db.compactRange(
-                db.getDefaultColumnFamily(), key(range, FIRST), key(range + 1, FIRST), how));
+  /**
+   * Adjacent ranges share a compaction, because each also rewrites the newest data of all ranges.
+   */
+  private void compact(Set<Integer> ranges, CompactRangeOptions how) {
+    var first = 0;
+    for (int range : new TreeSet<>(ranges)) {
+      first = ranges.contains(range - 1) ? first : range;
+      if (!ranges.contains(range + 1)) {
+        var from = key(first, FIRST);
+        run(() -> db.compactRange(db.getDefaultColumnFamily(), from, key(range + 1, FIRST), how));
+      }
+    }
   }
 
   @Override
-  public void eraseDeleted(Collection<Integer> ranges, Waiter waiter) {
+  public void eraseDeleted(Set<Integer> ranges, Waiter waiter) {
     var older = List.copyOf(resources);
     waiter.until("a backup or a copy to end", () -> Collections.disjoint(resources, older));
     flush();
-    ranges.forEach(range -> compact(range, options.rewrite));
+    compact(ranges, options.rewrite);
     files.awaitObsoleteTables(() -> call(this::liveFiles), waiter);
   }
 

@@ -1,9 +1,9 @@
 package io.pekkoraft.internal.eventstore.rocksdb;
 
 import io.pekkoraft.internal.common.util.Waiter;
-import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.BiPredicate;
 import java.util.function.Consumer;
 import java.util.function.IntConsumer;
@@ -38,14 +38,14 @@ public interface StorageEngine extends AutoCloseable {
   /** Deletes all keys of a range. */
   void drop(int range);
 
-  /** Frees the disk space of the deleted keys of a range that no view needs. */
-  void compact(int range);
+  /** Frees the disk space of the deleted keys of these ranges that no view needs. */
+  void compact(Set<Integer> ranges);
 
   /**
    * Returns when no file has a value of these ranges that was deleted or replaced before the call.
    * Rewrites the ranges, and waits for the views that are open now.
    */
-  void eraseDeleted(Collection<Integer> ranges, Waiter waiter);
+  void eraseDeleted(Set<Integer> ranges, Waiter waiter);
 
   /**
    * Reads all files, past the engine's cache, and compares their checksums.

@@ -16,9 +16,9 @@ class SpaceReclaimerTest {
   private List<Integer> compacted() {
     var ranges = new ArrayList<Integer>();
     reclaimer.compactDue(
-        range -> {
-          ranges.add(range);
-          seconds++;
+        due -> {
+          ranges.addAll(due);
+          seconds += due.size();
         },
         () -> seconds * 1_000_000_000);
     return ranges;

@@ -12,6 +12,7 @@ import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
+import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.DisplayName;
@@ -73,8 +74,7 @@ class RocksEngineTest extends StorageEngineContract {
     store.write(
         changes -> IntStream.range(1, 256).forEach(i -> changes.delete(2, new byte[] {(byte) i})));
     store.drop(3);
-    store.compact(2);
-    store.compact(3);
+    store.compact(Set.of(2, 3));
 
     store.close(); // Waits until obsolete files are deleted.
     assertThat(bytesOnDisk()).isLessThan(MIB / 50);
@@ -126,7 +126,7 @@ class RocksEngineTest extends StorageEngineContract {
       store.write(changes -> changes.put(range, new byte[20_000], hex("")));
       store.flush();
     }
-    store.verify(size -> store.compact(2));
+    store.verify(size -> store.compact(Set.of(2)));
   }
 
   @Test
@@ -221,11 +221,11 @@ class RocksEngineTest extends StorageEngineContract {
         });
     var view = store.view();
     store.write(changes -> changes.put(2, hex("01"), hex("")));
-    store.compact(2);
+    store.compact(Set.of(2));
     assertThat(deleted.filesIn(directory)).isNotEmpty();
 
     store.eraseDeleted(
-        List.of(2),
+        Set.of(2, 3, 5),
         (subject, condition) -> {
           while (!condition.getAsBoolean()) {
             view.close();

@@ -8,6 +8,7 @@ import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayName;
@@ -105,7 +106,7 @@ abstract class StorageEngineContract {
     try (var view = store.view()) {
       put(2, "02");
       store.drop(2);
-      store.compact(2);
+      store.compact(Set.of(2));
 
       assertThat(keys(view, 2)).containsExactly("01");
     }
