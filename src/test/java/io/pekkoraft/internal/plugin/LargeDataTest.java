@@ -135,7 +135,8 @@ class LargeDataTest {
       for (var from = 1; from < 1_000_000; from += 20_000) {
         await(client.ask(TestEvents.append("A|1", from, from + 19_999), Notebook.TIMEOUT));
       }
-      await(client.ask(new DeleteEvents("A|1", 999_999), Notebook.TIMEOUT));
+      await(client.ask(new DeleteEvents("A|1", 1_000_000), Notebook.TIMEOUT));
+      run(node, "A|1", actor -> actor.write(List.of(new Tagged("kept", Set.of("a")))));
 
       var start = System.nanoTime();
       assertThat(countByTag(node, "a")).isOne();
