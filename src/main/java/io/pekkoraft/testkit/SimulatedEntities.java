@@ -107,6 +107,7 @@ public final class SimulatedEntities {
             groups,
             cluster.settings(),
             () -> 1000 * (1 + cluster.time().toMillis()),
+            /* processorLoad= */ () -> 0,
             FormatVersions.SUPPORTED::newest,
             List::of)) {
       var environment =

@@ -157,6 +157,7 @@ final class Host {
             names,
             raft,
             () -> TestEvents.START_MICROS + hosts.time().plus(clockSkew).toNanos() / 1000,
+            /* processorLoad= */ () -> 1,
             placement::formatVersion,
             placement::evictions);
     client = new EventRouter(system, placement, writers);

@@ -29,6 +29,7 @@ import io.pekkoraft.internal.eventstore.replica.ReplicaStateMachine;
 import io.pekkoraft.internal.eventstore.schema.WriteTime;
 import io.pekkoraft.internal.eventstore.scrub.Scrub;
 import io.pekkoraft.internal.eventstore.scrub.ScrubStatus;
+import io.pekkoraft.internal.eventstore.writer.BatchPacer;
 import io.pekkoraft.internal.eventstore.writer.EventWriters;
 import io.pekkoraft.internal.placement.ClusterPlacement;
 import io.pekkoraft.internal.placement.LocalPlacement;
@@ -119,7 +120,13 @@ public final class Node implements Extension {
     var names = IntStream.range(0, settings.groups()).mapToObj(Placement::groupName).toList();
     var writers =
         EventWriters.start(
-            system, names, raft, EpochMicros::now, placement::formatVersion, placement::evictions);
+            system,
+            names,
+            raft,
+            EpochMicros::now,
+            BatchPacer::processorLoad,
+            placement::formatVersion,
+            placement::evictions);
     this.client = new EventRouter(system, placement, writers);
     this.entities = new EntityRuntime(system, settings, placement, writers);
     system.systemActorOf(LeadershipLog.create(names), "raft-leadership-log", RaftDispatchers.PEERS);

@@ -34,6 +34,8 @@ final class WriteChannel {
   static final int MAX_BYTES = 128 << 10;
   static final int MAX_WRITES = 256;
 
+  private static final int TIMEOUT_TOLERANCE_MILLIS = 20;
+
   private final Link link;
   private final Executor host;
   private final Map<Address, WriteList> unsent = new HashMap<>();
@@ -85,7 +87,7 @@ final class WriteChannel {
     boolean hasRoomFor(byte[] request, Duration itsTimeout) {
       return callbacks.size() < MAX_WRITES
           && content.size() + request.length <= MAX_BYTES
-          && timeout.equals(itsTimeout);
+          && Math.abs(timeout.toMillis() - itsTimeout.toMillis()) <= TIMEOUT_TOLERANCE_MILLIS;
     }
 
     void send() {

@@ -1,20 +1,29 @@
 package io.pekkoraft.internal.eventstore.writer;
 
+import com.sun.management.OperatingSystemMXBean;
+import io.pekkoraft.internal.common.util.Ask;
+import io.pekkoraft.internal.common.util.SettingsReader;
+import java.lang.management.ManagementFactory;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.DoubleSupplier;
 import java.util.function.LongSupplier;
+import org.apache.pekko.actor.typed.ActorSystem;
 
 /**
  * Lets batches grow while a node is short of processor time. A batch costs the replicas several
  * times as much as a write in it, so the writers of the node then linger, and propose together.
  *
- * <p>The measure is how long requests queue for their writer's thread. A slow disk or network does
- * not raise it, and there waiting would gain nothing. Thread-safe.
+ * <p>The linger follows the time that requests queue for their writer's thread, which a slow disk
+ * or network does not raise. It shrinks while processors are idle, because its own bursts make
+ * queues too. Thread-safe.
  */
 public final class BatchPacer {
   static final Duration WINDOW = Duration.ofMillis(500);
-  static final Duration MAX_LINGER = Duration.ofMillis(200);
+
+  private static final String MAX_LINGER = "pekko-raft.event-store.max-linger";
+  private static final double SATURATED_LOAD = 0.8;
 
   /** Half a tick of Pekko's scheduler. */
   private static final Duration MIN_LINGER = Duration.ofMillis(5);
@@ -27,7 +36,9 @@ public final class BatchPacer {
   /** Nobody lingers unless so many writes are expected meanwhile. */
   private static final int MIN_WRITES = 16;
 
+  private final long maxNanos;
   private final LongSupplier nanoTime;
+  private final DoubleSupplier processorLoad;
   private final List<Runnable> lingering = new ArrayList<>();
   private long windowStart;
   private long writes;
@@ -35,9 +46,40 @@ public final class BatchPacer {
   private long lingerNanos;
   private boolean isLingering;
 
-  public BatchPacer(LongSupplier nanoTime) {
+  BatchPacer(Duration maxLinger, LongSupplier nanoTime, DoubleSupplier processorLoad) {
+    this.maxNanos = maxLinger.toNanos();
+    this.processorLoad = processorLoad;
     this.nanoTime = nanoTime;
     this.windowStart = nanoTime.getAsLong();
+  }
+
+  /**
+   * @param processorLoad returns the recent load, from 0 to 1
+   */
+  static BatchPacer of(ActorSystem<?> system, DoubleSupplier processorLoad) {
+    var maxLinger =
+        SettingsReader.durationOrOff(system.settings().config(), MAX_LINGER).orElse(Duration.ZERO);
+    if (maxLinger.isNegative() || maxLinger.compareTo(WINDOW) > 0) {
+      throw new IllegalArgumentException(
+          MAX_LINGER
+              + " must be off, or up to "
+              + SettingsReader.text(WINDOW)
+              + ", but is "
+              + SettingsReader.text(maxLinger)
+              + ".");
+    }
+    return new BatchPacer(maxLinger, Ask.in(system)::nanoTime, processorLoad);
+  }
+
+  /** The load of the container, or else of the machine; at most 0 if this JVM does not tell. */
+  public static double processorLoad() {
+    try {
+      return ManagementFactory.getOperatingSystemMXBean() instanceof OperatingSystemMXBean machine
+          ? machine.getCpuLoad()
+          : 0;
+    } catch (RuntimeException | LinkageError | InternalError unavailable) {
+      return 0;
+    }
   }
 
   long nanoTime() {
@@ -52,13 +94,11 @@ public final class BatchPacer {
     var elapsed = now - windowStart;
     if (elapsed >= WINDOW.toNanos()) {
       // It at most doubles, so that one pause of the JVM delays no later writes.
-      var limit =
-          Math.min(2 * Math.max(lingerNanos, MIN_LINGER.toNanos() / 2), MAX_LINGER.toNanos());
-      lingerNanos = Math.min(LINGER_PER_WAIT * queuedNanos / writes, limit);
-      isLingering =
-          !isOutdated(now)
-              && lingerNanos > MIN_LINGER.toNanos()
-              && lingerNanos * writes / elapsed >= MIN_WRITES;
+      var limit = Math.min(Math.max(2 * lingerNanos, MIN_LINGER.toNanos()), maxNanos);
+      var next = Math.min(LINGER_PER_WAIT * queuedNanos / writes, limit);
+      var hasIdleProcessors = pays(next, elapsed) && processorLoad.getAsDouble() < SATURATED_LOAD;
+      lingerNanos = hasIdleProcessors ? Math.min(next, lingerNanos / 2) : next;
+      isLingering = !isOutdated(now) && pays(lingerNanos, elapsed);
       windowStart = now;
       writes = 0;
       queuedNanos = 0;
@@ -77,6 +117,10 @@ public final class BatchPacer {
     }
     lingering.add(() -> host.execute(release));
     return true;
+  }
+
+  private boolean pays(long linger, long elapsed) {
+    return linger > MIN_LINGER.toNanos() && linger * writes / elapsed >= MIN_WRITES;
   }
 
   private boolean isOutdated(long now) {

@@ -107,8 +107,8 @@ final class BatchPipeline<W> {
    * Proposes the batches that the window allows. In a busy group, the last one keeps growing,
    * because a batch costs the replicas several times as much as a write in it.
    */
-  void send(Consumer<ReplicaCommand.Batch> propose) {
-    while (sent.size() < MAX_IN_FLIGHT && isNextDue()) {
+  void send(boolean mayLinger, Consumer<ReplicaCommand.Batch> propose) {
+    while (sent.size() < MAX_IN_FLIGHT && isNextDue(mayLinger)) {
       var batch = unsent.remove();
       if (batch.reservedFor != null) {
         batch.mutations.addAll(batch.reservedFor.get());
@@ -121,7 +121,7 @@ final class BatchPipeline<W> {
     }
   }
 
-  private boolean isNextDue() {
+  private boolean isNextDue(boolean mayLinger) {
     if (unsent.size() != 1) {
       return !unsent.isEmpty();
     }
@@ -130,7 +130,8 @@ final class BatchPipeline<W> {
       batch.hasAskedToLinger = true;
       batch.isLingering = linger.test(() -> batch.isLingering = false);
     }
-    return !isBusy() && (!batch.isLingering || batch.writes.size() >= LARGE_BATCH_WRITES);
+    return !isBusy()
+        && (!mayLinger || !batch.isLingering || batch.writes.size() >= LARGE_BATCH_WRITES);
   }
 
   private boolean isBusy() {

@@ -5,7 +5,6 @@ import io.pekkoraft.RaftEvent.RoleChanged;
 import io.pekkoraft.RaftSettings;
 import io.pekkoraft.RaftStatus;
 import io.pekkoraft.internal.common.pekko.Mailboxes;
-import io.pekkoraft.internal.common.util.Ask;
 import io.pekkoraft.internal.common.util.LogicalClock;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
 import io.pekkoraft.internal.eventstore.replica.ReplicaStateMachine;
@@ -13,6 +12,7 @@ import io.pekkoraft.internal.placement.plan.Eviction;
 import io.pekkoraft.internal.raft.persistence.MemoryBudget;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.function.DoubleSupplier;
 import java.util.function.IntSupplier;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
@@ -31,6 +31,7 @@ public final class EventWriters {
    *
    * @param groups the names of the groups, which run a {@link ReplicaStateMachine}
    * @param wallMicros returns microseconds since 1970
+   * @param processorLoad see {@link BatchPacer#processorLoad}
    * @return the writers, in the order of {@code groups}
    */
   public static List<EventWriter> start(
@@ -38,6 +39,7 @@ public final class EventWriters {
       List<String> groups,
       RaftSettings raft,
       LongSupplier wallMicros,
+      DoubleSupplier processorLoad,
       IntSupplier activeFormat,
       Supplier<List<Eviction>> evictions) {
     var timeout = raft.client().timeout();
@@ -48,7 +50,7 @@ public final class EventWriters {
             memory.bytesFor(MemoryBudget.Share.LARGE_WRITES),
             groups.size());
     var clock = new HybridClock(LogicalClock.get(system), wallMicros);
-    var pacer = new BatchPacer(Ask.in(system)::nanoTime);
+    var pacer = BatchPacer.of(system, processorLoad);
     var writers = new LinkedHashMap<String, EventWriter>();
     for (var group : groups) {
       var host =

@@ -168,7 +168,7 @@ final class WriterSession {
       snapshots.advance();
     }
     if (mayWrite || watermark.hasUncommitted()) {
-      pipeline.send(this::propose);
+      pipeline.send(/* mayLinger= */ !isPaused, this::propose);
     }
     reads.start(pipeline.lastCommitted());
     confirmations.start(Integer.MAX_VALUE, this::confirm);

@@ -53,7 +53,7 @@ class BatchPacerTest {
   void saturated() {
     load(10, 100, LONG_QUEUE);
 
-    assertThat(delayOfBatchWith(10)).isEqualTo(BatchPacer.MAX_LINGER);
+    assertThat(delayOfBatchWith(10)).isEqualTo(ScriptedGroup.MAX_LINGER);
     assertThat(delayOfBatchWith(BatchPipeline.LARGE_BATCH_WRITES)).isZero();
   }
 
@@ -65,6 +65,29 @@ class BatchPacerTest {
 
     load(1, 10_000, LONG_QUEUE);
     assertThat(delayOfBatchWith(1)).isZero();
+  }
+
+  @Test
+  @DisplayName("lingering ends when processors are idle, although its bursts still queue")
+  void idleProcessors() {
+    load(10, 10_000, LONG_QUEUE);
+    node.processorLoad = 0.5;
+    load(6, 10_000, LONG_QUEUE);
+
+    assertThat(delayOfBatchWith(1)).isZero();
+  }
+
+  @Test
+  @DisplayName("the pause of a backup does not wait for a lingering batch")
+  void pause() {
+    load(10, 100, LONG_QUEUE);
+    node.submit(append("A|1", 1, 1));
+    group.decide();
+    assertThat(group.uncommitted).isEmpty();
+
+    node.writer.pause(Duration.ofSeconds(1), () -> {});
+    group.decide();
+    assertThat(group.uncommitted).hasSize(1);
   }
 
   @Test

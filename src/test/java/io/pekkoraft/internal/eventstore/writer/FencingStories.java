@@ -100,6 +100,7 @@ public final class FencingStories {
                   List.of(self.group()),
                   RaftSettings.create(system),
                   () -> 1000 * (1 + cluster.time().toMillis()),
+                  /* processorLoad= */ () -> 0,
                   FormatVersions.SUPPORTED::newest,
                   () -> known)
               .get(0);

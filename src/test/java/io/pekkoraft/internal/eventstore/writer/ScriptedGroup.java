@@ -34,6 +34,7 @@ import java.util.stream.Stream;
 /** A group with a fence, whose commits and replies the test controls. */
 final class ScriptedGroup {
   static final int QUEUE_BYTES = 16 << 20;
+  static final Duration MAX_LINGER = Duration.ofMillis(200);
   static final Duration DOUBT_TIMEOUT = Duration.ofSeconds(5);
 
   final ManualHost host = new ManualHost();
@@ -57,7 +58,9 @@ final class ScriptedGroup {
         new HybridClock(
             new LogicalClock(),
             () -> TestEvents.START_MICROS + 1000 * host.currentTimeMillis() + skewMicros);
-    final BatchPacer pacer = new BatchPacer(() -> 1_000_000 * host.currentTimeMillis());
+    double processorLoad = 1;
+    final BatchPacer pacer =
+        new BatchPacer(MAX_LINGER, () -> 1_000_000 * host.currentTimeMillis(), () -> processorLoad);
 
     final EventWriter writer =
         new EventWriter(
