@@ -407,6 +407,8 @@ class ArchitectureTest {
           .doNotHaveFullyQualifiedName("io.pekkoraft.internal.raft.persistence.MemoryBudget")
           .and()
           .doNotHaveFullyQualifiedName("io.pekkoraft.internal.eventstore.writer.PeerReplica")
+          .and() // The base of the real journals; the simulator has its own.
+          .doNotHaveFullyQualifiedName("io.pekkoraft.internal.common.pekko.DirectJournal")
           .should(
               dependOnClassesThat(
                   are(
