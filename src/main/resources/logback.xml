@@ -11,6 +11,7 @@
 
   <!-- INFO includes each change of a role and each malformed request. -->
   <logger name="io.pekkoraft" level="${PEKKO_RAFT_LOG:-WARN}"/>
+  <logger name="io.pekkoraft.audit" level="INFO"/>
 
   <!-- The command line prints why it cannot listen on a port. -->
   <logger name="org.apache.pekko.io.TcpListener" level="OFF"/>

@@ -156,7 +156,7 @@ public final class Node implements Extension {
     var erasing =
         Optional.of(ownErasure)
             .filter(it -> Placement.hasDataDir(system) && NodeStore.get(system).hasFiles());
-    erasing.ifPresent(Erasure::start);
+    erasing.ifPresent(own -> own.start(client));
     this.erasure = new ClusterErasure(placement, erasing);
     observeStart();
   }

@@ -183,6 +183,8 @@ class ErasureTest {
                         isOver, n1, Notebook.spawn(n1, TestEvents.idInGroup("Load" + i, i % 3, 3))))
             .toList();
 
+    // For the durable state. The entity's erasure is then not the first.
+    assertThat(ctl("erase --wait 90").exits(1).out()).contains("Still to erase: n3.");
     ctl("delete-entity Note a --yes").exits(0);
     assertThat(ctl("erase --wait 90").exits(1).out()).contains("Still to erase: n3.");
 

@@ -3,6 +3,7 @@ package io.pekkoraft.internal.admin.erasure;
 import io.pekkoraft.internal.admin.api.ErasureApi;
 import io.pekkoraft.internal.admin.backup.BackupNode;
 import io.pekkoraft.internal.common.util.ExtensionKey;
+import io.pekkoraft.internal.eventstore.client.EventClient;
 import io.pekkoraft.internal.eventstore.replica.NodeStore;
 import io.pekkoraft.internal.eventstore.replica.PendingErasure;
 import java.io.IOException;
@@ -62,7 +63,7 @@ public final class Erasure implements Extension {
   }
 
   /** Call it once, on a node whose event store has files. */
-  public void start() {
+  public void start(EventClient client) {
     system
         .classicSystem()
         .registerOnTermination(
@@ -71,7 +72,7 @@ public final class Erasure implements Extension {
                   stopped = true;
                   wakeUps.release();
                 });
-    var thread = new Thread(this::run, system.name() + "-pekko-raft.event-store-erasure");
+    var thread = new Thread(() -> run(client), system.name() + "-pekko-raft.event-store-erasure");
     thread.setDaemon(true);
     thread.start();
   }
@@ -107,11 +108,11 @@ public final class Erasure implements Extension {
     ids.forEach(id -> requests.replace(id, true));
   }
 
-  private void run() {
+  private void run(EventClient client) {
     var backoff = MIN_PAUSE_MILLIS;
     while (!stopped) {
       try {
-        if (!eraseIfDue()) {
+        if (!eraseIfDue(client)) {
           pause(deadline.checkInterval().toMillis());
         }
         backoff = MIN_PAUSE_MILLIS;
@@ -123,7 +124,7 @@ public final class Erasure implements Extension {
     }
   }
 
-  private boolean eraseIfDue() throws IOException {
+  private boolean eraseIfDue(EventClient client) throws IOException {
     var began = Instant.now();
     var requested = openRequests();
     readPending();
@@ -134,6 +135,7 @@ public final class Erasure implements Extension {
     var oldest = pending.map(PendingErasure::since).orElse(began);
     new ErasurePass(
             system,
+            client,
             this::await,
             () -> deadline.patience(oldest, began, !openRequests().isEmpty(), Instant.now()))
         .run();

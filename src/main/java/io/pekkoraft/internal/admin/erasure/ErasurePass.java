@@ -2,9 +2,12 @@ package io.pekkoraft.internal.admin.erasure;
 
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.internal.common.util.Waiter;
+import io.pekkoraft.internal.eventstore.EventRequest.Describe;
+import io.pekkoraft.internal.eventstore.client.EventClient;
 import io.pekkoraft.internal.eventstore.replica.NodeStore;
 import io.pekkoraft.internal.raft.wal.WalExtension;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.function.Supplier;
@@ -16,7 +19,8 @@ import org.apache.pekko.actor.typed.ActorSystem;
  *
  * @param patience says which followers the logs are still kept for
  */
-record ErasurePass(ActorSystem<?> system, Waiter waiter, Supplier<Patience> patience) {
+record ErasurePass(
+    ActorSystem<?> system, EventClient client, Waiter waiter, Supplier<Patience> patience) {
   /** A follower that the pass does not wait for needs a copy of its whole replica. */
   enum Patience {
     ALL_FOLLOWERS,
@@ -46,6 +50,10 @@ record ErasurePass(ActorSystem<?> system, Waiter waiter, Supplier<Patience> pati
         "a large deletion in " + peer.group(),
         () -> {
           ids.retainAll(peer.unswept());
+          // After a failed claim, a writer resumes its sweeps only with the next request.
+          ids.stream()
+              .findAny()
+              .ifPresent(id -> client.ask(new Describe(id), Duration.ofSeconds(5)));
           return ids.isEmpty();
         });
   }
