@@ -489,7 +489,7 @@
         <version>3.5.3</version>
         <configuration>
           <!-- With only the C1 compiler, the code cache would have 48 MiB, which the tests fill. The other options save about 15 % of the time. -->
-          <argLine>-Xms1g -Xmx2g -XX:+UseSerialGC -XX:MetaspaceSize=256m -XX:ReservedCodeCacheSize=240m -XX:+IgnoreUnrecognizedVMOptions -XX:+UseTransparentHugePages -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote -Djava.util.concurrent.ForkJoinPool.common.parallelism=2 ${tests.compiler}</argLine>
+          <argLine>-Xms1g -Xmx2g -XX:+UseSerialGC -XX:MetaspaceSize=256m -XX:ReservedCodeCacheSize=240m -XX:+IgnoreUnrecognizedVMOptions -XX:+UseTransparentHugePages -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote ${tests.compiler}</argLine>
           <trimStackTrace>false</trimStackTrace>
           <systemPropertyVariables>
             <sim.soak>${sim.soak}</sim.soak>

@@ -190,7 +190,8 @@ class WalTest {
             });
     await(reading);
 
-    var closing = CompletableFuture.runAsync(() -> close.accept(wal));
+    var closing =
+        CompletableFuture.runAsync(() -> close.accept(wal), task -> new Thread(task).start());
     Futures.awaitUntil(() -> wal.append(List.of(event("b", 1))).isCompletedExceptionally());
     assertThat(closing).isNotDone();
 
