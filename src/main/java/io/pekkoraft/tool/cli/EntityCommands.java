@@ -215,7 +215,7 @@ final class EntityCommands {
 
   @Command(
       name = "delete-entity",
-      description = "Deletes an entity permanently. Its next command starts from the empty state.")
+      description = "Deletes the stored data of an entity. Stop a persistent actor first.")
   static final class Delete extends Destructive {
     @Parameters(index = "1", paramLabel = "ENTITY", description = "Id of the entity.")
     private String entity;
@@ -226,7 +226,11 @@ final class EntityCommands {
       confirm(() -> name);
       return ctl.show(
           post(ctl, "delete", new DeleteRequest(type, entity), DeletedEntity.class),
-          () -> ctl.println("Deleted " + name + "."));
+          () ->
+              ctl.println(
+                  "Deleted "
+                      + name
+                      + ". A persistent actor that still runs keeps its state in memory."));
     }
   }
 
