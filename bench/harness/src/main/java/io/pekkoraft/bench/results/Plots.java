@@ -71,7 +71,7 @@ public final class Plots {
     renderer.setDefaultItemLabelGenerator(new StandardCategoryItemLabelGenerator());
     renderer.setDefaultItemLabelsVisible(true);
     chart.getCategoryPlot().getRangeAxis().setUpperMargin(0.1);
-    ChartUtils.saveChartAsPNG(file.toFile(), chart, 900, 420);
+    ChartUtils.saveChartAsPNG(file.toFile(), chart, 1200, 460);
   }
 
   private JFreeChart lines(Metric metric, List<Workload> writes) {

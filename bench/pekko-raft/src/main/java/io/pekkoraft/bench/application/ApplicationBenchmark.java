@@ -131,6 +131,9 @@ public final class ApplicationBenchmark implements Callable<Integer> {
     System.out.printf("%s: first reply after %d s%n", backend, secondsSince(began));
     if (cases.contains(Case.FIRST_200_SECONDS)) {
       report.add(trial.measure(Case.FIRST_200_SECONDS, Case.FIRST_200_SECONDS.load));
+      if (warmUp > 0) {
+        measureWindows(windowed(), trial, report);
+      }
     }
     warmUp(windowed(), trial);
     measureWindows(windowed(), trial, report);
@@ -183,6 +186,7 @@ public final class ApplicationBenchmark implements Callable<Integer> {
   private void warmUp(List<Case> chosen, Trial trial) throws Exception {
     var began = Instant.now();
     while (!chosen.isEmpty() && secondsSince(began) < warmUp) {
+      trial.markWarm();
       for (var other : chosen.subList(1, chosen.size())) {
         trial.measure(other, other.load.lasting(SETTLE_MILLIS));
       }

@@ -8,16 +8,20 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.TreeMap;
 import java.util.function.ToDoubleFunction;
+import java.util.stream.Collectors;
 import org.jfree.data.category.DefaultCategoryDataset;
 
 /** The windows in a directory of results, as a table and a plot. Further runs add to them. */
 final class Report {
   private static final List<Case> PLOTTED =
-      List.of(Case.WRITES_16, Case.WRITES_256, Case.READS_256);
+      List.of(Case.WRITES_16, Case.WRITES_256, Case.WRITES_2048);
 
   private final ObjectMapper json = new ObjectMapper();
   private final Path file;
@@ -44,11 +48,11 @@ final class Report {
 
   /** The highest median of a system's writes per second; 0 if none were measured. */
   double bestWrites(String system) {
-    return windows.stream()
-        .filter(window -> window.system().equals(system))
-        .map(Window::measured)
-        .filter(measured -> measured.hasWindows() && measured.load.kind() == Load.Kind.WRITE)
-        .mapToDouble(measured -> spread(of(system, measured), Window::perSecond).median())
+    return rows().stream()
+        .filter(row -> row.get(0).system().equals(system))
+        .filter(row -> row.get(0).measured().hasWindows())
+        .filter(row -> row.get(0).measured().load.kind() == Load.Kind.WRITE)
+        .mapToDouble(row -> spread(row, Window::perSecond).median())
         .max()
         .orElse(0);
   }
@@ -63,26 +67,23 @@ final class Report {
   /** Writes the table and the plot, and returns the table. */
   String write() throws IOException {
     var table = new StringBuilder(header());
-    for (var measured : Case.values()) {
-      systems(measured).forEach(system -> table.append(row(of(system, measured))));
-    }
+    rows().forEach(row -> table.append(row(row)));
     Files.writeString(file.resolveSibling("results.md"), table);
     plot(file.resolveSibling("throughput.png"));
     return table.toString();
   }
 
-  private List<String> systems(Case measured) {
+  /** Groups the windows that repeat the same measurement. */
+  private Collection<List<Window>> rows() {
+    record Row(boolean warm, Case measured, String system) {}
     return windows.stream()
-        .filter(window -> window.measured() == measured)
-        .map(Window::system)
-        .distinct()
-        .toList();
-  }
-
-  private List<Window> of(String system, Case measured) {
-    return windows.stream()
-        .filter(window -> window.system().equals(system) && window.measured() == measured)
-        .toList();
+        .sorted(Comparator.comparing(Window::warm).thenComparing(Window::measured))
+        .collect(
+            Collectors.groupingBy(
+                window -> new Row(window.warm(), window.measured(), window.system()),
+                LinkedHashMap::new,
+                Collectors.toList()))
+        .values();
   }
 
   private static Spread spread(List<Window> windows, ToDoubleFunction<Window> value) {
@@ -98,7 +99,7 @@ final class Report {
     return format(
         "| %s | %s | %.0f%s | %.1f | %.1f | %.0f | %.2f | %.3f | %.1f | %.0f | %.0f | %d | %d | %s"
             + " |\n",
-        windows.get(0).measured(),
+        windows.get(0).measured() + (windows.get(0).warm() ? ", warm" : ""),
         windows.get(0).system(),
         rate.median(),
         windows.size() == 1 ? "" : format(" (%.0f to %.0f)", rate.lowest(), rate.highest()),
@@ -117,16 +118,16 @@ final class Report {
 
   private void plot(Path image) throws IOException {
     var bars = new DefaultCategoryDataset();
-    for (var measured : PLOTTED) {
-      var kind = measured.load.kind() == Load.Kind.READ ? " reads" : " writes";
-      for (var system : systems(measured)) {
+    for (var row : rows()) {
+      var first = row.get(0);
+      if (PLOTTED.contains(first.measured())) {
         bars.addValue(
-            Math.round(spread(of(system, measured), Window::perSecond).median()),
-            label(system),
-            measured.load.inFlight() + kind + " in flight");
+            Math.round(spread(row, Window::perSecond).median()),
+            label(first.system()),
+            first.measured().load.inFlight() + " in flight, " + (first.warm() ? "warm" : "early"));
       }
     }
-    Plots.writeBars("Commands per second to 10 000 entities on three nodes", bars, image);
+    Plots.writeBars("Writes per second to 10 000 entities on three nodes", bars, image);
   }
 
   private static String label(String system) {

@@ -27,6 +27,7 @@ final class Trial implements AutoCloseable {
   private final Thread closeAtExit = new Thread(this::stop);
   private final Map<Accounts, Long> acknowledged = new EnumMap<>(Accounts.class);
   private final Map<Accounts, Long> unknown = new EnumMap<>(Accounts.class);
+  private boolean isWarm;
   private String system;
 
   /**
@@ -82,6 +83,7 @@ final class Trial implements AutoCloseable {
     return new Window(
         system,
         measured,
+        isWarm,
         load.millis() == 0
             ? micros.getTotalCount() / seconds
             : 1e3 * sum(outcomes, Outcome::inTime) / load.millis(),
@@ -96,6 +98,11 @@ final class Trial implements AutoCloseable {
         failures,
         sum(outcomes, Outcome::elections),
         outcomes.stream().mapToLong(Outcome::heapBytes).max().orElseThrow() >> 20);
+  }
+
+  /** Marks all later windows as warm. */
+  void markWarm() {
+    isWarm = true;
   }
 
   /**

@@ -5,6 +5,7 @@ import java.util.Map;
 /**
  * One measurement. Costs are totals of all processes, divided by the successful commands.
  *
+ * @param warm whether a warm-up came before it
  * @param compilers the processor time of the JIT compilers, in percent of one core
  * @param others the same for all other processes, and the time that a hypervisor took
  * @param packets TCP segments of the whole machine, including pure acknowledgements
@@ -15,6 +16,7 @@ import java.util.Map;
 record Window(
     String system,
     Case measured,
+    boolean warm,
     double perSecond,
     double p50Millis,
     double p99Millis,
