@@ -77,7 +77,10 @@ final class Report {
   private Collection<List<Window>> rows() {
     record Row(boolean warm, Case measured, String system) {}
     return windows.stream()
-        .sorted(Comparator.comparing(Window::warm).thenComparing(Window::measured))
+        .sorted(
+            Comparator.comparing(Window::warm)
+                .thenComparing(window -> PLOTTED.indexOf(window.measured()))
+                .thenComparing(Window::measured))
         .collect(
             Collectors.groupingBy(
                 window -> new Row(window.warm(), window.measured(), window.system()),
