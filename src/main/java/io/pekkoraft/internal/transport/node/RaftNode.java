@@ -248,20 +248,23 @@ public final class RaftNode implements Extension {
   private CompletionStage<Done> leave() {
     nodeFailureDetector.announceLeaving();
     var done = new CompletableFuture<Done>();
-    try {
-      scheduleOnce(
-          SHUTDOWN_CHECK_INTERVAL, () -> completeWhenRequestsAnswered(done, System.nanoTime()));
-    } catch (IllegalStateException e) { // The scheduler has already stopped.
-      done.complete(Done.done());
-    }
+    completeWhenRequestsAnswered(done, System.nanoTime());
     return done;
   }
 
   private void completeWhenRequestsAnswered(CompletableFuture<Done> done, long startNanos) {
-    if (inboundRequests.hasRequestsInFlight()
-        && System.nanoTime() - startNanos < settings.shutdownTimeout().toNanos()) {
-      scheduleOnce(SHUTDOWN_CHECK_INTERVAL, () -> completeWhenRequestsAnswered(done, startNanos));
-    } else {
+    try {
+      scheduleOnce(
+          SHUTDOWN_CHECK_INTERVAL,
+          () -> {
+            if (inboundRequests.hasRequestsInFlight()
+                && System.nanoTime() - startNanos < settings.shutdownTimeout().toNanos()) {
+              completeWhenRequestsAnswered(done, startNanos);
+            } else {
+              done.complete(Done.done());
+            }
+          });
+    } catch (IllegalStateException e) { // The scheduler has already stopped.
       done.complete(Done.done());
     }
   }
