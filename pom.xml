@@ -49,6 +49,7 @@
     <sim.skip>${maven.test.skip}</sim.skip>
     <maven.test.skip>false</maven.test.skip>
     <tests.full>false</tests.full>
+    <tests.short>false</tests.short>
     <tests.excluded>full</tests.excluded>
     <!-- Most tests are so short that the optimizing compiler would take longer than it saves. -->
     <tests.compiler>-XX:TieredStopAtLevel=1</tests.compiler>
@@ -345,11 +346,20 @@
       </properties>
     </profile>
     <profile>
-      <!-- mvn -Pfull verify adds mutants, processes, the browser and more seeds. CI runs it. -->
+      <!-- mvn -Pfull verify adds mutants, processes, the browser and more seeds. -->
       <id>full</id>
       <properties>
         <tests.full>true</tests.full>
         <tests.excluded>nothing</tests.excluded>
+      </properties>
+    </profile>
+    <profile>
+      <!-- The short form of the full tier, which CI runs. docs/evidence.md says what it leaves out. -->
+      <id>short</id>
+      <properties>
+        <tests.full>true</tests.full>
+        <tests.short>true</tests.short>
+        <tests.excluded>long</tests.excluded>
       </properties>
     </profile>
     <profile>
@@ -494,6 +504,7 @@
           <systemPropertyVariables>
             <sim.soak>${sim.soak}</sim.soak>
             <tests.full>${tests.full}</tests.full>
+            <tests.short>${tests.short}</tests.short>
             <!-- Timeouts for expected messages. They are long because a busy machine may be slow. -->
             <pekko.actor.testkit.typed.single-expect-default>15s</pekko.actor.testkit.typed.single-expect-default>
             <pekko.actor.testkit.typed.filter-leeway>15s</pekko.actor.testkit.typed.filter-leeway>

@@ -4,8 +4,12 @@ package io.pekkoraft;
 public final class Seeds {
   private Seeds() {}
 
-  /** The value of {@code -Dsim.seeds}; otherwise one, unless the full tier runs. */
+  /**
+   * The value of {@code -Dsim.seeds}; otherwise one, unless the full tier runs. Its short form has
+   * half of the seeds.
+   */
   public static int count(int inFullTier) {
-    return Integer.getInteger("sim.seeds", Boolean.getBoolean("tests.full") ? inFullTier : 1);
+    var seeds = Boolean.getBoolean("tests.short") ? (inFullTier + 1) / 2 : inFullTier;
+    return Integer.getInteger("sim.seeds", Boolean.getBoolean("tests.full") ? seeds : 1);
   }
 }

@@ -17,6 +17,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -30,7 +31,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Checks that every mutant is caught by its story. {@code target/mutants.md} lists the story, the
  * broken rule and the seed of each mutant. {@code -Dmutants.from=N} starts with seed N, and {@code
- * -Dmutants.named=REGEX} selects mutants by name.
+ * -Dmutants.named=REGEX} selects mutants by name. {@code -Pshort} runs every fourth.
  */
 @Tag("simulated")
 @FullTier
@@ -39,6 +40,7 @@ class MutantTest {
       Optional.ofNullable(Long.getLong("mutants.from"));
   private static final Predicate<String> NAME_FILTER =
       Pattern.compile(System.getProperty("mutants.named", "")).asPredicate();
+  private static final int STRIDE = Boolean.getBoolean("tests.short") ? 4 : 1;
   private static final Logger ROOT_LOGGER =
       (Logger) LoggerFactory.getLogger(org.slf4j.Logger.ROOT_LOGGER_NAME);
   private static final Level ORIGINAL_LOG_LEVEL = ROOT_LOGGER.getLevel();
@@ -69,7 +71,8 @@ class MutantTest {
   }
 
   static Stream<Mutant> mutants() {
-    return Mutants.all().filter(mutant -> NAME_FILTER.test(mutant.name()));
+    var named = Mutants.all().filter(mutant -> NAME_FILTER.test(mutant.name())).toList();
+    return IntStream.iterate(0, i -> i < named.size(), i -> i + STRIDE).mapToObj(named::get);
   }
 
   @ParameterizedTest(name = "{0}")

@@ -1,6 +1,7 @@
 package io.pekkoraft.process;
 
 import io.pekkoraft.FourEventLoops;
+import io.pekkoraft.LongRun;
 import java.time.Duration;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
@@ -9,6 +10,7 @@ import shop.RaftEntityShop;
 /** Five processes whose products are {@code RaftEntity}s. */
 @Processes
 @FourEventLoops
+@LongRun
 class RaftEntityKillTest {
   @Test
   @DisplayName(

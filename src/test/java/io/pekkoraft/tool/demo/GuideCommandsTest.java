@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.ChildJvm;
 import io.pekkoraft.FullTier;
+import io.pekkoraft.LongRun;
 import io.pekkoraft.Programs;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -132,6 +133,7 @@ class GuideCommandsTest {
 
   @Test
   @DisplayName("the commands for the ticket office succeed with the documented HTTP statuses")
+  @LongRun
   void ticketOffice() throws Exception {
     skipWithoutCurl();
     var commands = new ArrayList<>(commands("demos.md", "Ticket office"));

@@ -10,6 +10,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.FourEventLoops;
 import io.pekkoraft.FullTier;
+import io.pekkoraft.LongRun;
 import io.pekkoraft.RaftException.OutcomeUnknown;
 import io.pekkoraft.tool.demo.HttpTestClient.Response;
 import io.pekkoraft.tool.demo.Shows.Variant;
@@ -298,6 +299,7 @@ class TicketOfficeDemoTest {
   @Test
   @DisplayName(
       "an added node replaces an initial one while seats are sold, and stays after a restart")
+  @LongRun
   void replaceNode() throws Exception {
     var demo = start();
     var http = new HttpTestClient(demo.port());
