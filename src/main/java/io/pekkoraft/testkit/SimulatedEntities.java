@@ -4,6 +4,7 @@ import io.pekkoraft.Command;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.RaftException;
 import io.pekkoraft.RaftException.OutcomeUnknown;
+import io.pekkoraft.internal.common.util.ClusterClock;
 import io.pekkoraft.internal.common.util.FormatVersions;
 import io.pekkoraft.internal.common.util.PersistenceIds;
 import io.pekkoraft.internal.common.util.Slices;
@@ -106,7 +107,8 @@ public final class SimulatedEntities {
             system,
             groups,
             cluster.settings(),
-            () -> 1000 * (1 + cluster.time().toMillis()),
+            new ClusterClock(
+                () -> 1000 * (1 + cluster.time().toMillis()), () -> cluster.time().toNanos()),
             /* processorLoad= */ () -> 0,
             FormatVersions.SUPPORTED::newest,
             List::of)) {

@@ -8,6 +8,7 @@ import io.pekkoraft.RaftSettings;
 import io.pekkoraft.health.Health;
 import io.pekkoraft.health.HealthReport;
 import io.pekkoraft.internal.common.util.Ask;
+import io.pekkoraft.internal.common.util.ClusterClock;
 import io.pekkoraft.internal.eventstore.EventRequest;
 import io.pekkoraft.internal.eventstore.TestEvents;
 import io.pekkoraft.internal.eventstore.client.EventClient;
@@ -156,7 +157,10 @@ final class Host {
             system,
             names,
             raft,
-            () -> TestEvents.START_MICROS + hosts.time().plus(clockSkew).toNanos() / 1000,
+            // Both clocks jump, so that the offsets follow: the order must hold with any clocks.
+            new ClusterClock(
+                () -> TestEvents.START_MICROS + hosts.time().plus(clockSkew).toNanos() / 1000,
+                () -> hosts.time().plus(clockSkew).toNanos()),
             /* processorLoad= */ () -> 1,
             placement::formatVersion,
             placement::evictions);

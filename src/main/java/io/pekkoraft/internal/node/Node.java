@@ -15,7 +15,7 @@ import io.pekkoraft.internal.admin.status.RolloutLatch;
 import io.pekkoraft.internal.common.files.DataDirectory;
 import io.pekkoraft.internal.common.files.FormatMarker;
 import io.pekkoraft.internal.common.util.Ask;
-import io.pekkoraft.internal.common.util.EpochMicros;
+import io.pekkoraft.internal.common.util.ClusterClock;
 import io.pekkoraft.internal.common.util.ExtensionKey;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
 import io.pekkoraft.internal.common.util.SettingsReader;
@@ -123,7 +123,7 @@ public final class Node implements Extension {
             system,
             names,
             raft,
-            EpochMicros::now,
+            ClusterClock.get(system),
             BatchPacer::processorLoad,
             placement::formatVersion,
             placement::evictions);

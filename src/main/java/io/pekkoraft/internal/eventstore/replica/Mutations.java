@@ -1,6 +1,7 @@
 package io.pekkoraft.internal.eventstore.replica;
 
 import io.pekkoraft.Bytes;
+import io.pekkoraft.internal.common.util.ClockReading;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.SortedMap;
@@ -14,7 +15,8 @@ import java.util.function.Consumer;
  *
  * <pre>
  *   mutation := key length (4 bytes), value length (4 bytes; -1 for a delete), key, value
- *   stamp    := 0 (4 bytes), -2 (4 bytes), first offset (8 bytes), last offset (8 bytes)
+ *   stamp    := 0 (4 bytes), -2 (4 bytes), first offset (8 bytes), last offset (8 bytes), time
+ *   time     := twice the milliseconds since 1970, plus 1 if they are certain (8 bytes)
  * </pre>
  */
 public record Mutations(Bytes bytes) {
@@ -29,9 +31,22 @@ public record Mutations(Bytes bytes) {
   /**
    * Ends a write, and names its offsets, so that a restore can stop between two writes of a batch.
    * It changes no data.
+   *
+   * @param time the reading that gave the events of the write their timestamp
    */
-  public record Stamp(long first, long last) {
-    public static final int BYTES = OVERHEAD + 2 * Long.BYTES;
+  public record Stamp(long first, long last, ClockReading time) {
+    public static final int BYTES = OVERHEAD + 3 * Long.BYTES;
+
+    private static Stamp read(ByteBuffer buffer) {
+      var first = buffer.getLong();
+      var last = buffer.getLong();
+      var time = buffer.getLong();
+      return new Stamp(first, last, new ClockReading(time >> 1, (time & 1) == 1));
+    }
+
+    private void writeTo(ByteBuffer buffer) {
+      buffer.putLong(first).putLong(last).putLong(time.millis() << 1 | (time.isCertain() ? 1 : 0));
+    }
   }
 
   public static Builder builder() {
@@ -105,7 +120,7 @@ public record Mutations(Bytes bytes) {
       var valueLength = buffer.getInt();
       var end = buffer.position() + keyLength + bodyBytes(valueLength);
       if (valueLength == STAMP) {
-        stamps.put(end, new Stamp(buffer.getLong(), buffer.getLong()));
+        stamps.put(end, Stamp.read(buffer));
       }
       buffer.position(end);
     }
@@ -138,7 +153,7 @@ public record Mutations(Bytes bytes) {
     }
 
     public Builder stamp(Stamp stamp) {
-      reserve(Stamp.BYTES).putInt(0).putInt(STAMP).putLong(stamp.first()).putLong(stamp.last());
+      stamp.writeTo(reserve(Stamp.BYTES).putInt(0).putInt(STAMP));
       return this;
     }
 

@@ -5,6 +5,7 @@ import io.pekkoraft.RaftEvent.RoleChanged;
 import io.pekkoraft.RaftSettings;
 import io.pekkoraft.RaftStatus;
 import io.pekkoraft.internal.common.pekko.Mailboxes;
+import io.pekkoraft.internal.common.util.ClusterClock;
 import io.pekkoraft.internal.common.util.LogicalClock;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
 import io.pekkoraft.internal.eventstore.replica.ReplicaStateMachine;
@@ -14,7 +15,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.function.DoubleSupplier;
 import java.util.function.IntSupplier;
-import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.Behavior;
@@ -30,7 +30,6 @@ public final class EventWriters {
    * once.
    *
    * @param groups the names of the groups, which run a {@link ReplicaStateMachine}
-   * @param wallMicros returns microseconds since 1970
    * @param processorLoad see {@link BatchPacer#processorLoad}
    * @return the writers, in the order of {@code groups}
    */
@@ -38,7 +37,7 @@ public final class EventWriters {
       ActorSystem<?> system,
       List<String> groups,
       RaftSettings raft,
-      LongSupplier wallMicros,
+      ClusterClock time,
       DoubleSupplier processorLoad,
       IntSupplier activeFormat,
       Supplier<List<Eviction>> evictions) {
@@ -49,15 +48,13 @@ public final class EventWriters {
             memory.bytesFor(MemoryBudget.Share.REQUESTS),
             memory.bytesFor(MemoryBudget.Share.LARGE_WRITES),
             groups.size());
-    var clock = new HybridClock(LogicalClock.get(system), wallMicros);
+    var clock = new HybridClock(LogicalClock.get(system), time);
     var pacer = BatchPacer.of(system, processorLoad);
     var writers = new LinkedHashMap<String, EventWriter>();
     for (var group : groups) {
       var host =
           new ActorHost(
-              system,
-              Mailboxes.nameInGroup("raft-writer", group),
-              () -> wallMicros.getAsLong() / 1000);
+              system, Mailboxes.nameInGroup("raft-writer", group), () -> time.read().millis());
       writers.put(
           group,
           new EventWriter(

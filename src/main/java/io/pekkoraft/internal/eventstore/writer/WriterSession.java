@@ -5,6 +5,7 @@ import io.pekkoraft.RaftException.CommandRefused;
 import io.pekkoraft.RaftException.NotLeader;
 import io.pekkoraft.RaftException.OutcomeUnknown;
 import io.pekkoraft.RaftException.Overloaded;
+import io.pekkoraft.internal.common.util.ClockReading;
 import io.pekkoraft.internal.eventstore.EventRequest.Fetch;
 import io.pekkoraft.internal.eventstore.EventRequest.IdRequest;
 import io.pekkoraft.internal.eventstore.EventRequest.Insertion;
@@ -48,6 +49,7 @@ final class WriterSession {
   private final long number;
   private final LocalReplica replica;
   private final WriterHost host;
+  private final HybridClock clock;
   private final JobQueue jobs;
   private final BatchPipeline<Write> pipeline;
 
@@ -96,6 +98,7 @@ final class WriterSession {
     this.number = claimed.epoch();
     this.replica = replica;
     this.host = host;
+    this.clock = clock;
     this.jobs = jobs;
     this.pipeline = pipeline;
     this.reads = new StoreReads(replica, host, this::onDecided, this::end);
@@ -190,12 +193,12 @@ final class WriterSession {
   }
 
   private void apply(WriterRequest job, Decision<?> decision) {
+    var time = clock.time().read();
     var floor = watermark.floor();
     // An earlier writer may have learned of an upgrade before this node.
     var format = Math.max(storedFormat, activeFormat.getAsInt());
     var change =
-        new MutationBuilder(
-            floor, job.request.slice(), host.currentTimeMillis(), pipeline.maxStepBytes());
+        new MutationBuilder(floor, job.request.slice(), time.millis(), pipeline.maxStepBytes());
     Object result;
     List<Mutations> steps;
     try {
@@ -227,22 +230,26 @@ final class WriterSession {
             steps,
             rest -> {
               var later = watermark.floor();
-              add(write.apply(Offsets.next(later, job.request.slice())), rest, later);
+              add(
+                  write.apply(Offsets.next(later, job.request.slice())),
+                  rest,
+                  later,
+                  clock.time().read());
             });
       } else {
-        add(write.apply(change.lastOffset()), steps, floor);
+        add(write.apply(change.lastOffset()), steps, floor, time);
       }
     }
   }
 
-  private void add(Write write, List<Mutations> steps, long floor) {
+  private void add(Write write, List<Mutations> steps, long floor, ClockReading time) {
     if (!hasWritten) {
       hasWritten = true;
       pipeline.addStep(OffsetGaps.step(watermark.lastCommitted(), floor));
     }
     watermark.assigned(floor, write.lastOffset());
     var first = Offsets.next(floor, write.job().request.slice());
-    pipeline.add(write, steps, new Mutations.Stamp(first, write.lastOffset()));
+    pipeline.add(write, steps, new Mutations.Stamp(first, write.lastOffset(), time));
   }
 
   private void beginFormat(int format) {

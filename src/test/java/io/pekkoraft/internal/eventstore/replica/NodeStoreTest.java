@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.pekkoraft.Bytes;
 import io.pekkoraft.GroupId;
 import io.pekkoraft.PeerId;
+import io.pekkoraft.internal.common.util.ClockReading;
 import io.pekkoraft.internal.eventstore.BitFlips;
 import io.pekkoraft.internal.eventstore.Offsets;
 import io.pekkoraft.internal.eventstore.replica.ReplicaCommand.Batch;
@@ -86,7 +87,8 @@ class NodeStoreTest {
       return apply(
           Mutations.builder()
               .delete(new byte[1])
-              .stamp(new Mutations.Stamp(offset, offset))
+              .stamp(
+                  new Mutations.Stamp(offset, offset, new ClockReading(time.toEpochMilli(), true)))
               .build());
     }
 

@@ -12,6 +12,7 @@ import io.pekkoraft.RaftException.CommandRefused;
 import io.pekkoraft.RaftException.OutcomeUnknown;
 import io.pekkoraft.RaftSettings;
 import io.pekkoraft.internal.common.util.Ask;
+import io.pekkoraft.internal.common.util.ClusterClock;
 import io.pekkoraft.internal.common.util.FormatVersions;
 import io.pekkoraft.internal.eventstore.EventRequest;
 import io.pekkoraft.internal.eventstore.EventRequest.DeleteEvents;
@@ -99,7 +100,8 @@ public final class FencingStories {
                   system,
                   List.of(self.group()),
                   RaftSettings.create(system),
-                  () -> 1000 * (1 + cluster.time().toMillis()),
+                  new ClusterClock(
+                      () -> 1000 * (1 + cluster.time().toMillis()), () -> cluster.time().toNanos()),
                   /* processorLoad= */ () -> 0,
                   FormatVersions.SUPPORTED::newest,
                   () -> known)

@@ -6,11 +6,17 @@ import io.pekkoraft.internal.eventstore.schema.InMemoryEventGroup;
 import io.pekkoraft.internal.node.Node;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /** Real writers on a {@link ScriptedGroup}, for the tests of what reads their batches. */
 public final class LoggedGroup {
   private final ScriptedGroup group = new ScriptedGroup();
+
+  public LoggedGroup(HybridClock clock) {
+    elect(clock, 0);
+    group.settle();
+  }
 
   public LoggedGroup() {
     elect(0, 0);
@@ -24,6 +30,11 @@ public final class LoggedGroup {
     var node = group.new Node();
     node.skewMicros = skewMicros;
     group.elect(node, surviving);
+  }
+
+  /** Elects a new writer, which has the clocks of a node that the test simulates. */
+  public void elect(HybridClock clock, int surviving) {
+    group.elect(group.new Node(Optional.of(clock)), surviving);
   }
 
   /** Commits nothing. */

@@ -7,6 +7,7 @@ import io.pekkoraft.RaftException.NotLeader;
 import io.pekkoraft.RaftException.OutcomeUnknown;
 import io.pekkoraft.RaftException.Overloaded;
 import io.pekkoraft.internal.common.util.Ask;
+import io.pekkoraft.internal.common.util.ClusterClock;
 import io.pekkoraft.internal.common.util.FormatVersions;
 import io.pekkoraft.internal.common.util.LogicalClock;
 import io.pekkoraft.internal.eventstore.EventRequest;
@@ -29,6 +30,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
+import java.util.function.LongSupplier;
 import java.util.stream.Stream;
 
 /** A group with a fence, whose commits and replies the test controls. */
@@ -53,28 +55,40 @@ final class ScriptedGroup {
   final class Node implements LocalReplica {
     int activeFormat = FormatVersions.SUPPORTED.newest();
     List<Eviction> evictions = List.of();
-    long skewMicros;
-    final HybridClock clock =
-        new HybridClock(
-            new LogicalClock(),
-            () -> TestEvents.START_MICROS + 1000 * host.currentTimeMillis() + skewMicros);
+    final HybridClock clock;
     double processorLoad = 1;
     final BatchPacer pacer =
         new BatchPacer(MAX_LINGER, () -> 1_000_000 * host.currentTimeMillis(), () -> processorLoad);
 
-    final EventWriter writer =
-        new EventWriter(
-            host,
-            clock,
-            pacer,
-            new QueueBudget(QUEUE_BYTES, QUEUE_BYTES, 1),
-            TestEvents.MAX_BATCH_BYTES,
-            DOUBT_TIMEOUT,
-            () -> activeFormat,
-            () -> evictions);
+    final EventWriter writer;
     boolean isCutOff;
     boolean isStopped;
     boolean isDamaged;
+
+    /** Moves the steady time, as the end of a probation does. */
+    long skewMicros;
+
+    Node() {
+      this(Optional.empty());
+    }
+
+    Node(Optional<HybridClock> given) {
+      LongSupplier micros = () -> 1000 * host.currentTimeMillis() + skewMicros;
+      var time =
+          new ClusterClock(
+              () -> TestEvents.START_MICROS + micros.getAsLong(), () -> 1000 * micros.getAsLong());
+      this.clock = given.orElse(new HybridClock(new LogicalClock(), time));
+      this.writer =
+          new EventWriter(
+              host,
+              clock,
+              pacer,
+              new QueueBudget(QUEUE_BYTES, QUEUE_BYTES, 1),
+              TestEvents.MAX_BATCH_BYTES,
+              DOUBT_TIMEOUT,
+              () -> activeFormat,
+              () -> evictions);
+    }
 
     @Override
     public void markDamaged(String problem) {

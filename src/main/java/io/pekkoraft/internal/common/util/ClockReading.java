@@ -1,0 +1,10 @@
+package io.pekkoraft.internal.common.util;
+
+/**
+ * A time from a {@link ClusterClock}.
+ *
+ * @param millis since 1970
+ * @param isCertain whether it is within {@link ClusterClock#MAX_SKEW} of all other certain readings
+ *     of that moment, and of true time as far as any clock can tell
+ */
+public record ClockReading(long millis, boolean isCertain) {}
