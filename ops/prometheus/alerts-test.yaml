@@ -152,6 +152,24 @@ tests:
         exp_samples:
           - {labels: '{alertname="RaftErasureOverdue", instance="n1"}', value: 1}
 
+  - name: one clock is behind, and another node has no majority
+    interval: 1m
+    input_series:
+      - series: 'pekko_raft_clock_skew_seconds{job="shop", instance="n1"}'
+        values: -3600+0x10
+      - series: 'pekko_raft_clock_skew_seconds{job="shop", instance="n2"}'
+        values: 0.3+0x10
+      - series: 'pekko_raft_clock_uncertain{job="shop", instance="n1"}'
+        values: 1 0+0x9
+      - series: 'pekko_raft_clock_uncertain{job="shop", instance="n2"}'
+        values: 1+0x10
+    promql_expr_test:
+      - expr: count by (alertname, instance, type, event) (ALERTS{alertstate="firing"})
+        eval_time: 10m
+        exp_samples:
+          - {labels: '{alertname="RaftClockWrong", instance="n1"}', value: 1}
+          - {labels: '{alertname="RaftTimeUncertain", instance="n2"}', value: 1}
+
   - name: backups stop
     interval: 1m
     input_series:

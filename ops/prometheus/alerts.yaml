@@ -59,6 +59,18 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} still has deleted data after its deadline. Its log and `ctl erase` say why."
+      - alert: RaftClockWrong
+        expr: abs(pekko_raft_clock_skew_seconds) > 1
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "The clock of {{ $labels.instance }} is wrong, or has jumped, by {{ $value | humanizeDuration }}. Check its NTP."
+      - alert: RaftTimeUncertain
+        expr: pekko_raft_clock_uncertain == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The time is uncertain on {{ $labels.instance }}. `ctl status` says why."
       - alert: RaftBackupOld
         # Silent until the first backup. Adapt the age to your schedule.
         expr: time() - max by (job) (pekko_raft_cluster_backup_time_seconds) > 26 * 3600

@@ -69,6 +69,8 @@ enum Story implements LongFunction<String> {
   FENCING(1, new UnitTests("eventstore.writer.FencingTest")),
   EVICTED_NODES(10, FencingStories::chaos),
   WATERMARK(1, new UnitTests("eventstore.writer.WatermarkTest")),
+  CLOCK(1, new UnitTests("common.util.ClusterClockTest")),
+  TIME(1, new UnitTests("eventstore.writer.TimeTest")),
   READERS(1, new UnitTests("eventstore.reader.ReadersTest")),
   SKEWED_CLOCKS(10, OrderStories::skewedClocks),
   FEEDS(1, new UnitTests("eventstore.schema.FeedScanTest")),

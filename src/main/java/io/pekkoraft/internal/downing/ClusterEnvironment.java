@@ -1,5 +1,6 @@
 package io.pekkoraft.internal.downing;
 
+import io.pekkoraft.internal.common.util.ClusterClock;
 import io.pekkoraft.internal.downing.rules.Environment;
 import io.pekkoraft.internal.downing.rules.Environment.ProcessState;
 import io.pekkoraft.internal.downing.rules.LeaseMessage;
@@ -42,6 +43,7 @@ final class ClusterEnvironment implements Environment {
 
   private final Cluster cluster;
   private final Downing downing;
+  private final ClusterClock clock;
   private final Consumer<byte[]> inbox;
 
   /**
@@ -50,6 +52,7 @@ final class ClusterEnvironment implements Environment {
   ClusterEnvironment(ActorSystem<?> system, Consumer<byte[]> inbox) {
     this.cluster = Cluster.get(system);
     this.downing = Downing.get(system);
+    this.clock = ClusterClock.get(system);
     this.inbox = inbox;
     downing.whenConnected(placement -> placement.node().orElseThrow().listen(SERVICE, inbox));
   }
@@ -149,7 +152,7 @@ final class ClusterEnvironment implements Environment {
     return placement()
         .operations()
         .orElseThrow()
-        .evict(new Eviction(number, member, reason, System.currentTimeMillis()));
+        .evict(new Eviction(number, member, reason, clock.read().millis()));
   }
 
   @Override

@@ -1,5 +1,6 @@
 package io.pekkoraft.internal.eventstore;
 
+import io.pekkoraft.internal.common.util.ClusterClock;
 import io.pekkoraft.internal.common.util.Slices;
 import java.util.List;
 import java.util.Optional;
@@ -276,6 +277,17 @@ public sealed interface EventRequest<R> {
   record ListTypes(int slice, int lastSlice) implements EventRequest<List<String>> {
     public static final int MAX_TYPES = 1000;
   }
+
+  /**
+   * Finds the offsets of a group that were assigned at or after a time. Times are microseconds
+   * since 1970.
+   *
+   * @param slice any slice of the group
+   * @param presentMicros the latest time that it may be now
+   * @param lineStart see {@link ClusterClock.Moment#lineStart}
+   */
+  record FindTime(int slice, long micros, long presentMicros, long lineStart)
+      implements EventRequest<TimeRanges> {}
 
   /**
    * Reads a page of a feed: the entries with offsets above {@code after}, up to {@code to}. It is

@@ -13,10 +13,14 @@ import io.pekkoraft.internal.common.util.Slices;
  *   2  all set; a query numbers the parts of a split event here
  * </pre>
  *
- * <p>Offsets below {@link #IMPORT_LIMIT} come from another journal, and have no such fields.
+ * <p>Offsets only order: their microseconds may be any time ahead. Offsets below {@link
+ * #IMPORT_LIMIT} come from another journal, and have no such fields.
  */
 public final class Offsets {
   public static final long IMPORT_LIMIT = 1L << 53;
+
+  /** Offsets that are far ahead of the time stay ahead by a multiple of this. */
+  public static final long LEAD_STEP_MICROS = 20_000_000;
 
   private static final long EPOCH_MICROS = 1_735_689_600_000_000L;
   private static final int SLICE_SHIFT = 2;
@@ -38,7 +42,7 @@ public final class Offsets {
     return Math.max(IMPORT_LIMIT, ((time + 1) << TIME_SHIFT) - 1);
   }
 
-  /** The time of an offset that is not imported, in microseconds since 1970. */
+  /** The microsecond of an offset that is not imported, since 1970. It is not its write's time. */
   public static long microsOf(long offset) {
     return EPOCH_MICROS + (offset >> TIME_SHIFT);
   }

@@ -117,6 +117,7 @@ public final class Node implements Extension {
     }
 
     // 3. The parts that follow the leaders. They precede the peers, which report an election once.
+    ClockExchange.start(system, placement);
     var names = IntStream.range(0, settings.groups()).mapToObj(Placement::groupName).toList();
     var writers =
         EventWriters.start(

@@ -2,6 +2,7 @@ package io.pekkoraft.internal.plugin;
 
 import com.typesafe.config.Config;
 import io.pekkoraft.internal.common.util.Causes;
+import io.pekkoraft.internal.common.util.ClusterClock;
 import io.pekkoraft.internal.common.util.Namespace;
 import io.pekkoraft.internal.common.util.PersistenceIds;
 import io.pekkoraft.internal.common.util.Stages;
@@ -61,6 +62,10 @@ public final class PluginStore {
 
   public EventClient client() {
     return shared.client();
+  }
+
+  public ClusterClock clock() {
+    return shared.clock();
   }
 
   public Readers readers() {

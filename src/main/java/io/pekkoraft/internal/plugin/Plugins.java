@@ -1,5 +1,6 @@
 package io.pekkoraft.internal.plugin;
 
+import io.pekkoraft.internal.common.util.ClusterClock;
 import io.pekkoraft.internal.common.util.ExtensionKey;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
 import io.pekkoraft.internal.common.util.SettingsReader;
@@ -69,9 +70,14 @@ public final class Plugins implements Extension {
 
   /** Called once, while the actor system starts. */
   public void connect(EventClient client) {
-    var host = new ActorHost(system, "raft-readers", System::currentTimeMillis);
+    var clock = clock();
+    var host = new ActorHost(system, "raft-readers", () -> clock.read().millis());
     this.readers = new Readers(client, host, timeout, readerBytes);
     this.client = client;
+  }
+
+  ClusterClock clock() {
+    return ClusterClock.get(system);
   }
 
   Readers readers() {

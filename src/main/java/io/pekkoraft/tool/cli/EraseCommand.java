@@ -6,7 +6,6 @@ import io.pekkoraft.internal.admin.api.ErasureApi.ErasureRequest;
 import io.pekkoraft.internal.admin.api.ErasureApi.NodeProgress;
 import io.pekkoraft.internal.admin.api.ErasureApi.State;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
@@ -46,12 +45,12 @@ final class EraseCommand extends CtlCommand.Subcommand {
 
   private ErasureReport erase() throws InterruptedException {
     var request = new ErasureRequest(UUID.randomUUID());
-    var end = Instant.now().plusSeconds(waitSeconds);
-    var nextNote = Instant.now().plus(NOTE_INTERVAL);
+    var end = System.nanoTime() + TimeUnit.SECONDS.toNanos(waitSeconds);
+    var nextNote = System.nanoTime() + NOTE_INTERVAL.toNanos();
     var report = PlacementCommands.post(ctl, "erase", request, ErasureReport.class);
-    while (!erasing(report).isEmpty() && Instant.now().isBefore(end)) {
-      if (Instant.now().isAfter(nextNote)) {
-        nextNote = Instant.now().plus(NOTE_INTERVAL);
+    while (!erasing(report).isEmpty() && System.nanoTime() - end < 0) {
+      if (System.nanoTime() - nextNote > 0) {
+        nextNote = System.nanoTime() + NOTE_INTERVAL.toNanos();
         erasing(report).forEach(it -> ctl.warn(it.node() + ": " + it.progress().detail()));
       }
       TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);

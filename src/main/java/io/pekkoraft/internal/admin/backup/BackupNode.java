@@ -5,6 +5,7 @@ import io.pekkoraft.backup.BackupInfo;
 import io.pekkoraft.internal.admin.api.AdminJson;
 import io.pekkoraft.internal.common.files.DataDirectory;
 import io.pekkoraft.internal.common.util.Causes;
+import io.pekkoraft.internal.common.util.ClusterClock;
 import io.pekkoraft.internal.common.util.ExtensionKey;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
 import io.pekkoraft.internal.group.SnapshotExports;
@@ -53,7 +54,7 @@ public final class BackupNode implements Extension {
 
   private BackupNode(ActorSystem<?> system) {
     this.system = system;
-    this.last = new LastBackup(Path.of(DataDirectory.of(system)));
+    this.last = new LastBackup(Path.of(DataDirectory.of(system)), ClusterClock.get(system));
     node();
   }
 

@@ -4,6 +4,7 @@ import io.pekkoraft.Bytes;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.internal.admin.api.AdminJson;
 import io.pekkoraft.internal.common.files.DataDirectory;
+import io.pekkoraft.internal.common.util.ClusterClock;
 import io.pekkoraft.internal.common.util.FormatVersions;
 import io.pekkoraft.internal.eventstore.replica.Fence;
 import io.pekkoraft.internal.eventstore.rocksdb.StorageEngine;
@@ -14,8 +15,6 @@ import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.time.Instant;
-import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
@@ -56,7 +55,7 @@ public final class BackupSource implements AutoCloseable {
       Optional<EntityData> entities,
       BooleanSupplier isCancelled) {
     this.isCancelled = isCancelled;
-    var began = Instant.now().truncatedTo(ChronoUnit.MILLIS);
+    var began = ClusterClock.get(system).read().instant();
     var exports = SnapshotExports.get(system);
     var names = exports.groups();
     if (entities.isPresent()) {

@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.pekkoraft.backup.BackupInfo;
 import io.pekkoraft.internal.admin.api.AdminJson;
 import io.pekkoraft.internal.common.files.ChecksummedFile;
+import io.pekkoraft.internal.common.util.ClusterClock;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -17,10 +18,12 @@ final class LastBackup {
   private static final Logger LOG = LoggerFactory.getLogger(LastBackup.class);
 
   private final ChecksummedFile file;
+  private final ClusterClock clock;
   private volatile Optional<BackupInfo> last = Optional.empty();
 
   /** Blocks. */
-  LastBackup(Path dataDirectory) {
+  LastBackup(Path dataDirectory, ClusterClock clock) {
+    this.clock = clock;
     this.file = new ChecksummedFile(dataDirectory.resolve("last-backup"));
     try {
       last = file.read().map(text -> AdminJson.read(text.getBytes(UTF_8), BackupInfo.class));
@@ -30,12 +33,18 @@ final class LastBackup {
   }
 
   Optional<BackupInfo> get() {
-    return last;
+    return last.filter(this::isPossible);
+  }
+
+  /** A backup from the future would hide all later ones, and silence the alert about their age. */
+  private boolean isPossible(BackupInfo backup) {
+    return !backup.time().isAfter(clock.read().instant().plus(ClusterClock.MAX_SKEW));
   }
 
   /** Keeps a backup unless a later one is known. Blocks. */
   synchronized void offer(BackupInfo backup) {
-    if (last.filter(known -> !backup.time().isAfter(known.time())).isPresent()) {
+    if (!isPossible(backup)
+        || get().filter(known -> !backup.time().isAfter(known.time())).isPresent()) {
       return;
     }
     last = Optional.of(backup);

@@ -3,7 +3,6 @@ package io.pekkoraft.internal.admin.erasure;
 import com.typesafe.config.Config;
 import io.pekkoraft.internal.admin.erasure.ErasurePass.Patience;
 import io.pekkoraft.internal.common.util.SettingsReader;
-import io.pekkoraft.internal.eventstore.replica.PendingErasure;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Collections;
@@ -42,11 +41,13 @@ record Deadline(Duration length) {
    * @param isFirst whether the node has had no pass since its start. It then does not know the age
    *     of the deletions that a dropped replica has missed
    */
-  boolean isDue(PendingErasure pending, boolean isFirst, Instant now) {
-    return now.isAfter(
-        pending
-            .since()
-            .plus(isFirst && pending.hasDroppedReplica() ? grace() : length.dividedBy(2)));
+  boolean isDue(Instant deleted, boolean hasDroppedReplica, boolean isFirst, Instant now) {
+    return now.isAfter(deleted.plus(isFirst && hasDroppedReplica ? grace() : length.dividedBy(2)));
+  }
+
+  /** A deletion of unknown age is due soon, but passes do not follow each other without a pause. */
+  Instant assumedInDoubt(Instant seen) {
+    return seen.plus(grace()).minus(length.dividedBy(2));
   }
 
   /** Followers get the third quarter, but an operator does not wait for those that are down. */

@@ -2,10 +2,10 @@ package io.pekkoraft.internal.admin.erasure;
 
 import io.pekkoraft.internal.admin.api.ErasureApi;
 import io.pekkoraft.internal.admin.backup.BackupNode;
+import io.pekkoraft.internal.common.util.ClusterClock;
 import io.pekkoraft.internal.common.util.ExtensionKey;
 import io.pekkoraft.internal.eventstore.client.EventClient;
 import io.pekkoraft.internal.eventstore.replica.NodeStore;
-import io.pekkoraft.internal.eventstore.replica.PendingErasure;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -37,12 +37,13 @@ public final class Erasure implements Extension {
 
   private final ActorSystem<?> system;
   private final Deadline deadline;
+  private final ClusterClock clock;
   private final Semaphore wakeUps = new Semaphore(0);
 
   /** Whether each request is done, the oldest first. Guarded by {@code this}. */
   private final Map<String, Boolean> requests = new LinkedHashMap<>();
 
-  private volatile Optional<PendingErasure> pending = Optional.empty();
+  private volatile Optional<DeletionAge> pending = Optional.empty();
   private volatile String activity = "It is starting.";
   private volatile boolean stopped;
 
@@ -52,6 +53,7 @@ public final class Erasure implements Extension {
 
   private Erasure(ActorSystem<?> system) {
     this.system = system;
+    this.clock = ClusterClock.get(system);
     this.deadline = Deadline.of(system.settings().config());
   }
 
@@ -79,7 +81,7 @@ public final class Erasure implements Extension {
 
   /** The time since this node has missed the deadline; zero if it has not. Does not block. */
   public Duration overdue() {
-    return pending.map(it -> deadline.overdue(it.since(), Instant.now())).orElse(Duration.ZERO);
+    return pending.map(it -> deadline.overdue(it.known(), now())).orElse(Duration.ZERO);
   }
 
   /** Asks for a pass that begins after the first call with this id. */
@@ -125,24 +127,31 @@ public final class Erasure implements Extension {
   }
 
   private boolean eraseIfDue(EventClient client) throws IOException {
-    var began = Instant.now();
+    var began = now();
+    var time = clock.read().instant();
     var requested = openRequests();
     readPending();
     if (requested.isEmpty()
-        && pending.filter(it -> deadline.isDue(it, isFirstPass, began)).isEmpty()) {
+        && pending
+            .filter(
+                it ->
+                    deadline.isDue(
+                        it.assumed(), it.pending().hasDroppedReplica(), isFirstPass, began))
+            .isEmpty()) {
       return false;
     }
-    var oldest = pending.map(PendingErasure::since).orElse(began);
+    var oldest = pending.map(DeletionAge::assumed).orElse(began);
     new ErasurePass(
             system,
             client,
             this::await,
-            () -> deadline.patience(oldest, began, !openRequests().isEmpty(), Instant.now()))
+            () -> deadline.patience(oldest, began, !openRequests().isEmpty(), now()))
         .run();
     LOG.info(
         "This node has erased the data that was deleted before {}, in {} ms.",
-        began,
-        Duration.between(began, Instant.now()).toMillis());
+        time,
+        Duration.between(began, now()).toMillis());
+    pending = Optional.empty();
     isFirstPass = false;
     lastWarning = "";
     complete(requested);
@@ -150,7 +159,15 @@ public final class Erasure implements Extension {
   }
 
   private void readPending() {
-    pending = NodeStore.get(system).pendingErasure();
+    pending =
+        NodeStore.get(system)
+            .pendingErasure()
+            .map(it -> DeletionAge.of(it, pending, deadline, clock.now(), now()));
+  }
+
+  /** The monotonic clock. */
+  private Instant now() {
+    return Instant.EPOCH.plusNanos(clock.nanoTime());
   }
 
   private void await(String subject, BooleanSupplier condition) {

@@ -5,6 +5,7 @@ import io.micrometer.core.instrument.MultiGauge;
 import io.micrometer.core.instrument.MultiGauge.Row;
 import io.micrometer.core.instrument.Tags;
 import io.pekkoraft.internal.admin.erasure.Erasure;
+import io.pekkoraft.internal.admin.status.ClockStatus;
 import io.pekkoraft.internal.downing.Downing;
 import io.pekkoraft.sharding.PlacementStatus.State;
 import io.pekkoraft.status.ClusterStatus;
@@ -64,6 +65,11 @@ final class ClusterGauges {
             .findFirst()
             .flatMap(ClusterStatus.Node::disk)
             .map(ClusterStatus.Disk::dataBytes));
+  }
+
+  void updateClock(Optional<ClockStatus> clock) {
+    set(RaftMeter.CLOCK_SKEW, clock.map(it -> it.skewMillis() / 1e3));
+    set(RaftMeter.CLOCK_UNCERTAIN, clock.map(it -> it.isCertain() ? 0 : 1));
   }
 
   void update(Erasure erasure) {

@@ -173,6 +173,7 @@ final class MetricsCollector {
   private Behavior<Message> updateCluster(@Nullable ClusterStatus status) {
     if (status != null) {
       clusterGauges.update(status);
+      clusterGauges.updateClock(ClusterMonitor.get(context.getSystem()).clock());
     }
     timers.startSingleTimer(new PollCluster(), interval);
     return Behaviors.same();

@@ -91,6 +91,13 @@ public enum RaftMeter {
       Kind.NODE_GAUGE,
       Unit.SECONDS,
       "Time since this node should have erased deleted data."),
+  CLOCK_SKEW(
+      "clock.skew",
+      Kind.NODE_GAUGE,
+      Unit.SECONDS,
+      "Time by which the clock of this node is ahead; negative if it is behind."),
+  CLOCK_UNCERTAIN(
+      "clock.uncertain", Kind.NODE_GAUGE, "1 while the time is uncertain on this node, else 0."),
   CLUSTER_BACKUP_TIME(
       "cluster.backup.time",
       Kind.NODE_GAUGE,

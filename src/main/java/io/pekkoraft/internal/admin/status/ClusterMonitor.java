@@ -1,5 +1,6 @@
 package io.pekkoraft.internal.admin.status;
 
+import io.pekkoraft.internal.common.util.ClusterClock;
 import io.pekkoraft.internal.common.util.ExtensionKey;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
 import io.pekkoraft.internal.group.EntityTraffic;
@@ -94,6 +95,12 @@ public final class ClusterMonitor implements Extension {
     return placed.map(Placed::groups).orElse(List.of());
   }
 
+  /** Empty unless this node runs the event store: nothing else compares the clocks. */
+  @InternalApi
+  public Optional<ClockStatus> clock() {
+    return placed.map(it -> ClockStatus.of(ClusterClock.get(system)));
+  }
+
   @InternalApi
   public void include(Placed groups) {
     placed = Optional.of(groups);
@@ -120,7 +127,8 @@ public final class ClusterMonitor implements Extension {
   private CompletionStage<NodeUsage> usage() {
     var recent = traffic.recent(System.nanoTime(), EntityTraffic.get(system).snapshot());
     var isOpen = RaftNode.find(system).filter(RaftNode::isOpenToAnyone).isPresent();
-    return disk.get().thenApply(own -> new NodeUsage(own, recent, QueryUsage.of(system), isOpen));
+    return disk.get()
+        .thenApply(own -> new NodeUsage(own, recent, QueryUsage.of(system), isOpen, clock()));
   }
 
   private void sampleTraffic() {

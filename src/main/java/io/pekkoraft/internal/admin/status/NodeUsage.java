@@ -14,7 +14,8 @@ record NodeUsage(
     Optional<Disk> disk,
     TrafficWindow.Recent traffic,
     List<QueryUsage> queries,
-    boolean openToAnyone) {
+    boolean openToAnyone,
+    Optional<ClockStatus> clock) {
   byte[] encode() {
     return AdminJson.write(this);
   }

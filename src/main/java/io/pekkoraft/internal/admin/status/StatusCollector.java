@@ -6,10 +6,8 @@ import io.pekkoraft.PeerId;
 import io.pekkoraft.RaftStatus;
 import io.pekkoraft.backup.javadsl.Backups;
 import io.pekkoraft.internal.admin.status.ClusterMonitor.Placed;
-import io.pekkoraft.internal.common.util.EpochMicros;
-import io.pekkoraft.internal.common.util.LogicalClock;
+import io.pekkoraft.internal.common.util.ClusterClock;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
-import io.pekkoraft.internal.eventstore.Offsets;
 import io.pekkoraft.internal.group.GroupPeers;
 import io.pekkoraft.internal.placement.cluster.NodeRoster;
 import io.pekkoraft.internal.transport.node.RaftNode;
@@ -23,8 +21,6 @@ import io.pekkoraft.status.ClusterStatus.Node;
 import io.pekkoraft.status.ClusterStatus.Replica;
 import io.pekkoraft.status.ReaderLag;
 import java.time.Duration;
-import java.time.Instant;
-import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -48,7 +44,6 @@ import org.apache.pekko.actor.typed.ActorSystem;
 /** Asks the placement, all peers and all nodes once, and combines their answers. */
 final class StatusCollector {
   static final String SERVICE = "raft-usage/1";
-  private static final Duration MAX_CLOCK_SKEW = Duration.ofSeconds(5);
   private static final Duration TIMEOUT = Duration.ofSeconds(2);
 
   private final ActorSystem<?> system;
@@ -166,7 +161,7 @@ final class StatusCollector {
     var replicas = groups.stream().flatMap(group -> group.replicas().stream()).toList();
     var ownName = names.getOrDefault(self, configuredName());
     return new ClusterStatus(
-        Instant.now(),
+        ClusterClock.get(system).read().instant(),
         ownName,
         locations.entrySet().stream()
             .map(it -> node(it.getKey(), it.getValue(), replicas))
@@ -178,32 +173,34 @@ final class StatusCollector {
         readers(ownName),
         Backups.get(system).last(),
         Backups.get(system).archive(),
-        Stream.concat(warnings().stream(), clockWarning().stream()).toList());
+        Stream.concat(warnings().stream(), clockWarnings(ownName)).toList());
   }
 
   private List<ReaderLag> readers(String ownName) {
     var readers = new ArrayList<ReaderLag>();
     usages.forEach(
         (node, usage) -> {
-          var name = node.equals(self) ? ownName : names.getOrDefault(node, node.hostPort());
+          var name = nameOf(node, ownName);
           usage.queries().forEach(query -> readers.add(query.on(name)));
         });
     readers.sort(Comparator.comparing(ReaderLag::query).thenComparing(ReaderLag::node));
     return readers;
   }
 
-  private Optional<String> clockWarning() {
-    var ahead =
-        Duration.of(
-            Offsets.microsOf(LogicalClock.get(system).latest()) - EpochMicros.now(),
-            ChronoUnit.MICROS);
-    return ahead.compareTo(MAX_CLOCK_SKEW) <= 0
-        ? Optional.empty()
-        : Optional.of(
-            "Offsets are "
-                + ahead.toSeconds()
-                + " s ahead of this node's clock, so a start or a restore at a time is wrong by as"
-                + " much. Synchronize the clocks of all nodes.");
+  private Stream<String> clockWarnings(String ownName) {
+    return usages.entrySet().stream()
+        .flatMap(
+            usage ->
+                usage
+                    .getValue()
+                    .clock()
+                    .flatMap(it -> it.warning(nameOf(usage.getKey(), ownName)))
+                    .stream())
+        .sorted();
+  }
+
+  private String nameOf(Address node, String ownName) {
+    return node.equals(self) ? ownName : names.getOrDefault(node, node.hostPort());
   }
 
   private List<String> warnings() {

@@ -1,5 +1,7 @@
 package io.pekkoraft.internal.common.util;
 
+import java.time.Instant;
+
 /**
  * A time from a {@link ClusterClock}.
  *
@@ -7,4 +9,8 @@ package io.pekkoraft.internal.common.util;
  * @param isCertain whether it is within {@link ClusterClock#MAX_SKEW} of all other certain readings
  *     of that moment, and of true time as far as any clock can tell
  */
-public record ClockReading(long millis, boolean isCertain) {}
+public record ClockReading(long millis, boolean isCertain) {
+  public Instant instant() {
+    return Instant.ofEpochMilli(millis);
+  }
+}

@@ -38,6 +38,9 @@ public final class ClusterClock implements Extension {
   /** A reading uses the last decision, unless that is so old, or the wall clock has so moved. */
   private static final long DECISION_MICROS = 100_000;
 
+  /** For tests: the {@link #shiftWallClock} with which a node starts. */
+  private static final String SHIFT = "pekko-raft-clock-shift";
+
   private static final long NOISE_MICROS = 1000;
   private static final int MAX_ATTEMPTS = 8;
 
@@ -54,6 +57,7 @@ public final class ClusterClock implements Extension {
   private Set<String> otherVoters = Set.of();
   private boolean isVoter;
   private long samplesValidFrom = Long.MIN_VALUE;
+  private long majorityMissedSince;
 
   /** The readings from first to last, by a line that was called certain and then found wrong. */
   public record Refuted(long firstMillis, long lastMillis) {}
@@ -87,6 +91,7 @@ public final class ClusterClock implements Extension {
       long wallLine,
       long correction,
       long steadyCorrection,
+      long lineStart,
       boolean hasMajority,
       boolean isCertain,
       boolean isInformed) {}
@@ -96,10 +101,20 @@ public final class ClusterClock implements Extension {
    *
    * @param micros the agreed time, or else {@code steadyMicros}
    * @param steadyMicros the time on the reference line
+   * @param lineStart the time on that line when it became the reference, or its probation began.
+   *     All readings by other lines were earlier
    * @param hasMajority whether there is an agreed time
    */
   public record Moment(
-      long wallMicros, long micros, long steadyMicros, boolean hasMajority, boolean isCertain) {
+      long wallMicros,
+      long micros,
+      long steadyMicros,
+      long lineStart,
+      boolean hasMajority,
+      boolean isCertain) {
+    /** The {@link #lineStart} while there is no line. */
+    public static final long NO_LINE = 0;
+
     public ClockReading reading() {
       return new ClockReading(Math.floorDiv(micros, 1000), isCertain);
     }
@@ -126,12 +141,16 @@ public final class ClusterClock implements Extension {
     return new ClusterClock(wallMicros, nanoTime, false);
   }
 
+  /** The clock of a node. It is uncertain until the event store has told it the voters. */
   public static ClusterClock get(ActorSystem<?> system) {
     return ID.apply(system);
   }
 
   private static ClusterClock create(ActorSystem<?> system) {
-    return new ClusterClock(EpochMicros::now, System::nanoTime);
+    var clock = ofClusterNode(EpochMicros::now, System::nanoTime);
+    var config = system.settings().config();
+    clock.shiftWallClock(config.hasPath(SHIFT) ? config.getDuration(SHIFT) : Duration.ZERO);
+    return clock;
   }
 
   /** For tests: from now on, the wall clock of this node is wrong by so much. */
@@ -161,6 +180,7 @@ public final class ClusterClock implements Extension {
         wall,
         wall + last.correction(),
         wall + last.steadyCorrection(),
+        last.lineStart(),
         last.hasMajority(),
         last.isCertain());
   }
@@ -184,6 +204,14 @@ public final class ClusterClock implements Extension {
   /** Whether {@link #steadyMicros} rests on a line, or on the clocks of a majority. */
   public boolean isInformed() {
     return decision.isInformed();
+  }
+
+  /** For how long an informed clock has had no agreed time; empty if it has one. */
+  public synchronized Optional<Duration> withoutMajority() {
+    var now = decide();
+    return now.hasMajority()
+        ? Optional.empty()
+        : Optional.of(Duration.ofNanos(1000 * (now.madeAt() - majorityMissedSince)));
   }
 
   /**
@@ -248,21 +276,32 @@ public final class ClusterClock implements Extension {
             .filter(line -> isConfirmed(line, precise, own))
             .findFirst();
     var isCertain = reference.update(now, agreed, precise.stream().map(Sample::lines).toList());
-    long steady =
-        reference
-            .line()
-            .map(ReferenceLine.Line::offset)
-            .orElseGet(() -> median(List.copyOf(samples.values()), own).orElse(own.line()));
+    long steady = reference.line().map(ReferenceLine.Line::offset).orElseGet(() -> guess(own));
+    if (decision == null || decision.hasMajority() || !decision.isInformed()) {
+      majorityMissedSince = now;
+    }
     decision =
         new Decision(
             now,
             own.line(),
             agreed.orElse(steady) - own.line(),
             steady - own.line(),
+            reference.line().map(ReferenceLine.Line::start).orElse(Moment.NO_LINE),
             agreed.isPresent(),
             isCertain,
             reference.line().isPresent() || isMajority(samples.size() + (isVoter ? 1 : 0)));
     return decision;
+  }
+
+  /** The best line before there is a reference. Slow replies count here. */
+  private long guess(Sample own) {
+    var all = List.copyOf(samples.values());
+    var agreeing =
+        all.stream()
+            .filter(it -> Math.abs(it.line() - own.line()) - it.error() <= TOLERANCE_MICROS);
+    return isMajority(agreeing.count() + (isVoter ? 1 : 0))
+        ? own.line()
+        : median(all, own).orElse(own.line());
   }
 
   /** A pause of the thread between the two clocks must not look like a jump. */

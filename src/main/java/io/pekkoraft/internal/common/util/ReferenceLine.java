@@ -27,10 +27,12 @@ public final class ReferenceLine {
    * @param since the time on the line since which it is watched. Nodes that agree take the
    *     earliest, so it also identifies the line
    * @param certainSince the time on the line at which its probation ends
+   * @param start the time on the line since which it is the reference, or was on probation. Unlike
+   *     {@code since}, a return renews it
    */
-  public record Line(long offset, long since, long certainSince) {
+  public record Line(long offset, long since, long certainSince, long start) {
     Line at(long newOffset) {
-      return new Line(newOffset, since, certainSince);
+      return new Line(newOffset, since, certainSince, start);
     }
 
     boolean contains(long other) {
@@ -44,8 +46,14 @@ public final class ReferenceLine {
     /** Adds the watch of another node, if that has the same line. */
     Line joined(Optional<Line> other) {
       return other
-          .filter(it -> contains(it.offset) && it.since < since)
-          .map(it -> new Line(offset, it.since, Math.min(certainSince, it.certainSince)))
+          .filter(it -> contains(it.offset) && it.since <= since)
+          .map(
+              it ->
+                  new Line(
+                      offset,
+                      it.since,
+                      Math.min(certainSince, it.certainSince),
+                      it.since < since ? it.start : Math.max(start, it.start)))
           .orElse(this);
     }
   }
@@ -119,7 +127,7 @@ public final class ReferenceLine {
       line = known.stream().findFirst();
       if (line.isEmpty() && agreed.isPresent()) {
         var time = now + agreed.getAsLong();
-        line = Optional.of(new Line(agreed.getAsLong(), time, time));
+        line = Optional.of(new Line(agreed.getAsLong(), time, time, time));
       }
       isCertain = line.isPresent();
     }
@@ -147,7 +155,7 @@ public final class ReferenceLine {
         onProbation
             .filter(it -> it.contains(agreed))
             .map(it -> it.at(agreed))
-            .orElse(new Line(agreed, time, time + PROBATION));
+            .orElse(new Line(agreed, time, time + PROBATION, time));
     for (var other : others) {
       candidate = candidate.joined(other.onProbation());
     }
@@ -177,6 +185,9 @@ public final class ReferenceLine {
       previous = Optional.of(old);
       return;
     }
+    line =
+        Optional.of(
+            new Line(next.offset(), next.since(), next.certainSince(), now + next.offset()));
     var skew = ClusterClock.MAX_SKEW.toMillis();
     var stretch = new Refuted(old.certainSince() / 1000 - skew, certainUntil / 1000 + skew);
     var number =

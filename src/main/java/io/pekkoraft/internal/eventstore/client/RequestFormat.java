@@ -18,6 +18,7 @@ import io.pekkoraft.internal.eventstore.EventRequest.DeleteSnapshots;
 import io.pekkoraft.internal.eventstore.EventRequest.DeleteState;
 import io.pekkoraft.internal.eventstore.EventRequest.Describe;
 import io.pekkoraft.internal.eventstore.EventRequest.Fetch;
+import io.pekkoraft.internal.eventstore.EventRequest.FindTime;
 import io.pekkoraft.internal.eventstore.EventRequest.Insertion;
 import io.pekkoraft.internal.eventstore.EventRequest.ListIds;
 import io.pekkoraft.internal.eventstore.EventRequest.ListTypes;
@@ -185,6 +186,7 @@ public final class RequestFormat {
           new Kind<>("replay/1", Replay.class, PAGE),
           new Kind<>(
               "fetch/1", Fetch.class, new Format<>(FeedFormat::writePage, FeedFormat::readPage)),
+          new Kind<>("find-time/1", FindTime.class),
           new Kind<>("watch/1", Watch.class),
           new Kind<>("describe/1", Describe.class),
           new Kind<>("load-snapshot/2", LoadSnapshot.class, SNAPSHOT.optional()),

@@ -1,10 +1,10 @@
 package io.pekkoraft.internal.eventstore.replica;
 
-import io.pekkoraft.internal.eventstore.Offsets;
 import io.pekkoraft.internal.eventstore.rocksdb.StorageEngine;
 import java.nio.ByteBuffer;
 import java.time.Instant;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.Map;
 import java.util.Optional;
@@ -23,6 +23,9 @@ import java.util.TreeSet;
  */
 final class ErasureMarks {
   static final int RANGE = Backlog.RANGE - 1;
+
+  /** It is in the future, like the time of a clock that was ahead, and has the same effect. */
+  private static final long UNKNOWN = Long.MAX_VALUE;
 
   private final Map<Integer, Instant> stored = new TreeMap<>();
 
@@ -54,10 +57,11 @@ final class ErasureMarks {
    */
   void mark(int range, Mutations batch, StorageEngine.Changes changes) {
     if (!later.containsKey(range)) {
-      var millis =
+      long millis =
           batch.stamps().stream()
-              .map(stamp -> Offsets.microsOf(stamp.first()) / 1000)
-              .reduce(System.currentTimeMillis(), Math::min);
+              .findFirst()
+              .map(stamp -> stamp.time().isCertain() ? stamp.time().millis() : UNKNOWN)
+              .orElseGet(System::currentTimeMillis);
       later.put(range, Instant.ofEpochMilli(millis));
       if (!stored.containsKey(range)) {
         put(range, later.get(range), changes);
@@ -77,7 +81,10 @@ final class ErasureMarks {
   Optional<PendingErasure> pending(Collection<Integer> inUse) {
     return stored.values().stream()
         .min(Comparator.naturalOrder())
-        .map(oldest -> new PendingErasure(oldest, !inUse.containsAll(stored.keySet())));
+        .map(
+            oldest ->
+                new PendingErasure(
+                    oldest, Collections.max(stored.values()), !inUse.containsAll(stored.keySet())));
   }
 
   /** Returns the ranges that an erasure must rewrite. */

@@ -6,7 +6,9 @@ import java.time.Instant;
  * Describes the deleted data that may still be in the files of a node.
  *
  * @param since the time of the oldest deletion that the node knows
+ * @param latestMark the latest of the times that the ranges have. If it is in the future, a
+ *     deletion has an unknown age
  * @param hasDroppedReplica whether a replica was removed, or replaced by a copy. It may have missed
  *     older deletions
  */
-public record PendingErasure(Instant since, boolean hasDroppedReplica) {}
+public record PendingErasure(Instant since, Instant latestMark, boolean hasDroppedReplica) {}

@@ -23,6 +23,8 @@ import java.util.stream.IntStream;
  * g slice id              the id has deleted keys that are still to be swept
  * index name offset       persistence id and sequence number: see {@link Index}
  * l ~offset               the end of the gap after the offset: see {@link OffsetGaps}
+ * t                       the open {@link TimeMark}
+ * t offset                a closed one
  * c                       the ceiling: no writer has promised a watermark above it and n
  * f                       the {@link FencedNodes}
  * n                       the last offset that the group has assigned
@@ -37,6 +39,7 @@ final class Keys {
   static final byte[] CEILING = {'c'};
   static final byte[] FENCED_NODES = {'f'};
   static final byte[] LAST_OFFSET = {'n'};
+  static final byte[] OPEN_TIME_MARK = {'t'};
   static final byte[] STAGING_MARKS = {'u'};
   static final byte[] FORMAT_VERSION = {'v'};
   static final byte[] SWEEP_MARKS = {'g'};
@@ -114,6 +117,10 @@ final class Keys {
         .put(bytes)
         .putLong(offset)
         .array();
+  }
+
+  static byte[] timeMark(long first) {
+    return ByteBuffer.allocate(1 + Long.BYTES).put(OPEN_TIME_MARK).putLong(first).array();
   }
 
   static byte[] offsetGap(long after) {

@@ -18,6 +18,7 @@ public final class Regrouping {
   private final Map<Integer, Mutations.Builder> pending = new TreeMap<>();
 
   private long lastOffset;
+  private long lastOfOldGroup;
   private long ceiling;
   private int formatVersion;
 
@@ -51,12 +52,22 @@ public final class Regrouping {
     switch (key[0]) {
       case 'h', 'e', 'd', 's', 'p', 'g', 'u' -> put(key, value);
 
-      case 'n' -> lastOffset = Math.max(lastOffset, new RecordInput(value).number());
+      case 'n' -> {
+        lastOfOldGroup = new RecordInput(value).number();
+        lastOffset = Math.max(lastOffset, lastOfOldGroup);
+      }
+      case 't' -> copyToAll(TimeMark.decode(value));
       case 'c' -> ceiling = Math.max(ceiling, new RecordInput(value).number());
       case 'v' -> formatVersion = Math.max(formatVersion, WriterHandover.supportedVersion(value));
       case 'l' -> {} // A gap of one old group has offsets of the others.
       case 'f' -> {} // The new groups belong to a new cluster, which has other nodes.
       default -> moveIndexEntry(key, value);
+    }
+  }
+
+  private void copyToAll(TimeMark mark) {
+    for (var group = 0; group < groups; group++) {
+      mark.putClosed(lastOfOldGroup, changesOf(Slices.firstSliceOf(group, groups)));
     }
   }
 

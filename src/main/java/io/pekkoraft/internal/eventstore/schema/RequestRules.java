@@ -12,6 +12,7 @@ import io.pekkoraft.internal.eventstore.EventRequest.DeleteSnapshots;
 import io.pekkoraft.internal.eventstore.EventRequest.DeleteState;
 import io.pekkoraft.internal.eventstore.EventRequest.Describe;
 import io.pekkoraft.internal.eventstore.EventRequest.Fetch;
+import io.pekkoraft.internal.eventstore.EventRequest.FindTime;
 import io.pekkoraft.internal.eventstore.EventRequest.IdRequest;
 import io.pekkoraft.internal.eventstore.EventRequest.ListIds;
 import io.pekkoraft.internal.eventstore.EventRequest.ListTypes;
@@ -156,6 +157,9 @@ public final class RequestRules {
       }
       if (request instanceof ListTypes types) {
         return new Decided(result(TypeScan.read(types, view)), Optional.empty());
+      }
+      if (request instanceof FindTime time) {
+        return new Decided(result(TimeSearch.read(time, view)), Optional.empty());
       }
       if (request instanceof Fetch fetch) {
         return new Decided(result(FeedScan.read(fetch, view)), Optional.empty());

@@ -8,6 +8,7 @@ import io.pekkoraft.internal.eventstore.replica.Mutations;
 import io.pekkoraft.internal.eventstore.replica.StoreView;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * What a writer takes over from the writers before it.
@@ -23,7 +24,8 @@ public record WriterHandover(
     long ceiling,
     List<Mutations> cleanup,
     List<String> unswept,
-    FencedNodes fenced) {
+    FencedNodes fenced,
+    Optional<TimeMark> timeMark) {
   /** The most that the last stamp and {@link #putLastOffset} add to a batch. */
   public static final int LAST_OFFSET_BYTES = Mutations.Stamp.BYTES + Mutations.OVERHEAD + 11;
 
@@ -45,7 +47,8 @@ public record WriterHandover(
         numberAt(Keys.CEILING, view),
         Staging.cleanup(view),
         unswept,
-        FencedNodes.read(view));
+        FencedNodes.read(view),
+        TimeMark.readOpen(view));
   }
 
   static int supportedVersion(byte[] value) {

@@ -33,6 +33,9 @@ import org.jspecify.annotations.Nullable;
 public final class EventWriter implements EventGroup {
   private static final Duration POLL_INTERVAL = Duration.ofMillis(50);
 
+  /** A group may have its quorum while most nodes are down, and then must not wait for them. */
+  static final Duration CLOCK_PATIENCE = Duration.ofSeconds(2);
+
   private final WriterHost host;
   private final HybridClock clock;
   private final BatchPacer pacer;
@@ -247,8 +250,21 @@ public final class EventWriter implements EventGroup {
                 onStoreAhead(found.lastBatch());
                 return;
               }
-              beginEpoch(fence, found.handover());
+              whenClockIsInformed(CLOCK_PATIENCE, claim, () -> beginEpoch(fence, found.handover()));
             }));
+  }
+
+  /** A node that has started with a wrong clock must not take the offsets along. */
+  private void whenClockIsInformed(Duration patience, @Nullable Object own, Runnable next) {
+    if (claim != own) {
+      return;
+    }
+    if (clock.time().isInformed() || patience.isNegative()) {
+      next.run();
+    } else {
+      host.schedule(
+          POLL_INTERVAL, () -> whenClockIsInformed(patience.minus(POLL_INTERVAL), own, next));
+    }
   }
 
   private void beginEpoch(Fence fence, WriterHandover handover) {

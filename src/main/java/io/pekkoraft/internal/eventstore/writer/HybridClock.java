@@ -7,18 +7,47 @@ import io.pekkoraft.internal.eventstore.Offsets;
 /**
  * The clock from which writers take offsets: the later of the steady time and of all that the node
  * has seen (Kulkarni et al., "Logical Physical Clocks", 2014).
+ *
+ * <p>Offsets that are far ahead would stand still until the time has caught up, and so would not
+ * order the writes of different nodes. A <em>lead</em> is added to the time instead. It is a
+ * multiple of {@link Offsets#LEAD_STEP_MICROS}, so all nodes derive the same one.
  */
 public record HybridClock(LogicalClock logical, ClusterClock time) {
+  /**
+   * How old the latest offset may be without lowering the lead. It is a small part of a step, or
+   * nodes that disagree about the time would raise each other's leads without end.
+   */
+  private static final long MAX_AGE_MICROS = 4_000_000;
+
   long now() {
-    return Math.max(logical.latest(), Offsets.at(time.steadyMicros()));
+    return at(time.steadyMicros());
+  }
+
+  long at(long steadyMicros) {
+    return Math.max(logical.latest(), Offsets.at(steadyMicros + lead(steadyMicros)));
+  }
+
+  private long lead(long steadyMicros) {
+    var latest = logical.latest();
+    var ahead = Offsets.microsOf(latest) - steadyMicros + MAX_AGE_MICROS;
+    return ahead < 0 || Offsets.isImported(latest) ? 0 : ahead - ahead % Offsets.LEAD_STEP_MICROS;
+  }
+
+  /** Keeps the lead while nothing is written. Call it about once a second. */
+  public void keepLead() {
+    var steady = time.steadyMicros();
+    if (time.isInformed() && lead(steady) > 0) {
+      observe(at(steady));
+    }
   }
 
   void observe(long offset) {
     logical.observe(offset);
   }
 
-  /** Negative if the steady time has passed the offset. */
+  /** Negative if the steady time, with its lead, has passed the offset. */
   long microsUntil(long offset) {
-    return Offsets.microsOf(offset) - time.steadyMicros();
+    var steady = time.steadyMicros();
+    return Offsets.microsOf(offset) - steady - lead(steady);
   }
 }

@@ -1,5 +1,6 @@
 package io.pekkoraft.internal.eventstore.writer;
 
+import io.pekkoraft.internal.common.util.ClusterClock;
 import io.pekkoraft.internal.eventstore.Offsets;
 import io.pekkoraft.internal.eventstore.replica.Mutations;
 import io.pekkoraft.internal.eventstore.schema.WriterHandover;
@@ -59,8 +60,12 @@ final class Watermark {
   }
 
   /** The next write takes its offsets above this one. */
-  long floor() {
-    return clock.now();
+  long floor(ClusterClock.Moment time) {
+    return clock.at(time.steadyMicros());
+  }
+
+  long lastAssigned() {
+    return lastAssigned;
   }
 
   /** Uses up offsets that only number blobs, so that no reader waits for them. */

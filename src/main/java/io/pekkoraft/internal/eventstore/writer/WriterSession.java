@@ -5,7 +5,7 @@ import io.pekkoraft.RaftException.CommandRefused;
 import io.pekkoraft.RaftException.NotLeader;
 import io.pekkoraft.RaftException.OutcomeUnknown;
 import io.pekkoraft.RaftException.Overloaded;
-import io.pekkoraft.internal.common.util.ClockReading;
+import io.pekkoraft.internal.common.util.ClusterClock;
 import io.pekkoraft.internal.eventstore.EventRequest.Fetch;
 import io.pekkoraft.internal.eventstore.EventRequest.IdRequest;
 import io.pekkoraft.internal.eventstore.EventRequest.Insertion;
@@ -25,6 +25,7 @@ import io.pekkoraft.internal.eventstore.schema.MutationBuilder;
 import io.pekkoraft.internal.eventstore.schema.OffsetGaps;
 import io.pekkoraft.internal.eventstore.schema.RequestRules;
 import io.pekkoraft.internal.eventstore.schema.RequestRules.Decided;
+import io.pekkoraft.internal.eventstore.schema.TimeMark;
 import io.pekkoraft.internal.eventstore.schema.WriterHandover;
 import io.pekkoraft.internal.placement.plan.Eviction;
 import java.util.ArrayList;
@@ -69,6 +70,7 @@ final class WriterSession {
   private int storedFormat;
   private boolean isPaused;
   private boolean hasWritten;
+  private Optional<TimeMark> timeMark;
   private @Nullable RaftException endReason;
   private List<Eviction> knownEvictions = List.of();
   private FencedNodes fenced;
@@ -108,6 +110,7 @@ final class WriterSession {
     this.activeFormat = activeFormat;
     this.storedFormat = handover.formatVersion();
     this.fenced = handover.fenced();
+    this.timeMark = handover.timeMark();
     handover.cleanup().forEach(pipeline::addStep);
     handover.unswept().forEach(jobs::sweep);
   }
@@ -193,12 +196,13 @@ final class WriterSession {
   }
 
   private void apply(WriterRequest job, Decision<?> decision) {
-    var time = clock.time().read();
-    var floor = watermark.floor();
+    var time = clock.time().now();
+    var floor = watermark.floor(time);
     // An earlier writer may have learned of an upgrade before this node.
     var format = Math.max(storedFormat, activeFormat.getAsInt());
     var change =
-        new MutationBuilder(floor, job.request.slice(), time.millis(), pipeline.maxStepBytes());
+        new MutationBuilder(
+            floor, job.request.slice(), time.reading().millis(), pipeline.maxStepBytes());
     Object result;
     List<Mutations> steps;
     try {
@@ -229,12 +233,9 @@ final class WriterSession {
             job,
             steps,
             rest -> {
-              var later = watermark.floor();
-              add(
-                  write.apply(Offsets.next(later, job.request.slice())),
-                  rest,
-                  later,
-                  clock.time().read());
+              var then = clock.time().now();
+              var later = watermark.floor(then);
+              add(write.apply(Offsets.next(later, job.request.slice())), rest, later, then);
             });
       } else {
         add(write.apply(change.lastOffset()), steps, floor, time);
@@ -242,14 +243,19 @@ final class WriterSession {
     }
   }
 
-  private void add(Write write, List<Mutations> steps, long floor, ClockReading time) {
+  private void add(Write write, List<Mutations> steps, long floor, ClusterClock.Moment time) {
     if (!hasWritten) {
       hasWritten = true;
       pipeline.addStep(OffsetGaps.step(watermark.lastCommitted(), floor));
     }
-    watermark.assigned(floor, write.lastOffset());
     var first = Offsets.next(floor, write.job().request.slice());
-    pipeline.add(write, steps, new Mutations.Stamp(first, write.lastOffset(), time));
+    var mark = TimeMark.of(timeMark, first, time);
+    if (mark != timeMark.orElse(null)) {
+      pipeline.addStep(mark.replacing(timeMark, watermark.lastAssigned()));
+      timeMark = Optional.of(mark);
+    }
+    watermark.assigned(floor, write.lastOffset());
+    pipeline.add(write, steps, new Mutations.Stamp(first, write.lastOffset(), time.reading()));
   }
 
   private void beginFormat(int format) {

@@ -5,6 +5,7 @@ import io.pekkoraft.RaftEvent.RoleChanged;
 import io.pekkoraft.RaftStatus;
 import io.pekkoraft.health.ReadinessProblem;
 import io.pekkoraft.internal.common.util.Ask;
+import io.pekkoraft.internal.common.util.ClusterClock;
 import io.pekkoraft.internal.common.util.FormatVersions;
 import io.pekkoraft.internal.common.util.LogLevels;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
@@ -36,7 +37,6 @@ import io.pekkoraft.internal.transport.node.RaftNode;
 import io.pekkoraft.sharding.GroupCountMismatchException;
 import java.io.UncheckedIOException;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
@@ -198,7 +198,13 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
     reconcile();
     gossip.send(contacts, nanoTime());
     log.warnIfLasting(Topic.NOT_JOINED, joiner.tick(directory, table, nanoTime()));
-    table.ifPresent(current -> view.setRoster(roster.update(directory, current, Instant.now())));
+    table.ifPresent(
+        current ->
+            view.setRoster(
+                roster.update(
+                    directory,
+                    current,
+                    ClusterClock.get(getContext().getSystem()).read().instant())));
     if (isOpen) {
       var self = getContext().getSelf();
       var dataDir = setup.ownDataDir().orElseThrow();

@@ -1,6 +1,6 @@
 package io.pekkoraft.internal.plugin.query;
 
-import io.pekkoraft.internal.common.util.EpochMicros;
+import io.pekkoraft.internal.common.util.ClusterClock;
 import io.pekkoraft.internal.eventstore.Feed;
 import io.pekkoraft.internal.eventstore.FeedPage.Entry;
 import io.pekkoraft.internal.eventstore.Offsets;
@@ -27,13 +27,17 @@ import org.apache.pekko.stream.javadsl.Source;
  *
  * @param timeout for each request
  */
-record FeedEntries(Readers readers, EventClient client, Duration timeout) {
+record FeedEntries(Readers readers, EventClient client, ClusterClock clock, Duration timeout) {
   /** Begins after a {@link Sequence}, or at a {@link TimestampOffset}. */
   Source<Entry, NotUsed> from(Feed feed, Offset start, boolean isLive) {
     if (start instanceof TimestampOffset time) {
-      var micros = EpochMicros.of(time.timestamp());
-      var query = new FeedQuery(feed, SequenceRange.ALL, Offsets.at(micros - 1), 0, isLive);
-      return withChangedStates(query, fromTime(query, micros / 1000));
+      return Source.lazyCompletionStage(
+              () -> TimeStart.find(feed, time.timestamp(), clock.now(), client, timeout))
+          .flatMapConcat(
+              found -> {
+                var query = new FeedQuery(feed, SequenceRange.ALL, found.after(), 0, isLive);
+                return withChangedStates(query, fromTime(query, found));
+              });
     } else if (start instanceof Sequence || Offset.noOffset().equals(start)) {
       var query = FeedQuery.resuming(feed, numberOf(start), isLive);
       return withChangedStates(query, of(query));
@@ -50,18 +54,14 @@ record FeedEntries(Readers readers, EventClient client, Duration timeout) {
    * Imported offsets tell no time, so these entries are filtered by their timestamps. They need not
    * be read if the feed has another entry before the time, because they are older than that one.
    */
-  private Source<Entry, NotUsed> fromTime(FeedQuery query, long millis) {
-    var filtered =
-        of(FeedQuery.resuming(query.feed(), 0, query.isLive()))
-            .filter(
-                entry ->
-                    Offsets.isImported(entry.offset())
-                        ? entry.timestamp() >= millis
-                        : entry.offset() > query.after());
+  private Source<Entry, NotUsed> fromTime(FeedQuery query, TimeStart start) {
+    var whole = of(FeedQuery.resuming(query.feed(), 0, query.isLive()));
     return of(FeedQuery.resuming(query.feed(), Offsets.IMPORT_LIMIT - 1, false))
         .take(1)
-        .fold(filtered, (unused, first) -> first.offset() <= query.after() ? of(query) : filtered)
-        .flatMapConcat(chosen -> chosen);
+        .fold(whole, (unused, first) -> first.offset() <= query.after() ? of(query) : whole)
+        .flatMapConcat(chosen -> chosen)
+        .filter(start::includes)
+        .dropWhile(start::isTooEarly);
   }
 
   private Source<Entry, NotUsed> withChangedStates(

@@ -142,7 +142,7 @@ public record Feeds(PluginStore store) {
   }
 
   private FeedEntries entries() {
-    return new FeedEntries(store.readers(), store.client(), store.timeout());
+    return new FeedEntries(store.readers(), store.client(), store.clock(), store.timeout());
   }
 
   /** Gives each value its offset, and leaves out those up to {@code start}. */

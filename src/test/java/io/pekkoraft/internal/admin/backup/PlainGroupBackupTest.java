@@ -14,6 +14,8 @@ import io.pekkoraft.RaftSettings;
 import io.pekkoraft.SumMachine;
 import io.pekkoraft.backup.RestoreTarget;
 import io.pekkoraft.backup.javadsl.Backups;
+import io.pekkoraft.internal.common.util.ClusterClock;
+import io.pekkoraft.internal.common.util.EpochMicros;
 import io.pekkoraft.internal.eventstore.rocksdb.StorageEngine;
 import io.pekkoraft.javadsl.RaftGroup;
 import java.nio.file.Files;
@@ -83,7 +85,11 @@ class PlainGroupBackupTest {
     var backup = await(Backups.get(systems.get(follower)).create(directory.resolve("backup")));
     awaitValue(Backups.get(systems.get(1 - follower))::last, Optional.of(backup)::equals);
     stop();
-    assertThat(new LastBackup(directory.resolve("a")).get()).contains(backup);
+    assertThat(
+            new LastBackup(
+                    directory.resolve("a"), new ClusterClock(EpochMicros::now, System::nanoTime))
+                .get())
+        .contains(backup);
 
     var ids = List.of("x", "y", "z");
     Backups.restore(

@@ -3,7 +3,6 @@ package io.pekkoraft.internal.admin.erasure;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.pekkoraft.internal.eventstore.replica.PendingErasure;
 import java.time.Duration;
 import java.time.Instant;
 import org.junit.jupiter.api.DisplayName;
@@ -28,8 +27,7 @@ class DeadlineTest {
   })
   @DisplayName("a pass is due at half time, or soon after a started node has dropped a replica")
   void due(int now, boolean hasDropped, boolean isFirst, boolean isDue) {
-    assertThat(deadline.isDue(new PendingErasure(minute(0), hasDropped), isFirst, minute(now)))
-        .isEqualTo(isDue);
+    assertThat(deadline.isDue(minute(0), hasDropped, isFirst, minute(now))).isEqualTo(isDue);
   }
 
   @ParameterizedTest

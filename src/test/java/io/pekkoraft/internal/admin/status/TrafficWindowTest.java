@@ -44,7 +44,8 @@ class TrafficWindowTest {
             Optional.empty(),
             new TrafficWindow.Recent(5, counters(100, 14)),
             List.of(new QueryUsage("all events", 1, 2)),
-            false);
+            false,
+            Optional.of(new ClockStatus(ClockStatus.Fault.JUMPED, -5000, false)));
 
     var sum = TrafficWindow.sum(List.of(fast, NodeUsage.decode(slow.encode()).traffic())).get(0);
 

@@ -30,6 +30,7 @@ import io.pekkoraft.internal.eventstore.RecordOutput;
 import io.pekkoraft.internal.eventstore.Sender;
 import io.pekkoraft.internal.eventstore.SnapshotCriteria;
 import io.pekkoraft.internal.eventstore.TestEvents;
+import io.pekkoraft.internal.eventstore.TimeRanges;
 import io.pekkoraft.internal.eventstore.schema.InMemoryEventGroup;
 import java.util.List;
 import java.util.Optional;
@@ -70,6 +71,9 @@ class RequestFormatTest {
                 Optional.of(TestEvents.state(1, -5, 3))),
             new Purge("A|1"))
         .forEach(this::assertGolden);
+    assertGolden(
+        new EventRequest.FindTime(1, 2, 3, 4),
+        new TimeRanges(List.of(new TimeRanges.Range(5, 6)), 7));
     assertGolden(Watch.until(1, 2), new GroupProgress(5, 4, 3, 2, Optional.of(List.of(-6))));
   }
 

@@ -83,12 +83,15 @@ class NodeStoreTest {
     }
 
     Run deleteAt(Instant time) {
-      var offset = Offsets.at(time.toEpochMilli() * 1000);
+      return deleteAt(new ClockReading(time.toEpochMilli(), true));
+    }
+
+    Run deleteAt(ClockReading time) {
+      var offset = Offsets.at(Long.MAX_VALUE);
       return apply(
           Mutations.builder()
               .delete(new byte[1])
-              .stamp(
-                  new Mutations.Stamp(offset, offset, new ClockReading(time.toEpochMilli(), true)))
+              .stamp(new Mutations.Stamp(offset, offset, time))
               .build());
     }
 
@@ -415,6 +418,14 @@ class NodeStoreTest {
   }
 
   @Test
+  @DisplayName("a deletion with an uncertain stamp has a mark in the future, like all in doubt")
+  void uncertainDeletion() {
+    new Run("p1").deleteAt(new ClockReading(DELETED.toEpochMilli(), false)).content();
+
+    assertThat(store.pendingErasure().orElseThrow().latestMark()).isAfter(Instant.now());
+  }
+
+  @Test
   @DisplayName(
       "a deletion keeps its time through crashes, until an erasure that began after it has ended")
   void pendingErasure() {
@@ -423,7 +434,7 @@ class NodeStoreTest {
     run.deleteAt(DELETED).deleteAt(DELETED.plusSeconds(1)).disk.flush();
     store.beginErasure();
     store = restart();
-    assertThat(store.pendingErasure()).contains(new PendingErasure(DELETED, false));
+    assertThat(store.pendingErasure()).contains(new PendingErasure(DELETED, DELETED, false));
 
     var erasure = store.beginErasure();
     var restarted = new Run("p1");
@@ -431,7 +442,8 @@ class NodeStoreTest {
     restarted.deleteAt(DELETED.plusSeconds(2)).content();
     erasure.end();
     store = restart();
-    assertThat(store.pendingErasure()).contains(new PendingErasure(DELETED.plusSeconds(2), false));
+    assertThat(store.pendingErasure())
+        .contains(new PendingErasure(DELETED.plusSeconds(2), DELETED.plusSeconds(2), false));
 
     store.beginErasure().end();
     store = restart();

@@ -26,6 +26,7 @@ import io.pekkoraft.internal.eventstore.RecordOutput;
 import io.pekkoraft.internal.eventstore.SequenceConflict;
 import io.pekkoraft.internal.eventstore.SnapshotCriteria;
 import io.pekkoraft.internal.eventstore.TestEvents;
+import io.pekkoraft.internal.node.Node;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -230,7 +231,7 @@ class EventWriterTest {
 
     assertThat(loaded.snapshot()).isEmpty();
     assertThat(loaded.page().events()).hasSize(1);
-    assertThat(keyKinds(group.data)).isEqualTo("EITTehllnv");
+    assertThat(keyKinds(group.data)).isEqualTo("EITTehllntv");
   }
 
   @Test

@@ -1,6 +1,7 @@
 package io.pekkoraft.internal.eventstore.writer;
 
 import io.pekkoraft.RaftException.NotLeader;
+import io.pekkoraft.internal.common.util.ClusterClock;
 import io.pekkoraft.internal.common.util.Slices;
 import io.pekkoraft.internal.eventstore.EventRequest;
 import io.pekkoraft.internal.eventstore.EventRequest.Fetch;
@@ -52,6 +53,10 @@ public final class ScriptedStore implements EventClient {
       ((FeedPage) reply.join()).entries().forEach(entry -> fetchedBytes += entry.bytes());
     }
     return reply;
+  }
+
+  public ClusterClock clock() {
+    return groups.get(0).leader.clock.time();
   }
 
   public void write(EventRequest<?> request) {

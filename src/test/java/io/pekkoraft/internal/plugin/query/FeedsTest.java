@@ -45,7 +45,7 @@ class FeedsTest {
 
   private final ScriptedStore store = new ScriptedStore();
   private final Readers readers = new Readers(store, HOST, Duration.ZERO, 1 << 20);
-  private final FeedEntries entries = new FeedEntries(readers, store, Duration.ZERO);
+  private final FeedEntries entries = new FeedEntries(readers, store, store.clock(), Duration.ZERO);
 
   @AfterAll
   static void shutDown() {

@@ -1,0 +1,19 @@
+package io.pekkoraft.internal.eventstore;
+
+import java.util.List;
+
+/**
+ * The offsets of a group that were assigned at or after a time.
+ *
+ * @param ranges disjoint and ascending
+ * @param end the group's last offset. Later ones are assigned after the request has begun
+ */
+public record TimeRanges(List<Range> ranges, long end) {
+  /** The offsets above {@code after}, up to {@code to}. */
+  public record Range(long after, long to) {}
+
+  public boolean contains(long offset) {
+    return offset > end
+        || ranges.stream().anyMatch(range -> range.after() < offset && offset <= range.to());
+  }
+}

@@ -1,0 +1,78 @@
+package io.pekkoraft.internal.plugin.query;
+
+import io.pekkoraft.internal.common.util.ClusterClock;
+import io.pekkoraft.internal.common.util.EpochMicros;
+import io.pekkoraft.internal.common.util.Slices;
+import io.pekkoraft.internal.eventstore.EventRequest.FindTime;
+import io.pekkoraft.internal.eventstore.Feed;
+import io.pekkoraft.internal.eventstore.FeedPage.Entry;
+import io.pekkoraft.internal.eventstore.Offsets;
+import io.pekkoraft.internal.eventstore.TimeRanges;
+import io.pekkoraft.internal.eventstore.client.EventClient;
+import io.pekkoraft.internal.eventstore.schema.TimeMark;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+
+/**
+ * Where a query from a time begins, and which entries it has.
+ *
+ * @param ranges of the groups of the feed, by their numbers
+ */
+record TimeStart(long millis, boolean isOfFuture, int groupCount, Map<Integer, TimeRanges> ranges) {
+  /** Far beyond all offsets, and yet a lead can be added. */
+  private static final long MAX_MICROS = 1L << 60;
+
+  static CompletionStage<TimeStart> find(
+      Feed feed, Instant time, ClusterClock.Moment now, EventClient client, Duration timeout) {
+    var micros = Math.max(0, Math.min(EpochMicros.of(time), MAX_MICROS));
+    var present = Math.max(now.micros(), now.steadyMicros());
+    var count = client.groupCount();
+    var replies = new HashMap<Integer, CompletableFuture<TimeRanges>>();
+    for (var group = Slices.groupOfSlice(feed.minSlice(), count);
+        group <= Slices.groupOfSlice(feed.maxSlice(), count);
+        group++) {
+      var request =
+          new FindTime(Slices.firstSliceOf(group, count), micros, present, now.lineStart());
+      replies.put(group, client.ask(request, timeout).toCompletableFuture());
+    }
+    var start = new TimeStart(micros / 1000, micros > present, count, new HashMap<>());
+    return CompletableFuture.allOf(replies.values().toArray(CompletableFuture<?>[]::new))
+        .thenApply(
+            all -> {
+              replies.forEach((group, reply) -> start.ranges.put(group, reply.join()));
+              return start;
+            });
+  }
+
+  /** The query has no entry up to this offset, apart from imported ones. */
+  long after() {
+    var end = ranges.values().stream().mapToLong(TimeRanges::end).max().orElseThrow();
+    var after =
+        ranges.values().stream()
+            .flatMap(group -> group.ranges().stream())
+            .mapToLong(TimeRanges.Range::after)
+            .reduce(end, Math::min);
+    return Math.max(after, Offsets.IMPORT_LIMIT - 1);
+  }
+
+  boolean includes(Entry entry) {
+    return Offsets.isImported(entry.offset())
+        ? entry.timestamp() >= millis
+        : ranges
+            .get(Slices.groupOfSlice(Offsets.sliceOf(entry.offset()), groupCount))
+            .contains(entry.offset());
+  }
+
+  /**
+   * Whether the query skips the entry if it has delivered none yet: the time has not come, or the
+   * marks are too coarse. A timestamp that is much earlier comes from a clock that was set back.
+   */
+  boolean isTooEarly(Entry entry) {
+    var early = millis - entry.timestamp();
+    return early > 0 && (isOfFuture || early <= TimeMark.PRECISION_MICROS / 1000);
+  }
+}

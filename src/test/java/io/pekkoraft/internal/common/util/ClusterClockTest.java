@@ -1,0 +1,265 @@
+package io.pekkoraft.internal.common.util;
+
+import static io.pekkoraft.internal.common.util.ClusterClock.MAX_SKEW;
+import static io.pekkoraft.internal.common.util.ClusterClock.PROBATION;
+import static java.time.Duration.ZERO;
+import static java.time.Duration.ofMillis;
+import static java.time.Duration.ofSeconds;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.pekkoraft.internal.common.util.TestClocks.Machine;
+import java.time.Duration;
+import java.util.List;
+import java.util.Random;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+class ClusterClockTest {
+  private static final Duration YEAR = Duration.ofDays(365);
+
+  private final TestClocks jvm = new TestClocks(ZERO);
+  private final Machine alone = jvm.machines.get(0);
+  private final TestClocks cluster = new TestClocks(ZERO, ZERO, ZERO);
+  private final Machine a = cluster.machines.get(0);
+  private final Machine b = cluster.machines.get(1);
+  private final Machine c = cluster.machines.get(2);
+
+  private static void assertRight(Machine... machines) {
+    for (var machine : machines) {
+      assertThat(machine.isCertain()).as(machine.name + " is certain").isTrue();
+      assertThat(machine.error()).as("the error of " + machine.name).isZero();
+      assertThat(machine.steadyError()).isZero();
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(longs = {2, -2, 86_400, -31_536_000})
+  @DisplayName("in one JVM, the time is uncertain during a jump, and certain at once after it")
+  void jump(long seconds) {
+    var since = alone.clock.steadySinceMillis();
+    alone.skew = ofSeconds(seconds);
+    jvm.run(ofSeconds(8));
+
+    assertThat(alone.isCertain()).isFalse();
+    assertThat(alone.error()).isEqualTo(1000 * seconds);
+    assertThat(alone.steadyError()).isZero();
+
+    alone.skew = ZERO;
+
+    assertRight(alone);
+    assertThat(alone.clock.steadySinceMillis()).isEqualTo(since);
+    assertThat(alone.clock.refuted()).isEmpty();
+  }
+
+  @Test
+  @DisplayName("the line follows small steps")
+  void smallSteps() {
+    for (var step = 1; step <= 5; step++) {
+      alone.skew = ofMillis(300 * step);
+      assertThat(alone.isCertain()).isTrue();
+      assertThat(alone.steadyError()).isEqualTo(300 * step);
+    }
+  }
+
+  @Test
+  @DisplayName("a corrected clock is certain after the probation, which each jump begins anew")
+  void probation() {
+    alone.skew = YEAR;
+    alone.restart();
+    alone.skew = ofSeconds(60);
+    jvm.run(PROBATION.minusSeconds(1));
+    alone.skew = ZERO;
+    var corrected = jvm.now();
+    jvm.run(PROBATION.minusSeconds(1));
+    assertThat(alone.isCertain()).isFalse();
+
+    jvm.run(ofSeconds(1));
+
+    assertRight(alone);
+    assertThat(alone.clock.steadySinceMillis()).isEqualTo(corrected.toEpochMilli());
+  }
+
+  @Test
+  @DisplayName("a return to the previous line is certain at once, and refutes the stretch between")
+  void refutes() {
+    cluster.run(ofSeconds(5));
+    var since = a.clock.steadySinceMillis();
+    cluster.machines.forEach(it -> it.skew = YEAR);
+    cluster.run(PROBATION.plusSeconds(2));
+    var first = a.clock.read();
+    c.restart();
+    cluster.run(ofSeconds(100));
+    var last = c.clock.read();
+    assertThat(List.of(first, last)).allMatch(ClockReading::isCertain);
+
+    cluster.machines.forEach(it -> it.skew = ZERO);
+    cluster.exchange();
+    assertRight(a, b, c);
+    b.restart();
+    cluster.exchange();
+
+    for (var machine : cluster.machines) {
+      var refuted = machine.clock.refuted().orElseThrow();
+      assertThat(refuted.firstMillis()).isBetween(first.millis() - 5000, first.millis());
+      assertThat(refuted.lastMillis()).isBetween(last.millis(), last.millis() + 5000);
+      assertThat(machine.clock.steadySinceMillis()).isEqualTo(since);
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(longs = {2, -2, 31_536_000, -31_536_000})
+  @DisplayName("one wrong clock is outvoted before any message, and for as long as it is wrong")
+  void outvoted(long seconds) {
+    cluster.exchange();
+    a.skew = ofSeconds(seconds);
+    assertThat(a.error()).isZero();
+
+    cluster.run(PROBATION.multipliedBy(2));
+
+    assertRight(a, b, c);
+  }
+
+  @Test
+  @DisplayName("a node that starts with a wrong clock is uncertain until it has heard a majority")
+  void wrongStart() {
+    a.skew = YEAR;
+    assertThat(a.isCertain()).isFalse();
+    assertThat(a.clock.isInformed()).isFalse();
+
+    a.ask(b, ZERO, ZERO);
+    assertThat(a.clock.isInformed()).isTrue();
+    assertThat(a.isCertain()).isFalse();
+    assertThat(a.steadyError()).isZero();
+
+    a.ask(c, ZERO, ZERO);
+    assertRight(a);
+  }
+
+  @Test
+  @DisplayName("two nodes that disagree stay on their line, and are uncertain")
+  void noMajority() {
+    cluster.exchange();
+    c.isDown = true;
+    a.skew = YEAR.negated();
+    cluster.run(PROBATION.multipliedBy(2));
+
+    assertThat(List.of(a, b)).noneMatch(Machine::isCertain).allMatch(it -> it.error() == 0);
+  }
+
+  @Test
+  @DisplayName("restarts one by one neither end a probation nor the watch of the line")
+  void rollingRestart() {
+    cluster.run(ofSeconds(5));
+    var since = a.clock.steadySinceMillis();
+    cluster.machines.forEach(it -> it.skew = YEAR);
+    for (var machine : cluster.machines) {
+      cluster.run(ofSeconds(5));
+      machine.restart();
+    }
+    cluster.run(PROBATION.minusSeconds(20));
+
+    assertThat(cluster.machines)
+        .noneMatch(Machine::isCertain)
+        .allMatch(it -> it.steadyError() == 0 && it.clock.steadySinceMillis() == since);
+    cluster.run(ofSeconds(10));
+    assertThat(cluster.machines).allMatch(Machine::isCertain);
+  }
+
+  @Test
+  @DisplayName("nodes that start with wrong clocks do not convince one that has seen the jump")
+  void wrongMajorityRestarts() {
+    cluster.run(ofSeconds(60));
+    for (var machine : List.of(a, b)) {
+      machine.skew = YEAR;
+      machine.restart();
+    }
+    a.ask(b, ZERO, ZERO);
+    b.ask(a, ZERO, ZERO);
+    var wrong = a.clock.read();
+    cluster.run(ofSeconds(8));
+    assertThat(c.isCertain()).isFalse();
+
+    a.skew = ZERO;
+    b.skew = ZERO;
+    cluster.exchange();
+
+    assertRight(a, b, c);
+    var refuted = a.clock.refuted().orElseThrow();
+    assertThat(wrong.millis()).isBetween(refuted.firstMillis(), refuted.lastMillis());
+  }
+
+  @Test
+  @DisplayName("a suspended node distrusts its samples, and then takes the line of the others")
+  void suspended() {
+    cluster.run(ofSeconds(5));
+    a.suspend(ofSeconds(30));
+    assertThat(a.isCertain()).isFalse();
+
+    a.ask(b, ZERO, ZERO);
+
+    assertRight(a);
+    assertThat(a.clock.refuted()).isEmpty();
+  }
+
+  @Test
+  @DisplayName("slow replies neither outvote a right clock, nor confirm a wrong one")
+  void starved() {
+    cluster.exchange();
+    a.ask(b, ofSeconds(5), ZERO);
+    a.ask(c, ofSeconds(5), ZERO);
+    assertRight(a);
+
+    a.skew = ofSeconds(2);
+    a.ask(b, ofSeconds(4), ZERO);
+    a.ask(c, ofSeconds(4), ZERO);
+    assertThat(a.isCertain()).isFalse();
+  }
+
+  @Test
+  @DisplayName("under random faults, certain readings are true, and all are certain afterwards")
+  void random() {
+    LongStream.rangeClosed(1, 30).forEach(ClusterClockTest::randomFaults);
+  }
+
+  /** Any clocks jump, but never most of them for a probation, and one node always runs. */
+  private static void randomFaults(long seed) {
+    var random = new Random(seed);
+    var world =
+        seed % 2 == 0
+            ? new TestClocks(ZERO, ZERO, ZERO)
+            : new TestClocks(ZERO, ZERO, ZERO, ZERO, ZERO);
+    var all = world.machines;
+    world.run(ofSeconds(2));
+    for (var round = 0; round < 20; round++) {
+      var skew = ofSeconds((random.nextBoolean() ? 2L : -2L) << random.nextInt(25));
+      var wrong = all.stream().filter(it -> random.nextInt(3) == 0).toList();
+      var steps = random.nextInt(300);
+      for (var step = 0; step < steps; step++) {
+        var one = all.get(random.nextInt(all.size()));
+        var other = all.get(random.nextInt(all.size()));
+        var fault = random.nextInt(100);
+        if (fault < 10) {
+          one.skew = (wrong.contains(one) ? skew : ZERO).plusMillis(random.nextInt(-50, 50));
+        } else if (fault == 10) {
+          one.restart();
+          world.exchange();
+        } else if (fault == 11 && wrong.isEmpty()) {
+          one.suspend(ofSeconds(random.nextInt(1, 20)));
+        } else if (one != other) {
+          var delay = random.nextInt(10) == 0 ? 1500 : 100;
+          one.ask(other, ofMillis(random.nextInt(delay)), ofMillis(random.nextInt(delay)));
+        }
+        var errors = all.stream().filter(Machine::isCertain).mapToLong(Machine::error);
+        assertThat(errors.map(Math::abs).max().orElse(0))
+            .as("seed %d, round %d, step %d", seed, round, step)
+            .isLessThan(MAX_SKEW.toMillis() / 2);
+      }
+      all.forEach(it -> it.skew = ZERO);
+      world.run(ofSeconds(2));
+      assertThat(all).as("seed %d, round %d", seed, round).allMatch(Machine::isCertain);
+    }
+  }
+}
