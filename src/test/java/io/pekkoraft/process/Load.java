@@ -9,6 +9,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.concurrent.CountDownLatch;
@@ -25,12 +26,6 @@ import java.util.stream.Stream;
  * Each reply tells how many units are sold, so it shows a lost or repeated write at once.
  */
 final class Load implements AutoCloseable {
-  /** Bounds for cold JVMs on a busy machine. Pekko's split brain resolver needs 45 s for either. */
-  static final Duration OUTAGE_AFTER_KILL = Duration.ofSeconds(10);
-
-  /** Includes the longest lease, which a new member has. */
-  static final Duration OUTAGE_AFTER_SILENCE = Duration.ofSeconds(30);
-
   /** Sales are counted modulo this number, so a delivery may be repeated after a timeout. */
   private static final int DELIVERY = 1_000_000_000;
 
@@ -85,8 +80,12 @@ final class Load implements AutoCloseable {
     }
   }
 
-  /** Reads all products, without waiting for the timeouts of requests that went to a dead node. */
-  void requireAnswersWithin(Duration limit, ShopNode node) throws Exception {
+  /**
+   * Reads all products, without waiting for the timeouts of requests that went to a dead node.
+   *
+   * @return the time until all have answered
+   */
+  Duration awaitAnswers(ShopNode node) throws Exception {
     var began = System.nanoTime();
     var silent = new ConcurrentSkipListSet<>(sold().keySet());
     cluster.poll(
@@ -95,11 +94,12 @@ final class Load implements AutoCloseable {
             threads.submit(() -> node.get("/products/" + product).isOk() && silent.remove(product));
           }
           cluster.runFor(Duration.ofMillis(PAUSE_MILLIS));
-          return silent.isEmpty() || System.nanoTime() - began > limit.toNanos();
+          return silent;
         },
-        done -> done);
-    assertThat(silent).as("the products without an answer after %s", limit).isEmpty();
-    cluster.report("all products answer after %.1f s", (System.nanoTime() - began) / 1e9);
+        Set::isEmpty);
+    var outage = Duration.ofNanos(System.nanoTime() - began);
+    cluster.report("all products answer after %.1f s", outage.toMillis() / 1e3);
+    return outage;
   }
 
   /** The number of sales so far whose outcome is unknown. */

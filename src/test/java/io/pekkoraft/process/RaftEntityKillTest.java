@@ -2,7 +2,7 @@ package io.pekkoraft.process;
 
 import io.pekkoraft.FourEventLoops;
 import io.pekkoraft.LongRun;
-import java.time.Duration;
+import io.pekkoraft.internal.placement.Placement;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import shop.RaftEntityShop;
@@ -27,9 +27,9 @@ class RaftEntityKillTest {
         load.auditProducts();
       }
 
-      // All replicas have the last sale by then, so the recovery must lose none.
+      // All replicas have the last sale, so the recovery must lose none.
       cluster.awaitBalanced();
-      cluster.runFor(Duration.ofSeconds(2));
+      awaitReplicated(cluster);
       cluster.nodes(1, 2).forEach(ShopNode::wipe);
       cluster.poll(
           () -> cluster.node(3).admin("/raft/placement").json(),
@@ -44,6 +44,18 @@ class RaftEntityKillTest {
       cluster.awaitBalanced();
       load.atFullSpeed(() -> cluster.kill(4));
       load.auditProducts();
+    }
+  }
+
+  private static void awaitReplicated(ShopCluster cluster) throws Exception {
+    for (var group = 0; group < cluster.groups(); group++) {
+      var path = "/raft/status?group=" + Placement.groupName(group);
+      cluster.poll(
+          () -> cluster.poll(() -> cluster.node(3).admin(path), ShopNode.Response::isOk).json(),
+          status ->
+              status.get("role").asText().equals("LEADER")
+                  && status.findValues("matchIndex").stream()
+                      .allMatch(status.get("lastIndex")::equals));
     }
   }
 

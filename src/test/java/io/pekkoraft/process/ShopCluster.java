@@ -2,20 +2,25 @@ package io.pekkoraft.process;
 
 import static io.pekkoraft.Futures.awaitUntil;
 import static io.pekkoraft.Futures.awaitValue;
+import static org.assertj.core.api.Assertions.assertThat;
 
+import io.pekkoraft.internal.placement.plan.Eviction;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.LocalTime;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.IntFunction;
 import java.util.function.Predicate;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import shop.RaftEntityShop;
@@ -148,6 +153,28 @@ final class ShopCluster implements AutoCloseable {
   void kill(int... numbers) {
     signal("KILL", numbers);
     nodes(numbers).forEach(ShopNode::awaitExit);
+  }
+
+  /** What the nodes have logged when they downed a process of this node. */
+  Set<String> evictionsOf(int number) throws IOException {
+    var victim = node(number);
+    var line = Pattern.compile(victim.ip() + ":" + victim.arteryPort() + "#\\S+ is downed.*");
+    var evictions = new HashSet<String>();
+    for (var node : nodes.values()) {
+      line.matcher(Files.readString(node.log())).results().forEach(it -> evictions.add(it.group()));
+    }
+    return evictions;
+  }
+
+  /**
+   * Requires that the others down a killed node without waiting for its lease.
+   *
+   * @param earlier the result of {@link #evictionsOf} before the kill
+   */
+  void requireEvictionAsEnded(int number, Set<String> earlier) throws Exception {
+    assertThat(poll(() -> evictionsOf(number), all -> !earlier.containsAll(all)))
+        .filteredOn(eviction -> !earlier.contains(eviction))
+        .allMatch(eviction -> eviction.contains(Eviction.Reason.PROCESS_ENDED.description()));
   }
 
   void signal(String name, int... numbers) {

@@ -24,13 +24,20 @@ import shop.WitnessedShop;
  * The reference application under a supervisor, on five nodes of which n4 and n5 have no disk. The
  * view is in a database that outlives the nodes, so the projection continues from stored offsets.
  * The test fails as soon as a node ends that the present fault does not concern. {@code
- * -Dprocess.minutes=10} causes a random fault every 30 s instead of a partition and a kill.
+ * -Dprocess.minutes=10} causes a random fault every 30 s instead of a partition and a kill. It also
+ * limits the time of each outage, so it needs an otherwise idle machine.
  */
 @Processes
 @FourEventLoops
 class ShopFaultsTest {
   private static final int MINUTES = Integer.getInteger("process.minutes", 0);
   private static final Duration PERIOD = Duration.ofSeconds(30);
+
+  /** Bounds for cold JVMs. Pekko's split brain resolver needs 45 s for either. */
+  private static final Duration OUTAGE_AFTER_KILL = Duration.ofSeconds(10);
+
+  /** Includes the longest lease, which a new member has. */
+  private static final Duration OUTAGE_AFTER_SILENCE = Duration.ofSeconds(30);
 
   private static final int[] ALL = {1, 2, 3, 4, 5};
 
@@ -107,11 +114,10 @@ class ShopFaultsTest {
       cluster.runFor(Duration.ofSeconds(MINUTES > 0 ? 40 : 6));
       network.heal();
 
-      var term = placementTerm();
       for (var number : MINUTES > 0 ? ALL : new int[] {1, 2, 3}) {
         pauseBriefly(number);
       }
-      assertThat(placementTerm()).as("the term of the placement group").isGreaterThan(term);
+      electPlacementLeader();
       pauseBriefly(ALL);
       load.awaitSales();
       assertThat(awaitOneCluster(ALL)).isEqualTo(members);
@@ -123,6 +129,18 @@ class ShopFaultsTest {
       cluster.runFor(Duration.ofSeconds(2));
       cluster.signal("CONT", numbers);
       cluster.runFor(Duration.ofMillis(500));
+    }
+
+    /**
+     * A pause may cause no election: after its own pause or lost packets, a follower waits up to
+     * 2.4 s for its leader. A pause that lasts until the election may outlast the lease.
+     */
+    private void electPlacementLeader() throws Exception {
+      var term = placementTerm();
+      cluster.poll(
+          () -> cluster.node(1).ctl("transfer", "--group=raft-placement"),
+          outcome -> outcome.exitCode() == 0);
+      cluster.poll(this::placementTerm, now -> now > term);
     }
 
     private long placementTerm() throws Exception {
@@ -157,9 +175,12 @@ class ShopFaultsTest {
     }
 
     void kill(int victim) throws Exception {
+      var earlier = cluster.evictionsOf(victim);
       load.atFullSpeed(() -> cluster.kill(victim));
+      var killed = System.nanoTime();
+      cluster.requireEvictionAsEnded(victim, earlier);
       cluster.node(victim).launch();
-      load.requireAnswersWithin(Load.OUTAGE_AFTER_KILL, cluster.anyNode());
+      awaitAnswers(cluster.anyNode(), OUTAGE_AFTER_KILL.minusNanos(System.nanoTime() - killed));
       recover();
     }
 
@@ -172,21 +193,12 @@ class ShopFaultsTest {
       cluster.report("%s pauses", node);
       members.removeAll(awaitServiceWithout(victim));
       var downed = members.iterator().next() + " is downed";
-      cluster.poll(() -> isLogged(downed), found -> found);
+      cluster.poll(() -> cluster.evictionsOf(victim), all -> all.toString().contains(downed));
       requireOneSingleton();
       cluster.signal("CONT", victim);
       cluster.poll(node::wasRestarted, restarted -> restarted);
       Files.writeString(witness, "");
       recover();
-    }
-
-    private boolean isLogged(String text) throws Exception {
-      for (var node : cluster.nodes(ALL)) {
-        if (Files.readString(node.log()).contains(text)) {
-          return true;
-        }
-      }
-      return false;
     }
 
     /** Clients still reach both sides. */
@@ -215,8 +227,15 @@ class ShopFaultsTest {
 
     private Set<String> awaitServiceWithout(int... victims) throws Exception {
       var others = except(victims);
-      load.requireAnswersWithin(Load.OUTAGE_AFTER_SILENCE, cluster.node(others[0]));
+      awaitAnswers(cluster.node(others[0]), OUTAGE_AFTER_SILENCE);
       return awaitOneCluster(others);
+    }
+
+    private void awaitAnswers(ShopNode node, Duration limitOfLongRun) throws Exception {
+      var outage = load.awaitAnswers(node);
+      if (MINUTES > 0) {
+        assertThat(outage).as("the outage").isLessThan(limitOfLongRun);
+      }
     }
 
     private void recover() throws Exception {

@@ -66,6 +66,7 @@ class ShopOperationsTest {
       "kill -9 during a backup loses no sale, keeps the view exact, and leaves a complete backup or"
           + " none")
   void killDuringBackup(int victim, @TempDir Path directory) throws Exception {
+    var earlier = cluster.evictionsOf(victim);
     var first = directory.resolve("first");
     var backup =
         CompletableFuture.supplyAsync(
@@ -75,7 +76,8 @@ class ShopOperationsTest {
 
     cluster.kill(victim);
 
-    load.requireAnswersWithin(Load.OUTAGE_AFTER_KILL, cluster.node(3));
+    cluster.requireEvictionAsEnded(victim, earlier);
+    load.awaitAnswers(cluster.node(3));
     if (await(backup).exitCode() == 0) {
       Shell.run("backup", "verify", first.toString()).exits(0);
     } else {
