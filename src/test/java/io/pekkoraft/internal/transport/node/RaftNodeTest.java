@@ -5,6 +5,7 @@ import static io.pekkoraft.Futures.awaitUntil;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.ClientMessage;
 import io.pekkoraft.ConnectedNodes;
@@ -17,6 +18,8 @@ import io.pekkoraft.Term;
 import io.pekkoraft.internal.raft.protocol.Envelope;
 import io.pekkoraft.internal.raft.protocol.PeerMessage.TimeoutNow;
 import io.pekkoraft.internal.transport.LocalPeers;
+import io.pekkoraft.internal.transport.NodeMessage.RequestId;
+import io.pekkoraft.internal.transport.NodeMessage.ServiceRequest;
 import io.pekkoraft.internal.transport.PeerLocator;
 import io.pekkoraft.internal.transport.liveness.NodeEvent;
 import java.time.Duration;
@@ -27,17 +30,25 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
 import org.apache.pekko.actor.Address;
+import org.apache.pekko.actor.Cancellable;
+import org.apache.pekko.actor.CoordinatedShutdown;
+import org.apache.pekko.actor.LightArrayRevolverScheduler;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
+import org.apache.pekko.event.LoggingAdapter;
 import org.apache.pekko.pattern.StatusReply;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import scala.concurrent.ExecutionContext;
+import scala.concurrent.duration.FiniteDuration;
 
 class RaftNodeTest {
   private static final PeerId P1 = PeerId.of("p1");
@@ -167,6 +178,55 @@ class RaftNodeTest {
                   new ClientMessage.Propose<>(new Add(1), system.ignoreRef()),
                   Duration.ofSeconds(10));
       assertThat(((StatusReply<?>) await(reply)).getError()).isInstanceOf(NotLeader.class);
+    }
+  }
+
+  /** Accepts one task of {@link RaftNode}'s own, and then refuses them like a stopped scheduler. */
+  public static final class StoppingScheduler extends LightArrayRevolverScheduler {
+    private final AtomicBoolean hasStopped = new AtomicBoolean();
+
+    public StoppingScheduler(Config config, LoggingAdapter log, ThreadFactory threads) {
+      super(config, log, threads);
+    }
+
+    @Override
+    public Cancellable scheduleOnce(FiniteDuration delay, Runnable task, ExecutionContext context) {
+      if (task.getClass().getNestHost() == RaftNode.class && hasStopped.getAndSet(true)) {
+        throw new IllegalStateException("cannot enqueue after timer shutdown");
+      }
+      return super.scheduleOnce(delay, task, context);
+    }
+  }
+
+  @Test
+  @DisplayName("a node that shuts down stops waiting for its replies when its scheduler stops")
+  void leavesWhenSchedulerStops() throws Exception {
+    var traffic = new NodeTraffic();
+    var settings =
+        """
+        pekko.scheduler.implementation = "%s"
+        pekko.coordinated-shutdown.phases.service-unbind.timeout = 1h
+        pekko.coordinated-shutdown.run-by-actor-system-terminate = off
+        pekko-raft.node { accept-newcomers = on, shutdown-timeout = 1h }
+        """
+            .formatted(StoppingScheduler.class.getName());
+    try (var nodes = new ConnectedNodes(traffic.setup(), settings, "p1")) {
+      var node = RaftNode.get(nodes.system("p1"));
+      var received = new CompletableFuture<Void>();
+      node.serve(
+          "silent",
+          (content, timeout) -> {
+            received.complete(null);
+            return Optional.of(new CompletableFuture<>());
+          });
+      var client = "pekko://nodes@127.0.0.1:" + FreePorts.next();
+      var anHour = Duration.ofHours(1).toMillis();
+      traffic.deliver(
+          node, new ServiceRequest(client, new RequestId(1, 1), "silent", anHour, new byte[0]));
+      await(received);
+
+      await(
+          CoordinatedShutdown.get(nodes.system("p1")).runAll(CoordinatedShutdown.unknownReason()));
     }
   }
 
