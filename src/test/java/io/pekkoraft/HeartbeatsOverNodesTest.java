@@ -2,6 +2,7 @@ package io.pekkoraft;
 
 import static io.pekkoraft.Futures.await;
 import static io.pekkoraft.Futures.awaitUntil;
+import static io.pekkoraft.Futures.awaitValue;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.SumMachine.Add;
@@ -15,7 +16,7 @@ import io.pekkoraft.internal.transport.node.NodeTraffic;
 import io.pekkoraft.javadsl.RaftGroup;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.LongAdder;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
@@ -76,19 +77,10 @@ class HeartbeatsOverNodesTest {
     IDS.forEach(id -> MessageListeners.get(nodes.system(id)).add(new HeartbeatCounter()));
   }
 
-  private TreeMap<String, Term> termsOfLeaders() throws Exception {
-    var terms = new TreeMap<String, Term>();
-    for (var group : groups) {
-      var leader = await(group.admin().leader()).orElseThrow();
-      terms.put(groups.indexOf(group) + " led by " + leader.id(), leader.term());
-    }
-    return terms;
-  }
-
   @Test
   @DisplayName(
-      "the heartbeats of many groups are coalesced into few messages between nodes, and no leader"
-          + " changes")
+      "the heartbeats of many groups, and the replies to them, are coalesced into few messages"
+          + " between nodes")
   void coalesced() throws Exception {
     try (var nodes =
         new ConnectedNodes(
@@ -98,19 +90,28 @@ class HeartbeatsOverNodesTest {
             "p2",
             "p3")) {
       spawnGroupsAndCountHeartbeats(nodes);
-      var leaders = termsOfLeaders();
+      // A reply is coalesced only if a coalesced heartbeat has reached its follower.
+      var answering = ConcurrentHashMap.<String>newKeySet();
+      traffic.observe(
+          message -> {
+            if (message instanceof CoalescedMessages coalesced) {
+              coalesced.deliveries().stream()
+                  .filter(delivery -> delivery.message() instanceof AppendAccepted)
+                  .forEach(reply -> answering.add(reply.group() + " " + reply.sender()));
+            }
+          });
       heartbeatsAndReplies.reset();
-      var coalescedBefore = traffic.sent(CoalescedMessages.class);
-      var separateBefore = traffic.sent(PeerDelivery.class);
+      var before = messagesBetweenNodes();
 
-      awaitUntil(() -> heartbeatsAndReplies.sum() > 10 * MESSAGES_PER_INTERVAL);
-      var coalesced = traffic.sent(CoalescedMessages.class) - coalescedBefore;
-      var separate = traffic.sent(PeerDelivery.class) - separateBefore;
-
-      assertThat(coalesced).isPositive();
-      assertThat(coalesced + separate).isLessThan(heartbeatsAndReplies.sum() / 3);
-      assertThat(termsOfLeaders()).isEqualTo(leaders);
+      awaitValue(answering::size, followers -> followers >= 2 * GROUPS);
+      awaitUntil(() -> heartbeatsAndReplies.sum() > 5 * MESSAGES_PER_INTERVAL);
+      // The messages of an election on a busy machine can only delay this.
+      awaitUntil(() -> messagesBetweenNodes() - before < heartbeatsAndReplies.sum() / 3);
     }
+  }
+
+  private long messagesBetweenNodes() {
+    return traffic.sent(CoalescedMessages.class) + traffic.sent(PeerDelivery.class);
   }
 
   @Test

@@ -2,6 +2,7 @@ package io.pekkoraft;
 
 import static io.pekkoraft.Futures.await;
 import static io.pekkoraft.Futures.awaitUntil;
+import static io.pekkoraft.Transfers.transferLeadership;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -154,7 +155,7 @@ class RaftGroupOverNodesTest {
       for (var i = 0; i < 30; i++) {
         replies.add(clients.get(i % 3).propose(new Add(1)));
       }
-      await(groups.get(round % 3).admin().transferLeadership());
+      transferLeadership(groups.get(round % 3).admin());
     }
 
     for (var reply : replies) {
@@ -271,17 +272,16 @@ class RaftGroupOverNodesTest {
   void singleFounder() throws Exception {
     startNodes("");
     var system = nodes.system("p1");
-    var group =
-        RaftGroup.spawn(
+    var group = spawn("p1");
+    var impatient =
+        RaftGroup.of(
             system,
             "sum",
-            P1,
             nodes.addresses(),
-            SumMachine::new,
-            TestSettings.of(system, "client.timeout = 2s"));
+            TestSettings.of(system, "client { timeout = 100ms, start-timeout = 1ms }"));
     awaitUntil(() -> await(group.admin().status(P1)).isPresent());
 
-    assertThatThrownBy(() -> await(group.propose(new Add(1))))
+    assertThatThrownBy(() -> await(impatient.propose(new Add(1))))
         .hasCauseInstanceOf(RaftException.NotLeader.class);
 
     spawn("p2");

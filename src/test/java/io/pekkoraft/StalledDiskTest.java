@@ -7,14 +7,10 @@ import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.SumMachine.Add;
 import io.pekkoraft.SumMachine.Get;
 import io.pekkoraft.javadsl.RaftGroup;
-import io.pekkoraft.journal.JournalMetrics;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
-import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
-import org.apache.pekko.actor.ClassicActorSystemProvider;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.actor.typed.eventstream.EventStream;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
@@ -26,30 +22,6 @@ class StalledDiskTest {
   private static final int GROUPS = 5;
 
   @TempDir Path directory;
-
-  /**
-   * Simulates a stalled disk: blocks the journal's thread after a sync until {@code stallEnded} is
-   * counted down.
-   */
-  public static final class StallingMetrics implements JournalMetrics.Factory {
-    private static volatile CountDownLatch stallEnded = new CountDownLatch(0);
-
-    @Override
-    public JournalMetrics of(ClassicActorSystemProvider system) {
-      return new JournalMetrics() {
-        @Override
-        public void synced(int writes, long bytes, Duration duration) {
-          try {
-            assertThat(stallEnded.await(60, TimeUnit.SECONDS))
-                .as("stall ended within 60 s")
-                .isTrue();
-          } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-          }
-        }
-      };
-    }
-  }
 
   @Test
   @DisplayName("while a disk stalls, writes wait and no peer fails; then all writes take effect")
@@ -86,7 +58,7 @@ class StalledDiskTest {
                             return Behaviors.same();
                           }))));
 
-      StallingMetrics.stallEnded = new CountDownLatch(1);
+      StallingMetrics.beginStall();
       var proposals = groups.stream().map(group -> group.propose(new Add(2))).toList();
       for (var stalled = 0; stalled < GROUPS; ) {
         var event = events.poll(60, TimeUnit.SECONDS);
@@ -96,7 +68,7 @@ class StalledDiskTest {
             .isNotInstanceOf(RaftEvent.PeerFailed.class);
         stalled += event instanceof RaftEvent.DiskStalled ? 1 : 0;
       }
-      StallingMetrics.stallEnded.countDown();
+      StallingMetrics.endStall();
 
       for (var i = 0; i < GROUPS; i++) {
         // The proposal may fail, because its leader may have stepped down. A read before the
@@ -106,7 +78,7 @@ class StalledDiskTest {
       }
       assertThat(events).noneMatch(RaftEvent.PeerFailed.class::isInstance);
     } finally {
-      StallingMetrics.stallEnded.countDown();
+      StallingMetrics.endStall();
       kit.shutdownTestKit();
     }
   }

@@ -1,6 +1,7 @@
 package io.pekkoraft;
 
 import static io.pekkoraft.Futures.await;
+import static io.pekkoraft.Transfers.transferLeadership;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.typesafe.config.ConfigFactory;
@@ -90,7 +91,7 @@ class StateCheckTest {
     assertThat(explained.diagnostics()).hasAtLeastOneElementOfType(Diagnostic.StateDiverged.class);
 
     // A leader that is elected later detects the divergence again.
-    await(group.admin().transferLeadership(event.follower()));
+    transferLeadership(group.admin(), event.follower());
     events.fishForMessage(
         Duration.ofSeconds(20),
         next ->

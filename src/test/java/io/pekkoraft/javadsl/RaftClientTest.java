@@ -1,6 +1,7 @@
 package io.pekkoraft.javadsl;
 
 import static io.pekkoraft.Futures.await;
+import static io.pekkoraft.Transfers.transferLeadership;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -87,7 +88,7 @@ class RaftClientTest {
       for (var i = 0; i < 40; i++) {
         replies.add(client.propose(new Add(1)));
       }
-      await(group.admin().transferLeadership());
+      transferLeadership(group.admin());
     }
 
     for (var reply : replies) {

@@ -55,12 +55,13 @@ class RaftGroupTest {
     return TestSettings.of(kit.system(), overrides);
   }
 
-  /**
-   * Waits until the group has a leader. Uses the long default timeouts of these tests instead of
-   * the group's short client timeout.
-   */
-  private void awaitLeader(RaftGroup group, String name) throws Exception {
-    await(RaftGroup.of(kit.system(), name, group.admin().peers()).read(new Get()));
+  /** A client for requests that must fail, so that no other request gets its short timeout. */
+  private RaftGroup impatient(String name) {
+    return RaftGroup.of(
+        kit.system(),
+        name,
+        PeerId.setOf("p1", "p2", "p3"),
+        settings("client { timeout = 100ms, start-timeout = 1ms }"));
   }
 
   @Test
@@ -266,11 +267,8 @@ class RaftGroupTest {
   @DisplayName(
       "explain gives a reason for each peer that makes no progress, including stopped peers")
   void explain() throws Exception {
-    var settings = settings("client.timeout = 5s");
     var group =
-        RaftGroup.spawn(
-            kit.system(), "explained", PeerId.setOf("p1", "p2", "p3"), SumMachine::new, settings);
-    awaitLeader(group, "explained");
+        RaftGroup.spawn(kit.system(), "explained", PeerId.setOf("p1", "p2", "p3"), SumMachine::new);
     await(group.propose(new Add(1)));
     assertThat(await(group.admin().explain())).hasSize(3);
     var leader = await(group.admin().leader()).orElseThrow().id();
@@ -281,8 +279,9 @@ class RaftGroupTest {
         await(group.admin().stopPeer(peer));
       }
     }
-    assertThatThrownBy(() -> await(group.propose(new Add(1))))
+    assertThatThrownBy(() -> await(impatient("explained").propose(new Add(1))))
         .hasCauseInstanceOf(RaftException.class);
+    awaitUntil(() -> !await(group.admin().status(leader)).orElseThrow().isLeader());
 
     var explained = await(group.admin().explain());
     assertThat(explained.values()).noneMatch(Explanation::isProgressing);
@@ -397,7 +396,8 @@ class RaftGroupTest {
     assertThatThrownBy(() -> await(direct.read(new Unhandled())))
         .hasCauseInstanceOf(RaftException.CommandFailed.class);
     await(direct.stop());
-    assertThatThrownBy(() -> await(direct.propose(new Add(1))))
+    var afterStop = impatient("direct-failures").withDirectCallbacks();
+    assertThatThrownBy(() -> await(afterStop.propose(new Add(1))))
         .hasCauseInstanceOf(RaftException.class);
   }
 
@@ -424,16 +424,15 @@ class RaftGroupTest {
   @Test
   @DisplayName("before the first election, a request fails with NotLeader, so it has no effect")
   void requestFailsBeforeFirstElection() throws Exception {
-    var settings = settings("client.timeout = 2s");
     var peers = PeerId.setOf("p1", "p2", "p3");
-    kit.spawn(Raft.create("alone", PeerId.of("p1"), peers, SumMachine::new, settings));
-    var group = RaftGroup.of(kit.system(), "alone", peers, settings);
+    kit.spawn(Raft.create("alone", PeerId.of("p1"), peers, SumMachine::new));
+    var group = RaftGroup.of(kit.system(), "alone", peers);
     kit.createTestProbe()
         .awaitAssert(
             Duration.ofSeconds(20),
             () -> assertThat(await(group.admin().status(PeerId.of("p1")))).isPresent());
 
-    assertThatThrownBy(() -> await(group.propose(new Add(1))))
+    assertThatThrownBy(() -> await(impatient("alone").propose(new Add(1))))
         .hasCauseInstanceOf(RaftException.NotLeader.class);
   }
 
@@ -472,15 +471,12 @@ class RaftGroupTest {
   @Test
   @DisplayName("a request to a stopped group fails")
   void requestToStoppedGroupFails() throws Exception {
-    var settings = settings("client.timeout = 2s");
     var group =
-        RaftGroup.spawn(
-            kit.system(), "stopped", PeerId.setOf("p1", "p2", "p3"), SumMachine::new, settings);
-    awaitLeader(group, "stopped");
+        RaftGroup.spawn(kit.system(), "stopped", PeerId.setOf("p1", "p2", "p3"), SumMachine::new);
     await(group.propose(new Add(1)));
 
     await(group.stop());
-    assertThatThrownBy(() -> await(group.propose(new Add(1))))
+    assertThatThrownBy(() -> await(impatient("stopped").propose(new Add(1))))
         .hasCauseInstanceOf(RaftException.class);
   }
 

@@ -126,6 +126,7 @@ class ObservedClusterTest {
           # A busy machine must not make the start unhealthy.
           pekko-raft.election-timeout { min = 2s, max = 4s }
           pekko-raft.leadership.disk-timeout = 1 minute
+          pekko-raft.node.unreachable-after = 10s
           pekko-raft {
             data-dir = "%s"
             monitoring.metrics = micrometer

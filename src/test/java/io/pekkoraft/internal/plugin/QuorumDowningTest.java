@@ -4,7 +4,6 @@ import static io.pekkoraft.Futures.await;
 import static io.pekkoraft.Futures.awaitUntil;
 import static io.pekkoraft.Futures.awaitValue;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assertions.assertTimeout;
 
 import io.pekkoraft.FullTier;
 import io.pekkoraft.internal.downing.Downing;
@@ -201,10 +200,10 @@ class QuorumDowningTest {
       cut(cutOff, client);
       running.remove(cutOff);
       allocation.nodeToEmpty.set(isolated.address());
-      assertTimeout(
-          Duration.ofSeconds(55),
-          () -> awaitAllEntities(client),
-          "A rebalance from the failed node has held its shards.");
+      assertThat(client.settings().config().getDuration("pekko.cluster.sharding.handoff-timeout"))
+          .as("how long a rebalance from the failed node holds its shards")
+          .hasSeconds(15);
+      awaitAllEntities(client);
       assertThat(awaitValue(() -> singletonEvents, events -> events.size() >= 3))
           .containsExactly("started", "stopped", "started");
       traffic.heal();

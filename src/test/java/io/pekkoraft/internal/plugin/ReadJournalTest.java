@@ -2,6 +2,7 @@ package io.pekkoraft.internal.plugin;
 
 import static io.pekkoraft.Futures.await;
 import static io.pekkoraft.Futures.awaitUntil;
+import static io.pekkoraft.Transfers.transferLeadership;
 import static io.pekkoraft.internal.plugin.Notebook.write;
 import static org.apache.pekko.persistence.query.Offset.noOffset;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -95,7 +96,7 @@ class ReadJournalTest {
     await(write(system, id, "a"));
     assertThat(next(bySlices)).as("typed adapters are not applied").isEqualTo("A");
     awaitUntil(() -> await(group.leader()).filter(RaftStatus::quiescent).isPresent());
-    var leader = await(group.transferLeadership());
+    var leader = transferLeadership(group);
     await(write(system, id, "b"));
     assertThat(next(bySlices)).isEqualTo("B");
     await(group.stopPeer(leader));

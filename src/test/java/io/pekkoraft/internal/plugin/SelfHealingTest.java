@@ -3,6 +3,7 @@ package io.pekkoraft.internal.plugin;
 import static io.pekkoraft.Futures.await;
 import static io.pekkoraft.Futures.awaitUntil;
 import static io.pekkoraft.Futures.awaitValue;
+import static io.pekkoraft.Transfers.transferLeadership;
 import static io.pekkoraft.internal.plugin.Notebook.write;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -398,13 +399,7 @@ class SelfHealingTest {
   private void transferTo(String node) throws Exception {
     var peer = peerOf(node);
     for (var group : groupsOn(node)) {
-      awaitUntil(
-          () ->
-              await(
-                  group
-                      .admin()
-                      .transferLeadership(peer)
-                      .handle((leader, failure) -> peer.equals(leader))));
+      transferLeadership(group.admin(), peer);
     }
   }
 

@@ -44,7 +44,7 @@ class RaftShardingTest {
       ActorTestKit.create(
           ConfigFactory.parseString("pekko-raft.event-store { groups = 1 }")
               .withFallback(ConfigFactory.parseString(LocalPlacement.TEST_REPLICAS + " = 3"))
-              .withFallback(ConfigFactory.load("in-memory.conf")));
+              .withFallback(ConfigFactory.load("in-memory-long-timeouts.conf")));
   private final RaftSharding sharding = RaftSharding.get(kit.system());
 
   @AfterAll

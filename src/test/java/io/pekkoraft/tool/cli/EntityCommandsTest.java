@@ -34,7 +34,7 @@ class EntityCommandsTest {
       ActorTestKit.create(
           ConfigFactory.parseString("pekko-raft.event-store.groups = 2")
               .withFallback(ConfigFactory.parseString(LocalPlacement.TEST_REPLICAS + " = 3"))
-              .withFallback(ConfigFactory.load("in-memory.conf")));
+              .withFallback(ConfigFactory.load("in-memory-long-timeouts.conf")));
   private String endpoint;
 
   @BeforeAll

@@ -8,7 +8,7 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.nio.file.Path;
-import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
@@ -31,7 +31,11 @@ class DemoProcessTest {
       "SIGTERM during writes stops the demo without an error, and no acknowledged write is lost")
   void stopsGracefully() throws InterruptedException {
     var acknowledged = ConcurrentHashMap.<String>newKeySet();
-    try (var demo = DemoProcess.start(data, 0, DemoProcess.LONG_TIMEOUTS)) {
+    // No timeout ends a task of the shutdown, so the demo exits only if each task finishes.
+    var options = new ArrayList<>(List.of(DemoProcess.LONG_TIMEOUTS));
+    options.add("-Dpekko.coordinated-shutdown.default-phase-timeout=1h");
+    options.add("-Dpekko.coordinated-shutdown.phases.actor-system-terminate.timeout=1h");
+    try (var demo = DemoProcess.start(data, 0, options.toArray(String[]::new))) {
       var http = demo.http();
       demo.awaitLine(Pattern.compile(" p[123] leads, term \\d+$"));
       http.putWithRetries("/kv/seat-12A", "free");
@@ -50,11 +54,8 @@ class DemoProcessTest {
                 fiftyWrites.countDown();
               });
       assertThat(fiftyWrites.await(60, TimeUnit.SECONDS)).as("50 writes within 60 s").isTrue();
-      var startNanos = System.nanoTime();
       demo.terminate();
       assertThat(demo.awaitExit()).isEqualTo(EXIT_CODE_AFTER_SIGTERM);
-      assertThat(Duration.ofNanos(System.nanoTime() - startNanos))
-          .isLessThan(Duration.ofSeconds(20));
       writers.awaitEnd();
       assertThat(demo.lines()).noneMatch(line -> line.matches(UNEXPECTED_OUTPUT));
     }

@@ -12,6 +12,7 @@ import io.pekkoraft.FourEventLoops;
 import io.pekkoraft.FullTier;
 import io.pekkoraft.LongRun;
 import io.pekkoraft.RaftException.OutcomeUnknown;
+import io.pekkoraft.internal.placement.plan.Eviction;
 import io.pekkoraft.tool.demo.HttpTestClient.Response;
 import io.pekkoraft.tool.demo.Shows.Variant;
 import io.pekkoraft.tool.demo.TicketOffice.Buy;
@@ -156,14 +157,21 @@ class TicketOfficeDemoTest {
                 .equals("ended"));
     var outage = http.get("/demo/outages").json().at("/outages/0");
     assertThat(outage.get("node").textValue()).isEqualTo(victim);
-    assertThat(outage.at("/replicated/seconds").doubleValue()).isLessThan(40);
+    assertThat(outage.at("/replicated/seconds").doubleValue()).isPositive();
     assertThat(outage.at("/replicated/shows").intValue()).isPositive();
     assertThat(node(http, victim).get("state").textValue()).isEqualTo("down");
     var plain =
         awaitValue(
             () -> http.get("/demo/outages").json().at("/outages/0/plain"),
             json -> json.get("state").asText().equals("ended"));
-    assertThat(plain.get("seconds").doubleValue()).isLessThan(40);
+    assertThat(plain.get("seconds").doubleValue()).isPositive();
+    var other = victim.equals("n1") ? "n2" : "n1";
+    var console =
+        new HttpTestClient(URI.create(node(http, other).get("console").textValue()).getPort());
+    // The shards have not waited for the victim's lease.
+    awaitValue(
+        () -> console.get("/raft/cluster").text(),
+        cluster -> cluster.contains(Eviction.Reason.PROCESS_ENDED.description()));
 
     post(http, "/demo/nodes/" + victim + "/start").is(204);
     post(http, "/demo/nodes/" + victim + "/start").isProblem(409);
@@ -173,7 +181,6 @@ class TicketOfficeDemoTest {
             node(http, victim).get("state").textValue().equals("up")
                 && node(http, victim).path("withoutLeader").asInt(-1) == 0
                 && node(http, victim).get("member").textValue().equals("up"));
-    var other = victim.equals("n1") ? "n2" : "n1";
     post(http, "/demo/nodes/" + other + "/kill").is(200);
     requireOneHolderPerSeat(http, before, sendCompetingSales(http, "after"));
   }

@@ -11,11 +11,10 @@ import io.pekkoraft.RaftException.CommandFailed;
 import io.pekkoraft.RaftException.CommandRefused;
 import io.pekkoraft.RaftException.CommandRefused.Reason;
 import io.pekkoraft.RaftException.OutcomeUnknown;
-import io.pekkoraft.RaftSettings;
+import io.pekkoraft.TestSettings;
 import io.pekkoraft.internal.admin.http.RaftRoutes;
 import io.pekkoraft.javadsl.RaftGroup;
 import io.pekkoraft.tool.demo.HttpTestClient.Response;
-import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -95,33 +94,29 @@ class UnavailableGroupHttpTest {
       "without a leader, reads and writes are answered with 503; after the group has stopped, all"
           + " requests are answered with 503")
   void noLeader() {
+    var peers = PeerId.setOf("p1", "p2", "p3");
     var settings =
-        ConfigFactory.parseString(
-                """
-                election-timeout { min = 1h, max = 2h }
-                client { timeout = 1s, start-timeout = 1ms }
-                """)
-            .withFallback(kit.system().settings().config().getConfig("pekko-raft"));
-    var group =
-        RaftGroup.spawn(
+        TestSettings.of(
+            kit.system(), "election-timeout { min = 1h, max = 2h }, client.timeout = 30s");
+    var group = RaftGroup.spawn(kit.system(), "leaderless", peers, KeyValue::new, settings);
+    var impatient =
+        RaftGroup.of(
             kit.system(),
             "leaderless",
-            PeerId.setOf("p1", "p2", "p3"),
-            KeyValue::new,
-            RaftSettings.create(settings));
+            peers,
+            TestSettings.of(kit.system(), "client { timeout = 100ms, start-timeout = 1ms }"));
     var client =
         HttpTestClient.serve(
-            kit.system(), Directives.concat(KeyValueRoute.of(group), RaftRoutes.of(group)));
+            kit.system(), Directives.concat(KeyValueRoute.of(impatient), RaftRoutes.of(group)));
     kit.createTestProbe()
         .awaitAssert(
             () ->
                 assertThat(group.admin().status(PeerId.of("p1")).toCompletableFuture().join())
                     .isPresent());
-    var startNanos = System.nanoTime();
     for (var response : new Response[] {client.put("/kv/k", "x"), client.get("/kv/k")}) {
       assertThat(response.isProblem(503).header("Retry-After")).isEqualTo("1");
+      assertThat(response.text()).as("not a timeout of the server").contains("No leader accepted");
     }
-    assertThat(Duration.ofNanos(System.nanoTime() - startNanos)).isLessThan(Duration.ofSeconds(15));
     var status = client.get("/raft/status").is(200).json();
     assertThat(status.get("role").textValue()).isEqualTo("FOLLOWER");
     assertThat(status.get("leader").isNull()).isTrue();

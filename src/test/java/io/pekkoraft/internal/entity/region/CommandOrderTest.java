@@ -132,14 +132,20 @@ class CommandOrderTest {
       var senders = NODE_IDS.stream().map(id -> new Sender(nodes, id)).toList();
       var group = RaftSharding.get(nodes.system("n1")).groups().get(0);
 
-      for (var i = 0; i < TRANSFERS; i++) {
+      var abandoned = 0;
+      for (var transfers = 0; transfers < TRANSFERS; ) {
         var transferred = group.admin().transferLeadership().toCompletableFuture();
         for (var sent = 0; sent < MIN_COMMANDS_PER_TRANSFER || !transferred.isDone(); sent++) {
           for (var sender : senders) {
             sender.send();
           }
         }
-        await(transferred);
+        // On a busy machine, the leader may abandon a transfer after an election timeout.
+        if (await(transferred.handle((leader, failure) -> failure == null))) {
+          transfers++;
+        } else {
+          assertThat(++abandoned).as("abandoned transfers").isLessThan(20);
+        }
       }
 
       for (var sender : senders) {

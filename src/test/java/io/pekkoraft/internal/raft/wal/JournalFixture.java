@@ -31,11 +31,15 @@ final class JournalFixture {
   }
 
   static Wal open(Path directory, int segmentBytes) {
+    return open(directory, segmentBytes, JournalMetrics.NONE);
+  }
+
+  static Wal open(Path directory, int segmentBytes, JournalMetrics metrics) {
     return Wal.open(
         new WalSettings(directory, segmentBytes),
         Optional.empty(),
         EXECUTORS,
-        JournalMetrics.NONE,
+        metrics,
         failed -> {});
   }
 

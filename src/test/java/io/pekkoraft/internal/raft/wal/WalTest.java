@@ -12,6 +12,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.pekkoraft.Futures;
 import io.pekkoraft.Marker;
+import io.pekkoraft.StallingMetrics;
 import io.pekkoraft.journal.JournalException;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -43,16 +44,21 @@ class WalTest {
   @Test
   @DisplayName("writes of many persistence ids that wait for a sync share the next one")
   void groupCommit() {
-    try (Wal wal = open(directory)) {
+    try (Wal wal = open(directory, 1024 * 1024, new StallingMetrics())) {
       List<CompletableFuture<Void>> writes = new ArrayList<>();
-      for (int sequenceNr = 1; sequenceNr <= 20; sequenceNr++) {
-        for (int id = 0; id < 100; id++) {
-          writes.add(wal.append(List.of(event("id-" + id, sequenceNr))));
+      StallingMetrics.beginStall();
+      try {
+        for (int sequenceNr = 1; sequenceNr <= 20; sequenceNr++) {
+          for (int id = 0; id < 100; id++) {
+            writes.add(wal.append(List.of(event("id-" + id, sequenceNr))));
+          }
         }
+      } finally {
+        StallingMetrics.endStall();
       }
       writes.forEach(JournalFixture::await);
 
-      assertThat(wal.syncedBatches()).isLessThan(writes.size() / 10);
+      assertThat(wal.syncedBatches()).as("the stalled sync and the next").isLessThanOrEqualTo(2);
       assertThat(replayed(wal, "id-7")).hasSize(20);
     }
   }

@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
 import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.setup.ActorSystemSetup;
 
@@ -19,7 +20,13 @@ public final class NodeTraffic {
   private final Map<Class<?>, Long> sent = new ConcurrentHashMap<>();
 
   private final Set<List<String>> cuts = ConcurrentHashMap.newKeySet();
+  private volatile Consumer<NodeMessage> observer = message -> {};
   private volatile boolean isOpenToAnyone;
+
+  /** Passes each further message that a node sends to {@code observer}, on any thread. */
+  public void observe(Consumer<NodeMessage> observer) {
+    this.observer = observer;
+  }
 
   /** Drops all further messages between two nodes. */
   public void cut(Address one, Address other) {
@@ -53,6 +60,7 @@ public final class NodeTraffic {
                 listeners.put(tcp.self(), (NodeTransport.Listener) arguments[0]);
               } else if (method.getName().equals("send")) {
                 sent.merge(arguments[1].getClass(), 1L, Long::sum);
+                observer.accept((NodeMessage) arguments[1]);
                 if (cuts.contains(List.of(tcp.self(), arguments[0].toString()))) {
                   return null;
                 }

@@ -1,0 +1,30 @@
+package io.pekkoraft;
+
+import io.pekkoraft.journal.JournalMetrics;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import org.apache.pekko.actor.ClassicActorSystemProvider;
+
+/** Simulates a stalled disk: blocks the journal's thread after a sync until the stall ends. */
+public final class StallingMetrics implements JournalMetrics, JournalMetrics.Factory {
+  private static volatile CompletableFuture<Void> stall = CompletableFuture.completedFuture(null);
+
+  public static void beginStall() {
+    stall = new CompletableFuture<Void>().orTimeout(2, TimeUnit.MINUTES);
+  }
+
+  public static void endStall() {
+    stall.complete(null);
+  }
+
+  @Override
+  public JournalMetrics of(ClassicActorSystemProvider system) {
+    return this;
+  }
+
+  @Override
+  public void synced(int writes, long bytes, Duration duration) {
+    stall.join();
+  }
+}
