@@ -102,6 +102,7 @@ class ClusterClockTest {
     cluster.exchange();
 
     for (var machine : cluster.machines) {
+      assertThat(machine.clock.refuted()).isPresent();
       var refuted = machine.clock.refuted().orElseThrow();
       assertThat(refuted.firstMillis()).isBetween(first.millis() - 5000, first.millis());
       assertThat(refuted.lastMillis()).isBetween(last.millis(), last.millis() + 5000);
@@ -187,6 +188,7 @@ class ClusterClockTest {
     cluster.exchange();
 
     assertRight(a, b, c);
+    assertThat(a.clock.refuted()).isPresent();
     var refuted = a.clock.refuted().orElseThrow();
     assertThat(wrong.millis()).isBetween(refuted.firstMillis(), refuted.lastMillis());
   }
