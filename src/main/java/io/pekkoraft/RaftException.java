@@ -138,7 +138,7 @@ public abstract sealed class RaftException extends RuntimeException {
       NOT_SERIALIZABLE,
       /**
        * The entity of the command cannot be loaded. Other entities are not affected. Deploy code
-       * that can read its events.
+       * that can read its events, unless the message says that stored data is missing.
        */
       RECOVERY_FAILED,
       /** A disk of the event store is nearly full. Reads and deletions are still served. */

@@ -83,13 +83,13 @@ final class EntityLoader {
               && refused.reason() == CommandRefused.Reason.TOO_LARGE) {
             environment.largeLoads().run(type.typeKey().name(), () -> loadLarge(criteria));
           } else {
-            onFailure.accept(failure);
+            readFailed(failure);
           }
         });
   }
 
   private CompletionStage<Done> loadLarge(SnapshotCriteria criteria) {
-    environment.read(new Load(id, criteria), this::begin, this::giveUp);
+    environment.read(new Load(id, criteria), this::begin, this::readFailed);
     return restored;
   }
 
@@ -174,7 +174,7 @@ final class EntityLoader {
             replay(Optional.empty(), page);
           }
         },
-        onFailure);
+        this::readFailed);
   }
 
   private void reportIfSlow() {
@@ -192,6 +192,15 @@ final class EntityLoader {
               + " events were replayed. To save snapshots, override retentionCriteria(), for"
               + " example with RetentionCriteria.snapshotEvery(100, 2).",
           null);
+    }
+  }
+
+  private void readFailed(Throwable failure) {
+    if (failure instanceof CommandRefused refused
+        && refused.reason() == CommandRefused.Reason.RECOVERY_FAILED) {
+      fail(refused);
+    } else {
+      giveUp(failure);
     }
   }
 

@@ -60,12 +60,17 @@ record Blob(Payload inline, int slice, long number, int pieces) {
       return inline;
     }
     var keys = pieceKeys();
-    var last = view.get(keys.get(pieces - 1)).orElseThrow();
+    var last = piece(keys.get(pieces - 1), view);
     var size = (pieces - 1) * PIECE_BYTES + last.length;
     view.reserve(size);
     var whole = ByteBuffer.allocate(size);
-    keys.subList(0, pieces - 1).forEach(key -> whole.put(view.get(key).orElseThrow()));
+    keys.subList(0, pieces - 1).forEach(key -> whole.put(piece(key, view)));
     whole.put(last);
     return new Payload(inline.serializerId(), inline.manifest(), Bytes.wrap(whole.array()));
+  }
+
+  private byte[] piece(byte[] key, StoreView view) {
+    return view.get(key)
+        .orElseThrow(() -> MissingData.of("A piece of a large payload in slice " + slice));
   }
 }

@@ -50,7 +50,7 @@ final class Deletion {
     }
     var state = erase();
     return change -> {
-      if (state.isPresent()) {
+      if (head.revision() > 0) {
         head = head.withRevision(head.revision() + 1);
         States.put(States.tombstone(id, head.revision(), States.ADMIN_WRITE_ID), state, change);
       }
@@ -71,7 +71,7 @@ final class Deletion {
 
   /** Returns the durable state, whose own key the caller replaces or deletes. */
   private Optional<States.Stored> erase() {
-    var state = States.read(id, head, view);
+    var state = States.find(id, head, view);
     garbage.offer(
         Keys.indexEntry(Index.IDS, Index.name(id, ""), head.firstOffset()),
         0,

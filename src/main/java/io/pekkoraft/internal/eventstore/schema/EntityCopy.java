@@ -61,7 +61,7 @@ public final class EntityCopy {
 
   public EventPage events(long fromSequenceNr, long max) {
     return Events.replay(
-        new Replay(id, fromSequenceNr, Long.MAX_VALUE, max), Head.read(data, id), data);
+        new Replay(id, fromSequenceNr, Long.MAX_VALUE, max), Head.require(data, id), data);
   }
 
   /**

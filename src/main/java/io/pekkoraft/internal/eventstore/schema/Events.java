@@ -18,7 +18,6 @@ import java.util.function.BiFunction;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
-import java.util.stream.LongStream;
 import org.apache.pekko.Done;
 
 /** Appends and replays the events of one persistence id. */
@@ -26,33 +25,42 @@ final class Events {
   /** A page ends with the event that reaches this size. */
   static final int PAGE_BYTES = 64 << 10;
 
-  /** So few events are looked up one by one, because a scan can't use the store's Bloom filters. */
-  private static final int MAX_LOOKUPS = 2;
-
   private Events() {}
 
   /**
    * The value of an event's key.
    *
    * @param blob has the bytes of a large payload, which {@code event} then lacks
+   * @param skipped how many unused sequence numbers directly precede the event
    */
-  record Stored(long offset, EventRecord event, Optional<Blob> blob) {
-    static Stored of(long offset, EventRecord event, Blob payload) {
+  record Stored(long offset, EventRecord event, long skipped, Optional<Blob> blob) {
+    static Stored of(long offset, EventRecord event, long skipped, Blob payload) {
       return payload.pieces() == 0
-          ? new Stored(offset, event, Optional.empty())
-          : new Stored(offset, event.withPayload(payload.inline()), Optional.of(payload));
+          ? new Stored(offset, event, skipped, Optional.empty())
+          : new Stored(offset, event.withPayload(payload.inline()), skipped, Optional.of(payload));
     }
 
     static Stored decode(byte[] value) {
       var in = new RecordInput(value);
       return new Stored(
-          in.number(), in.event(), in.hasMore() ? Optional.of(Blob.read(in)) : Optional.empty());
+          in.number(),
+          in.event(),
+          in.hasMore() ? in.number() : 0,
+          in.hasMore() ? Optional.of(Blob.read(in)) : Optional.empty());
     }
 
     byte[] encode() {
       var out = new RecordOutput().number(offset).event(event);
+      if (skipped != 0 || blob.isPresent()) {
+        out.number(skipped);
+      }
       blob.ifPresent(present -> Blob.write(out, present));
       return out.toArray();
+    }
+
+    /** The highest sequence number of the id before this event was stored. */
+    long predecessor() {
+      return event.sequenceNr() - 1 - skipped;
     }
 
     EventRecord load(StoreView view) {
@@ -112,6 +120,7 @@ final class Events {
         Stored.of(
             -1,
             event.withTimestamp(-1),
+            -1,
             new Blob(Blob.withoutBytes(event.payload()), -1, -1, pieces));
     return longest.puts(id, keys, longest.encode()).size() + pieces * Blob.DELETION_BYTES_PER_PIECE;
   }
@@ -135,6 +144,7 @@ final class Events {
           Stored.of(
               request.offsetOf(index, change.nextOffset()),
               event.withTimestamp(change.timestampFor(event.timestamp())),
+              event.sequenceNr() - 1 - newHead.highest(),
               payload);
       staging.add(toPart.apply(index, () -> stored.puts(id, keys, stored.encode())));
       if (newHead.firstOffset() == 0) {
@@ -183,17 +193,10 @@ final class Events {
 
   private static EventPage replayUntil(
       Predicate<Stored> endsPage, Replay request, Head head, StoreView view) {
-    var from = Math.max(request.fromSequenceNr(), head.deletedTo() + 1);
-    var to = Math.min(request.toSequenceNr(), head.highest());
     var page = new Page(request.max(), endsPage, view);
-    if (from <= to && request.max() > 0) {
-      var keys = new Keys(request.persistenceId());
-      if (to - from < MAX_LOOKUPS) {
-        LongStream.rangeClosed(from, to)
-            .forEach(number -> view.get(keys.event(number)).ifPresent(page::offer));
-      } else {
-        view.scan(keys.event(from), Keys.after(keys.event(to)), (key, value) -> page.offer(value));
-      }
+    if (request.max() > 0) {
+      new EventScan(request.persistenceId(), head, view)
+          .run(request.fromSequenceNr(), request.toSequenceNr(), page::offer);
     }
     return new EventPage(
         page.events, page.hasMore, head.highest(), head.deletedTo(), head.erasedAt());
@@ -213,13 +216,12 @@ final class Events {
       this.max = max;
     }
 
-    boolean offer(byte[] value) {
-      var stored = Stored.decode(value);
+    boolean offer(Stored stored, int size) {
       hasMore |= events.size() >= max || bytes >= PAGE_BYTES || endsPage.test(stored);
       if (!hasMore) {
         var event = stored.load(view);
         events.add(event);
-        bytes += Math.max(value.length, event.payload().bytes().size());
+        bytes += Math.max(size, event.payload().bytes().size());
       }
       return !hasMore;
     }

@@ -91,26 +91,21 @@ final class FeedScan {
   }
 
   private void replay(String id) {
-    var head = Head.read(view, id);
-    var from = Math.max(request.numbers().from(), head.deletedTo() + 1);
-    var to = Math.min(request.numbers().to(), head.highest());
-    if (to == request.numbers().to()) {
+    var head = Head.require(view, id);
+    if (head.highest() >= request.numbers().to()) {
       readTo = Long.MAX_VALUE; // No later event is in the range.
     }
-    if (from <= to) {
-      var keys = new Keys(id);
-      view.scan(
-          keys.event(from),
-          Keys.after(keys.event(to)),
-          (key, value) -> {
-            var entry = entryOf(id, value);
-            if (entry.offset() > request.to()) {
-              readTo = request.to();
-              return false;
-            }
-            return offer(entry);
-          });
-    }
+    new EventScan(id, head, view)
+        .run(
+            request.numbers().from(),
+            request.numbers().to(),
+            (event, size) -> {
+              if (event.offset() > request.to()) {
+                readTo = request.to();
+                return false;
+              }
+              return offer(entryOf(id, event));
+            });
   }
 
   /** Merges the indexes of the entity types, so that a write needs no further key. */
@@ -173,7 +168,7 @@ final class FeedScan {
   private boolean isHidden(Reference reference) {
     var id =
         ids.computeIfAbsent(
-            reference.persistenceId(), name -> new Id(new Keys(name), Head.read(view, name)));
+            reference.persistenceId(), name -> new Id(new Keys(name), Head.require(view, name)));
     return reference.number() <= id.head().deletedTo() || reference.number() > id.head().highest();
   }
 
@@ -187,15 +182,19 @@ final class FeedScan {
           new Entry(reference.offset(), name, 0, 0, Optional.empty(), "", Optional.empty()));
     }
     if (request.feed().isOfStates()) {
-      var state = States.Stored.decode(view.get(new Keys(name).state()).orElseThrow()).load(view);
-      return Optional.of(Entry.of(reference.offset(), name, state));
+      var state =
+          view.get(new Keys(name).state())
+              .orElseThrow(() -> MissingData.state(name, reference.number()));
+      return Optional.of(
+          Entry.of(reference.offset(), name, States.Stored.decode(state).load(view)));
     }
-    var id = ids.get(name);
-    return Optional.of(entryOf(name, view.get(id.keys().event(reference.number())).orElseThrow()));
+    var event =
+        view.get(ids.get(name).keys().event(reference.number()))
+            .orElseThrow(() -> MissingData.event(name, reference.number()));
+    return Optional.of(entryOf(name, Events.Stored.decode(event)));
   }
 
-  private Entry entryOf(String id, byte[] event) {
-    var stored = Events.Stored.decode(event);
+  private Entry entryOf(String id, Events.Stored stored) {
     return Entry.of(stored.offset(), id, stored.load(view));
   }
 }

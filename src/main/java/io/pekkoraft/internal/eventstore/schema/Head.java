@@ -37,6 +37,22 @@ public record Head(
     return view.get(new Keys(persistenceId).head()).map(Head::decode).orElse(NONE);
   }
 
+  /**
+   * Like {@link #read}, but refuses an id that has data and no head. It would pass for a new one,
+   * and its next write would replace that data. Only lookups are used, which Bloom filters answer.
+   */
+  static Head require(StoreView view, String persistenceId) {
+    var head = read(view, persistenceId);
+    if (head == NONE) {
+      var keys = new Keys(persistenceId);
+      if (view.get(keys.state()).isPresent()
+          || view.get(keys.event(1)).isPresent() && view.get(keys.stagingMark()).isEmpty()) {
+        throw MissingData.of("The record with the sequence numbers of " + persistenceId);
+      }
+    }
+    return head;
+  }
+
   static Head decode(byte[] value) {
     var in = new RecordInput(value);
     return new Head(

@@ -150,7 +150,7 @@ public final class RequestRules {
     try {
       SizeLimit.check(request);
       if (request instanceof IdRequest<?> ofId) {
-        var head = Head.read(view, ofId.persistenceId());
+        var head = Head.require(view, ofId.persistenceId());
         return new Decided(
             decideFromHead(ofId, head).orElseGet(() -> decide(ofId, head, view)),
             Optional.of(head));

@@ -59,7 +59,17 @@ final class States {
     }
   }
 
+  /** Empty only if the id has never had a state. */
   static Optional<Stored> read(String persistenceId, Head head, StoreView view) {
+    var stored = find(persistenceId, head, view);
+    if (stored.map(Stored::revision).orElse(0L) != head.revision()) {
+      throw MissingData.state(persistenceId, head.revision());
+    }
+    return stored;
+  }
+
+  /** For a deletion, which must also succeed if the state is missing. */
+  static Optional<Stored> find(String persistenceId, Head head, StoreView view) {
     return head.revision() == 0
         ? Optional.empty()
         : view.get(new Keys(persistenceId).state()).map(Stored::decode);
