@@ -68,8 +68,13 @@ public final class SnapshotWriter extends AbstractBehavior<SnapshotWriter.Comman
   /** The requests of the peer. */
   public sealed interface Command {}
 
-  /** Reads the snapshot to which the journal refers, and deletes all others. */
-  public record Load(SnapshotMeta meta) implements Command {}
+  /**
+   * Reads the snapshot to which the journal refers.
+   *
+   * @param deletesOthers false if the journal has lost its end, which may have named a newer
+   *     snapshot. {@code force-new-group} can still use that
+   */
+  public record Load(SnapshotMeta meta, boolean deletesOthers) implements Command {}
 
   /**
    * Writes a snapshot of the peer's own state.
@@ -175,7 +180,9 @@ public final class SnapshotWriter extends AbstractBehavior<SnapshotWriter.Comman
       return this;
     }
     retained = List.of(id);
-    deleteUnneeded();
+    if (load.deletesOthers()) {
+      deleteUnneeded();
+    }
     peer.tell(new Loaded(load.meta(), state));
     return this;
   }

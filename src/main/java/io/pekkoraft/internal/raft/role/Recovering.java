@@ -124,7 +124,7 @@ public final class Recovering extends AbstractBehavior<RaftMessage> {
     if (journal.snapshot().isEmpty()) {
       return becomeFollower(journal, Optional.empty());
     }
-    workers.writer().tell(new SnapshotWriter.Load(journal.snapshot().get()));
+    workers.writer().tell(new SnapshotWriter.Load(journal.snapshot().get(), journal.isComplete()));
     return this;
   }
 

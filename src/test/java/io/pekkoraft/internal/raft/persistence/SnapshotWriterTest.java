@@ -152,7 +152,7 @@ class SnapshotWriterTest {
     var meta = takeSnapshot(5, "state");
     assertThat(SnapshotDirectory.check(directory, meta.id())).isEqualTo(meta);
 
-    writer.run(new SnapshotWriter.Load(meta));
+    writer.run(new SnapshotWriter.Load(meta, true));
     assertThat(((Loaded) peer.receiveMessage()).state().machineState()).isEqualTo("state");
   }
 
@@ -165,7 +165,7 @@ class SnapshotWriterTest {
       receiving.append(0, Bytes.wrap(content));
       receiving.commit();
     }
-    writer.run(new SnapshotWriter.Load(meta));
+    writer.run(new SnapshotWriter.Load(meta, true));
     assertThat(((NotLoaded) peer.receiveMessage()).reason())
         .contains("the snapshot " + meta.id() + " can't be loaded", "version 99");
   }
@@ -347,5 +347,18 @@ class SnapshotWriterTest {
 
     retryingWriter.run(takeRequest(5, "state"));
     assertThat(peer.receiveMessage()).isInstanceOf(Taken.class);
+  }
+
+  @Test
+  @DisplayName("a journal that has lost its end is no reason to delete a newer snapshot")
+  void keepsNewerSnapshot() {
+    var named = takeSnapshot(5, "old");
+    var newer = takeSnapshot(9, "new");
+    close();
+    open();
+
+    writer.run(new SnapshotWriter.Load(named, false));
+
+    assertThat(SnapshotDirectory.check(directory, newer.id())).isEqualTo(newer);
   }
 }
