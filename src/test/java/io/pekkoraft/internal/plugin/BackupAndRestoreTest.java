@@ -14,7 +14,11 @@ import io.pekkoraft.backup.BackupInfo;
 import io.pekkoraft.backup.BackupProgress;
 import io.pekkoraft.backup.RestoreTarget;
 import io.pekkoraft.backup.javadsl.Backups;
+import io.pekkoraft.internal.common.util.EpochMicros;
+import io.pekkoraft.internal.common.util.LogicalClock;
 import io.pekkoraft.internal.common.util.Sha256;
+import io.pekkoraft.internal.eventstore.Offsets;
+import io.pekkoraft.internal.eventstore.TestEvents;
 import io.pekkoraft.internal.eventstore.replica.NewStore;
 import io.pekkoraft.internal.eventstore.schema.WriterHandover;
 import io.pekkoraft.internal.node.Node;
@@ -27,6 +31,7 @@ import io.pekkoraft.tool.cli.Shell;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.List;
@@ -38,6 +43,7 @@ import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.persistence.query.EventEnvelope;
 import org.apache.pekko.persistence.query.Offset;
 import org.apache.pekko.persistence.query.PersistenceQuery;
+import org.apache.pekko.persistence.query.Sequence;
 import org.apache.pekko.stream.javadsl.Sink;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -200,6 +206,35 @@ class BackupAndRestoreTest {
 
   @Test
   @DisplayName(
+      "an offset that a restore has discarded stays refused after a second one into other groups")
+  void repeatedRestore() throws Exception {
+    var discarded = new ArrayList<Offset>();
+    restore(backup, shared.resolve("abandoned")).exits(0);
+    var abandoned = systems.start("abandoned", SETTINGS);
+    for (var group = 0; group < 3; group++) {
+      await(Notebook.write(abandoned, TestEvents.idInGroup("Note", group, 3), "lost"));
+      discarded.add(last(notesAfter(abandoned, withinBackup)));
+    }
+    PersistenceSystems.stop(abandoned);
+    restore(backup, shared.resolve("first")).exits(0);
+    var first = systems.start("first", SETTINGS);
+    await(Notebook.write(first, "Note|1", "d"));
+    var kept = last(notesAfter(first, withinBackup));
+    await(Backups.get(first).create(directory));
+    PersistenceSystems.stop(first);
+
+    restore(directory, shared.resolve("second"), "--groups", 5).exits(0);
+    var second = systems.start("second", SETTINGS + "pekko-raft.event-store.groups = 5");
+    await(Notebook.write(second, "Note|1", "e"));
+
+    for (var offset : discarded) {
+      assertThatThrownBy(() -> notesAfter(second, offset)).hasMessageContaining("can't continue");
+    }
+    assertThat(notesAfter(second, kept)).extracting(EventEnvelope::event).containsExactly("E");
+  }
+
+  @Test
+  @DisplayName(
       "each restored group continues above the offsets of all groups, whatever the clocks say")
   void ceilings() {
     restore(backup, directory).exits(0);
@@ -211,6 +246,27 @@ class BackupAndRestoreTest {
           .hasSize(3)
           .allMatch(
               group -> group.ceiling() >= highest && group.ceiling() == groups.get(0).ceiling());
+    }
+  }
+
+  @Test
+  @DisplayName(
+      "a restored cluster begins above the discarded offsets, also if they are a day ahead")
+  void discardedWithLead() throws Exception {
+    var ahead = systems.start("ahead", SETTINGS);
+    await(Node.get(ahead).ready());
+    LogicalClock.get(ahead).observe(Offsets.at(EpochMicros.now() + 86_400_000_000L));
+    await(Notebook.write(ahead, "Note|1", "a"));
+    await(Backups.get(ahead).create(directory.resolve("backup")));
+    await(Notebook.write(ahead, "Note|1", "lost"));
+    var discarded = (Sequence) last(notesAfter(ahead, Offset.noOffset()));
+    PersistenceSystems.stop(ahead);
+
+    restore(directory.resolve("backup"), directory.resolve("data")).exits(0);
+
+    try (var store = new NewStore(directory.resolve("data"))) {
+      assertThat(store.readAll(WriterHandover::read))
+          .allMatch(group -> group.ceiling() > discarded.value());
     }
   }
 

@@ -6,11 +6,13 @@ import io.pekkoraft.PeerId;
 import io.pekkoraft.Term;
 import io.pekkoraft.backup.RestoreResult;
 import io.pekkoraft.internal.common.files.FormatMarker;
+import io.pekkoraft.internal.common.util.EpochMicros;
 import io.pekkoraft.internal.common.util.OptionalDependency;
 import io.pekkoraft.internal.eventstore.replica.Mutations;
 import io.pekkoraft.internal.eventstore.replica.NewStore;
 import io.pekkoraft.internal.eventstore.replica.ReplicaStateMachine;
 import io.pekkoraft.internal.eventstore.schema.Regrouping;
+import io.pekkoraft.internal.eventstore.schema.TimeMark;
 import io.pekkoraft.internal.eventstore.schema.WriterHandover;
 import io.pekkoraft.internal.group.NewGroup;
 import io.pekkoraft.internal.group.OfflineNode;
@@ -26,6 +28,7 @@ import io.pekkoraft.internal.placement.plan.PlacementTable.DataDir;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.TreeSet;
@@ -187,6 +190,7 @@ final class RestoredEntities {
 
   /**
    * Offsets may be ahead of the clocks, and no group may write below that of a reader that resumes.
+   * That includes the offsets which the old cluster has assigned since the backup.
    */
   private void raiseCeilings(List<NewStore> stores) {
     var highest =
@@ -195,15 +199,23 @@ final class RestoredEntities {
             .mapToLong(it -> Math.max(it.lastOffset(), it.ceiling()))
             .max()
             .orElseThrow();
+    long discarded =
+        stores.stream()
+            .flatMap(store -> store.readAll(TimeMark::readLast).stream())
+            .flatMap(Optional::stream)
+            .max(Comparator.comparingLong(TimeMark::last))
+            .map(mark -> mark.boundAt(EpochMicros.now()))
+            .orElse(0L);
+    var ceiling = WriterHandover.raiseCeiling(Math.max(highest, discarded));
     for (var store : stores) {
-      groups.forEach(group -> store.write(group.name(), WriterHandover.raiseCeiling(highest)));
+      groups.forEach(group -> store.write(group.name(), ceiling));
     }
   }
 
   private void copy(
       BackupDirectory backup, BiConsumer<Integer, Mutations> target, LongConsumer progress) {
     var keepsGroups = plan.groups() == plan.backup().entityGroups();
-    var regrouping = new Regrouping(plan.groups(), target);
+    var regrouping = new Regrouping(plan.backup().entityGroups(), plan.groups(), target);
     for (var group : IntStream.range(0, plan.backup().entityGroups()).toArray()) {
       backup.readPages(
           group,
@@ -211,7 +223,7 @@ final class RestoredEntities {
             if (keepsGroups) {
               target.accept(group, page);
             } else {
-              regrouping.add(page);
+              regrouping.add(group, page);
             }
             progress.accept(Integer.BYTES + page.size());
           });

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.pekkoraft.RaftException.CommandRefused;
 import io.pekkoraft.internal.common.util.Slices;
+import io.pekkoraft.internal.eventstore.Offsets;
 import io.pekkoraft.internal.eventstore.RecordOutput;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
@@ -22,7 +23,8 @@ import java.util.stream.IntStream;
  * p slice blob index      a piece of a {@link Blob}
  * g slice id              the id has deleted keys that are still to be swept
  * index name offset       persistence id and sequence number: see {@link Index}
- * l ~offset               the end of the gap after the offset: see {@link OffsetGaps}
+ * l ~offset slice         the gap after the offset, from that slice on: see {@link OffsetGaps}
+ * r slice offset          an offset that was refused
  * t                       the open {@link TimeMark}
  * t offset                a closed one
  * c                       the ceiling: no writer has promised a watermark above it and n
@@ -123,8 +125,16 @@ final class Keys {
     return ByteBuffer.allocate(1 + Long.BYTES).put(OPEN_TIME_MARK).putLong(first).array();
   }
 
-  static byte[] offsetGap(long after) {
-    return ByteBuffer.allocate(1 + Long.BYTES).put((byte) 'l').putLong(~after).array();
+  static byte[] offsetGap(long after, int firstSlice) {
+    return ByteBuffer.allocate(1 + Long.BYTES + Short.BYTES)
+        .put((byte) 'l')
+        .putLong(~after)
+        .putShort((short) firstSlice)
+        .array();
+  }
+
+  static byte[] refusedOffset(long offset) {
+    return begin('r', Offsets.sliceOf(offset), Long.BYTES).putLong(offset).array();
   }
 
   /** The persistence id in the key of a head or a mark. */

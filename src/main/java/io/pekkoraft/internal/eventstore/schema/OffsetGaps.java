@@ -1,35 +1,87 @@
 package io.pekkoraft.internal.eventstore.schema;
 
+import io.pekkoraft.internal.common.util.Slices;
+import io.pekkoraft.internal.eventstore.Offsets;
 import io.pekkoraft.internal.eventstore.RecordInput;
 import io.pekkoraft.internal.eventstore.RecordOutput;
 import io.pekkoraft.internal.eventstore.replica.Mutations;
 import io.pekkoraft.internal.eventstore.replica.StoreView;
 import java.util.ArrayList;
+import java.util.Optional;
 
 /**
- * The offsets between the last write of one writer and the first write of the next. The group has
- * never assigned them, unless in a history that a restore or a recovery has discarded. So a restore
- * only has to copy the keys.
+ * The offsets that the writes of a slice have never had, unless in a history that a restore or a
+ * recovery has discarded. So a restore only has to copy the keys.
+ *
+ * <ul>
+ *   <li>A <em>gap</em> lies between the last write of one writer and the first write of the next.
+ *   <li>An offset that was refused once stays refused. The discarded history may have been ahead of
+ *       all clocks, so that the group reaches its offsets only later.
+ * </ul>
  */
 public final class OffsetGaps {
   private OffsetGaps() {}
 
+  /**
+   * The offsets above {@code after}, up to {@code to}, of the slices in a range. A writer's gap
+   * names all slices, and means those of its group. So when slices move, both groups must limit
+   * their gaps with {@link #within}.
+   */
+  record Gap(long after, long to, int firstSlice, int lastSlice) {
+    Gap(long after, long to) {
+      this(after, to, 0, Slices.COUNT - 1);
+    }
+
+    static Gap decode(byte[] value) {
+      var in = new RecordInput(value);
+      return new Gap(in.number(), in.number(), in.integer(), in.integer());
+    }
+
+    void putIn(Mutations.Builder changes) {
+      changes.put(
+          Keys.offsetGap(after, firstSlice),
+          new RecordOutput()
+              .number(after)
+              .number(to)
+              .number(firstSlice)
+              .number(lastSlice)
+              .toArray());
+    }
+
+    /** The part for the slices of one of so many groups. */
+    Optional<Gap> within(int group, int groups) {
+      var first = Math.max(firstSlice, Slices.firstSliceOf(group, groups));
+      var last = Math.min(lastSlice, Slices.firstSliceOf(group + 1, groups) - 1);
+      return first > last ? Optional.empty() : Optional.of(new Gap(after, to, first, last));
+    }
+  }
+
   /** Precedes a writer's first write. If that write is lost, the next writer replaces the gap. */
   public static Mutations step(long after, long to) {
-    return Mutations.builder()
-        .put(Keys.offsetGap(after), new RecordOutput().number(to).toArray())
-        .build();
+    var step = Mutations.builder();
+    new Gap(after, to).putIn(step);
+    return step.build();
+  }
+
+  /** Records that an offset was refused. */
+  public static Mutations refusal(long offset) {
+    return Mutations.builder().put(Keys.refusedOffset(offset), new byte[0]).build();
   }
 
   static boolean contain(StoreView view, long offset) {
-    var ends = new ArrayList<Long>();
+    var slice = Offsets.sliceOf(offset);
+    var latest = new ArrayList<Gap>();
     view.scan(
-        Keys.offsetGap(offset - 1),
-        Keys.after(Keys.offsetGap(0)),
+        Keys.offsetGap(offset - 1, 0),
+        Keys.offsetGap(0, Slices.COUNT),
         (key, value) -> {
-          ends.add(new RecordInput(value).number());
-          return false;
+          var gap = Gap.decode(value);
+          if (gap.firstSlice() <= slice && slice <= gap.lastSlice()) {
+            latest.add(gap);
+          }
+          return latest.isEmpty();
         });
-    return !ends.isEmpty() && offset <= ends.get(0);
+    return !latest.isEmpty() && offset <= latest.get(0).to()
+        || view.get(Keys.refusedOffset(offset)).isPresent();
   }
 }

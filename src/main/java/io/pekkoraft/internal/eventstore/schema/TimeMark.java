@@ -105,6 +105,20 @@ public record TimeMark(long first, long last, long lead, long jump, long lineSta
     return marks;
   }
 
+  /** The mark of the group's last write, closed. */
+  public static Optional<TimeMark> readLast(StoreView view) {
+    return readAll(view).stream().max(Comparator.comparingLong(TimeMark::last));
+  }
+
+  /**
+   * An offset that this history has not reached yet, if it has gone on with this mark's lead.
+   *
+   * @return 0 without a lasting lead: the time itself is then ahead of that history
+   */
+  public long boundAt(long micros) {
+    return lead < Offsets.LEAD_STEP_MICROS ? 0 : Offsets.at(micros + lead + PRECISION_MICROS);
+  }
+
   static TimeMark decode(byte[] value) {
     var in = new RecordInput(value);
     return new TimeMark(in.number(), in.number(), in.number(), in.number(), in.number());

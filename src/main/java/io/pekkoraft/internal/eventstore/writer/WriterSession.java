@@ -15,6 +15,7 @@ import io.pekkoraft.internal.eventstore.EventRequest.Watch;
 import io.pekkoraft.internal.eventstore.FeedPage;
 import io.pekkoraft.internal.eventstore.Offsets;
 import io.pekkoraft.internal.eventstore.Sender;
+import io.pekkoraft.internal.eventstore.SequenceConflict;
 import io.pekkoraft.internal.eventstore.replica.Fence;
 import io.pekkoraft.internal.eventstore.replica.Mutations;
 import io.pekkoraft.internal.eventstore.replica.ReplicaCommand;
@@ -213,6 +214,9 @@ final class WriterSession {
         requireDiskSpace();
       }
     } catch (RuntimeException refusal) {
+      if (job.request instanceof Fetch fetch && refusal instanceof SequenceConflict) {
+        addStep(OffsetGaps.refusal(fetch.seen()));
+      }
       confirmations.waiting.add(new Answer(job, null, refusal));
       return;
     }

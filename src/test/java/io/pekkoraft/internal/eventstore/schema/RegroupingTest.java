@@ -11,6 +11,7 @@ import io.pekkoraft.internal.eventstore.EventRequest;
 import io.pekkoraft.internal.eventstore.EventRequest.DeleteEntity;
 import io.pekkoraft.internal.eventstore.EventRequest.DeleteEvents;
 import io.pekkoraft.internal.eventstore.EventRequest.Describe;
+import io.pekkoraft.internal.eventstore.EventRequest.Fetch;
 import io.pekkoraft.internal.eventstore.EventRequest.Load;
 import io.pekkoraft.internal.eventstore.EventRequest.LoadState;
 import io.pekkoraft.internal.eventstore.EventRequest.Purge;
@@ -18,11 +19,15 @@ import io.pekkoraft.internal.eventstore.EventRequest.SaveSnapshot;
 import io.pekkoraft.internal.eventstore.EventRequest.SaveState;
 import io.pekkoraft.internal.eventstore.Feed;
 import io.pekkoraft.internal.eventstore.Feed.Kind;
+import io.pekkoraft.internal.eventstore.Offsets;
+import io.pekkoraft.internal.eventstore.SequenceConflict;
+import io.pekkoraft.internal.eventstore.SequenceRange;
 import io.pekkoraft.internal.eventstore.TestEvents;
 import io.pekkoraft.internal.eventstore.replica.Mutations;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Random;
 import java.util.TreeMap;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -55,14 +60,15 @@ class RegroupingTest {
     Groups regrouped(int count) {
       var target = new Groups(count);
       var regrouping =
-          new Regrouping(count, (group, changes) -> target.all.get(group).write(changes));
+          new Regrouping(
+              all.size(), count, (group, changes) -> target.all.get(group).write(changes));
       for (var group : all) {
-        regrouping.add(FencedNodes.read(group).with(List.of(7L)).toStep());
+        regrouping.add(all.indexOf(group), FencedNodes.read(group).with(List.of(7L)).toStep());
         group.scan(
             new byte[0],
             new byte[] {-1},
             (key, value) -> {
-              regrouping.add(Mutations.builder().put(key, value).build());
+              regrouping.add(all.indexOf(group), Mutations.builder().put(key, value).build());
               return true;
             });
       }
@@ -124,7 +130,7 @@ class RegroupingTest {
     assertSameContent(regrouped, old);
 
     IDS.forEach(id -> regrouped.execute(new Purge(id)));
-    assertThat(regrouped.all()).allSatisfy(group -> assertThat(keyKinds(group)).isEqualTo("cn"));
+    assertThat(regrouped.all()).allSatisfy(group -> assertThat(keyKinds(group)).matches("cl*n"));
   }
 
   @Test
@@ -159,5 +165,62 @@ class RegroupingTest {
         feed ->
             assertThat(TestEvents.entries(back.all().get(0), feed))
                 .isEqualTo(TestEvents.entries(old.all().get(0), feed)));
+  }
+
+  @Test
+  @DisplayName(
+      "the new groups refuse the same offsets as the old ones, also after writers have changed")
+  void sameRefusals() {
+    assertSameRefusals(1, 40, 3);
+    assertSameRefusals(3, 5, 1);
+    assertSameRefusals(16, 1, 1024);
+    assertSameRefusals(4, 3, 4);
+  }
+
+  private static void assertSameRefusals(int first, int second, int third) {
+    var random = new Random(1);
+    var groups = new Groups(first);
+    var time = 0;
+    for (var count : List.of(second, third)) {
+      for (var group : groups.all()) {
+        for (var writer = random.nextInt(3); writer > 0; writer--) {
+          var start = time + 1 + random.nextInt(5);
+          var last = WriterHandover.lastOffset(group);
+          var step =
+              Mutations.builder()
+                  .addAll(OffsetGaps.step(last, Math.max(last, offset(start, 1023))));
+          if (random.nextInt(4) > 0) { // Otherwise the first write is lost.
+            WriterHandover.putLastOffset(step, Math.max(last, offset(start, 1023)) + (2 << 12));
+          }
+          group.write(step.build());
+        }
+      }
+      groups.all().get(0).write(OffsetGaps.refusal(offset(time + 6, 0)));
+      var refused = refusedOffsets(groups);
+
+      groups = groups.regrouped(count);
+
+      assertThat(refusedOffsets(groups)).isEqualTo(refused);
+      time += 10;
+    }
+  }
+
+  private static long offset(int micros, int slice) {
+    return Offsets.next(Offsets.at(TestEvents.START_MICROS + micros), slice);
+  }
+
+  private static List<Long> refusedOffsets(Groups groups) {
+    var refused = new ArrayList<Long>();
+    for (var slice = 0; slice < Slices.COUNT; slice += 11) {
+      for (var micros = 0; micros < 25; micros++) {
+        var seen = offset(micros, slice);
+        try {
+          groups.execute(new Fetch(slice, FEEDS.get(0), SequenceRange.ALL, seen, seen, seen, 0));
+        } catch (SequenceConflict refusal) {
+          refused.add(seen);
+        }
+      }
+    }
+    return refused;
   }
 }

@@ -13,6 +13,7 @@ import io.pekkoraft.RaftException.CommandRefused;
 import io.pekkoraft.RaftException.NotLeader;
 import io.pekkoraft.RaftException.OutcomeUnknown;
 import io.pekkoraft.RaftException.Overloaded;
+import io.pekkoraft.internal.eventstore.EventRequest;
 import io.pekkoraft.internal.eventstore.EventRequest.Append;
 import io.pekkoraft.internal.eventstore.EventRequest.Confirm;
 import io.pekkoraft.internal.eventstore.EventRequest.DeleteEntity;
@@ -22,11 +23,13 @@ import io.pekkoraft.internal.eventstore.EventRequest.Recover;
 import io.pekkoraft.internal.eventstore.EventRequest.Replay;
 import io.pekkoraft.internal.eventstore.EventRequest.SaveSnapshot;
 import io.pekkoraft.internal.eventstore.EventRequest.SaveState;
+import io.pekkoraft.internal.eventstore.Feed;
+import io.pekkoraft.internal.eventstore.Offsets;
 import io.pekkoraft.internal.eventstore.RecordOutput;
 import io.pekkoraft.internal.eventstore.SequenceConflict;
+import io.pekkoraft.internal.eventstore.SequenceRange;
 import io.pekkoraft.internal.eventstore.SnapshotCriteria;
 import io.pekkoraft.internal.eventstore.TestEvents;
-import io.pekkoraft.internal.node.Node;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -372,5 +375,22 @@ class EventWriterTest {
       group.commitOne();
     }
     assertThat(write).isCompletedWithValue(Done.done());
+  }
+
+  @Test
+  @DisplayName("an offset from a history that was ahead stays refused when the group has passed it")
+  void refusedOffset() {
+    var seen = Offsets.next(Offsets.at(TestEvents.START_MICROS + 3_600_000_000L), 0);
+    var resume =
+        new EventRequest.Fetch(
+            0, new Feed(Feed.Kind.EVENTS_BY_TYPE, "A"), SequenceRange.ALL, seen, seen, seen, 0);
+    one.run(append("A|1", 1, 1));
+    assertThat(TestEvents.failureOf(one.run(resume))).hasMessageContaining("another history");
+
+    group.host.pass(Duration.ofHours(2));
+    one.run(append("A|1", 2, 2));
+    group.elect(two, 0);
+
+    assertThat(TestEvents.failureOf(two.run(resume))).hasMessageContaining("another history");
   }
 }

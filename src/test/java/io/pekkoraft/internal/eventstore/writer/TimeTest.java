@@ -85,10 +85,10 @@ class TimeTest {
         Stream.generate(() -> new InMemoryEventGroup(TestEvents.MAX_BATCH_BYTES, () -> 1))
             .limit(2)
             .toList();
-    var regrouping = new Regrouping(2, (half, changes) -> halves.get(half).write(changes));
+    var regrouping = new Regrouping(1, 2, (half, changes) -> halves.get(half).write(changes));
     var keys = Mutations.builder();
     group.data().scan(new byte[0], new byte[] {-1}, (key, value) -> keys.put(key, value) != null);
-    regrouping.add(keys.build());
+    regrouping.add(0, keys.build());
     regrouping.finish();
     halves.forEach(half -> assertThat(foundSince(time, half, written)).isEqualTo(expected));
   }
