@@ -234,6 +234,10 @@ tests:
         values: 1+0x30
       - series: 'pekko_raft_scrub_findings_total{job="shop", instance="n1"}'
         values: 0 1+0x29
+      - series: 'pekko_raft_scrub_outvoted{job="shop", instance="n1"}'
+        values: 0+0x30
+      - series: 'pekko_raft_scrub_outvoted{job="shop", instance="n2"}'
+        values: 1+0x30
     promql_expr_test:
       - expr: count by (alertname, instance, type, event) (ALERTS{alertstate="firing"})
         eval_time: 10m
@@ -243,6 +247,7 @@ tests:
           - {labels: '{alertname="RaftJournalWriteFailed", instance="n1"}', value: 1}
           - {labels: '{alertname="RaftPeerNotRepaired", instance="n1"}', value: 1}
           - {labels: '{alertname="RaftDataDamaged", instance="n1"}', value: 1}
+          - {labels: '{alertname="RaftFilesOutvoted", instance="n2"}', value: 1}
 
   - name: the first and a later event of a group beyond max-groups
     interval: 1m

@@ -125,6 +125,11 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} has found damaged data. Check its disk; `ctl status` says whether it is repaired."
+      - alert: RaftFilesOutvoted
+        expr: pekko_raft_scrub_outvoted > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} keeps outvoted files until the next erasure. Check the data, and then run `ctl release-outvoted`."
       - alert: RaftPeerNotRepaired
         expr: pekko_raft_damaged > 0
         for: 5m

@@ -1,6 +1,7 @@
 package io.pekkoraft.management;
 
 import io.pekkoraft.internal.admin.erasure.ClusterErasure;
+import io.pekkoraft.internal.admin.erasure.OutvotedFiles;
 import io.pekkoraft.internal.admin.http.EventStoreAdmin;
 import io.pekkoraft.internal.node.Node;
 import io.pekkoraft.internal.placement.Upgrade;
@@ -36,5 +37,10 @@ record ShardingAdmin(ActorSystem<?> system) implements EventStoreAdmin {
   @Override
   public ClusterErasure erasure() {
     return Node.get(system).erasure();
+  }
+
+  @Override
+  public OutvotedFiles outvotedFiles() {
+    return Node.get(system).outvotedFiles();
   }
 }

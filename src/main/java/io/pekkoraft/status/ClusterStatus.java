@@ -111,11 +111,19 @@ public record ClusterStatus(
    * @param dataBytes the size of the files in the data directory
    * @param full whether it has less free space than {@code pekko-raft.event-store.min-free-space}
    * @param damage the damage of the node's data that is not repaired yet, as sentences
+   * @param outvoted the subdirectories with data that differs from the majority's, which the node
+   *     keeps until an operator or an erasure releases them
    */
   public record Disk(
-      long dataBytes, long freeBytes, long totalBytes, boolean full, List<String> damage) {
+      long dataBytes,
+      long freeBytes,
+      long totalBytes,
+      boolean full,
+      List<String> damage,
+      List<String> outvoted) {
     public Disk {
       damage = List.copyOf(damage);
+      outvoted = List.copyOf(outvoted);
     }
   }
 
@@ -255,6 +263,20 @@ public record ClusterStatus(
               damage ->
                   problems.add(
                       "Node " + node.name() + " has damaged data. " + String.join(" ", damage)));
+      node.disk()
+          .map(Disk::outvoted)
+          .filter(names -> !names.isEmpty())
+          .ifPresent(
+              names ->
+                  problems.add(
+                      "Node "
+                          + node.name()
+                          + " keeps outvoted files in "
+                          + names
+                          + " until the next erasure. Check the data, and then run `ctl"
+                          + " release-outvoted "
+                          + node.name()
+                          + "`."));
     }
     if (!unavailableGroups().isEmpty()) {
       problems.add(share(unavailableGroups().size(), groups.size(), "group") + " unavailable.");

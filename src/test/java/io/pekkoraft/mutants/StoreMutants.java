@@ -9,12 +9,46 @@ import java.util.stream.Stream;
 final class StoreMutants {
   private static final String FENCE = "own: a batch meets the data from which it was derived";
   private static final String EVICTION = "own: an evicted incarnation is fenced";
+  private static final String EVIDENCE =
+      "own: no data is lost silently, or on one piece of evidence";
+  private static final String HISTORY = "own: an offset of a discarded history is refused";
   private static final String CHECKPOINT = "thesis §5.2";
 
   private StoreMutants() {}
 
   static Stream<Mutant> all() {
     return Stream.of(
+        mutant(
+            "a copy votes beside its source",
+            EVIDENCE,
+            Story.VOTES,
+            edit("internal/eventstore/scrub/Verdict.java", "!it.isCopy()", "true")),
+        mutant(
+            "a replay passes a missing event",
+            EVIDENCE,
+            Story.MISSING_DATA,
+            edit(
+                "internal/eventstore/schema/EventScan.java",
+                "stored.predecessor() > reached",
+                "false")),
+        mutant(
+            "a replay ends before its last event",
+            EVIDENCE,
+            Story.MISSING_DATA,
+            edit(
+                "internal/eventstore/schema/EventScan.java",
+                "throw MissingData.event(id, head.highest());",
+                "")),
+        mutant(
+            "regrouping drops the gaps",
+            HISTORY,
+            Story.REGROUPING,
+            edit("internal/eventstore/schema/Regrouping.java", "gap.after() < end", "false")),
+        mutant(
+            "regrouping accepts the offsets after the end of an old group",
+            HISTORY,
+            Story.REGROUPING,
+            edit("internal/eventstore/schema/Regrouping.java", "end < lastOffset", "false")),
         mutant(
             "a batch of a deposed writer is accepted",
             FENCE,

@@ -10,6 +10,7 @@ import io.pekkoraft.internal.admin.backup.BackupNode;
 import io.pekkoraft.internal.admin.backup.EntityData;
 import io.pekkoraft.internal.admin.erasure.ClusterErasure;
 import io.pekkoraft.internal.admin.erasure.Erasure;
+import io.pekkoraft.internal.admin.erasure.OutvotedFiles;
 import io.pekkoraft.internal.admin.status.ClusterMonitor;
 import io.pekkoraft.internal.admin.status.RolloutLatch;
 import io.pekkoraft.internal.common.files.DataDirectory;
@@ -78,6 +79,7 @@ public final class Node implements Extension {
   private final List<RaftGroup> groups;
   private final Optional<Scrub> scrub;
   private final ClusterErasure erasure;
+  private final OutvotedFiles outvotedFiles;
   private final CompletableFuture<Done> ready = new CompletableFuture<>();
 
   private Node(ActorSystem<?> system) {
@@ -159,6 +161,11 @@ public final class Node implements Extension {
             .filter(it -> Placement.hasDataDir(system) && NodeStore.get(system).hasFiles());
     erasing.ifPresent(own -> own.start(client));
     this.erasure = new ClusterErasure(placement, erasing);
+    this.outvotedFiles =
+        new OutvotedFiles(
+            placement,
+            scrub.flatMap(it -> NodeStore.get(system).quarantine()),
+            RaftDispatchers.blocking(system));
     observeStart();
   }
 
@@ -336,5 +343,9 @@ public final class Node implements Extension {
 
   public ClusterErasure erasure() {
     return erasure;
+  }
+
+  public OutvotedFiles outvotedFiles() {
+    return outvotedFiles;
   }
 }

@@ -63,7 +63,8 @@ import picocli.CommandLine.Spec;
       EntityCommands.Delete.class,
       ArchiveCommands.Undelete.class,
       EntityCommands.RemoveType.class,
-      EraseCommand.class
+      EraseCommand.class,
+      ReleaseOutvotedCommand.class
     })
 final class CtlCommand implements Runnable {
   static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(10);

@@ -10,6 +10,7 @@ import io.pekkoraft.internal.eventstore.EventRequest.SaveSnapshot;
 import io.pekkoraft.internal.eventstore.Loaded;
 import io.pekkoraft.internal.eventstore.SnapshotRecord;
 import io.pekkoraft.internal.eventstore.TestEvents;
+import io.pekkoraft.internal.eventstore.replica.Mutations;
 import io.pekkoraft.internal.eventstore.schema.InMemoryEventGroup;
 import io.pekkoraft.sharding.Entity;
 import io.pekkoraft.sharding.EntityTypeKey;
@@ -179,5 +180,20 @@ class EntityLoaderTest implements EventGroup {
 
     assertThat(states).containsExactly("a", "ab");
     assertThat(failures).hasSize(2);
+  }
+
+  @Test
+  @DisplayName("an entity whose event is missing refuses its commands")
+  void missingEvent() {
+    run("Text|1", "a");
+    run("Text|1", "b");
+    var loss = Mutations.builder();
+    store.scan(new byte[] {'e'}, new byte[] {'f'}, (key, value) -> loss.delete(key) == null);
+    store.write(loss.build());
+
+    run("Text|1", "c");
+
+    assertThat(states).containsExactly("a", "ab");
+    assertThat(failures).singleElement().asString().contains("Event 1 of Text|1 was stored");
   }
 }

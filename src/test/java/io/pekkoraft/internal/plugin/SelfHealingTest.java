@@ -15,6 +15,8 @@ import io.pekkoraft.PeerId;
 import io.pekkoraft.backup.javadsl.Backups;
 import io.pekkoraft.health.Health;
 import io.pekkoraft.internal.eventstore.BitFlips;
+import io.pekkoraft.internal.eventstore.EventRequest;
+import io.pekkoraft.internal.eventstore.SnapshotCriteria;
 import io.pekkoraft.internal.eventstore.TestEvents;
 import io.pekkoraft.internal.eventstore.replica.StoredReplica;
 import io.pekkoraft.internal.eventstore.rocksdb.RocksEngine;
@@ -115,9 +117,82 @@ class SelfHealingTest {
     assertThat(engines()).isEqualTo(engines);
 
     start("n2");
-    awaitSound();
+    awaitOutvoted("n3");
     assertThat(engines()).startsWith(engines.get(0), engines.get(1)).doesNotContain(engines.get(2));
+    PersistenceSystems.stop(nodes.get("n3"));
+    start("n3");
+    awaitOutvoted("n3");
+    assertThat(ctl("release-outvoted n2 --yes", 0)).contains("n2 keeps no outvoted files");
+    ctl("release-outvoted n3", 1);
+    assertThat(quarantined()).singleElement().matches(RocksFiles::hasTables);
+
+    assertThat(ctl("release-outvoted n3 --yes", 0)).contains("n3 deletes [state-damaged-");
+    awaitSound();
     leadFrom("n3");
+  }
+
+  @Test
+  @DisplayName(
+      "a copy and its source do not outvote the last right replica, and a recovery from them fails")
+  void copyOfWrongReplica() throws Exception {
+    leadFrom("n1");
+    var engine = engineOf("n1");
+    stopAndRemoveEvent("n3");
+    // With a scrub, n3 would be outvoted before it has passed its data on.
+    start("n3", "\npekko-raft.event-store.scrub.interval = off");
+    await(Node.get(nodes.get("n3")).ready());
+    transferTo("n3");
+    refill("n2");
+    PersistenceSystems.stop(nodes.get("n2"));
+    start("n2");
+    await(Node.get(nodes.get("n2")).ready());
+
+    for (var node : nodes.keySet()) {
+      awaitUntil(
+          () ->
+              !scrub(node)
+                  && ScrubStatus.get(nodes.get(node))
+                      .damage()
+                      .toString()
+                      .contains("entities-0 differ"));
+    }
+    assertThat(engineOf("n1")).isEqualTo(engine);
+    transferTo("n2");
+    assertThatThrownBy(this::loadAll).hasMessageContaining("was stored and not deleted");
+
+    // The repair of docs/operations/disks.md.
+    leadFrom("n1");
+    refill("n2");
+    refill("n3");
+    awaitSound();
+    leadFrom("n3");
+  }
+
+  private void loadAll() throws Exception {
+    for (var id : acknowledged.keySet()) {
+      await(
+          Node.get(nodes.get("n1"))
+              .client()
+              .ask(new EventRequest.Recover(id, SnapshotCriteria.ALL), Notebook.TIMEOUT));
+    }
+  }
+
+  /** Lets a node get new copies from the leaders. */
+  private void refill(String node) throws Exception {
+    checkpoint(node);
+    PersistenceSystems.stop(nodes.get(node));
+    Files.createFile(state(node).resolve("DAMAGED"));
+    start(node);
+    await(Node.get(nodes.get(node)).ready());
+    awaitValue(this::quarantined, List::isEmpty);
+  }
+
+  /** Waits until a node is refilled, and reports nothing but its outvoted files. */
+  private void awaitOutvoted(String node) throws Exception {
+    awaitValue(
+        this::summary,
+        text -> text.contains(node + " keeps outvoted files") && !text.contains("damaged data"));
+    awaitUntil(() -> scrub(node));
   }
 
   @Test
@@ -266,6 +341,10 @@ class SelfHealingTest {
     var file = BitFlips.files(target, "entities-0.*").get(0);
     assertThat(Files.readAllBytes(file)).containsSequence(removed);
     awaitUntil(() -> !engineOf("n2").equals(engine));
+    awaitOutvoted("n2");
+
+    ctl("erase", 0);
+    assertThat(quarantined()).isEmpty();
     awaitSound();
   }
 

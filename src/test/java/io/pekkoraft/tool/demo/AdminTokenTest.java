@@ -68,6 +68,7 @@ class AdminTokenTest {
         "/raft/placement/resume",
         "/raft/placement/finalize",
         "/raft/placement/erase",
+        "/raft/placement/release-outvoted",
         "/raft/placement/erasure",
         "/raft/entities/list",
         "/raft/entities/events",

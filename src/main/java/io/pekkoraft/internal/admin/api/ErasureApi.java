@@ -28,6 +28,11 @@ public interface ErasureApi {
     }
   }
 
+  /**
+   * @param directories the outvoted ones that {@code ctl release-outvoted} has released
+   */
+  record Released(List<String> directories) {}
+
   record NodeProgress(String node, Progress progress) {}
 
   /**

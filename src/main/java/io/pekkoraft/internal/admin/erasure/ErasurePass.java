@@ -32,9 +32,7 @@ record ErasurePass(
   void run() throws IOException {
     var store = NodeStore.get(system);
     LocalPeer.allOf(system).forEach(this::awaitDeletions);
-    waiter.until(
-        "its damaged event store to be refilled",
-        () -> store.quarantine().orElseThrow().names().isEmpty());
+    emptyQuarantine(store);
     if (store.pendingErasure().isPresent()) {
       var erasure = store.beginErasure();
       discardLogs();
@@ -42,6 +40,17 @@ record ErasurePass(
       erasure.rewrite(waiter);
       erasure.end();
     }
+    emptyQuarantine(store); // An engine may have been moved aside before it was rewritten.
+  }
+
+  private void emptyQuarantine(NodeStore store) {
+    var quarantine = store.quarantine().orElseThrow();
+    waiter.until(
+        "its damaged event store to be refilled",
+        () -> {
+          quarantine.release("An erasure");
+          return quarantine.names().isEmpty();
+        });
   }
 
   private void awaitDeletions(LocalPeer peer) {

@@ -1,6 +1,7 @@
 package io.pekkoraft.internal.admin.http;
 
 import io.pekkoraft.internal.admin.erasure.ClusterErasure;
+import io.pekkoraft.internal.admin.erasure.OutvotedFiles;
 import io.pekkoraft.internal.placement.Upgrade;
 import io.pekkoraft.sharding.javadsl.PlacementAdmin;
 import io.pekkoraft.sharding.javadsl.StoredEntities;
@@ -14,6 +15,8 @@ public interface EventStoreAdmin {
   Upgrade upgrade();
 
   ClusterErasure erasure();
+
+  OutvotedFiles outvotedFiles();
 
   StoredEntities storedEntities(String typeName);
 

@@ -4,6 +4,7 @@ import io.pekkoraft.internal.admin.api.ClusterApi.NodeRequest;
 import io.pekkoraft.internal.admin.api.ClusterApi.PlanRequest;
 import io.pekkoraft.internal.admin.api.ClusterApi.RecoverRequest;
 import io.pekkoraft.internal.admin.api.ClusterApi.ReplicasRequest;
+import io.pekkoraft.internal.admin.api.ErasureApi;
 import io.pekkoraft.internal.admin.api.ErasureApi.ErasureReport;
 import io.pekkoraft.internal.admin.api.ErasureApi.ErasureRequest;
 import io.pekkoraft.internal.admin.erasure.ClusterErasure;
@@ -38,6 +39,7 @@ import org.apache.pekko.http.javadsl.server.Route;
  *   POST /raft/placement/finalize       finalizes an upgrade, and returns the format versions
  *   POST /raft/placement/erase          {"id": UUID} all nodes erase deleted data; returns their progress
  *   POST /raft/placement/erasure        {"id": UUID} only returns the progress
+ *   POST /raft/placement/release-outvoted  {"node": NAME} lets the node delete its outvoted files
  * </pre>
  *
  * <p>Every other successful response contains the placement. The requested change may not be
@@ -72,6 +74,7 @@ final class PlacementRoute extends AdminDirectives {
                     () -> adminPost(() -> answer(withProblems(store.upgrade()::finalizeUpgrade)))),
                 path("erase", () -> adminPost(erasure(ClusterErasure::begin))),
                 path("erasure", () -> adminRead(erasure(ClusterErasure::progress))),
+                path("release-outvoted", () -> adminPost(answer(NodeRequest.class, this::release))),
                 clusterRoute("pause", PlacementAdmin::pause),
                 clusterRoute("resume", PlacementAdmin::resume)));
   }
@@ -95,6 +98,10 @@ final class PlacementRoute extends AdminDirectives {
 
   private CompletionStage<PlacementStatus> setReplicas(ReplicasRequest request) {
     return change(admin -> admin.setReplicas(request.replicas()));
+  }
+
+  private CompletionStage<ErasureApi.Released> release(NodeRequest request) {
+    return withProblems(() -> store.outvotedFiles().release(request.node()));
   }
 
   private CompletionStage<RecoveryPlan> plan(PlanRequest request) {

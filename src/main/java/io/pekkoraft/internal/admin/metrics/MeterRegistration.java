@@ -87,6 +87,7 @@ final class MeterRegistration implements Extension {
             scrub::findings);
     scrubCounts.forEach((meter, count) -> meter.functionCounter(registry, Tags.empty(), count));
     RaftMeter.SCRUB_UNREPAIRED.gauge(registry, () -> scrub.damage().size());
+    RaftMeter.SCRUB_OUTVOTED.gauge(registry, () -> scrub.outvoted().size());
     var memory = MemoryBudget.get(system);
     RaftMeter.MEMORY.gauge(registry, memory::used);
     RaftMeter.MEMORY_MAX.gauge(registry, memory::max);

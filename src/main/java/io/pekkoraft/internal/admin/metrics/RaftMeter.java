@@ -182,6 +182,10 @@ public enum RaftMeter {
       Kind.NODE_COUNTER,
       "How often the scrub, a read or a start has found damaged data."),
   SCRUB_UNREPAIRED("scrub.unrepaired", Kind.NODE_GAUGE, "Findings that are not repaired yet."),
+  SCRUB_OUTVOTED(
+      "scrub.outvoted",
+      Kind.NODE_GAUGE,
+      "Outvoted event stores that are kept until they are released."),
 
   JOURNAL_SYNC("journal.sync", Kind.JOURNAL_TIMER, "Time for a write to disk, including its sync."),
   JOURNAL_WRITES("journal.writes", Kind.JOURNAL_COUNTER, "Writes that were synced."),

@@ -26,7 +26,8 @@ final class DiskUsage {
                 directory.getUsableSpace(),
                 directory.getTotalSpace(),
                 NodeStore.ifUsed(system).filter(NodeStore::isDiskFull).isPresent(),
-                ScrubStatus.get(system).damage()))
+                ScrubStatus.get(system).damage(),
+                ScrubStatus.get(system).outvoted()))
         : Optional.empty();
   }
 

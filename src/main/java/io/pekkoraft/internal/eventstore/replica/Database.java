@@ -30,6 +30,12 @@ final class Database {
   /** After a release of this size, the backlog is compacted without waiting for new data. */
   private static final long LARGE_RELEASE_BYTES = 64 << 20;
 
+  /**
+   * The first key of a range that is being loaded or dropped. That the catalog lacks a range is not
+   * enough to drop it: the catalog may be what is damaged.
+   */
+  private static final byte[] DISPOSABLE = {0};
+
   private final Supplier<StorageEngine> opener;
   private final Executor writer;
   private final BiConsumer<Database, StoreException> onFailure;
@@ -121,6 +127,7 @@ final class Database {
         }
         lastRange = Math.max(lastRange, range);
         if (!used.contains(range)) {
+          requireDisposable(store, range);
           discard(store, range, changes -> {}); // A crash has interrupted a copy or a removal.
         }
       }
@@ -128,6 +135,21 @@ final class Database {
       opened = store;
     }
     return opened;
+  }
+
+  private static void requireDisposable(StorageEngine store, int range) {
+    try (var view = store.view()) {
+      if (view.get(range, DISPOSABLE).isPresent()) {
+        return;
+      }
+    }
+    throw damaged(
+        store, "the key range " + range + " has data, but the catalog names no replica for it");
+  }
+
+  private static StorageEngine.Damaged damaged(StorageEngine store, String reason) {
+    store.markDamaged(reason);
+    return new StorageEngine.Damaged("The event store is damaged: " + reason + ".");
   }
 
   StorageEngine.View view() {
@@ -185,7 +207,8 @@ final class Database {
                   reclaimer.deletingIn(range);
                   marks.mark(range, batch.mutations(), changes);
                 });
-        catalog.put(name, new StoredReplica(range, batch.source().group(), batch.fence()));
+        catalog.put(
+            name, new StoredReplica(range, batch.source().group(), batch.fence(), stored.isCopy()));
         changed.add(name);
         backlog.add(batch, changes);
         for (var view : pinned) {
@@ -225,6 +248,7 @@ final class Database {
     synchronized (copyLock) {
       var range = call(store -> newRange());
       try (var loader = call(store -> store.load(range))) {
+        loader.put(DISPOSABLE, new byte[0]);
         copy.forEach(loader::put);
         loader.finish();
       } catch (IOException | RuntimeException e) {
@@ -245,7 +269,15 @@ final class Database {
       return;
     }
     var key = StoredReplica.key(name);
-    run(store -> discard(store, before.range(), it -> it.put(CATALOG, key, loaded.encode())));
+    run(
+        store ->
+            discard(
+                store,
+                before.range(),
+                changes -> {
+                  changes.put(CATALOG, key, loaded.encode());
+                  changes.delete(loaded.range(), DISPOSABLE);
+                }));
     catalog.put(name, loaded);
     replica.stored(loaded.lastBatch());
   }
@@ -254,11 +286,14 @@ final class Database {
     writeQueued();
     var before = stored(name);
     if (before.lastBatch() > 0) {
-      var after = new StoredReplica(before.range(), group, before.fence());
-      write(changes -> changes.put(CATALOG, StoredReplica.key(name), after.encode()));
-      catalog.put(name, after);
+      record(name, new StoredReplica(before.range(), group, before.fence(), before.isCopy()));
     }
     return before.fence();
+  }
+
+  private void record(String name, StoredReplica replica) {
+    write(changes -> changes.put(CATALOG, StoredReplica.key(name), replica.encode()));
+    catalog.put(name, replica);
   }
 
   synchronized void erase(String name) {
@@ -276,7 +311,14 @@ final class Database {
   /** Drops a replica's range. No later deletion would mark the data that its files still have. */
   private synchronized void discard(
       StorageEngine store, int range, Consumer<StorageEngine.Changes> catalogChange) {
-    store.write(catalogChange.andThen(changes -> marks.mark(range, Mutations.NONE, changes)));
+    store.write(
+        changes -> {
+          catalogChange.accept(changes);
+          marks.mark(range, Mutations.NONE, changes);
+          if (range != StoredReplica.NONE.range()) {
+            changes.put(range, DISPOSABLE, new byte[0]);
+          }
+        });
     drop(store, range);
   }
 
@@ -331,8 +373,14 @@ final class Database {
   }
 
   void markDamaged(String reason) {
-    run(store -> store.markDamaged(reason));
-    fail(new StorageEngine.Damaged("The event store is damaged: " + reason + "."));
+    fail(call(store -> damaged(store, reason)));
+  }
+
+  /** Does nothing if another copy has replaced the one in {@code range}. */
+  synchronized void confirmCopy(String name, int range) {
+    if (stored(name).range() == range && stored(name).isCopy()) {
+      record(name, stored(name).withCopy(false));
+    }
   }
 
   synchronized PinnedView pin(ReplicaBinding source) {

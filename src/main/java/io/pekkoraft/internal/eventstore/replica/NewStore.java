@@ -36,7 +36,7 @@ public final class NewStore implements AutoCloseable {
   }
 
   public void addReplica(String group, PeerId peer, GroupId id) {
-    var replica = new StoredReplica(++lastRange, id, fenceOf(id));
+    var replica = new StoredReplica(++lastRange, id, fenceOf(id), /* isCopy= */ false);
     ranges.put(group, replica.range());
     store.write(
         changes ->

@@ -4,6 +4,7 @@ import io.pekkoraft.PeerId;
 import io.pekkoraft.internal.common.util.ExtensionKey;
 import io.pekkoraft.internal.eventstore.Workload;
 import io.pekkoraft.internal.eventstore.rocksdb.StorageEngine;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -150,7 +151,12 @@ public final class NodeStore implements Extension, AutoCloseable {
   public Optional<PendingErasure> pendingErasure() {
     var current = database();
     current.writeQueued();
-    return current.pendingErasure();
+    var pending = current.pendingErasure();
+    // The engine in place is younger than an outvoted one, so it has missed no older deletion.
+    return quarantine
+        .flatMap(Quarantine::pendingErasure)
+        .map(outvoted -> pending.map(outvoted::withTimesOf).orElse(outvoted))
+        .or(() -> pending);
   }
 
   /** Blocks. */
@@ -165,6 +171,17 @@ public final class NodeStore implements Extension, AutoCloseable {
    */
   public PinnedView pin(String group, PeerId peer) {
     return find(group, peer).pin();
+  }
+
+  /** Stops all peers, and has the engine of a view kept in the {@link Quarantine}. Blocks. */
+  public void markOutvoted(PinnedView view, String reason) {
+    var outvoted = view.database();
+    if (!outvoted.hasFailed()) {
+      var missed = PendingErasure.at(Instant.now()); // The files miss all later deletions.
+      quarantine.ifPresent(
+          it -> it.markOutvoted(outvoted.pendingErasure().map(missed::withTimesOf).orElse(missed)));
+    }
+    outvoted.markDamaged(reason);
   }
 
   /** Whether the disk has less free space than its reserve. */

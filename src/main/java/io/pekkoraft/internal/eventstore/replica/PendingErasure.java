@@ -1,6 +1,8 @@
 package io.pekkoraft.internal.eventstore.replica;
 
 import java.time.Instant;
+import java.util.Collections;
+import java.util.List;
 
 /**
  * Describes the deleted data that may still be in the files of a node.
@@ -11,4 +13,15 @@ import java.time.Instant;
  * @param hasDroppedReplica whether a replica was removed, or replaced by a copy. It may have missed
  *     older deletions
  */
-public record PendingErasure(Instant since, Instant latestMark, boolean hasDroppedReplica) {}
+public record PendingErasure(Instant since, Instant latestMark, boolean hasDroppedReplica) {
+  static PendingErasure at(Instant deletion) {
+    return new PendingErasure(deletion, deletion, false);
+  }
+
+  PendingErasure withTimesOf(PendingErasure other) {
+    return new PendingErasure(
+        Collections.min(List.of(since, other.since)),
+        Collections.max(List.of(latestMark, other.latestMark)),
+        hasDroppedReplica);
+  }
+}

@@ -47,6 +47,19 @@ public final class PinnedView implements AutoCloseable {
     return view.stored().group();
   }
 
+  /** See {@link StoredReplica#isCopy}. */
+  public boolean isCopy() {
+    return view.stored().isCopy();
+  }
+
+  /**
+   * Records that all data was compared since this view was pinned, and is sound. The view may be
+   * closed. Blocks.
+   */
+  public void confirmCopy() {
+    source.database().confirmCopy(source.replica().name(), view.stored().range());
+  }
+
   /** The last batch at the time of pinning. */
   public long lastBatch() {
     return view.lastBatch();
@@ -106,9 +119,8 @@ public final class PinnedView implements AutoCloseable {
     return changes;
   }
 
-  /** Marks the storage engine that this view is of, which stops all its peers. Blocks. */
-  public void markDamaged(String reason) {
-    source.database().markDamaged(reason);
+  Database database() {
+    return source.database();
   }
 
   @Override

@@ -60,7 +60,7 @@ final class ReplicaCopy implements DiskState.Copy {
     this.view = view;
     this.throttle = throttle;
     // Without the range, equal replicas have equal copies, which another leader can resume.
-    var stored = Bytes.wrap(view.stored().withRange(0).encode());
+    var stored = Bytes.wrap(view.stored().withRange(0).withCopy(true).encode());
     this.header = new Page(0, frames(checkpoint, stored), new byte[0]);
     this.current = header;
     var crc = new CRC32C();

@@ -14,15 +14,16 @@ import java.util.TreeMap;
  *
  * @param range the key range that holds the data
  * @param fence the fence after the last stored batch
+ * @param isCopy whether the data came from another replica, and no comparison has confirmed it yet
  */
-public record StoredReplica(int range, GroupId group, Fence fence) {
-  private static final byte VERSION = 1;
+public record StoredReplica(int range, GroupId group, Fence fence, boolean isCopy) {
+  private static final byte VERSION = 2;
 
   /** The range that maps the name of each replica to its record. */
   static final int CATALOG = 0;
 
   /** A replica without a batch. Its range stays empty. */
-  static final StoredReplica NONE = new StoredReplica(1, GroupId.NONE, Fence.INITIAL);
+  static final StoredReplica NONE = new StoredReplica(1, GroupId.NONE, Fence.INITIAL, false);
 
   /** All replicas of a store by their names, which are {@code group/peer}. */
   public static SortedMap<String, StoredReplica> listAll(StorageEngine store) {
@@ -49,13 +50,18 @@ public record StoredReplica(int range, GroupId group, Fence fence) {
   }
 
   StoredReplica withRange(int newRange) {
-    return new StoredReplica(newRange, group, fence);
+    return new StoredReplica(newRange, group, fence, isCopy);
+  }
+
+  StoredReplica withCopy(boolean newIsCopy) {
+    return new StoredReplica(range, group, fence, newIsCopy);
   }
 
   byte[] encode() {
     var rest = fence.encode();
-    return ByteBuffer.allocate(1 + Integer.BYTES + Long.BYTES + rest.length)
+    return ByteBuffer.allocate(2 + Integer.BYTES + Long.BYTES + rest.length)
         .put(VERSION)
+        .put((byte) (isCopy ? 1 : 0))
         .putInt(range)
         .putLong(group.value())
         .put(rest)
@@ -66,8 +72,12 @@ public record StoredReplica(int range, GroupId group, Fence fence) {
     var buffer = ByteBuffer.wrap(bytes);
     if (buffer.get() != VERSION) {
       throw new IllegalArgumentException(
-          "The record of a replica has the unknown version " + bytes[0] + ". Upgrade this node.");
+          "The record of a replica has the unknown version "
+              + bytes[0]
+              + ". Run the release that has written this directory.");
     }
-    return new StoredReplica(buffer.getInt(), GroupId.of(buffer.getLong()), Fence.decode(buffer));
+    var isCopy = buffer.get() != 0;
+    return new StoredReplica(
+        buffer.getInt(), GroupId.of(buffer.getLong()), Fence.decode(buffer), isCopy);
   }
 }

@@ -20,7 +20,7 @@ final class DigestFormat {
   /** Reads and closes a pinned view. The reply is a {@link Digest}. */
   record Read(long view, long batch, Bytes from) implements Request {}
 
-  record Pinned(long view, long groupId, long lastBatch) {}
+  record Pinned(long view, long groupId, long lastBatch, boolean isCopy) {}
 
   static byte[] write(Pin pin) {
     return new RecordOutput().flag(true).text(pin.group()).text(pin.peer().value()).toArray();
@@ -40,6 +40,7 @@ final class DigestFormat {
         .number(pinned.view())
         .number(pinned.groupId())
         .number(pinned.lastBatch())
+        .flag(pinned.isCopy())
         .toArray();
   }
 
@@ -60,7 +61,7 @@ final class DigestFormat {
 
   static Pinned pinned(byte[] bytes) {
     var in = new RecordInput(bytes);
-    return new Pinned(in.number(), in.number(), in.number());
+    return new Pinned(in.number(), in.number(), in.number(), in.flag());
   }
 
   static Digest digest(byte[] bytes) {

@@ -7,32 +7,58 @@ import io.pekkoraft.internal.group.GroupPeers;
 import io.pekkoraft.internal.placement.Placement;
 import io.pekkoraft.internal.transport.node.RaftNode;
 import java.time.Duration;
+import java.util.List;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.apache.pekko.actor.typed.ActorSystem;
 
-/** Reports the files in the {@link Quarantine}, and deletes them when no group can need them. */
-record QuarantineWatch(ActorSystem<?> system, int groups, Quarantine quarantine) {
+/**
+ * Reports the files in the {@link Quarantine}, and deletes them when no group can need them, unless
+ * they are outvoted and not released. Not thread-safe.
+ */
+final class QuarantineWatch {
   private static final Duration TIMEOUT = Duration.ofSeconds(2);
+
+  private final ScrubStatus status;
+  private final Quarantine quarantine;
+  private final Predicate<Boolean> areAllSafe;
+
+  /** The directories whose replicas this node has got again. */
+  private List<String> refilled = List.of();
+
+  QuarantineWatch(ActorSystem<?> system, int groups, Quarantine quarantine) {
+    this.status = ScrubStatus.get(system);
+    this.quarantine = quarantine;
+    this.areAllSafe =
+        isUrgent ->
+            IntStream.range(0, groups)
+                .allMatch(group -> isSafe(system, Placement.groupName(group), isUrgent));
+  }
 
   /** Blocks. */
   void check() {
     var names = quarantine.names();
-    ScrubStatus.get(system).update("engine", quarantine.problem());
-    if (!names.isEmpty()) {
-      var isUrgent = quarantine.isShortOfSpace();
-      if (IntStream.range(0, groups)
-          .mapToObj(Placement::groupName)
-          .allMatch(group -> isSafe(group, isUrgent))) {
-        names.forEach(quarantine::delete);
-      }
+    var outvoted = quarantine.outvoted();
+    status.setOutvoted(outvoted);
+    status.update("engine", quarantine.problem(without(names, refilled)));
+    if (!refilled.containsAll(outvoted) && areAllSafe.test(false)) {
+      refilled = names;
     }
+    var deletable = without(names, outvoted);
+    if (!deletable.isEmpty() && areAllSafe.test(quarantine.isShortOfSpace())) {
+      deletable.forEach(quarantine::delete);
+    }
+  }
+
+  private static List<String> without(List<String> names, List<String> others) {
+    return names.stream().filter(name -> !others.contains(name)).toList();
   }
 
   /**
    * Only a finished copy proves that its source is readable, so the refill is awaited if it fits.
    */
-  private boolean isSafe(String group, boolean isUrgent) {
+  private static boolean isSafe(ActorSystem<?> system, String group, boolean isUrgent) {
     var peers = new GroupPeers(system, group, PeerId.setOf());
     var requests = peers.all().stream().map(peer -> peers.status(peer, TIMEOUT)).toList();
     var answers =

@@ -9,6 +9,7 @@ import io.pekkoraft.internal.eventstore.replica.PinnedView.Digest;
 import io.pekkoraft.internal.eventstore.scrub.DigestFormat.Pin;
 import io.pekkoraft.internal.eventstore.scrub.DigestFormat.Pinned;
 import io.pekkoraft.internal.eventstore.scrub.DigestFormat.Read;
+import io.pekkoraft.internal.eventstore.scrub.Verdict.Answer;
 import io.pekkoraft.internal.group.PeerRegistry;
 import io.pekkoraft.internal.placement.Placement;
 import io.pekkoraft.internal.transport.node.RaftNode;
@@ -28,6 +29,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.IntConsumer;
 import java.util.function.Predicate;
@@ -72,9 +74,24 @@ final class ReplicaComparison implements NodeService {
         .findFirst();
   }
 
-  /** Compares a group, and marks this node's storage engine if it is outvoted. Blocks. */
+  /** Whether this node's replica of a group is a copy that was not found sound yet. Blocks. */
+  boolean hasCopy(int group) {
+    return ownPeer(group).filter(own -> closedView(group, own).isCopy()).isPresent();
+  }
+
+  private PinnedView closedView(int group, PeerId own) {
+    var view = store.pin(Placement.groupName(group), own);
+    view.close();
+    return view;
+  }
+
+  /**
+   * Compares a group. It marks this node's storage engine if its replica is outvoted, and confirms
+   * a sound copy. Blocks.
+   */
   Verdict compare(int group, IntConsumer throttle) {
     var own = ownPeer(group);
+    var atStart = own.map(peer -> closedView(group, peer));
     var worst = Verdict.SOUND;
     var from = own.map(peer -> Bytes.EMPTY);
     while (from.isPresent() && worst != Verdict.OUTVOTED) {
@@ -87,6 +104,9 @@ final class ReplicaComparison implements NodeService {
       worst = Collections.max(List.of(worst, span.verdict()));
       from = span.verdict() == Verdict.UNKNOWN ? Optional.empty() : span.nextKey();
     }
+    if (worst == Verdict.SOUND) {
+      atStart.ifPresent(PinnedView::confirmCopy);
+    }
     return worst;
   }
 
@@ -96,7 +116,10 @@ final class ReplicaComparison implements NodeService {
     try (var view = store.pin(name, own)) {
       var pins =
           await(
-              ask(others, peer -> DigestFormat.write(new Pin(name, peer)), DigestFormat::pinned),
+              ask(
+                  others,
+                  peer -> DigestFormat.write(new Pin(name, peer)),
+                  (peer, reply) -> DigestFormat.pinned(reply)),
               some -> false);
       if (view.lastBatch() == 0) {
         var isEmpty = pins.values().stream().allMatch(pin -> pin.lastBatch() == 0);
@@ -114,18 +137,22 @@ final class ReplicaComparison implements NodeService {
           ask(
               pins.keySet(),
               peer -> DigestFormat.write(new Read(pins.get(peer).view(), batch, from)),
-              DigestFormat::digest);
+              (peer, reply) -> new Answer<>(DigestFormat.digest(reply), pins.get(peer).isCopy()));
       if (reading.join().isEmpty()) {
         return new Span(Verdict.UNKNOWN, SPAN_COST, Optional.empty());
       }
       var digest = reading.join().get();
+      Function<Collection<Answer<Digest>>, Verdict> judge =
+          replies -> {
+            var answers = new ArrayList<>(replies);
+            answers.add(new Answer<>(digest, view.isCopy()));
+            return Verdict.of(digest, answers, others.size() + 1);
+          };
       // A follower that lags would delay each span until the timeout.
-      var digests =
-          await(calls, some -> 2 * (Collections.frequency(some, digest) + 1) > others.size() + 1);
-      digests.put(own, digest);
-      var verdict = Verdict.of(digest, digests.values(), others.size() + 1);
+      var verdict = judge.apply(await(calls, some -> judge.apply(some) == Verdict.SOUND).values());
       if (verdict == Verdict.OUTVOTED) {
-        view.markDamaged(
+        store.markOutvoted(
+            view,
             "the data of "
                 + name
                 + "/"
@@ -139,14 +166,16 @@ final class ReplicaComparison implements NodeService {
   }
 
   private <R> Map<PeerId, CompletableFuture<R>> ask(
-      Collection<PeerId> peers, Function<PeerId, byte[]> request, Function<byte[], R> parser) {
+      Collection<PeerId> peers,
+      Function<PeerId, byte[]> request,
+      BiFunction<PeerId, byte[], R> parser) {
     var calls = new HashMap<PeerId, CompletableFuture<R>>();
     for (var peer : peers) {
       placement
           .nodeOf(peer)
           .filter(address -> node.uidOf(address).isPresent())
           .map(address -> node.call(address, DigestFormat.SERVICE, request.apply(peer), TIMEOUT))
-          .map(call -> call.thenApply(reply -> parser.apply(reply.getValue())))
+          .map(call -> call.thenApply(reply -> parser.apply(peer, reply.getValue())))
           .ifPresent(
               call -> calls.put(peer, call.orTimeout(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)));
     }
@@ -212,7 +241,7 @@ final class ReplicaComparison implements NodeService {
     views.put(id, view);
     CompletableFuture.delayedExecutor(VIEW_LIFETIME.toMillis(), TimeUnit.MILLISECONDS, readers)
         .execute(() -> take(id).ifPresent(PinnedView::close));
-    return new Pinned(id, view.group().value(), view.lastBatch());
+    return new Pinned(id, view.group().value(), view.lastBatch(), view.isCopy());
   }
 
   private Optional<PinnedView> take(long id) {

@@ -38,8 +38,8 @@ public final class Scrub {
 
   private static final Duration WAL_RECHECK = Duration.ofSeconds(30);
 
-  /** For the pass, the quarantine, a damaged WAL and the digests. */
-  private static final int THREADS = 4;
+  /** For the pass, new copies, the quarantine, a damaged WAL and the digests. */
+  private static final int THREADS = 5;
 
   private final ActorSystem<?> system;
   private final ScrubStatus status;
@@ -91,6 +91,11 @@ public final class Scrub {
             IntStream.range(0, groups)
                 .forEach(group -> checks.add(pace -> judge(group, it.compare(group, pace)))));
     settings.interval().ifPresent(interval -> threads.execute(() -> repeatPasses(interval)));
+    if (comparison.isPresent()) {
+      settings
+          .interval()
+          .ifPresent(interval -> threads.execute(() -> compareCopies(interval, groups)));
+    }
     NodeStore.get(system)
         .quarantine()
         .map(it -> new QuarantineWatch(system, groups, it))
@@ -141,8 +146,25 @@ public final class Scrub {
     }
   }
 
+  private static long soonNanos(Duration interval) {
+    return Math.min(interval.toNanos(), SOON.toNanos());
+  }
+
+  /** A copy has no vote until it is compared, so it does not wait for the next pass. */
+  private void compareCopies(Duration interval, int groups) {
+    var replicas = comparison.orElseThrow();
+    while (true) {
+      pause(soonNanos(interval));
+      for (var group : IntStream.range(0, groups).toArray()) {
+        hasResult(
+            pace -> !replicas.hasCopy(group) || judge(group, replicas.compare(group, pace)),
+            throttle.andThen(status::read));
+      }
+    }
+  }
+
   private void repeatPasses(Duration interval) {
-    var soon = Math.min(interval.toNanos(), SOON.toNanos());
+    var soon = soonNanos(interval);
     pause(soon);
     while (true) {
       var open = run(checks, throttle);
@@ -239,7 +261,8 @@ public final class Scrub {
               "The replicas of "
                   + name
                   + " differ, and no majority agrees, so none was changed. Start all nodes. If they"
-                  + " run, keep their directories and restore a backup."));
+                  + " run, keep their directories, and see \"Data is missing\" in"
+                  + " docs/operations/disks.md."));
     } else if (verdict != Verdict.UNKNOWN) {
       report(name, Optional.empty());
     }

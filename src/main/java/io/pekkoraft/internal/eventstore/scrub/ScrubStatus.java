@@ -21,6 +21,8 @@ public final class ScrubStatus implements Extension {
   private final AtomicLong findings = new AtomicLong();
   private final Map<String, String> damage = new ConcurrentSkipListMap<>();
 
+  private volatile List<String> outvoted = List.of();
+
   private ScrubStatus() {}
 
   public static ScrubStatus get(ActorSystem<?> system) {
@@ -50,6 +52,15 @@ public final class ScrubStatus implements Extension {
   /** The part of the {@link #damage} that would keep the node from starting again. */
   public Optional<String> walDamage() {
     return Optional.ofNullable(damage.get(WAL));
+  }
+
+  /** The directories with outvoted files that the node keeps until they are released. */
+  public List<String> outvoted() {
+    return outvoted;
+  }
+
+  void setOutvoted(List<String> names) {
+    outvoted = names;
   }
 
   void read(int size) {

@@ -74,7 +74,7 @@ class AdminJsonTest {
                              "downSince": null,
                              "lastEviction": {"time": "2026-01-01T00:00:00Z", "reason": "it was cut off"}},
                     "disk": {"dataBytes": 1, "freeBytes": 2, "totalBytes": 3, "full": false,
-                             "damage": []}}],
+                             "damage": [], "outvoted": []}}],
          "groups": [{"name": "g", "state": "under-replicated", "placed": true,
                      "healthyReplicas": 1, "refusesWrites": false, "wantedReplicas": 3,
                      "replicas": [{"peer": "s1", "node": "n1", "leader": true, "problem": null}]}],

@@ -372,6 +372,82 @@ class NodeStoreTest {
     }
   }
 
+  @Test
+  @DisplayName(
+      "an outvoted engine is kept with its pending erasure, across restarts, until it is released")
+  void outvoted(@TempDir Path directory) {
+    var quarantine = new Quarantine(directory.resolve("state"), () -> 0);
+    quarantine.enableIf(() -> true);
+    try (var real =
+        new NodeStore(
+            () -> quarantine.open(path -> RocksEngine.open(path, 16 << 20)),
+            Optional.of(quarantine),
+            NodeStore.Environment.on(Runnable::run))) {
+      store = real;
+      new Run("p1").put("a", 1);
+      new Run("p2").put("a", 1);
+      store.erase("g", PeerId.of("p2"));
+      var since = store.pendingErasure().orElseThrow().since();
+      try (var view = store.pin("g", PeerId.of("p1"))) {
+        store.markOutvoted(view, "it differs");
+      }
+
+      var pending = store.pendingErasure().orElseThrow();
+      assertThat(pending.since()).isEqualTo(since);
+      assertThat(pending.hasDroppedReplica()).as("which would be due within minutes").isFalse();
+      var restarted = new Quarantine(directory.resolve("state"), () -> 0);
+      assertThat(restarted.outvoted()).hasSize(1).isEqualTo(restarted.release("A test"));
+      assertThat(restarted.outvoted()).isEmpty();
+    }
+  }
+
+  @Test
+  @DisplayName(
+      "a copy stays one across batches and restarts, until a comparison of that copy confirms it")
+  void copyHasNoVote() throws IOException {
+    var source = new Run("p1").put("a", 1);
+    copy(source, new Run("p2"));
+    var compared = closedView("p2");
+    copy(source.put("b", 1), new Run("p2"));
+    compared.confirmCopy();
+    var follower = new Run("p2").put("a", 1).put("b", 1).put("c", 1);
+    follower.disk.flush();
+
+    store = restart();
+    new Run("p1");
+    new Run("p2");
+    assertThat(closedView("p1").isCopy()).isFalse();
+    assertThat(closedView("p2").isCopy()).isTrue();
+    closedView("p2").confirmCopy();
+    assertThat(closedView("p2").isCopy()).isFalse();
+  }
+
+  @Test
+  @DisplayName(
+      "a replica whose record is missing is not taken for an interrupted copy, and keeps its data")
+  void missingRecord() {
+    new Run("p1").put("a", 1).disk.flush();
+    var engine = files.open();
+    var range = StoredReplica.listAll(engine).get("g/p1").range();
+    engine.write(changes -> changes.delete(StoredReplica.CATALOG, StoredReplica.key("g/p1")));
+    engine.flush();
+
+    assertThatThrownBy(() -> restart().open()).hasMessageContaining("names no replica");
+    assertThat(files.open().ranges()).contains(range);
+  }
+
+  private static void copy(Run source, Run target) throws IOException {
+    try (var copy = source.disk.copy(Bytes.EMPTY)) {
+      target.disk.restore(new ByteArrayInputStream(copy.read(0, Integer.MAX_VALUE).array()));
+    }
+  }
+
+  private PinnedView closedView(String peer) {
+    var view = store.pin("g", PeerId.of(peer));
+    view.close();
+    return view;
+  }
+
   private void restartWithBacklog(long maxBytes, LongSupplier spareBytes) {
     writerThread.clear();
     store =

@@ -40,11 +40,11 @@ class ReplicaFormatsTest {
   @Test
   @DisplayName("the record of a replica matches its golden file, and another version is refused")
   void storedReplica() {
-    var replica = new StoredReplica(5, GroupId.of(9), FENCE);
-    var bytes = GoldenFile.matching("store/replica/1", replica.encode());
+    var replica = new StoredReplica(5, GroupId.of(9), FENCE, true);
+    var bytes = GoldenFile.matching("store/replica/2", replica.encode());
     assertThat(StoredReplica.decode(bytes)).isEqualTo(replica);
 
     bytes[0]++;
-    assertThatThrownBy(() -> StoredReplica.decode(bytes)).hasMessageContaining("unknown version 2");
+    assertThatThrownBy(() -> StoredReplica.decode(bytes)).hasMessageContaining("unknown version 3");
   }
 }

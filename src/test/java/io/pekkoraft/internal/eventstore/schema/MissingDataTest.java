@@ -103,13 +103,15 @@ class MissingDataTest {
   }
 
   @Test
-  @DisplayName("a recovery needs the event after its snapshot, and none before")
+  @DisplayName("a recovery needs all events after its snapshot, and none before")
   void afterSnapshot() {
     store.execute(append(ID, 1, 5));
     store.execute(new SaveSnapshot(ID, snapshot(2, 10)));
     lose(KEYS.event(2));
     assertThat(store.execute(new Load(ID)).page().events()).hasSize(3);
 
+    lose(KEYS.event(5));
+    assertMissing("Event 5", () -> store.execute(new Load(ID)));
     lose(KEYS.event(3));
     assertMissing("Event 3", () -> store.execute(new Load(ID)));
   }

@@ -7,7 +7,6 @@ import io.pekkoraft.Bytes;
 import io.pekkoraft.GoldenFile;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.internal.eventstore.replica.PinnedView;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -19,7 +18,9 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 class ComparisonTest {
   @ParameterizedTest
-  @DisplayName("only a majority of all replicas decides about the replica with the digest a")
+  @DisplayName(
+      "only a majority of all replicas decides about the replica with the digest a, and a copy, in"
+          + " upper case, has no vote")
   @CsvSource({
     "a,1,SOUND",
     "aab,3,SOUND",
@@ -30,10 +31,33 @@ class ComparisonTest {
     "ab,3,DISPUTED",
     "abc,3,DISPUTED",
     "aabb,4,DISPUTED",
-    "abb,5,DISPUTED"
+    "abb,5,DISPUTED",
+    "aAb,3,DISPUTED",
+    "aBB,3,DISPUTED",
+    "Abb,3,OUTVOTED",
+    "Aaa,3,SOUND",
+    "AAA,3,SOUND",
+    "aA,3,UNKNOWN",
+    "Aaaab,5,SOUND",
+    "abbBB,5,DISPUTED"
   })
   void majority(String answers, int replicas, Verdict expected) {
-    assertThat(Verdict.of("a", List.of(answers.split("")), replicas)).isEqualTo(expected);
+    var all =
+        answers
+            .chars()
+            .mapToObj(
+                it ->
+                    new Verdict.Answer<>(
+                        (char) Character.toLowerCase(it), Character.isUpperCase(it)))
+            .toList();
+
+    assertThat(Verdict.of('a', all, replicas)).isEqualTo(expected);
+  }
+
+  @Test
+  @DisplayName("a copy and its source do not outvote the third replica")
+  void copyAndSource() {
+    majority("abB", 3, Verdict.DISPUTED);
   }
 
   @Test
@@ -41,7 +65,7 @@ class ComparisonTest {
   void format() {
     var key = Bytes.wrap(new byte[] {1, 2});
     var pin = new DigestFormat.Pin("g", PeerId.of("s1"));
-    var pinned = new DigestFormat.Pinned(-1, -2, 3);
+    var pinned = new DigestFormat.Pinned(-1, -2, 3, true);
     var read = new DigestFormat.Read(-1, 4, key);
     var digest = new PinnedView.Digest(-5, 6, Optional.of(key));
     assertThat(DigestFormat.request(GoldenFile.matching("scrub/pin", DigestFormat.write(pin))))

@@ -1,0 +1,40 @@
+package io.pekkoraft.tool.cli;
+
+import io.pekkoraft.internal.admin.api.ClusterApi.NodeRequest;
+import io.pekkoraft.internal.admin.api.ErasureApi.Released;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Parameters;
+
+@Command(
+    name = "release-outvoted",
+    description =
+        "Lets a node delete the files that it has kept since the other replicas outvoted it.")
+final class ReleaseOutvotedCommand extends CtlCommand.Subcommand {
+  @Parameters(paramLabel = "NODE", description = "Name of the node.")
+  private String node;
+
+  @Mixin private Confirmation confirmation;
+
+  @Override
+  public Integer call() {
+    confirmation.require(
+        ctl,
+        () ->
+            "deletes the outvoted files of "
+                + node
+                + ", which may have data that all replicas lack");
+    var released =
+        PlacementCommands.post(ctl, "release-outvoted", new NodeRequest(node), Released.class);
+    return ctl.show(
+        released,
+        () ->
+            ctl.println(
+                released.directories().isEmpty()
+                    ? node + " keeps no outvoted files."
+                    : node
+                        + " deletes "
+                        + released.directories()
+                        + " once each group has sound replicas."));
+  }
+}
