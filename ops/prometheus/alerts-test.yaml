@@ -139,6 +139,37 @@ tests:
         eval_time: 7m
         exp_samples: []
 
+  - name: a restore drill fails, and the archive warns
+    interval: 1m
+    input_series:
+      - series: 'pekko_raft_archive_drill_failed{job="shop", instance="n1"}'
+        values: 0 1 1 1 1 0
+      - series: 'pekko_raft_archive_warnings{job="shop", instance="n1"}'
+        values: 0 1 1 1 1 0
+    promql_expr_test:
+      - expr: count by (alertname, instance, type, event) (ALERTS{alertstate="firing"})
+        eval_time: 4m
+        exp_samples:
+          - {labels: '{alertname="RaftArchiveWarning"}', value: 1}
+          - {labels: '{alertname="RaftRestoreDrillFailed"}', value: 1}
+      - expr: count by (alertname, instance, type, event) (ALERTS{alertstate="firing"})
+        eval_time: 5m
+        exp_samples: []
+
+  - name: restore drills stop
+    interval: 1m
+    input_series:
+      - series: 'pekko_raft_archive_drill_time_seconds{job="shop", instance="n1"}'
+        values: -179400+0x30
+    promql_expr_test:
+      - expr: count by (alertname, instance, type, event) (ALERTS{alertstate="firing"})
+        eval_time: 9m
+        exp_samples: []
+      - expr: count by (alertname, instance, type, event) (ALERTS{alertstate="firing"})
+        eval_time: 20m
+        exp_samples:
+          - {labels: '{alertname="RaftRestoreDrillOld"}', value: 1}
+
   - name: one node does not erase
     interval: 1m
     input_series:

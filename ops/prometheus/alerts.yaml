@@ -53,6 +53,24 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "The newest restorable instant is {{ $value | humanizeDuration }} old. `ctl status` says why."
+      - alert: RaftArchiveWarning
+        expr: max by (job) (pekko_raft_archive_warnings) > 0
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "The archive has lost something, has uncertain times, or expires late. `ctl status` says which."
+      - alert: RaftRestoreDrillFailed
+        expr: max by (job) (pekko_raft_archive_drill_failed) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "The archive does not restore the running store. `ctl status` says what the drill has found."
+      - alert: RaftRestoreDrillOld
+        # Silent until the first drill. Adapt the age to pekko-raft.archive.base-interval.
+        expr: time() - max by (job) (pekko_raft_archive_drill_time_seconds) > 50 * 3600
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The last restore drill is {{ $value | humanizeDuration }} old."
       - alert: RaftErasureOverdue
         expr: pekko_raft_erasure_overdue_seconds > 0
         for: 15m

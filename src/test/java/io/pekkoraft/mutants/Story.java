@@ -1,11 +1,13 @@
 package io.pekkoraft.mutants;
 
+import io.pekkoraft.internal.admin.archive.ArchiveSimulation;
 import io.pekkoraft.internal.entity.region.EntityStories;
 import io.pekkoraft.internal.eventstore.replica.StoreStories;
 import io.pekkoraft.internal.eventstore.writer.FencingStories;
 import io.pekkoraft.testkit.DowningStories;
 import io.pekkoraft.testkit.FoundingStories;
 import io.pekkoraft.testkit.OrderStories;
+import java.time.Duration;
 import java.util.function.LongConsumer;
 import java.util.function.LongFunction;
 
@@ -79,6 +81,10 @@ enum Story implements LongFunction<String> {
   VOTES(1, new UnitTests("eventstore.scrub.ComparisonTest")),
   REQUESTS(1, new UnitTests("eventstore.schema.RequestRulesTest")),
   BACKUP_CUT(1, new UnitTests("admin.backup.EntityCutTest")),
+  ARCHIVE(6, seed -> ArchiveSimulation.run(seed, Duration.ofHours(2))),
+  ARCHIVE_LOCATION(1, new UnitTests("admin.archive.ArchiveLocationTest")),
+  ARCHIVE_TIMES(1, new UnitTests("admin.archive.ArchiveTimeTest")),
+  DRILL(1, new UnitTests("admin.archive.DrillTest")),
   MOVE_STEPS(1, new UnitTests("placement.driver.ReplicaMoveTest")),
   FOUNDING_STEPS(1, new UnitTests("placement.cluster.ClusterFounderTest")),
   RESTARTED_MAJORITY(2, FoundingStories::majorityRestarts),

@@ -5,8 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.pekkoraft.Bytes;
 import io.pekkoraft.Programs;
 import io.pekkoraft.S3Server;
-import io.pekkoraft.internal.common.util.EpochMicros;
-import io.pekkoraft.internal.eventstore.Offsets;
 import io.pekkoraft.internal.eventstore.RecordInput;
 import io.pekkoraft.internal.eventstore.replica.StoredReplica;
 import io.pekkoraft.internal.eventstore.rocksdb.RocksEngine;
@@ -88,9 +86,10 @@ class ShopArchiveTest {
           new Random().longs(10, first.toEpochMilli(), last.toEpochMilli()).toArray()) {
         var time = Instant.ofEpochMilli(millis);
         var restored = restoredEvents(location, "--time=" + time);
-        assertThat(restored)
-            .isNotEmpty()
-            .isEqualTo(order.headMap(Offsets.at(EpochMicros.of(time)), true));
+        assertThat(restored).isNotEmpty().isEqualTo(order.headMap(restored.lastKey(), true));
+        assertThat(timestampOf(restored.lastEntry().getValue())).isLessThanOrEqualTo(millis);
+        assertThat(order.tailMap(restored.lastKey(), false).values())
+            .allMatch(event -> timestampOf(event) > millis);
         cluster.report("%s has %d of %d events", time, restored.size(), order.size());
       }
       requireAlertUntilLast(ages);
@@ -143,6 +142,12 @@ class ShopArchiveTest {
     var file = Files.writeString(directory.resolve("alert.yaml"), test);
     Host.run(
         Programs.require("prometheus", "promtool").toString(), "test", "rules", file.toString());
+  }
+
+  private static long timestampOf(Bytes event) {
+    var in = new RecordInput(event.array());
+    in.number();
+    return in.event().timestamp();
   }
 
   /** The stored events by their offsets. */

@@ -7,6 +7,7 @@ import io.pekkoraft.backup.BackupException;
 import io.pekkoraft.backup.BackupInfo;
 import io.pekkoraft.backup.BackupProgress;
 import io.pekkoraft.backup.RestorableRange;
+import io.pekkoraft.backup.RestorePoint;
 import io.pekkoraft.backup.RestoreResult;
 import io.pekkoraft.backup.RestoreTarget;
 import io.pekkoraft.internal.admin.archive.Archive;
@@ -19,10 +20,10 @@ import io.pekkoraft.internal.common.util.Ask;
 import io.pekkoraft.internal.common.util.Causes;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
 import java.nio.file.Path;
-import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 import org.apache.pekko.actor.typed.ActorSystem;
 
@@ -98,6 +99,19 @@ public final class Backups {
     return ArchiveNode.get(system).status();
   }
 
+  /**
+   * Lets this cluster write its archive although {@link ArchiveStatus#problem} doubts it: the
+   * location was emptied or has gone back, the disks have other node names or paths, or a copy of
+   * them has written there. Call it only on the original cluster, after all copies have stopped.
+   * What such a copy has archived can't be restored afterwards.
+   *
+   * @return completes when the archive advances. Fails with a {@link BackupException} if it needs
+   *     no consent, belongs to another cluster, or does not advance within 20 s
+   */
+  public CompletionStage<ArchiveStatus> claimArchive() {
+    return ArchiveNode.get(system).claim();
+  }
+
   /** Like {@link #verify(Path, Consumer)}, without progress. */
   public static BackupInfo verify(Path backup) {
     return verify(backup, progress -> {});
@@ -135,7 +149,7 @@ public final class Backups {
   }
 
   /**
-   * What an archive can restore, in ascending order, by the names of its objects. Blocks.
+   * The certain instants that an archive can restore, in ascending order, by its index. Blocks.
    *
    * @param archive a value of {@code pekko-raft.archive.location}
    * @throws BackupException if the archive can't be read
@@ -159,24 +173,21 @@ public final class Backups {
   }
 
   /**
-   * Writes the data directories of a new cluster, with the entities as they were at a time. Plain
+   * Writes the data directories of a new cluster, with the entities as they were at a point. Plain
    * groups are those of the base backup before it. Blocks; an exception from {@code progress}
    * interrupts the restore.
    *
    * @param archive a value of {@code pekko-raft.archive.location}
-   * @param time empty for the newest instant. An atomic write that spans it is included as a whole
    * @param target must keep the number of groups
    * @throws BackupException after the reason {@code FAILED}, the same call resumes the restore
    */
   public static RestoreResult restoreArchive(
-      String archive,
-      Optional<Instant> time,
-      RestoreTarget target,
-      Consumer<BackupProgress> progress) {
+      String archive, RestorePoint point, RestoreTarget target, Consumer<BackupProgress> progress) {
     requireNonNull(target, "target must not be null");
     requireNonNull(progress, "progress must not be null");
+    requireNonNull(point, "point must not be null");
     try (var opened = Archive.at(archive)) {
-      return new Restore(opened.catalog().to(time), target).run(progress);
+      return new Restore(opened.catalog().to(point), target).run(progress);
     }
   }
 }

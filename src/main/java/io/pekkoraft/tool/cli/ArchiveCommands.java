@@ -2,6 +2,7 @@ package io.pekkoraft.tool.cli;
 
 import io.pekkoraft.backup.ArchiveStatus;
 import io.pekkoraft.backup.RestorableRange;
+import io.pekkoraft.backup.RestoreDrill;
 import io.pekkoraft.internal.admin.api.ArchiveApi.EntityRequest;
 import io.pekkoraft.internal.admin.api.ArchiveApi.RangesRequest;
 import io.pekkoraft.internal.admin.api.ArchiveApi.Reply;
@@ -10,9 +11,13 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.OffsetDateTime;
 import java.time.format.DateTimeParseException;
+import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.Mixin;
@@ -20,7 +25,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.TypeConversionException;
 
-/** The commands for which a running node reads its archive. */
+/** The commands for the archive of a running node. */
 final class ArchiveCommands {
   private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
@@ -48,7 +53,20 @@ final class ArchiveCommands {
         + ", in "
         + archive.location()
         + "."
-        + archive.problem().map(" "::concat).orElse("");
+        + Stream.concat(archive.problem().stream(), archive.warnings().stream())
+            .map(" "::concat)
+            .collect(Collectors.joining())
+        + System.lineSeparator()
+        + "Last restore drill: "
+        + archive.lastDrill().map(ArchiveCommands::describe).orElse("none.");
+  }
+
+  private static String describe(RestoreDrill drill) {
+    var time = drill.time().truncatedTo(ChronoUnit.SECONDS);
+    return drill
+        .failure()
+        .map(reason -> "FAILED at " + time + ". " + reason)
+        .orElse("passed at " + time + ".");
   }
 
   static void print(List<RestorableRange> ranges, boolean isVerified, PrintWriter out) {
@@ -94,6 +112,24 @@ final class ArchiveCommands {
               .ranges()
               .orElseThrow();
       return ctl.show(ranges, () -> print(ranges, verifies, ctl.out()));
+    }
+  }
+
+  @Command(
+      name = "claim-archive",
+      description = {
+        "Lets this cluster write its archive, although the location was emptied or has gone back,"
+            + " the disks have moved, or a copy of them has written there.",
+        "Run it only on the original cluster, after all copies have stopped."
+      })
+  static final class Claim extends CtlCommand.Subcommand {
+    @Override
+    public Integer call() {
+      var status =
+          ctl.endpoints(TIMEOUT).post("/raft/archive/claim", Map.of(), ArchiveStatus.class).value();
+      return ctl.show(
+          status,
+          () -> ctl.println("This cluster writes the archive in " + status.location() + " now."));
     }
   }
 

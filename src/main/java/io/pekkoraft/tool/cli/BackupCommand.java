@@ -4,6 +4,7 @@ import io.pekkoraft.PeerId;
 import io.pekkoraft.backup.BackupException;
 import io.pekkoraft.backup.BackupInfo;
 import io.pekkoraft.backup.BackupProgress;
+import io.pekkoraft.backup.RestorePoint;
 import io.pekkoraft.backup.RestoreResult;
 import io.pekkoraft.backup.RestoreTarget;
 import io.pekkoraft.backup.javadsl.Backups;
@@ -258,6 +259,12 @@ final class BackupCommand {
             "For an archive: the instant, such as 2027-01-31T14:05:00Z. Default: the newest.")
     private Instant time;
 
+    @Option(
+        names = "--offset",
+        paramLabel = "OFFSET",
+        description = "For an archive, instead of a time: the offset of the last event.")
+    private Long offset;
+
     @Option(names = "--groups", paramLabel = "N", description = "Another number of entity groups.")
     private Optional<Integer> groups = Optional.empty();
 
@@ -295,9 +302,7 @@ final class BackupCommand {
               peers.stream().map(PeerId::of).toList());
       if (isArchive(location)) {
         var result =
-            progress.of(
-                listener ->
-                    Backups.restoreArchive(location, Optional.ofNullable(time), target, listener));
+            progress.of(listener -> Backups.restoreArchive(location, point(), target, listener));
         print(result);
         var out = spec.commandLine().getOut();
         result
@@ -307,12 +312,25 @@ final class BackupCommand {
                 group ->
                     out.println("Group " + group + " is older: it is that of the base backup."));
         out.println("Give the new cluster a new pekko-raft.archive.location.");
-      } else if (time == null) {
+      } else if (time == null && offset == null) {
         print(progress.of(listener -> Backups.restore(Path.of(location), target, listener)));
       } else {
         throw new CommandException(
-            ExitCode.USAGE, "--time needs an archive, but [" + location + "] is none.");
+            ExitCode.USAGE,
+            (time == null ? "--offset" : "--time")
+                + " needs an archive, but ["
+                + location
+                + "] is none.");
       }
+    }
+
+    private RestorePoint point() {
+      if (time != null && offset != null) {
+        throw new CommandException(ExitCode.USAGE, "Give either --time or --offset, not both.");
+      } else if (time != null) {
+        return RestorePoint.at(time);
+      }
+      return offset == null ? RestorePoint.newest() : RestorePoint.atOffset(offset);
     }
 
     private void print(RestoreResult result) {

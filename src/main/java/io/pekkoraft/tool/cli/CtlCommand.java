@@ -58,6 +58,7 @@ import picocli.CommandLine.Spec;
       EntityCommands.Types.class,
       BackupCommand.Create.class,
       ArchiveCommands.Ranges.class,
+      ArchiveCommands.Claim.class,
       EntityCommands.Entities.class,
       EntityCommands.Events.class,
       EntityCommands.Delete.class,

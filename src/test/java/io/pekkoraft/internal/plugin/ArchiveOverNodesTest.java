@@ -11,11 +11,13 @@ import io.pekkoraft.FourEventLoops;
 import io.pekkoraft.FullTier;
 import io.pekkoraft.RaftStatus;
 import io.pekkoraft.S3Server;
+import io.pekkoraft.Transfers;
 import io.pekkoraft.backup.ArchiveStatus;
+import io.pekkoraft.backup.RestorePoint;
 import io.pekkoraft.backup.RestoreTarget;
 import io.pekkoraft.backup.javadsl.Backups;
 import io.pekkoraft.internal.admin.objectstore.ObjectStore;
-import io.pekkoraft.internal.eventstore.Offsets;
+import io.pekkoraft.internal.common.util.ClusterClock;
 import io.pekkoraft.internal.eventstore.TestEvents;
 import io.pekkoraft.internal.node.Node;
 import io.pekkoraft.management.RaftManagement;
@@ -24,12 +26,10 @@ import io.pekkoraft.tool.cli.Shell;
 import io.pekkoraft.tool.demo.Browser;
 import java.nio.file.Path;
 import java.time.Instant;
-import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CancellationException;
@@ -59,7 +59,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Three nodes in one JVM archive to a real S3 server. {@code -Darchive.restores=10} restores more
- * random times.
+ * random offsets and times.
  */
 @FullTier
 @FourEventLoops
@@ -127,6 +127,7 @@ class ArchiveOverNodesTest {
         List.of(
             s3.location("sizes") + "&encryption=AES256", directory.resolve("sizes").toString())) {
       try (var store = ObjectStore.at(place)) {
+        store.prepare();
         var chunk = TestEvents.payload(1 << 20).bytes();
         for (var count : List.of(0, 1, 9)) {
           store.put("a/" + count, Collections.nCopies(count, chunk).iterator());
@@ -135,6 +136,10 @@ class ArchiveOverNodesTest {
           assertThat(IntStream.range(0, count))
               .allMatch(i -> new Bytes(content, i << 20, 1 << 20).equals(chunk));
         }
+        assertThat(store.create("claim", new byte[] {1})).isTrue();
+        assertThat(store.create("claim", new byte[] {2})).isFalse();
+        assertThat(store.size("claim")).hasValue(1);
+        assertThat(store.size("none")).isEmpty();
         store.delete("a/0");
         store.delete("a/0");
         assertThat(store.get("a/0")).isEmpty();
@@ -197,18 +202,22 @@ class ArchiveOverNodesTest {
           }
           return isQuiescent;
         });
-    assertThat(ctl("status").out()).contains("Archive: restorable to", "s3://archives/notes");
+    awaitUntil(() -> status(nodes.get(0)).lastDrill().isPresent());
+    assertThat(ctl("status").out())
+        .contains("Archive: restorable to", "s3://archives/notes", "Last restore drill: passed");
+    assertThat(ctl("claim-archive").exits(1).err()).contains("needs no consent");
   }
 
   @Test
   @Order(3)
-  @DisplayName("the console shows the restorable instant and its age")
+  @DisplayName("the console shows the restorable instant, its age, and the last drill")
   void console() throws Exception {
     try (var browser = Browser.open()) {
       browser.visit(endpoint + "/");
       awaitValue(
           () -> browser.text("#t-backup"),
           it -> it.matches("(?is)(?=.*\\d s ago).*Restorable to [\\d:]{8} UTC.*"));
+      awaitValue(() -> browser.text("#t-drill"), it -> it.contains("Passed"));
     }
   }
 
@@ -250,7 +259,7 @@ class ArchiveOverNodesTest {
   }
 
   @Test
-  @Order(4)
+  @Order(5)
   @DisplayName(
       "while S3 is away and the archiver changes, no write fails, and the archive then catches up"
           + " without a gap")
@@ -263,13 +272,7 @@ class ArchiveOverNodesTest {
               () -> status(nodes.get(0)),
               it -> it.problem().isPresent() && it.age().toSeconds() >= 1);
           for (var group : Node.get(nodes.get(0)).groups()) {
-            awaitUntil(
-                () ->
-                    await(
-                        group
-                            .admin()
-                            .transferLeadership()
-                            .handle((leader, failure) -> failure == null)));
+            Transfers.transferLeadership(group.admin());
           }
           s3.start();
           return awaitArchived();
@@ -282,11 +285,39 @@ class ArchiveOverNodesTest {
   }
 
   @Test
-  @Order(5)
+  @Order(4)
+  @DisplayName(
+      "an emptied bucket is a problem on all nodes, until `ctl claim-archive` on any of them")
+  void emptied() throws Exception {
+
+    try (var store = ObjectStore.at(location)) {
+      for (var names = store.list("").keySet(); !names.isEmpty(); names = store.list("").keySet()) {
+        names.forEach(store::delete);
+      }
+    }
+    for (var node : nodes) {
+      awaitValue(
+          () -> status(node),
+          it -> it.newest().isEmpty() && it.problem().orElse("").contains("is empty"));
+    }
+
+    assertThat(ctl("claim-archive").exits(0).out()).contains("writes the archive");
+    awaitArchived();
+  }
+
+  @Test
+  @Order(6)
   @DisplayName(
       "after the loss of all nodes, an interrupted restore resumes, and a restore to a time is a"
           + " prefix of the order")
   void restores() throws Exception {
+
+    var before = eventsAfter(Offset.noOffset(), nodes.get(0)).size();
+    underLoad(
+        () ->
+            awaitValue(
+                () -> eventsAfter(Offset.noOffset(), nodes.get(0)).size(),
+                it -> it > before + 200));
     var order = eventsAfter(Offset.noOffset(), nodes.get(0));
     awaitArchived();
     systems.close();
@@ -297,7 +328,7 @@ class ArchiveOverNodesTest {
             () ->
                 Backups.restoreArchive(
                     location,
-                    Optional.empty(),
+                    RestorePoint.newest(),
                     target,
                     step -> {
                       if (step.fraction() > 0.9) {
@@ -309,10 +340,11 @@ class ArchiveOverNodesTest {
     assertThatThrownBy(
             () ->
                 Backups.restoreArchive(
-                    location, Optional.empty(), target.withCluster(true), step -> {}))
+                    location, RestorePoint.newest(), target.withCluster(true), step -> {}))
         .hasMessageContaining("another unfinished restore");
     var steps = new ArrayList<Long>();
-    Backups.restoreArchive(location, Optional.empty(), target, step -> steps.add(step.bytes()));
+    Backups.restoreArchive(
+        location, RestorePoint.newest(), target, step -> steps.add(step.bytes()));
     assertThat(steps.get(1)).isEqualTo(reached.get());
     var latest = systems.start("latest", archiving());
     assertThat(eventsAfter(Offset.noOffset(), latest)).isEqualTo(order);
@@ -320,21 +352,19 @@ class ArchiveOverNodesTest {
         () -> status(latest).problem().orElse(""), it -> it.contains("belongs to another cluster"));
     PersistenceSystems.stop(latest);
 
-    for (var index :
-        new Random()
-            .ints(4, order.size() * 3 / 4)
-            .distinct()
-            .limit(Integer.getInteger("archive.restores", 1))
-            .toArray()) {
-      restoreToEvent(index, order);
+    var random = new Random();
+    for (var number = 0; number < Integer.getInteger("archive.restores", 2); number++) {
+      restoreToEvent(before + random.nextInt(100), number, order);
     }
   }
 
-  private void restoreToEvent(int index, List<EventEnvelope> order) throws Exception {
-    var time =
-        Instant.EPOCH.plus(
-            Offsets.microsOf(((Sequence) order.get(index).offset()).value()), ChronoUnit.MICROS);
-    var name = "at-" + index;
+  private void restoreToEvent(int index, int number, List<EventEnvelope> order) throws Exception {
+    var event = order.get(index);
+    var point =
+        number % 2 == 0
+            ? "--offset=" + ((Sequence) event.offset()).value()
+            : "--time=" + Instant.ofEpochMilli(event.timestamp());
+    var name = "at-" + number;
     var outcome =
         Shell.run(
                 "backup",
@@ -343,15 +373,15 @@ class ArchiveOverNodesTest {
                 directory.resolve(name).toString(),
                 "--no-cluster",
                 "--progress",
-                "--time=" + time)
+                point)
             .exits(0);
     assertThat(outcome.err()).contains("100 %");
     var system = systems.start(name, PATIENT);
     var restored = eventsAfter(Offset.noOffset(), system);
 
-    assertThat(restored)
-        .hasSizeBetween(index + 1, index + 27)
-        .isEqualTo(order.subList(0, restored.size()));
+    assertThat(restored).hasSizeGreaterThan(index).isEqualTo(order.subList(0, restored.size()));
+    assertThat(restored.get(restored.size() - 1).timestamp())
+        .isLessThanOrEqualTo(event.timestamp() + ClusterClock.MAX_SKEW.toMillis());
     var texts = restored.stream().map(EventEnvelope::event).toList();
     assertThat(Collections.frequency(texts, "X")).isEqualTo(Collections.frequency(texts, "Z"));
     var lost = order.get(restored.size());

@@ -133,10 +133,12 @@ class ErasureTest {
     var archive = directory.resolve("archive");
     return archive.resolve(
         kept.filesIn(archive).stream()
-            .filter(it -> it.contains("/bases/"))
-            .max(Comparator.naturalOrder())
+            .filter(it -> it.endsWith("/SHA256SUMS"))
+            .max(
+                Comparator.comparing(
+                    it -> Integer.valueOf(it.replaceFirst("generation-(\\d+).*", "$1"))))
             .orElseThrow()
-            .replaceFirst("(/bases/[^/]+).*", "$1"));
+            .replace("/SHA256SUMS", ""));
   }
 
   private static CompletionStage<String> writeUntil(

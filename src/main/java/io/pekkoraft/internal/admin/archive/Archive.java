@@ -3,39 +3,47 @@ package io.pekkoraft.internal.admin.archive;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.pekkoraft.Bytes;
 import io.pekkoraft.backup.BackupException;
 import io.pekkoraft.internal.admin.api.AdminJson;
 import io.pekkoraft.internal.admin.backup.BackupDirectory;
 import io.pekkoraft.internal.admin.objectstore.DirectoryStore;
 import io.pekkoraft.internal.admin.objectstore.ObjectStore;
 import io.pekkoraft.internal.common.util.FormatVersions;
-import io.pekkoraft.internal.common.util.Sha256;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.io.InputStream;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;
-import java.util.HexFormat;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.Optional;
-import java.util.Set;
+import java.util.stream.Stream;
 import java.util.zip.Deflater;
 import java.util.zip.GZIPInputStream;
 import java.util.zip.GZIPOutputStream;
 
 /**
- * The objects of an archive. The methods block, and throw a {@link BackupException}.
+ * The objects of an archive. None is ever replaced, and each can be found without a listing. The
+ * methods block, and throw a {@link BackupException}.
  *
  * <pre>
- *   cluster/ID                    the only cluster that may write here
- *   head.json.gz                  the {@link ChainHead}; no other object ever changes
- *   chain-N/segments/NAME.gz      a {@link Segment}
- *   chain-N/bases/NAME/           an ordinary backup, and its positions.json
+ *   claims/G                        the writer of generation G: see {@link Claim}
+ *   generation-G/WRITER/segment-N   length of the index (4 bytes), {@link Index}, {@link Segment}
+ *   generation-G/WRITER/base-N/     an ordinary backup, and its positions.json
  * </pre>
+ *
+ * <p>Index and segment are compressed with gzip, which also gives each a checksum.
  */
 public record Archive(ObjectStore store) implements AutoCloseable {
-  static final String HEAD = "head.json.gz";
-  static final String OWNERS = "cluster/";
   static final String POSITIONS = "positions.json";
+  static final String CLAIMS = "claims/";
+
+  /** Only the format before the first release had this object. */
+  private static final String FORMER_HEAD = "head.json.gz";
+
+  private static final int MAX_INDEX_BYTES = 64 << 20;
 
   /** See {@link ObjectStore#at}. */
   public static Archive at(String location) {
@@ -46,35 +54,22 @@ public record Archive(ObjectStore store) implements AutoCloseable {
   public static boolean isAt(String location) {
     try (var store = ObjectStore.at(location)) {
       return !(store instanceof DirectoryStore directory)
-          || directory.hasEntry(name -> name.equals(HEAD) || name.startsWith("chain-"));
+          || directory.hasEntry(name -> name.matches("claims|generation-\\d+|" + FORMER_HEAD));
     }
   }
 
   public Catalog catalog() {
-    return new Catalog(this);
-  }
-
-  /** Of two clusters that claim at the same time, at least one finds the other's mark. */
-  void claim(String cluster) {
-    var own = OWNERS + cluster;
-    if (store.list(OWNERS).isEmpty()) {
-      store.put(own, cluster.getBytes(UTF_8));
-    }
-    if (!store.list(OWNERS).keySet().equals(Set.of(own))) {
-      store.delete(own);
-      throw foreign();
-    }
-  }
-
-  BackupException foreign() {
-    return refused(
-        "belongs to another cluster, or to this one before a restore, a recovery or a copy of its"
-            + " disks. Set pekko-raft.archive.location to a new location.");
+    return new Catalog(this, EndSearch.thorough(this));
   }
 
   BackupException refused(String problem) {
     return new BackupException(
         BackupException.Reason.REFUSED, "The archive in [" + store + "] " + problem);
+  }
+
+  static boolean isRefusal(Throwable error) {
+    return error instanceof BackupException known
+        && known.reason() == BackupException.Reason.REFUSED;
   }
 
   BackupException damaged(String problem) {
@@ -83,67 +78,138 @@ public record Archive(ObjectStore store) implements AutoCloseable {
         "The archive in [" + store + "] is damaged: " + problem + ".");
   }
 
-  static int supported(int format) {
-    var refusal = FormatVersions.SUPPORTED.refusal("The archive", format);
-    if (refusal.isPresent()) {
-      throw new BackupException(BackupException.Reason.REFUSED, refusal.get());
+  void requireNoFormerFormat() {
+    if (has(FORMER_HEAD)) {
+      throw refused(
+          "has a format from before the first release. Restore it with the build that has written"
+              + " it, and give this one a new location.");
     }
-    return format;
+  }
+
+  boolean has(String object) {
+    return store.size(object).isPresent();
+  }
+
+  // Claims.
+
+  /** Returns false if the generation is taken. */
+  boolean claim(Claim claim) {
+    return store.create(CLAIMS + claim.generation(), claim.writer().getBytes(UTF_8));
+  }
+
+  boolean isClaimed(long generation) {
+    return has(CLAIMS + generation);
+  }
+
+  Optional<Claim> claimOf(int generation) {
+    return store
+        .get(CLAIMS + generation)
+        .map(writer -> new String(writer, UTF_8))
+        .filter(writer -> writer.matches("\\w+"))
+        .map(writer -> new Claim(generation, writer));
+  }
+
+  /** False if the location has vanished or was emptied. */
+  boolean has(Claim claim) {
+    return claimOf(claim.generation()).equals(Optional.of(claim));
   }
 
   /**
-   * Empty if it is missing or damaged. Not each server hides a replacement from a reader, so it is
-   * read twice then.
+   * Whether no later generation has begun. Its archiver looks for the end only after its claim, and
+   * so finds all that was written before this call.
    */
-  Optional<ChainHead> head() {
-    return readHead().or(this::readHead);
+  boolean isNewest(Claim claim) {
+    return has(claim) && !isClaimed(claim.generation() + 1);
   }
 
-  private Optional<ChainHead> readHead() {
-    var json = store.get(HEAD).flatMap(Archive::decompressed);
-    try {
-      json.ifPresent(
-          it -> supported(AdminJson.read(it, JsonNode.class).required("format").asInt()));
-      return json.map(it -> AdminJson.read(it, ChainHead.class));
-    } catch (IllegalArgumentException e) {
-      return Optional.empty();
+  // Segments.
+
+  /** The content of a segment's object. */
+  record Stored(Index index, Segment segment, int size) {}
+
+  static byte[] compress(Segment segment) {
+    return compressed(segment.encode());
+  }
+
+  /**
+   * @param segment see {@link #compress}
+   */
+  void put(Index index, byte[] segment) {
+    var head = compressed(AdminJson.write(index));
+    var length = ByteBuffer.allocate(Integer.BYTES).putInt(head.length).array();
+    store.put(index.mark().object(), Stream.of(length, head, segment).map(Bytes::wrap).iterator());
+  }
+
+  /** Reads only the beginning of a segment. */
+  Index index(String object) {
+    return read(object, in -> indexIn(in, object));
+  }
+
+  Stored segment(String object) {
+    return read(
+        object,
+        in -> {
+          var index = indexIn(in, object);
+          var content = in.readAllBytes();
+          return new Stored(index, Segment.decode(decompressed(content, object)), content.length);
+        });
+  }
+
+  private interface Reader<T> {
+    T read(InputStream in) throws IOException;
+  }
+
+  private <T> T read(String object, Reader<T> reader) {
+    try (var in = store.open(object).orElseThrow(() -> damaged(object + " is missing"))) {
+      return reader.read(in);
+    } catch (IOException e) {
+      throw store.failure(object, e);
     }
   }
 
-  void put(ChainHead head) {
-    store.put(HEAD, compressed(AdminJson.write(head)));
+  private Index indexIn(InputStream in, String object) throws IOException {
+    var prefix = in.readNBytes(Integer.BYTES);
+    var length = prefix.length < Integer.BYTES ? 0 : ByteBuffer.wrap(prefix).getInt();
+    var json =
+        decompressed(in.readNBytes(length < 0 || length > MAX_INDEX_BYTES ? 0 : length), object);
+    try {
+      var format = AdminJson.read(json, JsonNode.class).required("format").asInt();
+      var refusal = FormatVersions.SUPPORTED.refusal("The archive", format);
+      if (refusal.isPresent()) {
+        throw new BackupException(BackupException.Reason.REFUSED, refusal.get());
+      }
+      var index = AdminJson.read(json, Index.class);
+      if (!index.mark().object().equals(object)) {
+        throw damaged(object + " belongs to another cluster, or has another name");
+      }
+      return index;
+    } catch (IllegalArgumentException e) {
+      throw damaged(object + " is no segment");
+    }
   }
 
-  /** Returns the head after the segment, without storing it. */
-  ChainHead append(ChainHead head, Segment segment) {
-    var next = head.after(segment);
-    var content = compressed(segment.encode());
-    store.put(
-        new ObjectName(
-                head.chain(), false, segment.from(), segment.to(), next.batches(), idOf(content))
-            .toString(),
-        content);
-    return next;
+  BackupDirectory base(Base base) {
+    return new BackupDirectory(store, base.folder());
   }
 
-  Segment segment(ObjectName name) {
-    var content = store.get(name.toString()).orElseThrow(() -> damaged(name + " is missing"));
-    return Optional.of(content)
-        .filter(it -> idOf(it).equals(name.id()))
-        .flatMap(Archive::decompressed)
-        .map(Segment::decode)
-        .filter(segment -> segment.from() == name.from() && segment.to() == name.to())
-        .orElseThrow(() -> damaged(name + " does not match its checksum"));
+  /** Returns the damage that a read has found. Other errors are thrown. */
+  static Optional<BackupException> damageOf(Runnable read) {
+    try {
+      read.run();
+      return Optional.empty();
+    } catch (BackupException e) {
+      if (e.reason() != BackupException.Reason.DAMAGED) {
+        throw e;
+      }
+      return Optional.of(e);
+    }
   }
 
-  BackupDirectory base(ObjectName name) {
-    return new BackupDirectory(store, name.toString());
-  }
-
-  private static String idOf(byte[] content) {
-    return HexFormat.of()
-        .formatHex(Sha256.newDigest().digest(content))
-        .substring(0, ObjectName.ID_LENGTH);
+  /** Empty if the segment is missing or damaged. */
+  Optional<Index> indexIfSound(String object) {
+    var found = new ArrayList<Index>();
+    damageOf(() -> found.add(index(object)));
+    return found.stream().findFirst();
   }
 
   private static byte[] compressed(byte[] content) {
@@ -163,11 +229,11 @@ public record Archive(ObjectStore store) implements AutoCloseable {
     }
   }
 
-  private static Optional<byte[]> decompressed(byte[] content) {
-    try (var in = new GZIPInputStream(new ByteArrayInputStream(content))) {
-      return Optional.of(in.readAllBytes());
+  private byte[] decompressed(byte[] content, String object) {
+    try (var in = new GZIPInputStream(new ByteArrayInputStream(content), 8 << 10)) {
+      return in.readAllBytes();
     } catch (IOException damage) {
-      return Optional.empty();
+      throw damaged(object + " does not match its checksum");
     }
   }
 

@@ -1,23 +1,38 @@
 package io.pekkoraft.internal.admin.archive;
 
 import io.pekkoraft.backup.ArchiveStatus;
+import io.pekkoraft.backup.BackupException;
 import io.pekkoraft.internal.admin.backup.BackupNode;
 import io.pekkoraft.internal.admin.backup.EntityData;
+import io.pekkoraft.internal.admin.objectstore.DirectoryStore;
+import io.pekkoraft.internal.common.files.DataDirectory;
+import io.pekkoraft.internal.common.util.ClusterClock;
 import io.pekkoraft.internal.common.util.ExtensionKey;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
+import io.pekkoraft.internal.common.util.ShutdownPhases;
 import io.pekkoraft.internal.eventstore.client.EventClient;
+import io.pekkoraft.internal.eventstore.replica.BatchPosition;
 import io.pekkoraft.internal.eventstore.replica.CopyThrottle;
+import io.pekkoraft.internal.placement.Placement;
+import java.net.InetAddress;
+import java.net.UnknownHostException;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
-import java.time.InstantSource;
-import java.time.temporal.ChronoUnit;
-import java.util.Map;
+import java.util.HexFormat;
+import java.util.List;
 import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+import java.util.stream.Stream;
+import org.apache.pekko.Done;
+import org.apache.pekko.actor.CoordinatedShutdown;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.Extension;
 import org.slf4j.Logger;
@@ -35,16 +50,24 @@ public final class ArchiveNode implements Extension {
   /** A base that keeps failing is repeated after so many intervals at most. */
   private static final int MAX_BASE_BACKOFF = 64;
 
+  /** The drill's table takes at most this part of the heap. */
+  private static final int DRILL_HEAP_SHARE = 32;
+
+  private static final Duration CLAIM_TIMEOUT = Duration.ofSeconds(20);
+  private static final Duration STOP_POLL = Duration.ofMillis(50);
+
   private final ActorSystem<?> system;
-  private final Instant started = Instant.now();
+  private final long startedNanos = System.nanoTime();
   private final CountDownLatch stopped = new CountDownLatch(1);
-
-  /** By the name of the loop that has failed. */
-  private final Map<String, String> problems = new ConcurrentHashMap<>();
-
+  private final Loop segments = new Loop("segments");
+  private final Loop bases = new Loop("bases");
   private volatile Optional<Running> running = Optional.empty();
 
-  private record Running(Archive archive, Archiver archiver, ArchiveReads reads) {}
+  /** Empty until the node is ready, and has read its bookmark. */
+  private volatile Optional<Archiver> archiver = Optional.empty();
+
+  private record Running(
+      ArchiveSettings settings, Archive archive, ClusterGroups groups, ArchiveReads reads) {}
 
   private ArchiveNode(ActorSystem<?> system) {
     this.system = system;
@@ -58,94 +81,281 @@ public final class ArchiveNode implements Extension {
   public void start(
       ArchiveSettings settings, EntityData data, EventClient client, CompletionStage<?> ready) {
     var archive = Archive.at(settings.location());
-    var groups = new ClusterGroups(system, data, client);
+    var groups = new ClusterGroups(system, data, client, this::report);
+    var reads = new ArchiveReads(archive, client, RaftDispatchers.clients(system));
+    var own = new Running(settings, archive, groups, reads);
+    running = Optional.of(own);
+    system.classicSystem().registerOnTermination((Runnable) this::stop);
+    ready.thenRun(() -> segments.start(() -> rounds(own, data), settings.interval(), 1));
+    if (Placement.hasDataDir(system)) {
+      // First while the other nodes still form a quorum, then for what was written since.
+      uploadAtStop(ShutdownPhases.of(system).transferLeadership(), () -> true);
+      uploadAtStop(CoordinatedShutdown.PhaseBeforeActorSystemTerminate(), groups::isAlone);
+    }
+  }
+
+  private void stop() {
+    stopped.countDown();
+    hurry();
+    segments.ended.runAfterBoth(bases.ended, running.orElseThrow().archive()::close);
+  }
+
+  private void rounds(Running own, EntityData data) {
+    var current = archiver.orElseGet(() -> open(own, data));
+    var wasArchiver = current.written().isPresent();
+    while (current.round() && stopped.getCount() > 0) {
+      segments.problem = Optional.empty();
+    }
+    if (!wasArchiver && current.written().isPresent()) {
+      bases.wakeUp();
+    }
+  }
+
+  private Archiver open(Running own, EntityData data) {
+    var environment =
+        new Archiver.Environment(
+            ClusterClock.get(system),
+            System::nanoTime,
+            () -> HexFormat.of().toHexDigits(UUID.randomUUID().getLeastSignificantBits()),
+            SEGMENT_BYTES);
+    var interval = own.settings().interval();
+    var opened =
+        new Archiver(own.archive(), own.groups(), bookmark(own, data), interval, environment);
     var throttle =
         new CopyThrottle(
             system.settings().config().getBytes("pekko-raft.event-store.copy-rate"),
             System::nanoTime,
             this::pause);
-    var bases = new BaseBackups(archive, groups, settings, InstantSource.system(), throttle);
-    var archiver = new Archiver(archive, groups, bases, InstantSource.system(), SEGMENT_BYTES);
-    running =
-        Optional.of(
-            new Running(
-                archive,
-                archiver,
-                new ArchiveReads(archive, client, RaftDispatchers.clients(system))));
-    system.classicSystem().registerOnTermination((Runnable) stopped::countDown);
-    Runnable rounds =
-        () -> {
-          while (archiver.round()) {
-            problems.remove("segments");
-          }
-        };
-    Runnable maintenance = () -> bases.maintain(archiver::written);
-    ready.thenRun(
-        () ->
-            repeat("segments", rounds, settings.interval(), 1)
-                .runAfterBoth(
-                    repeat("bases", maintenance, settings.interval(), MAX_BASE_BACKOFF),
-                    archive::close));
+    var drillKeys = Runtime.getRuntime().maxMemory() / DRILL_HEAP_SHARE / ChangedKeys.BYTES_PER_KEY;
+    var maintenance =
+        new Maintenance(
+            own.archive(),
+            own.groups(),
+            opened,
+            own.settings(),
+            environment,
+            throttle,
+            (int) Long.highestOneBit(Math.min(drillKeys, 1 << 24)));
+    archiver = Optional.of(opened);
+    bases.start(maintenance::run, interval, MAX_BASE_BACKOFF);
+    return opened;
   }
 
-  private CompletableFuture<Void> repeat(
-      String name, Runnable task, Duration interval, int maxBackoff) {
-    Runnable loop =
-        () -> {
-          var intervals = 1;
-          while (stopped.getCount() > 0) {
-            var began = System.nanoTime();
-            intervals = succeeds(name, task) ? 1 : Math.min(2 * intervals, maxBackoff);
-            pause(began + intervals * interval.toNanos() - System.nanoTime());
-          }
-        };
-    return CompletableFuture.runAsync(
-        loop,
-        body -> {
-          var thread = new Thread(body, system.name() + "-pekko-raft.archive-" + name);
-          thread.setDaemon(true);
-          thread.start();
-        });
+  private Bookmark bookmark(Running own, EntityData data) {
+    var location =
+        own.archive().store() instanceof DirectoryStore directory
+            ? directory.root().toAbsolutePath().normalize().toString()
+            : own.archive().store().toString();
+    if (!Placement.hasDataDir(system)) {
+      return new Bookmark(location, new Bookmark.Home(List.of(""), ""), Optional.empty(), it -> {});
+    }
+    var name = system.settings().config().getString("pekko-raft.event-store.node-name");
+    var names =
+        data.placement()
+            .node()
+            .filter(node -> name.isEmpty())
+            .map(node -> Stream.concat(Stream.of(node.address().hostPort()), hostName()).toList())
+            .orElse(List.of(name));
+    return Bookmark.in(Path.of(DataDirectory.of(system)), location, names);
   }
 
-  private boolean succeeds(String name, Runnable task) {
+  private static Stream<String> hostName() {
     try {
-      task.run();
-      if (problems.remove(name) != null) {
-        LOG.info("The archive's {} continue.", name);
+      return Stream.of(InetAddress.getLocalHost().getHostName());
+    } catch (UnknownHostException e) {
+      return Stream.empty();
+    }
+  }
+
+  private Optional<ArchiveReport> report(ClusterGroups.Kind request) {
+    if (request != ClusterGroups.Kind.REPORT && running.orElseThrow().groups().isArchiver()) {
+      if (request == ClusterGroups.Kind.CONSENT) {
+        archiver.filter(Archiver::isRefused).ifPresent(Archiver::consent);
       }
-      return true;
-    } catch (RuntimeException | LinkageError | OutOfMemoryError e) {
-      var reason = BackupNode.reasonOf(e);
-      if (problems.put(name, reason) == null && stopped.getCount() > 0) {
-        LOG.warn("The archive's {} are delayed; writes are not affected. {}", name, reason);
+      hurry();
+    }
+    return archiver.map(Archiver::report);
+  }
+
+  private void hurry() {
+    archiver.ifPresent(Archiver::hurry);
+    segments.wakeUp();
+    bases.wakeUp();
+  }
+
+  // The orderly stop.
+
+  private void uploadAtStop(String phase, BooleanSupplier isPossible) {
+    var shutdown = CoordinatedShutdown.get(system);
+    var limit = shutdown.timeout(phase).toNanos() * 9 / 10;
+    shutdown.addTask(
+        phase,
+        "pekko-raft-archive",
+        () ->
+            CompletableFuture.supplyAsync(
+                () -> {
+                  if (archiver.isPresent() && isPossible.getAsBoolean()) {
+                    uploadRest(phase, System.nanoTime() + limit);
+                  }
+                  return Done.done();
+                },
+                RaftDispatchers.clients(system)));
+  }
+
+  private void uploadRest(String phase, long deadline) {
+    var groups = running.orElseThrow().groups();
+    var applied = groups.ownPositions();
+    groups.beginStopping();
+    var wasRefused = archiver.orElseThrow().isRefused();
+    while (!wasRefused && !restores(applied) && System.nanoTime() - deadline < 0) {
+      hurry();
+      pause(STOP_POLL.toNanos());
+    }
+    if (!restores(applied)) {
+      LOG.warn(
+          "This node stops, although the archive may lack its last writes. {} Keep the data"
+              + " directories. The next start uploads the rest;"
+              + " pekko.coordinated-shutdown.phases.{}.timeout gives a stop more time.",
+          problem().orElse("The upload has not ended in time."),
+          phase);
+    }
+  }
+
+  /** A last batch without a write, such as a new ceiling, need not be archived. */
+  private boolean restores(List<BatchPosition> applied) {
+    return archiver
+        .flatMap(Archiver::confirmed)
+        .filter(index -> index.current().isPresent())
+        .filter(index -> running.orElseThrow().groups().hasNoWrites(index.positions(), applied))
+        .isPresent();
+  }
+
+  /** Repeats a task on a thread of its own. */
+  private final class Loop {
+    final String name;
+    final Semaphore wakeUps = new Semaphore(0);
+    volatile CompletableFuture<Void> ended = CompletableFuture.completedFuture(null);
+    volatile Optional<String> problem = Optional.empty();
+
+    Loop(String name) {
+      this.name = name;
+    }
+
+    void start(Runnable task, Duration interval, int maxBackoff) {
+      ended =
+          CompletableFuture.runAsync(
+              () -> repeat(task, interval, maxBackoff),
+              body -> {
+                var thread = new Thread(body, system.name() + "-pekko-raft.archive-" + name);
+                thread.setDaemon(true);
+                thread.start();
+              });
+    }
+
+    void wakeUp() {
+      wakeUps.release();
+    }
+
+    private void repeat(Runnable task, Duration interval, int maxBackoff) {
+      var intervals = 1;
+      try {
+        while (stopped.getCount() > 0) {
+          var began = System.nanoTime();
+          intervals = succeeds(task) ? 1 : Math.min(2 * intervals, maxBackoff);
+          var rest = began + intervals * interval.toNanos() - System.nanoTime();
+          wakeUps.tryAcquire(rest, TimeUnit.NANOSECONDS);
+          wakeUps.drainPermits();
+        }
+      } catch (InterruptedException e) {
+        stopped.countDown();
       }
-      return false;
+    }
+
+    private boolean succeeds(Runnable task) {
+      try {
+        task.run();
+        if (problem.isPresent()) {
+          LOG.info("The archive's {} continue.", name);
+        }
+        problem = Optional.empty();
+        return true;
+      } catch (RuntimeException | LinkageError | OutOfMemoryError e) {
+        var reason = BackupNode.reasonOf(e);
+        var isNews =
+            problem.isEmpty() || Archive.isRefusal(e) && !problem.equals(Optional.of(reason));
+        if (isNews && stopped.getCount() > 0) {
+          LOG.warn("The archive's {} are delayed; writes are not affected. {}", name, reason);
+        }
+        problem = Optional.of(reason);
+        return false;
+      }
     }
   }
 
   private void pause(long nanos) {
     try {
-      stopped.await(nanos, TimeUnit.NANOSECONDS);
+      if (stopped.await(nanos, TimeUnit.NANOSECONDS)) {
+        throw new CancellationException("The node has stopped.");
+      }
     } catch (InterruptedException e) {
       stopped.countDown();
     }
   }
 
+  private Optional<String> problem() {
+    return segments.problem.or(() -> bases.problem);
+  }
+
   /** Empty if the archive is off. Does not block. */
   public Optional<ArchiveStatus> status() {
+    var uptime = Duration.ofNanos(System.nanoTime() - startedNanos);
     return running.map(
-        it -> {
-          var newest = it.archiver().newest();
-          var age =
-              Duration.ofMillis(
-                  Math.max(0, newest.orElse(started).until(Instant.now(), ChronoUnit.MILLIS)));
-          return new ArchiveStatus(
-              it.archive().store().toString(),
-              newest,
-              age,
-              Optional.ofNullable(problems.getOrDefault("segments", problems.get("bases"))));
-        });
+        it ->
+            ArchiveHealth.of(
+                it.archive().store().toString(),
+                archiver.flatMap(Archiver::confirmed),
+                problem(),
+                it.settings(),
+                new ArchiveHealth.Times(
+                    Instant.ofEpochMilli(ClusterClock.get(system).steadyMicros() / 1000),
+                    uptime,
+                    archiver.map(Archiver::standstill).orElse(uptime))));
+  }
+
+  /**
+   * Gives the operator's consent, and completes when the archive has advanced, or after a while.
+   * Fails with a {@link BackupException} unless the cluster writes the archive then.
+   */
+  public CompletionStage<ArchiveStatus> claim() {
+    return CompletableFuture.supplyAsync(this::claimAndWait, RaftDispatchers.clients(system));
+  }
+
+  private ArchiveStatus claimAndWait() {
+    var own =
+        running.orElseThrow(
+            () ->
+                new BackupException(
+                    BackupException.Reason.REFUSED,
+                    "This node has no archive. Set pekko-raft.archive.location."));
+    var current =
+        archiver
+            .filter(Archiver::isRefused)
+            .orElseThrow(
+                () ->
+                    own.archive()
+                        .refused("needs no consent. " + problem().orElse("Nothing was changed.")));
+    var deadline = System.nanoTime() + CLAIM_TIMEOUT.toNanos();
+    while (current.confirmed().isEmpty() && System.nanoTime() - deadline < 0) {
+      report(ClusterGroups.Kind.CONSENT);
+      own.groups().passOnConsent();
+      hurry();
+      pause(5 * STOP_POLL.toNanos());
+    }
+    if (current.confirmed().isEmpty()) {
+      throw new BackupException(
+          BackupException.Reason.REFUSED, problem().orElse("The archive has not advanced."));
+    }
+    return status().orElseThrow();
   }
 
   /** Empty if the archive is off. */

@@ -2,6 +2,7 @@ package io.pekkoraft.internal.admin.archive;
 
 import io.pekkoraft.backup.BackupProgress;
 import io.pekkoraft.backup.RestorableRange;
+import io.pekkoraft.backup.RestorePoint;
 import io.pekkoraft.internal.admin.api.ArchiveApi;
 import io.pekkoraft.internal.eventstore.EventRequest.Describe;
 import io.pekkoraft.internal.eventstore.client.EventClient;
@@ -78,7 +79,7 @@ public final class ArchiveReads {
           var copy =
               archive
                   .catalog()
-                  .to(Optional.of(time))
+                  .to(RestorePoint.at(time))
                   .entity(persistenceId, Runtime.getRuntime().maxMemory() / 16, progress);
           if (!copy.exists()) {
             throw archive.refused(

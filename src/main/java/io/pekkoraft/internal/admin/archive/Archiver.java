@@ -1,190 +1,386 @@
 package io.pekkoraft.internal.admin.archive;
 
 import io.pekkoraft.backup.BackupException;
-import io.pekkoraft.internal.eventstore.replica.BatchPosition;
-import io.pekkoraft.internal.eventstore.replica.Fence;
+import io.pekkoraft.internal.admin.backup.BackupNode;
+import io.pekkoraft.internal.common.util.ClockReading;
+import io.pekkoraft.internal.common.util.ClusterClock;
+import java.time.Duration;
 import java.time.Instant;
-import java.time.InstantSource;
-import java.time.temporal.ChronoUnit;
-import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
-import java.util.stream.IntStream;
+import java.util.OptionalLong;
+import java.util.concurrent.CancellationException;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.locks.Lock;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.BooleanSupplier;
+import java.util.function.Function;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The rounds of one node. The archiver appends a segment; the other nodes only read the head. No
- * lock is needed: segments hold committed batches, so those of two archivers agree where they
- * overlap.
+ * The rounds of one node. The archiver appends a segment, and reads it back; the other nodes read
+ * the index of that segment. Only then does a node show it, and release its backlog. Thread-safe.
  */
 final class Archiver {
   private static final Logger LOG = LoggerFactory.getLogger(Archiver.class);
 
-  /** For so many rounds, a node waits silently for the archiver to begin. */
-  private static final int MAX_MISSES = 3;
-
-  /** A new chain begins when the head has stood still at a gap for so many rounds. */
+  /** The archive goes on without a batch that no replica has had for so many rounds. */
   static final int GAP_ROUNDS = 3;
+
+  /** A consent that finds no use must not let a later fault pass. */
+  private static final Duration CONSENT_TIME = Duration.ofSeconds(20);
 
   private final Archive archive;
   private final Groups groups;
-  private final BaseBackups bases;
-  private final InstantSource clock;
+  private final Bookmark bookmark;
+  private final ClusterClock clock;
+  private final LongSupplier nanoTime;
+
   private final int segmentBytes;
-  private int misses;
+  private final Takeover takeover;
+
+  /** Fair, so that a long series of rounds lets {@link Maintenance} in. It guards what follows. */
+  private final Lock lock = new ReentrantLock(true);
+
+  private final ElapsedTime elapsed;
+  private Optional<Generation> generation = Optional.empty();
   private int gapRounds;
-  private Optional<ChainHead> storedAtGap = Optional.empty();
-  private volatile Optional<ChainHead> head = Optional.empty();
-  private volatile Optional<ChainHead> written = Optional.empty();
+
+  private volatile Optional<Index> confirmed = Optional.empty();
+  private volatile boolean isWriting;
+  private volatile Optional<String> lastWriter = Optional.empty();
+  private volatile Optional<ArchiveReport.Problem> problem = Optional.empty();
+  private volatile OptionalLong consentNanos = OptionalLong.empty();
+  private volatile long advancedNanos;
+  private volatile boolean isUrgent;
+  private volatile boolean isRefused;
+
+  /** The generation that this node writes. */
+  private static final class Generation {
+    final Claim claim;
+    Index end;
+
+    /** Its upload has failed, and may yet arrive. So its name can get no other content. */
+    Optional<Upload> unconfirmed = Optional.empty();
+
+    Generation(Takeover.Start start) {
+      this.claim = start.claim();
+      this.end = start.index();
+    }
+
+    boolean hasSegments() {
+      return !end.generations().isEmpty() && end.mark().claim().equals(claim);
+    }
+  }
+
+  private record Upload(Index index, byte[] segment, boolean isCutShort) {}
+
+  /** What a node needs from its surroundings, which a simulation replaces. */
+  record Environment(
+      ClusterClock clock, LongSupplier nanoTime, Supplier<String> randomWriter, int segmentBytes) {}
 
   Archiver(
-      Archive archive, Groups groups, BaseBackups bases, InstantSource clock, int segmentBytes) {
+      Archive archive,
+      Groups groups,
+      Bookmark bookmark,
+      Duration interval,
+      Environment environment) {
     this.archive = archive;
     this.groups = groups;
-    this.bases = bases;
-    this.clock = clock;
-    this.segmentBytes = segmentBytes;
+    this.bookmark = bookmark;
+    this.clock = environment.clock();
+    this.nanoTime = environment.nanoTime();
+
+    this.segmentBytes = environment.segmentBytes();
+    this.takeover = new Takeover(archive, groups, interval, nanoTime, environment.randomWriter());
+    this.elapsed = new ElapsedTime(nanoTime, interval);
+    this.advancedNanos = nanoTime.getAsLong();
   }
 
-  /** The newest restorable instant that this node knows. Thread-safe. */
-  Optional<Instant> newest() {
-    return head.flatMap(ChainHead::newest);
+  /** The newest index that this node has read; empty if the location no longer has it. */
+  Optional<Index> confirmed() {
+    return confirmed;
   }
 
-  /**
-   * The head that this node has last written; empty unless it is the archiver of its own archive.
-   * Thread-safe.
-   */
-  Optional<ChainHead> written() {
-    return written;
+  /** Like {@link #confirmed}, but empty unless this node is the archiver. */
+  Optional<Index> written() {
+    return confirmed.filter(it -> isWriting);
+  }
+
+  /** The time since {@link #confirmed} has advanced, or since the start. */
+  Duration standstill() {
+    return Duration.ofNanos(nanoTime.getAsLong() - advancedNanos);
+  }
+
+  ArchiveReport report() {
+
+    return new ArchiveReport(bookmark.mark(), bookmark.place(), lastWriter, isWriting, problem);
+  }
+
+  /** Lets the cluster write the location although it is in doubt. */
+  void consent() {
+    consentNanos = OptionalLong.of(nanoTime.getAsLong());
+  }
+
+  private boolean hasConsent() {
+    return consentNanos.stream().anyMatch(it -> nanoTime.getAsLong() - it < CONSENT_TIME.toNanos());
+  }
+
+  /** Whether the last round has found that the cluster must not write the location. */
+  boolean isRefused() {
+    return isRefused;
+  }
+
+  /** A node waits for the next round before it stops. */
+  void hurry() {
+    isUrgent = true;
   }
 
   /** Blocks. Returns whether the next round should follow at once. */
   boolean round() {
+    return locked(
+        () -> {
+          if (groups.isArchiver()) {
+            return write(Function.identity());
+          }
+          endGeneration();
+          problem = Optional.empty();
+          follow(groups.reports());
+          return false;
+        });
+  }
+
+  /**
+   * Runs a round whose index has a changed inventory.
+   *
+   * @param of the claim under which the reason for the change was seen
+   * @throws CancellationException if that generation has ended
+   */
+  void update(Claim of, UnaryOperator<Inventory> change) {
+    locked(
+        () -> {
+          if (generation.flatMap(it -> it.unconfirmed).isPresent()) {
+            write(Function.identity());
+          }
+          var isApplied = new AtomicBoolean();
+          write(
+              index -> {
+                isApplied.set(generation.filter(it -> it.claim.equals(of)).isPresent());
+                return isApplied.get() ? index.with(change.apply(index.inventory())) : index;
+              });
+          if (!isApplied.get() || !isWriting) {
+            throw new CancellationException("Another generation of the archive has begun.");
+          }
+          return true;
+        });
+  }
+
+  /** Runs a round in a new generation. */
+  void beginGeneration() {
+    locked(
+        () -> {
+          generation = Optional.empty();
+          return write(Function.identity());
+        });
+  }
+
+  private boolean locked(BooleanSupplier task) {
+    lock.lock();
     try {
-      var stored = archive.head();
-      var isBehind = false;
-      if (groups.isArchiver()) {
-        isBehind = write(stored);
-      } else {
-        follow(stored);
-      }
-      head.ifPresent(it -> groups.release(it.positions()));
-      return isBehind;
+      elapsed.tick();
+      return task.getAsBoolean();
     } catch (BackupException e) {
-      if (e.reason() == BackupException.Reason.REFUSED) {
-        head = Optional.empty();
-        written = Optional.empty();
+      if (Archive.isRefusal(e)) {
+        confirmed = Optional.empty();
+        isRefused = true;
       }
+      throw e;
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  private void endGeneration() {
+    generation = Optional.empty();
+    isWriting = false;
+  }
+
+  // The other nodes.
+
+  private void follow(List<ArchiveReport> reports) {
+    var written =
+        ArchiveReport.newestMark(reports.stream().filter(ArchiveReport::isWriting).toList());
+    if (written.isPresent()
+        && bookmark.mark().map(own -> own.compareTo(written.get()) <= 0).orElse(true)
+        && !written.equals(confirmed.map(Index::mark))) {
+      confirm(archive.indexIfSound(written.get().object()).orElseThrow(() -> lacks(written.get())));
+      elapsed.take();
+    }
+    var failed = reports.stream().flatMap(it -> it.problem().stream()).findFirst();
+    if (failed.isPresent()) {
+      throw new BackupException(
+          failed.get().isRefusal() ? BackupException.Reason.REFUSED : BackupException.Reason.FAILED,
+          failed.get().reason());
+    }
+  }
+
+  private BackupException lacks(Mark written) {
+    return archive.refused(
+        "lacks "
+            + written.object()
+            + " on this node, although another node has written it. Check that all nodes reach"
+            + " the same location.");
+  }
+
+  /** The bookmark comes first: without it, a restart could take a lost archive for a new one. */
+  private void confirm(Index index) {
+    bookmark.advanceTo(index.mark());
+    confirmed = Optional.of(index);
+    advancedNanos = nanoTime.getAsLong();
+    consentNanos = OptionalLong.empty();
+    isRefused = false;
+    isUrgent = false;
+    groups.release(index.positions());
+  }
+
+  // The archiver.
+
+  private boolean write(Function<Index, Index> change) {
+    try {
+      var isBehind = holdsGeneration() && append(generation.orElseThrow(), change);
+      problem = Optional.empty();
+      return isBehind;
+    } catch (RuntimeException e) {
+      problem =
+          Optional.of(new ArchiveReport.Problem(BackupNode.reasonOf(e), Archive.isRefusal(e)));
       throw e;
     }
   }
 
-  private void follow(Optional<ChainHead> stored) {
-    written = Optional.empty();
-    misses = stored.isEmpty() ? misses + 1 : 0;
-    if (misses > MAX_MISSES) {
-      throw archive.refused(
-          "has no readable " + Archive.HEAD + ". Check that all nodes reach the same location.");
-    } else if (stored.isEmpty()) {
-      return;
+  private boolean holdsGeneration() {
+    var others = groups.reports();
+    if (generation.filter(it -> isStillAtEnd(it, others)).isEmpty()) {
+      endGeneration();
+      var reports = Stream.concat(others.stream(), Stream.of(report())).toList();
+      generation = takeover.attempt(reports, hasConsent(), isUrgent).map(Generation::new);
+      generation.ifPresent(it -> lastWriter = Optional.of(it.claim.writer()));
+      if (!generation.map(it -> it.end).equals(confirmed)) {
+        elapsed.take(); // It may have been counted by another archiver.
+      }
     }
-    var found = stored.get();
-    var isKnown = head.filter(it -> it.cluster().equals(found.cluster())).isPresent();
-    adopt(found, isKnown ? found.cluster() : clusterOf(groups.survey()));
+    return generation.isPresent();
   }
 
-  private static String clusterOf(List<Groups.Survey> surveys) {
-    return ChainHead.clusterOf(surveys.stream().map(Groups.Survey::newest).toList());
+  private boolean isStillAtEnd(Generation own, List<ArchiveReport> others) {
+    var isPresent =
+        own.hasSegments() ? archive.has(own.end.mark().object()) : archive.has(own.claim);
+    return isPresent && ArchiveReport.newestMark(others).filter(own.end::precedes).isEmpty();
   }
 
-  /** A deposed archiver may have stored an older head. */
-  private void adopt(ChainHead stored, String cluster) {
-    if (!stored.cluster().equals(cluster)) {
-      throw archive.foreign();
+  private boolean append(Generation own, Function<Index, Index> change) {
+    var isRepeated = own.unconfirmed.isPresent();
+    var upload = own.unconfirmed.orElseGet(() -> next(own.claim, change.apply(own.end)));
+    own.unconfirmed = Optional.of(upload);
+    var object = upload.index().mark().object();
+    if (!isRepeated || !archive.has(object)) {
+      archive.put(upload.index(), upload.segment());
     }
-    head =
-        head.filter(
-                own -> own.cluster().equals(cluster) && ChainHead.ORDER.compare(own, stored) > 0)
-            .or(() -> Optional.of(stored));
-  }
-
-  private boolean write(Optional<ChainHead> stored) {
-    var began = clock.instant().truncatedTo(ChronoUnit.MILLIS);
-    var surveys = groups.survey();
-    var cluster = clusterOf(surveys);
-    if (stored.isEmpty()) {
-      archive.claim(cluster);
-      bases.forgetListing(); // More than the head may be gone.
-    }
-    var known = stored.or(() -> head.filter(own -> own.cluster().equals(cluster)));
-    if (known.isEmpty()) {
-      beginChain(surveys, stored);
+    var damage = Archive.damageOf(() -> readBack(upload.index(), own.end));
+    if (damage.isPresent() || !archive.isNewest(own.claim)) {
+      endGeneration();
+      if (damage.isPresent()) {
+        throw damage.get();
+      }
       return false;
     }
-    var trusted = head;
-    adopt(known.get(), cluster);
+    own.unconfirmed = Optional.empty();
+    own.end = upload.index();
+    confirm(own.end);
+    isWriting = true;
+    return isRepeated || upload.isCutShort();
+  }
+
+  /** Reads and links the segment as a restore does. */
+  private void readBack(Index written, Index before) {
+    var object = written.mark().object();
+    var stored = archive.segment(object);
+    var passesOver =
+        before.end().segment() == 0
+            || written.inventory().holes().stream()
+                .anyMatch(it -> it.before().equals(before.end()));
+    var linked = stored.segment().after(passesOver ? written.positions() : before.positions());
+    if (!stored.index().equals(written)
+        || !linked.map(Segment::positions).equals(Optional.of(written.positions()))) {
+      throw archive.damaged(object + " is read back with other content");
+    }
+  }
+
+  private Upload next(Claim claim, Index before) {
+    var began = clock.read();
+    var surveys = groups.survey();
+    var builder = new SegmentBuilder(before, surveys, segmentBytes);
+    var needed =
+        before.inventory().bases().stream()
+            .mapToLong(Base::offset)
+            .reduce(before.end().offset(), Math::max);
+    if (before.end().segment() == 0) {
+      return upload(claim, before, emptyAtNewest(needed), Optional.of(began));
+    } else if (needed == before.end().offset() && builder.isIdle()) {
+      return upload(claim, before, Segment.empty(needed, before.positions()), Optional.of(began));
+    }
     try {
-      return extend(head.orElseThrow(), surveys, began);
+      var segment = builder.build(groups.settle(needed), groups.fences());
+      gapRounds = 0;
+      return upload(claim, before, segment, Optional.of(began).filter(it -> !builder.isCutShort()));
+    } catch (SegmentBuilder.Diverged e) {
+      endGeneration();
+      throw e;
     } catch (SegmentBuilder.Gap gap) {
-      // Across a gap, no hash tells this cluster from a copy of its disks. But a head that still
-      // advances has another writer, whose archive this cluster must neither take nor show.
-      gapRounds = stored.equals(storedAtGap) ? gapRounds + 1 : 0;
-      storedAtGap = stored;
-      if (gapRounds < GAP_ROUNDS) {
-        head = trusted;
+      if (++gapRounds <= GAP_ROUNDS) {
         throw gap;
       }
-      if (beginChain(surveys, stored)) {
-        LOG.warn("The archive has a gap, and continues with a new base backup.");
-      }
-      return false;
+      gapRounds = 0;
+      return upload(claim, withHole(before, gap), emptyAtNewest(needed), Optional.of(began));
     }
   }
 
-  /** Returns false if another archiver has gone on meanwhile. */
-  private boolean beginChain(List<Groups.Survey> surveys, Optional<ChainHead> stored) {
-    var positions =
-        positionsAt(groups.fences(), surveys.stream().map(Groups.Survey::newest).toList());
-    var offset =
-        groups.settle(
-            Math.max(
-                Instants.offsetAt(clock.instant()), head.map(it -> it.through() + 1).orElse(0L)));
-    if (!archive.head().equals(stored)) {
-      return false;
-    }
-    publish(
-        new ChainHead(
-            groups.format(), offset, offset, positions, stored.flatMap(ChainHead::newest)));
-    return true;
+  /** Passes over all batches so far. A base that begins after it has them. */
+  private Segment emptyAtNewest(long atLeast) {
+    var positions = Groups.positionsAt(groups.fences(), groups.survey());
+    return Segment.empty(groups.settle(atLeast), positions);
   }
 
-  static List<BatchPosition> positionsAt(List<Fence> fences, List<BatchPosition> withIds) {
-    return IntStream.range(0, fences.size())
-        .mapToObj(group -> BatchPosition.of(withIds.get(group).group(), fences.get(group)))
-        .toList();
+  private static Index withHole(Index before, SegmentBuilder.Gap gap) {
+    var reason =
+        "The archive has a gap after "
+            + Instant.ofEpochMilli(before.end().millis())
+            + ", and continues with a new base backup. "
+            + gap.getMessage();
+    LOG.warn("{}", reason);
+    return before.with(
+        before
+            .inventory()
+            .with(new Inventory.Hole(before.end(), false))
+            .with(new Inventory.Loss(reason, before.elapsedMillis())));
   }
 
-  private boolean extend(ChainHead before, List<Groups.Survey> surveys, Instant began) {
-    var builder = new SegmentBuilder(archive, before, surveys, segmentBytes);
-    var needed = bases.neededOffset(before);
-    if (before.through() >= needed && builder.isIdle()) {
-      publish(before.withNewest(bases.newestRestorable(before, began)));
-      return false;
-    }
-    var target =
-        groups.settle(
-            Collections.max(List.of(needed, before.through() + 1, Instants.offsetAt(began))));
-    var next = archive.append(before, builder.build(groups.format(), target, groups.fences()));
-    var complete = Collections.min(List.of(began, Instants.lastWithin(next.through())));
-    publish(next.withNewest(bases.newestRestorable(next, complete)));
-    return builder.isFull() && next.batches() > before.batches();
-  }
-
-  private void publish(ChainHead next) {
-    archive.put(next);
-    head = Optional.of(next);
-    written = head;
+  /**
+   * @param began empty if the segment was cut short
+   */
+  private Upload upload(Claim claim, Index before, Segment segment, Optional<ClockReading> began) {
+    var round =
+        new Timeline.Round(
+            began, clock.steadyMicros() / 1000, clock.steadySinceMillis(), clock.refuted());
+    var times = before.timeline().after(before.end().segment() + 1, segment, round);
+    var content = Archive.compress(segment);
+    return new Upload(
+        before.after(claim, groups.format(), segment, content.length, times, elapsed.take()),
+        content,
+        began.isEmpty());
   }
 }

@@ -4,198 +4,146 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.pekkoraft.Bytes;
 import io.pekkoraft.backup.BackupException;
+import io.pekkoraft.backup.BackupInfo;
 import io.pekkoraft.internal.admin.api.AdminJson;
 import io.pekkoraft.internal.admin.backup.BackupDirectory;
+import io.pekkoraft.internal.common.util.ClusterClock;
 import io.pekkoraft.internal.common.util.Sha256;
 import java.time.Duration;
 import java.time.Instant;
-import java.time.InstantSource;
-import java.util.Collections;
-import java.util.HexFormat;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
-import java.util.UUID;
+import java.util.Set;
 import java.util.concurrent.CancellationException;
 import java.util.function.BooleanSupplier;
 import java.util.function.IntConsumer;
-import java.util.function.Supplier;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
-/**
- * Takes the base backups of the archive, and deletes what has expired. It runs beside the {@link
- * Archiver}, because a base may take hours.
- */
+/** Takes the base backups of the archive. Not thread-safe. */
 final class BaseBackups {
-  private static final Logger LOG = LoggerFactory.getLogger(BaseBackups.class);
-
-  /** A listing has an object for each round of the retention time, so it is made rarely. */
-  static final Duration LISTING_INTERVAL = Duration.ofMinutes(10);
+  /** A generation that is younger than this part of the base interval takes the base too. */
+  private static final int YOUNG_GENERATION = 24;
 
   private final Archive archive;
   private final Groups groups;
-  private final ArchiveSettings settings;
-  private final InstantSource clock;
+  private final Archiver archiver;
+  private final Duration interval;
+  private final ClusterClock clock;
   private final IntConsumer throttle;
-  private volatile Optional<Listing> listing = Optional.empty();
 
-  /**
-   * @param bases those that lead to the head of the chain, the oldest first
-   * @param newest the newest restorable instant, for the case that there is no such base
-   */
-  private record Listing(
-      Instant time, long chain, List<ObjectName> bases, Optional<Instant> newest) {}
+  private Optional<Claim> attemptsIn = Optional.empty();
+  private long attempts;
 
-  /**
-   * @param throttle gets the size of each part of a base, and may pause
-   */
+  /** A complete base that the index lacks. It took too long to be given up for one failed round. */
+  private Optional<Base> unlisted = Optional.empty();
+
   BaseBackups(
       Archive archive,
       Groups groups,
+      Archiver archiver,
       ArchiveSettings settings,
-      InstantSource clock,
+      ClusterClock clock,
       IntConsumer throttle) {
     this.archive = archive;
     this.groups = groups;
-    this.settings = settings;
+    this.archiver = archiver;
+    this.interval = settings.baseInterval();
     this.clock = clock;
     this.throttle = throttle;
   }
 
-  void forgetListing() {
-    listing = Optional.empty();
+  void takeIfDue(Index index) {
+    unlisted = unlisted.filter(it -> it.claim().equals(index.mark().claim()));
+    if (unlisted.isPresent()) {
+      list(unlisted.get());
+      return;
+    } else if (!isDue(index)) {
+      return;
+    }
+    // Expiry deletes whole generations, so a base should be at the beginning of one.
+    var first = archive.indexIfSound(index.mark().claim().segment(1));
+    var age = first.map(it -> index.elapsedMillis() - it.elapsedMillis()).orElse(Long.MAX_VALUE);
+    if (age > interval.toMillis() / YOUNG_GENERATION) {
+      archiver.beginGeneration();
+    }
+    archiver.written().ifPresent(this::take);
   }
 
-  private Optional<Listing> listingOf(ChainHead head) {
-    return listing.filter(it -> it.chain() == head.chain());
-  }
-
-  /** The offset that the segments must reach before the newest base is usable; 0 without a base. */
-  long neededOffset(ChainHead head) {
-    return listingOf(head).stream()
-        .flatMap(it -> it.bases().stream())
-        .mapToLong(ObjectName::to)
-        .max()
-        .orElse(0);
-  }
-
-  /**
-   * Returns {@code complete} if a base leads there. Offsets may be ahead of time, but the result is
-   * not: it would hide an outage.
-   */
-  Optional<Instant> newestRestorable(ChainHead head, Instant complete) {
-    var offset = Math.min(head.through(), Instants.offsetAt(complete));
-    return listingOf(head)
+  /** An early base does no harm, so either measure of time suffices. */
+  private boolean isDue(Index index) {
+    var now = clock.read();
+    return index.inventory().bases().stream()
+        .filter(base -> index.inventory().holeAfter(base).isEmpty())
+        .reduce((older, newer) -> newer)
         .map(
-            it ->
-                it.bases().stream().anyMatch(base -> base.to() <= offset)
-                    ? Optional.of(complete)
-                    : it.newest().filter(time -> !time.isAfter(complete)))
-        .orElse(head.newest());
+            base ->
+                index.elapsedMillis() - base.elapsedMillis() >= interval.toMillis()
+                    || now.isCertain()
+                        && now.millis() - base.time().toEpochMilli() >= interval.toMillis())
+        .orElse(true);
   }
 
   /**
-   * Does what is due. Blocks.
-   *
-   * @param current see {@link Archiver#written}
+   * @param before was confirmed before the cut, which therefore has all its writes
    */
-  void maintain(Supplier<Optional<ChainHead>> current) {
-    var head = current.get().orElse(null);
-    if (head == null) {
-      forgetListing();
-      return;
+  private void take(Index before) {
+    var claim = before.mark().claim();
+    BooleanSupplier isWanted =
+        () ->
+            groups.isArchiver()
+                && archiver.written().filter(it -> it.mark().claim().equals(claim)).isPresent();
+    try (var cut = groups.openCut()) {
+      var offset = groups.settle(before.end().offset());
+      attempts = attemptsIn.equals(Optional.of(claim)) ? attempts + 1 : 1;
+      attemptsIn = Optional.of(claim);
+      var files = new LinkedHashMap<>(cut.files());
+      var positions = AdminJson.write(Groups.positionsAt(cut.fences(), groups.survey()));
+      files.put(Archive.POSITIONS, List.of(Bytes.wrap(positions)).iterator());
+      var stored = upload(claim, files, isWanted);
+      unlisted =
+          Optional.of(
+              new Base(
+                  claim,
+                  attempts,
+                  before.end().segment() + 1,
+                  before.bytes(),
+                  offset,
+                  Optional.empty(),
+                  0,
+                  Instant.ofEpochMilli(clock.steadyMicros() / 1000),
+                  Base.Drilled.NOT_YET));
+      cut.stored(stored);
     }
-    if (!isBaseDue(head)
-        && listingOf(head)
-            .filter(it -> it.time().plus(LISTING_INTERVAL).isAfter(clock.instant()))
-            .isPresent()) {
-      return;
-    }
-    var catalog = list(head);
-    if (isBaseDue(head)) {
-      take(
-          head,
-          () ->
-              groups.isArchiver()
-                  && current.get().filter(it -> it.chain() == head.chain()).isPresent());
-      catalog = list(head);
-    }
-    expire(catalog, head);
+    list(unlisted.orElseThrow());
   }
 
-  private boolean isBaseDue(ChainHead head) {
-    return neededOffset(head) <= offsetBefore(settings.baseInterval());
+  private void list(Base base) {
+    archiver.update(base.claim(), inventory -> inventory.with(base));
+    unlisted = Optional.empty();
   }
 
-  private long offsetBefore(Duration age) {
-    return Instants.offsetAt(Collections.max(List.of(Instant.EPOCH, clock.instant().minus(age))));
-  }
-
-  private Catalog list(ChainHead head) {
-    var catalog = archive.catalog();
-    var bases = catalog.basesOf(head);
-    var newest = catalog.newestWithin(Long.MAX_VALUE);
-    if (!bases.isEmpty()) {
-      var last = bases.get(bases.size() - 1);
-      if (isDamaged(() -> archive.base(last))) {
-        bases = List.of();
-        newest = catalog.newestWithin(last.to() - 1);
-      }
-    }
-    listing = Optional.of(new Listing(clock.instant(), head.chain(), bases, newest));
-    return catalog;
-  }
-
-  private static boolean isDamaged(Runnable check) {
+  /** Writes the files, and reads them back. */
+  private BackupInfo upload(
+      Claim claim, Map<String, Iterator<Bytes>> files, BooleanSupplier isWanted) {
+    var folder = claim.base(attempts);
     try {
-      check.run();
-      return false;
-    } catch (BackupException e) {
-      if (e.reason() != BackupException.Reason.DAMAGED) {
-        throw e;
+      var checksums = new StringBuilder();
+      files.forEach(
+          (file, content) ->
+              checksums.append(
+                  BackupDirectory.checksumLine(upload(folder + file, content, isWanted), file)));
+      archive.store().put(folder + BackupDirectory.CHECKSUMS, checksums.toString().getBytes(UTF_8));
+      var stored = new BackupDirectory(archive.store(), folder);
+      stored.verifyFiles(size -> throttle.accept((int) size));
+      if (!archive.has(claim)) { // The files may have gone to the disk under a missing mount.
+        throw new CancellationException("The archive has vanished during a base backup.");
       }
-      LOG.error("{}", e.getMessage());
-      return true;
-    }
-  }
-
-  /** Deletes nothing until the base that becomes the oldest has been read back. */
-  private void expire(Catalog catalog, ChainHead head) {
-    var oldest = catalog.baseAt(offsetBefore(settings.retention()), head);
-    var expired = oldest.map(catalog::before).orElse(List.of());
-    if (!expired.isEmpty()
-        && !isDamaged(
-            () -> archive.base(oldest.get()).verifyFiles(size -> throttle.accept((int) size)))) {
-      expired.forEach(archive.store()::delete);
-    }
-  }
-
-  private void take(ChainHead head, BooleanSupplier isWanted) {
-    try (var base = groups.openBase()) {
-      var id = HexFormat.of().toHexDigits(UUID.randomUUID().getLeastSignificantBits());
-      var to = groups.settle(Math.max(head.through() + 1, Instants.offsetAt(clock.instant())));
-      var name = new ObjectName(head.chain(), true, head.through(), to, head.batches(), id);
-      var files = new LinkedHashMap<>(base.files());
-      files.put(
-          Archive.POSITIONS,
-          List.of(
-                  Bytes.wrap(
-                      AdminJson.write(Archiver.positionsAt(base.fences(), head.positions()))))
-              .iterator());
-      try {
-        var checksums = new StringBuilder();
-        files.forEach(
-            (file, content) ->
-                checksums.append(
-                    BackupDirectory.checksumLine(upload(name + file, content, isWanted), file)));
-        archive.store().put(name + BackupDirectory.CHECKSUMS, checksums.toString().getBytes(UTF_8));
-      } catch (RuntimeException e) {
-        discard(name, e);
-        throw e;
-      }
-      base.stored(archive.base(name).info());
+      return stored.info();
+    } catch (RuntimeException e) {
+      discard(folder, files.keySet(), e);
+      throw e;
     }
   }
 
@@ -227,11 +175,13 @@ final class BaseBackups {
     return digest.digest();
   }
 
-  /** What is left expires with the retention. */
-  private void discard(ObjectName base, RuntimeException failure) {
+  /** The manifest stays, because {@link Expiry} finds the rest by it if this fails too. */
+  private void discard(String folder, Set<String> files, RuntimeException failure) {
     try {
-      archive.store().delete(base + BackupDirectory.CHECKSUMS);
-      archive.store().list(base.toString()).keySet().forEach(archive.store()::delete);
+      archive.store().delete(folder + BackupDirectory.CHECKSUMS);
+      files.stream()
+          .filter(file -> !file.equals(BackupDirectory.MANIFEST))
+          .forEach(file -> archive.store().delete(folder + file));
     } catch (BackupException e) {
       failure.addSuppressed(e);
     }

@@ -3,267 +3,328 @@ package io.pekkoraft.internal.admin.archive;
 import io.pekkoraft.backup.BackupException;
 import io.pekkoraft.backup.BackupProgress;
 import io.pekkoraft.backup.RestorableRange;
+import io.pekkoraft.backup.RestorePoint;
 import io.pekkoraft.internal.admin.backup.BackupDirectory;
+import io.pekkoraft.internal.eventstore.Offsets;
 import java.time.Instant;
-import java.time.temporal.ChronoUnit;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
-import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * What an archive can restore, by one listing of its objects. The methods throw a {@link
- * BackupException}.
+ * What an archive can restore, by its newest {@link Index}. It plans each read of the archive. The
+ * methods block, and throw a {@link BackupException}.
  */
 public final class Catalog {
   private final Archive archive;
-  private final Optional<ChainHead> head;
-  private final SortedMap<String, Long> objects;
-  private final List<ObjectName> segments;
+  private final Optional<BackupException> damagedEnd;
+  private final Optional<Index> index;
+  private final boolean hasBase;
 
-  /** One for each complete base, the oldest first. */
-  private final List<Run> runs;
-
-  /**
-   * A base, and the segments that continue it without a gap.
-   *
-   * @param end the offset that they reach
-   */
-  record Run(ObjectName base, List<ObjectName> segments, long end) {
-    boolean covers(long offset) {
-      return base.to() <= offset && offset <= end;
-    }
+  Catalog(Archive archive, EndSearch end) {
+    this(archive, end.index().map(it -> withReturnedSegments(archive, it)), end.damage());
   }
 
-  Catalog(Archive archive) {
+  Catalog(Archive archive, Index index) {
+    this(archive, Optional.of(index), Optional.empty());
+  }
+
+  private Catalog(Archive archive, Optional<Index> index, Optional<BackupException> damagedEnd) {
     this.archive = archive;
-    this.head = archive.head(); // Read first, so that the listing has all that it refers to.
-    this.objects = archive.store().list("");
-    var names =
-        objects.keySet().stream()
-            .flatMap(it -> ObjectName.parse(it).stream())
-            .distinct()
-            .sorted(ObjectName.ORDER)
-            .toList();
-    this.segments =
-        names.stream().filter(it -> !it.isBase() && objects.containsKey(it.toString())).toList();
-    this.runs =
-        names.stream()
-            .filter(it -> it.isBase() && objects.containsKey(it + BackupDirectory.CHECKSUMS))
-            .map(this::runFrom)
-            .toList();
+    this.index = index;
+    this.damagedEnd = damagedEnd;
+    this.hasBase = index.filter(it -> !it.reaches().isEmpty()).isPresent();
   }
 
-  private Run runFrom(ObjectName base) {
-    var linked = new ArrayList<ObjectName>();
-    var end = base.from();
-    for (var segment : segments) {
-      if (segment.follows(base) && segment.from() <= end) {
-        linked.add(segment);
-        end = segment.to();
+  /** An operator may have put back a segment that the cluster has missed. */
+  static Index withReturnedSegments(Archive archive, Index stored) {
+    var inventory = stored.inventory();
+    for (var hole : inventory.holes()) {
+      if (hole.isMissingSegment()
+          && Archive.damageOf(() -> archive.segment(stored.objectOf(hole.segment()))).isEmpty()) {
+        inventory = inventory.without(hole);
       }
     }
-    return new Run(base, linked, end);
+    return stored.with(inventory);
   }
 
   Archive archive() {
     return archive;
   }
 
-  long sizeOf(ObjectName segment) {
-    return objects.get(segment.toString());
+  Index index() {
+    return index
+        .filter(it -> hasBase)
+        .orElseThrow(
+            () ->
+                damagedEnd.orElseGet(
+                    () ->
+                        archive.refused(
+                            "has no restorable instant. Check the location, and the archive's line"
+                                + " in `pekko-raft ctl status`.")));
   }
 
-  boolean isOwner(String cluster) {
-    return objects.containsKey(Archive.OWNERS + cluster)
-        || head.filter(it -> it.cluster().equals(cluster)).isPresent();
-  }
-
-  /** The bases from which the segments lead to {@code end}, the oldest first. */
-  List<ObjectName> basesOf(ChainHead end) {
-    return runs.stream().filter(run -> reaches(run, end)).map(Run::base).toList();
-  }
-
-  private static boolean reaches(Run run, ChainHead end) {
-    return run.base().chain() == end.chain() && run.end() >= end.through();
-  }
-
-  private Stream<Run> usable() {
-    return runs.stream().filter(run -> run.covers(run.end()));
-  }
-
-  private RestorableRange rangeOf(Run run) {
-    var last = Instants.lastWithin(run.end());
-    return new RestorableRange(
-        Instants.lastWithin(run.base().to()),
-        head.filter(it -> reaches(run, it))
-            .flatMap(ChainHead::newest)
-            .filter(last::isBefore)
-            .orElse(last));
-  }
-
-  /** In ascending order. */
+  /** The certain instants, in ascending order. */
   public List<RestorableRange> ranges() {
-    var ranges = new ArrayDeque<RestorableRange>();
-    for (var range :
-        usable().map(this::rangeOf).sorted(Comparator.comparing(RestorableRange::first)).toList()) {
-      if (ranges.isEmpty() || range.first().isAfter(ranges.getLast().last())) {
-        ranges.add(range);
-      } else if (range.last().isAfter(ranges.getLast().last())) {
-        ranges.add(new RestorableRange(ranges.removeLast().first(), range.last()));
+    return index.map(Index::ranges).orElse(List.of());
+  }
+
+  /** Plans a restore from the newest base that suits. */
+  public RollForward to(RestorePoint point) {
+    if (point instanceof RestorePoint.AtTime at) {
+      return toTime(at.time());
+    }
+    return point instanceof RestorePoint.AtOffset at ? toOffset(at.offset()) : toEnd();
+  }
+
+  private RollForward toEnd() {
+    var end = index().end();
+    if (damagedEnd.isPresent()) {
+      throw withLastGood(damagedEnd.get(), end.segment());
+    }
+    var reach =
+        newestOf(it -> it.last().equals(end))
+            .orElseThrow(
+                () ->
+                    withLastGood(
+                        archive.damaged("no complete base backup leads to its newest writes"),
+                        end.segment()));
+    // After a jump of the clock, this is the last certain time, and later writes follow.
+    return new RollForward(this, reach.base(), end);
+  }
+
+  private RollForward toOffset(long offset) {
+    var whole = Offsets.ofWhole(offset);
+    var reach =
+        newestOf(it -> it.hasOffset(whole))
+            .orElseThrow(
+                () ->
+                    archive.refused(
+                        "can't restore offset "
+                            + offset
+                            + ". It has the offsets "
+                            + offsets()
+                            + ". Nothing was changed."));
+    return upTo(whole, reach);
+  }
+
+  private RollForward upTo(long offset, Reach reach) {
+    var segment =
+        firstWhere(
+            end -> end.offset() >= offset, reach.base().startSegment(), reach.last().segment());
+    var end = read(segment).index().end();
+    return new RollForward(this, reach.base(), new Point(segment, offset, end.millis()));
+  }
+
+  private String offsets() {
+    var ranges = new TreeMap<Long, Long>();
+    index()
+        .reaches()
+        .forEach(it -> ranges.merge(it.last().offset(), it.base().offset(), Math::min));
+    return ranges.entrySet().stream()
+        .map(it -> it.getValue() + " to " + it.getKey())
+        .collect(Collectors.joining(", "));
+  }
+
+  /** Ends with the last write whose recorded time is not later. */
+  private RollForward toTime(Instant time) {
+    for (var stretch : index().timeline().certain()) {
+      var reach = newestOf(it -> it.partOf(stretch).filter(part -> part.has(time)).isPresent());
+      if (reach.isPresent()) {
+        return new RollForward(
+            this, reach.get().base(), placeOf(time.toEpochMilli(), stretch, reach.get()));
       }
     }
-    return List.copyOf(ranges);
+    throw refusalOf(time);
   }
 
-  /** The newest restorable instant that needs no write above the offset. */
-  Optional<Instant> newestWithin(long offset) {
-    return usable()
-        .filter(run -> run.base().to() <= offset)
-        .map(run -> Instants.lastWithin(Math.min(offset, run.end())))
-        .max(Comparator.naturalOrder());
-  }
-
-  /** Adds the last good instant to a report of damage that affects the writes above an offset. */
-  BackupException withLastGood(BackupException error, long offset) {
-    return error.reason() != BackupException.Reason.DAMAGED
-        ? error
-        : new BackupException(
-            error.reason(),
-            error.getMessage()
-                + newestWithin(offset)
-                    .map(
-                        time ->
-                            " The last good instant before the damage is "
-                                + time
-                                + ": restore it with --time.")
-                    .orElse(" No earlier instant can be restored.")
-                + " Nothing was changed.");
+  /** Times follow the order only within the skew, so this reads the segments around the instant. */
+  private Point placeOf(long millis, Timeline.Stretch stretch, Reach reach) {
+    var from = Math.max(stretch.first().segment(), reach.first().segment());
+    var to = Math.min(stretch.last().segment(), reach.last().segment());
+    var first = firstWhere(end -> end.millis() >= millis - Timeline.SKEW_MILLIS, from, to);
+    var stored = read(first);
+    var lowest = Math.max(reach.base().offset(), stretch.first().offset());
+    var place = new Point(first, Math.max(lowest, stored.segment().from()), millis);
+    while (true) {
+      var end = stored.index().end();
+      for (var write : stored.segment().stamps()) {
+        if (write.last() <= place.offset()) {
+          continue;
+        } else if (write.last() > stretch.last().offset()
+            || write.time().millis() > millis + Timeline.SKEW_MILLIS) {
+          return place;
+        } else if (write.time().millis() <= millis) {
+          place = new Point(end.segment(), write.last(), millis);
+        }
+      }
+      var next = end.segment() + 1;
+      if (next > to
+          || end.millis() > millis + Timeline.MAX_COMMIT_MILLIS
+          || end.millis() >= millis && Archive.damageOf(() -> read(next)).isPresent()) {
+        return place;
+      }
+      stored = read(next);
+    }
   }
 
   /**
-   * Plans a restore from the newest base that suits.
+   * A binary search, which returns {@code to} at the latest. It stays before a damaged segment,
+   * because a restore of an earlier place does not need that one.
+   */
+  private long firstWhere(Predicate<Point> isReached, long from, long to) {
+    var low = from;
+    for (var high = to; low < high; ) {
+      var middle = (low + high) / 2;
+      var end = archive.indexIfSound(index().objectOf(middle)).map(Index::end);
+      if (end.map(isReached::test).orElse(true)) {
+        high = middle;
+      } else {
+        low = middle + 1;
+      }
+    }
+    return low;
+  }
+
+  private BackupException refusalOf(Instant time) {
+    var ranges = ranges();
+    var before =
+        ranges.stream().map(RestorableRange::last).filter(time::isAfter).reduce((a, b) -> b);
+    var after = ranges.stream().map(RestorableRange::first).filter(time::isBefore).findFirst();
+    var isLost =
+        index().timeline().certain().stream().anyMatch(it -> it.has(time))
+            || index().inventory().holes().stream()
+                .map(hole -> Instant.ofEpochMilli(hole.before().millis()))
+                .anyMatch(it -> before.equals(Optional.of(it)));
+    String reason;
+    if (before.isEmpty() && after.isPresent()) {
+      reason = "it is before the first base backup, or beyond the retention";
+    } else if (isLost) {
+      reason = "the archive has a gap there";
+    } else if (after.isEmpty() && index().timeline().endsCertain()) {
+      reason = "it is not archived yet";
+    } else {
+      reason = "that time is uncertain, because a clock was wrong, or no node was running";
+    }
+    var nearest = Stream.concat(before.stream(), after.stream()).map(Instant::toString).toList();
+    return archive.refused(
+        "can't restore "
+            + time
+            + ": "
+            + reason
+            + ". "
+            + (nearest.isEmpty() ? "" : "The nearest certain instants are " + nearest + ". ")
+            + "With --offset, it restores the offsets "
+            + offsets()
+            + ". Nothing was changed.");
+  }
+
+  /** Passes over a base that has failed its drill, or that an operator has removed. */
+  private Optional<Reach> newestOf(Predicate<Reach> suits) {
+    var suitable = new ArrayList<>(index().reaches().stream().filter(suits).toList());
+    Collections.reverse(suitable);
+    suitable.sort(Comparator.comparing(it -> it.base().drill() == Base.Drilled.FAILED));
+    return suitable.stream()
+        .filter(it -> archive.has(it.base().folder() + BackupDirectory.CHECKSUMS))
+        .findFirst()
+        .or(() -> suitable.stream().findFirst());
+  }
+
+  Archive.Stored read(long segment) {
+    try {
+      return archive.segment(index().objectOf(segment));
+    } catch (BackupException e) {
+      throw explained(e, index().generationOf(segment).claim(), segment - 1);
+    }
+  }
+
+  /**
+   * Says what an error means for the user.
    *
-   * @param time empty for the end of the archive
+   * @param claim of the object that could not be read
+   * @param lastGood the last segment that does not depend on that object
    */
-  public RollForward to(Optional<Instant> time) {
-    requireAny();
-    if (time.isEmpty()) {
-      var run =
-          usable()
-              .reduce((older, newer) -> older.end() > newer.end() ? older : newer)
-              .orElseThrow();
-      requireHead();
-      requireUnbroken(run);
-      if (head.get().chain() != run.base().chain()) {
-        throw withLastGood(
-            archive.damaged(
-                "its newest writes have no complete base backup, or "
-                    + Archive.HEAD
-                    + " belongs to other objects"),
-            run.end());
-      }
-      return new RollForward(this, run, run.end(), rangeOf(run).last());
+  BackupException explained(BackupException error, Claim claim, long lastGood) {
+    if (error.reason() != BackupException.Reason.DAMAGED) {
+      return error;
     }
-    var instant = time.get().truncatedTo(ChronoUnit.MICROS);
-    var begun = usable().filter(run -> !rangeOf(run).first().isAfter(instant)).toList();
-    var suitable =
-        begun.stream()
-            .filter(run -> !rangeOf(run).last().isBefore(instant))
-            .reduce((older, newer) -> newer);
-    if (suitable.isEmpty()) {
-      begun.stream().reduce((older, newer) -> newer).ifPresent(this::requireUnbroken);
-      throw archive.refused(
-          "can't restore " + instant + ". It has " + ranges() + ". Nothing was changed.");
-    }
-    return new RollForward(
-        this, suitable.get(), Math.min(Instants.offsetAt(instant), suitable.get().end()), instant);
+    return hasExpired(claim)
+        ? archive.refused(
+            "no longer has that time, which has passed the retention meanwhile. Choose a later one."
+                + " Nothing was changed.")
+        : withLastGood(error, lastGood);
   }
 
-  private void requireAny() {
-    if (usable().findAny().isEmpty()) {
-      runs.forEach(this::requireUnbroken);
-      throw archive.refused(
-          "has no restorable instant. Check the location, and the archive's line in `pekko-raft ctl"
-              + " status`.");
-    }
+  private boolean hasExpired(Claim claim) {
+    return EndSearch.thorough(archive)
+        .index()
+        .filter(newest -> claim.generation() < newest.inventory().expired().below())
+        .isPresent();
   }
 
-  private void requireHead() {
-    if (head.isEmpty()) {
-      throw withLastGood(
-          archive.damaged(Archive.HEAD + " is missing or unreadable, so its end is unknown"),
-          Long.MAX_VALUE);
-    }
+  private BackupException withLastGood(BackupException error, long segment) {
+    var good =
+        Optional.of(segment)
+            .filter(it -> it >= index().firstSegment())
+            .flatMap(it -> archive.indexIfSound(index().objectOf(it)))
+            .flatMap(Index::newest)
+            .filter(time -> ranges().stream().anyMatch(range -> range.contains(time)));
+    return new BackupException(
+        error.reason(),
+        error.getMessage()
+            + good.map(
+                    time ->
+                        " The last good instant before the damage is "
+                            + time
+                            + ": restore it with --time.")
+                .orElse(" No earlier instant can be restored.")
+            + " Nothing was changed.");
   }
 
-  private void requireUnbroken(Run run) {
-    if (segments.stream().anyMatch(it -> it.follows(run.base()) && it.to() > run.end())
-        || head.filter(it -> it.chain() == run.base().chain() && it.through() > run.end())
-            .isPresent()) {
-      throw withLastGood(
-          archive.damaged("the segment after offset " + run.end() + " is missing"), run.end());
-    }
-  }
-
-  /** Reads all bases, and the segments from each to the next. */
+  /** Reads each base, and the segments from it to the next. Returns what can be restored then. */
   public List<RestorableRange> verify(Consumer<BackupProgress> progress) {
-    requireAny();
-    var total = objects.values().stream().mapToLong(size -> size).sum();
+    var reaches = index().reaches();
     var done = new AtomicLong();
-    LongConsumer read =
-        bytes ->
-            progress.accept(
-                new BackupProgress(
-                    done.addAndGet(bytes), Math.min(1, (double) done.get() / total)));
-    for (var run : usable().toList()) {
-      var end =
-          usable()
-              .map(Run::base)
-              .filter(next -> next.chain() == run.base().chain() && next.to() > run.base().to())
-              .mapToLong(ObjectName::to)
-              .reduce(run.end(), Math::min);
-      var steps = new RollForward(this, run, end, Instants.lastWithin(end));
-      steps.verifyBase(read);
-      while (steps.applyNext((group, changes) -> {}, read)) {}
-      if (end == run.end()) {
-        requireUnbroken(run);
+    var expired = new ArrayList<Base>();
+    for (var number = 0; number < reaches.size(); number++) {
+      var reach = reaches.get(number);
+      var next = reaches.stream().skip(number + 1).findFirst().map(Reach::first);
+      var share = (double) number / reaches.size();
+      try {
+        var steps =
+            new RollForward(
+                this,
+                reach.base(),
+                next.filter(it -> it.isBefore(reach.last())).orElse(reach.last()));
+        var before = done.get();
+        var total = (double) reaches.size() * (steps.base().info().bytes() + steps.bytes());
+        LongConsumer read =
+            bytes ->
+                progress.accept(
+                    new BackupProgress(
+                        done.addAndGet(bytes), share + (done.get() - before) / total));
+        steps.verifyBase(read);
+        while (steps.applyNext((group, changes) -> {}, read)) {}
+      } catch (BackupException e) {
+        if (!hasExpired(reach.base().claim())) {
+          throw e;
+        }
+        expired.add(reach.base());
       }
     }
-    to(Optional.empty());
+    if (expired.isEmpty()) {
+      toEnd();
+    }
     progress.accept(new BackupProgress(done.get(), 1));
-    return ranges();
-  }
-
-  /**
-   * The newest restorable base at or before an offset. All later instants need nothing older. A
-   * chain above that of {@code end} is abandoned or foreign, and replaces nothing.
-   */
-  Optional<ObjectName> baseAt(long offset, ChainHead end) {
-    return usable()
-        .map(Run::base)
-        .filter(base -> base.to() <= offset && base.chain() <= end.chain())
-        .reduce((older, newer) -> newer);
-  }
-
-  /** The objects that only older bases need. The marks of complete bases come first. */
-  List<String> before(ObjectName base) {
-    var kept =
-        runs.stream().map(Run::base).filter(it -> ObjectName.ORDER.compare(it, base) >= 0).toList();
-    Predicate<ObjectName> isExpired =
-        name ->
-            ObjectName.ORDER.compare(name, base) < 0
-                && (name.isBase() || kept.stream().noneMatch(name::follows));
-    return objects.keySet().stream()
-        .filter(object -> ObjectName.parse(object).filter(isExpired).isPresent())
-        .sorted(Comparator.comparing(object -> !object.endsWith(BackupDirectory.CHECKSUMS)))
-        .toList();
+    return expired.isEmpty() ? ranges() : archive.catalog().ranges();
   }
 }

@@ -20,6 +20,7 @@ import io.pekkoraft.internal.eventstore.client.EventClient;
 import io.pekkoraft.internal.eventstore.replica.Backlog;
 import io.pekkoraft.internal.eventstore.replica.BatchPosition;
 import io.pekkoraft.internal.eventstore.replica.Fence;
+import io.pekkoraft.internal.eventstore.replica.Mutations;
 import io.pekkoraft.internal.eventstore.replica.NodeStore;
 import io.pekkoraft.internal.eventstore.replica.ReplicaCommand;
 import io.pekkoraft.internal.placement.Placement;
@@ -36,6 +37,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.Function;
 import java.util.function.IntFunction;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -48,6 +50,7 @@ import org.apache.pekko.pattern.StatusReply;
 final class ClusterGroups implements Groups {
   private static final String SERVICE = "raft-archive/1";
   private static final Duration SURVEY_TIMEOUT = Duration.ofSeconds(2);
+  private static final int MAX_IDLE_BYTES = 64 << 10;
   private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
   private final ActorSystem<?> system;
@@ -55,22 +58,41 @@ final class ClusterGroups implements Groups {
   private final Placement placement;
   private final EventClient client;
 
-  /**
-   * @param after empty for a survey
-   */
-  private record Request(Optional<BatchPosition> after, int maxBytes) {}
+  private final Function<Kind, Optional<ArchiveReport>> ownReport;
+  private volatile boolean isStopping;
+
+  enum Kind {
+    REPORT,
+    /** Also asks the archiver for a round at once. */
+    AWAITED_REPORT,
+    /** Also passes on an operator's consent. */
+    CONSENT,
+    SURVEY,
+    BACKLOG
+  }
+
+  private record Request(Kind kind, Optional<BatchPosition> after, int maxBytes) {
+    Request(Kind kind) {
+      this(kind, Optional.empty(), 0);
+    }
+  }
 
   /**
    * @param isApplied whether the position includes the whole log of the peer
    */
-  private record Report(int group, BatchPosition position, boolean isApplied) {}
+  private record Replica(int group, BatchPosition position, boolean isApplied) {}
 
   /**
    * @param node empty for this node
    */
-  private record Holder(Optional<Address> node, Report report) {}
+  private record Holder(Optional<Address> node, Replica report) {}
 
-  ClusterGroups(ActorSystem<?> system, EntityData data, EventClient client) {
+  ClusterGroups(
+      ActorSystem<?> system,
+      EntityData data,
+      EventClient client,
+      Function<Kind, Optional<ArchiveReport>> ownReport) {
+    this.ownReport = ownReport;
     this.system = system;
     this.data = data;
     this.placement = data.placement();
@@ -102,17 +124,24 @@ final class ClusterGroups implements Groups {
     return CompletableFuture.supplyAsync(
         () -> {
           var request = AdminJson.read(content, Request.class);
-          if (request.after().isEmpty()) {
-            return AdminJson.write(reports());
-          }
-          var page = NodeStore.get(system).backlog(request.after().get(), request.maxBytes());
-          return Segment.write(new RecordOutput(), page.batches()).number(page.digest()).toArray();
+          return switch (request.kind()) {
+            case REPORT, AWAITED_REPORT, CONSENT ->
+                AdminJson.write(ownReport.apply(request.kind()).stream().toList());
+            case SURVEY -> AdminJson.write(replicas());
+            case BACKLOG -> {
+              var page =
+                  NodeStore.get(system).backlog(request.after().orElseThrow(), request.maxBytes());
+              yield Segment.write(new RecordOutput(), page.batches())
+                  .number(page.digest())
+                  .toArray();
+            }
+          };
         },
         RaftDispatchers.blocking(system));
   }
 
   /** Reads each position after the status of its peer. Blocks. */
-  private List<Report> reports() {
+  private List<Replica> replicas() {
     record Asked(int group, PeerId peer, CompletableFuture<Optional<RaftStatus>> status) {}
     var self = placement.node().map(RaftNode::address);
     var asked = new ArrayList<Asked>();
@@ -126,12 +155,12 @@ final class ClusterGroups implements Groups {
         }
       }
     }
-    var reports = new ArrayList<Report>();
+    var reports = new ArrayList<Replica>();
     for (var each : asked) {
       var isApplied = each.status().join().filter(ClusterGroups::hasAppliedItsLog).isPresent();
       NodeStore.ifUsed(system)
           .flatMap(store -> store.position(Placement.groupName(each.group()), each.peer()))
-          .ifPresent(position -> reports.add(new Report(each.group(), position, isApplied)));
+          .ifPresent(position -> reports.add(new Replica(each.group(), position, isApplied)));
     }
     return reports;
   }
@@ -162,6 +191,80 @@ final class ClusterGroups implements Groups {
   }
 
   @Override
+  public List<ArchiveReport> reports() {
+    return reports(isStopping ? Kind.AWAITED_REPORT : Kind.REPORT);
+  }
+
+  /** Blocks. */
+  void passOnConsent() {
+    reports(Kind.CONSENT);
+  }
+
+  private List<ArchiveReport> reports(Kind kind) {
+    var replies =
+        otherCandidates()
+            .map(
+                node ->
+                    call(node, new Request(kind), SURVEY_TIMEOUT)
+                        .thenApply(reply -> Stream.of(AdminJson.read(reply, ArchiveReport[].class)))
+                        .exceptionally(silent -> Stream.empty()))
+            .toList();
+    return replies.stream().flatMap(CompletableFuture::join).toList();
+  }
+
+  private Stream<Optional<Address>> otherCandidates() {
+    var self = placement.node().map(RaftNode::address);
+    return placement.peers(0).stream()
+        .map(placement::nodeOf)
+        .filter(node -> node.isPresent() && !node.equals(self))
+        .distinct();
+  }
+
+  /** Whether this node needs no other to write the archive. */
+  boolean isAlone() {
+    return numbers()
+        .allMatch(
+            group -> data.writers().get(group).isLeading() && placement.peers(group).size() == 1);
+  }
+
+  /** Asks the archiver for a round at once, now and in each round of this node. */
+  void beginStopping() {
+    isStopping = true;
+  }
+
+  /** Of the replicas on this node. Blocks. */
+  List<BatchPosition> ownPositions() {
+    var self = placement.node().map(RaftNode::address);
+    var positions = new ArrayList<BatchPosition>();
+    for (var group : numbers().toArray()) {
+      placement.peers(group).stream()
+          .filter(peer -> placement.nodeOf(peer).equals(self))
+          .flatMap(
+              peer -> NodeStore.get(system).position(Placement.groupName(group), peer).stream())
+          .forEach(positions::add);
+    }
+    return positions;
+  }
+
+  /** Whether the batches between two sets of positions are known to have no write. Blocks. */
+  boolean hasNoWrites(List<BatchPosition> from, List<BatchPosition> to) {
+    return to.stream()
+        .allMatch(
+            end ->
+                from.stream()
+                    .anyMatch(start -> start.group() == end.group() && hasNoWrites(start, end)));
+  }
+
+  private boolean hasNoWrites(BatchPosition from, BatchPosition to) {
+    var count = Math.max(0, to.batch() - from.batch());
+    return NodeStore.get(system).backlog(from, MAX_IDLE_BYTES).batches().stream()
+            .limit(count)
+            .filter(batch -> batch.stamps().isEmpty())
+            .count()
+        == count;
+  }
+
+  @Override
   public List<Survey> survey() {
     var self = placement.node().map(RaftNode::address);
     var others =
@@ -185,10 +288,10 @@ final class ClusterGroups implements Groups {
   }
 
   private CompletableFuture<Stream<Holder>> holdersOn(Optional<Address> node) {
-    return call(node, new Request(Optional.empty(), 0), SURVEY_TIMEOUT)
+    return call(node, new Request(Kind.SURVEY), SURVEY_TIMEOUT)
         .thenApply(
             reply ->
-                Stream.of(AdminJson.read(reply, Report[].class)).map(it -> new Holder(node, it)))
+                Stream.of(AdminJson.read(reply, Replica[].class)).map(it -> new Holder(node, it)))
         .exceptionally(silent -> Stream.empty());
   }
 
@@ -211,7 +314,8 @@ final class ClusterGroups implements Groups {
   private BacklogReader backlogOn(Optional<Address> node) {
     return (after, maxBytes) -> {
       var in =
-          new RecordInput(call(node, new Request(Optional.of(after), maxBytes), TIMEOUT).join());
+          new RecordInput(
+              call(node, new Request(Kind.BACKLOG, Optional.of(after), maxBytes), TIMEOUT).join());
       return new Backlog.Page(Segment.batchesIn(in), in.number());
     };
   }
@@ -264,10 +368,10 @@ final class ClusterGroups implements Groups {
   }
 
   @Override
-  public Base openBase() {
+  public Cut openCut() {
     var node = BackupNode.get(system);
     var source = new BackupSource(system, node, Optional.of(data), () -> !isArchiver());
-    return new Base() {
+    return new Cut() {
       @Override
       public List<Fence> fences() {
         return source.fences();
@@ -276,6 +380,11 @@ final class ClusterGroups implements Groups {
       @Override
       public Map<String, Iterator<Bytes>> files() {
         return source.files();
+      }
+
+      @Override
+      public Mutations nextPage(int group) {
+        return source.nextPage(group);
       }
 
       @Override

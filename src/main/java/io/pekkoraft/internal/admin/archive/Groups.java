@@ -5,9 +5,11 @@ import io.pekkoraft.backup.BackupInfo;
 import io.pekkoraft.internal.eventstore.replica.Backlog;
 import io.pekkoraft.internal.eventstore.replica.BatchPosition;
 import io.pekkoraft.internal.eventstore.replica.Fence;
+import io.pekkoraft.internal.eventstore.replica.Mutations;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.IntStream;
 
 /**
  * The entity groups as the archive needs them. Lists are by the numbers of the groups. The methods
@@ -17,8 +19,11 @@ interface Groups {
   /** The cluster's active format version. */
   int format();
 
-  /** Whether this node should write the archive. That two nodes do so for a while does no harm. */
+  /** Whether this node should write the archive. If two think so, the newer claim wins. */
   boolean isArchiver();
+
+  /** Asks the nodes that can become the archiver, and returns the answers of the others. */
+  List<ArchiveReport> reports();
 
   /** Asks the replicas, without waking a group. */
   List<Survey> survey();
@@ -36,10 +41,17 @@ interface Groups {
   }
 
   /**
-   * Returns the last offset of an instant, which is at least {@code atLeast} and each offset that
-   * was committed before the call. All writes up to it are committed.
+   * Returns an offset that is at least {@code atLeast} and each offset that was committed before
+   * the call. All writes up to it are committed.
    */
   long settle(long atLeast);
+
+  /** The fences with the ids of their groups. */
+  static List<BatchPosition> positionsAt(List<Fence> fences, List<Survey> surveys) {
+    return IntStream.range(0, fences.size())
+        .mapToObj(group -> BatchPosition.of(surveys.get(group).newest().group(), fences.get(group)))
+        .toList();
+  }
 
   /** Linearizable. */
   List<Fence> fences();
@@ -47,14 +59,17 @@ interface Groups {
   /** Removes archived batches from the backlog of this node. */
   void release(List<BatchPosition> archived);
 
-  Base openBase();
+  Cut openCut();
 
-  /** A backup that has yet to be read. */
-  interface Base extends AutoCloseable {
+  /** All groups at one instant, as a backup that has yet to be read. */
+  interface Cut extends AutoCloseable {
     List<Fence> fences();
 
     /** The contents by the names of the files. Read them in this order. */
     Map<String, Iterator<Bytes>> files();
+
+    /** The keys and values of a group, instead of its file; none after the last. */
+    Mutations nextPage(int group);
 
     void stored(BackupInfo backup);
 

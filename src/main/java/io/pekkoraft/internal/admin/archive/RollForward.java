@@ -19,45 +19,58 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
-import java.util.stream.IntStream;
 
 /**
- * Applies the segments after a base, up to an offset. The running hash of each group must link them
- * all.
+ * Applies the segments after a base, up to a place. The running hash of each group must link them
+ * all, so that no two histories are mixed.
  */
 public final class RollForward implements Increments {
   private final Catalog catalog;
-  private final ObjectName baseName;
+  private final Base listed;
   private final BackupDirectory base;
-  private final List<ObjectName> segments;
-  private final long offset;
-  private final Instant time;
+  private final Point end;
+  private final long bytes;
+  private Optional<List<BatchPosition>> limits = Optional.empty();
   private State state;
 
   /**
-   * @param applied the number of segments
+   * @param segment the next one
+   * @param bytes of those before it
    */
-  private record State(int applied, List<BatchPosition> positions) {}
+  private record State(long segment, long bytes, List<BatchPosition> positions) {}
 
-  RollForward(Catalog catalog, Catalog.Run run, long offset, Instant time) {
+  RollForward(Catalog catalog, Base listed, Point end) {
     this.catalog = catalog;
-    this.baseName = run.base();
-    this.offset = offset;
-    this.time = time;
-    this.segments =
-        run.segments()
-            .subList(0, (int) run.segments().stream().filter(it -> it.to() < offset).count() + 1);
+    this.listed = listed;
+    this.end = end;
     try {
-      this.base = catalog.archive().base(baseName);
-      this.state =
-          new State(
-              0, List.of(AdminJson.read(base.readAll(Archive.POSITIONS), BatchPosition[].class)));
-      if (!catalog.isOwner(ChainHead.clusterOf(state.positions()))) {
-        throw catalog.archive().damaged(baseName + " belongs to another cluster");
+      this.base = catalog.archive().base(listed);
+      var positions = AdminJson.read(base.readAll(Archive.POSITIONS), BatchPosition[].class);
+      this.state = new State(listed.startSegment(), 0, List.of(positions));
+      if (Index.clusterOf(state.positions()) != catalog.index().cluster()) {
+        throw catalog.archive().damaged(listed.folder() + " belongs to another cluster");
       }
     } catch (BackupException e) {
-      throw catalog.withLastGood(e, baseName.to() - 1);
+      throw ofBase(e);
     }
+    // Only for the progress. Damage is reported when its turn comes, with the last good instant.
+    var last = catalog.archive().indexIfSound(catalog.index().objectOf(end.segment()));
+    this.bytes = last.orElse(catalog.index()).bytes() - listed.bytesBefore();
+  }
+
+  /** Applies no batch after these. */
+  RollForward endingAt(List<BatchPosition> positions) {
+    limits = Optional.of(positions);
+    return this;
+  }
+
+  long nextSegment() {
+    return state.segment();
+  }
+
+  /** Where each group is after the steps so far. */
+  List<BatchPosition> positions() {
+    return state.positions();
   }
 
   @Override
@@ -67,17 +80,22 @@ public final class RollForward implements Increments {
 
   @Override
   public Instant time() {
-    return time;
+    return end.millis() == 0 ? listed.time() : Instant.ofEpochMilli(end.millis());
+  }
+
+  @Override
+  public long offset() {
+    return end.offset();
   }
 
   @Override
   public long bytes() {
-    return segments.stream().mapToLong(catalog::sizeOf).sum();
+    return bytes;
   }
 
   @Override
   public String id() {
-    return baseName + " " + segments.size() + " " + offset;
+    return listed.folder() + " " + end.offset();
   }
 
   private int groups() {
@@ -89,6 +107,11 @@ public final class RollForward implements Increments {
     readBase(backup -> backup.verifyFiles(progress));
   }
 
+  @Override
+  public void readPages(int group, Consumer<Mutations> pages) {
+    readBase(backup -> backup.readPages(group, pages));
+  }
+
   /** Reads one entity instead of restoring all. */
   EntityCopy entity(String persistenceId, long maxBytes, Consumer<BackupProgress> progress) {
     var own = Slices.groupOf(persistenceId, groups());
@@ -98,15 +121,12 @@ public final class RollForward implements Increments {
         size ->
             progress.accept(new BackupProgress(done.addAndGet(size), (double) done.get() / total));
     var copy = new EntityCopy(persistenceId, maxBytes);
-    readBase(
-        backup -> {
-          backup.verifyGroup(own);
-          backup.readPages(
-              own,
-              page -> {
-                copy.add(page);
-                read.accept(page.size());
-              });
+    readBase(backup -> backup.verifyGroup(own));
+    readPages(
+        own,
+        page -> {
+          copy.add(page);
+          read.accept(page.size());
         });
     while (applyNext(
         (group, changes) -> copy.add(group == own ? changes : Mutations.NONE), read)) {}
@@ -117,16 +137,20 @@ public final class RollForward implements Increments {
     try {
       reader.accept(base);
     } catch (BackupException e) {
-      throw catalog.withLastGood(e, baseName.to() - 1);
+      throw ofBase(e);
     }
+  }
+
+  private BackupException ofBase(BackupException error) {
+    return catalog.explained(error, listed.claim(), listed.first().orElseThrow().segment() - 1);
   }
 
   @Override
   public boolean applyNext(BiConsumer<Integer, Mutations> target, LongConsumer progress) {
-    var name = segments.get(state.applied());
-    var segment = readLinked(name);
-    var isLast = segment.to() >= offset;
-    var cut = isLast ? segment.cutAtOrAfter(offset) : segment.to();
+    var stored = catalog.read(state.segment());
+    var segment = linked(stored.segment());
+    var isLast = state.segment() >= end.segment();
+    var cut = isLast ? segment.cutAtOrAfter(end.offset()) : segment.to();
     for (var group = 0; group < groups(); group++) {
       var tail = segment.tails().get(group);
       var changes = Mutations.builder();
@@ -138,10 +162,11 @@ public final class RollForward implements Increments {
         target.accept(group, changes.build());
       }
     }
-    progress.accept(catalog.sizeOf(name));
+    progress.accept(stored.size());
     state =
         new State(
-            state.applied() + 1,
+            state.segment() + 1,
+            state.bytes() + stored.size(),
             segment.tails().stream().map(tail -> tail.positionAt(cut)).toList());
     return !isLast;
   }
@@ -153,27 +178,21 @@ public final class RollForward implements Increments {
   }
 
   /** Returns a segment without the batches that were applied before. */
-  private Segment readLinked(ObjectName name) {
-    try {
-      var segment = catalog.archive().segment(name);
-      var tails =
-          IntStream.range(0, segment.tails().size() == groups() ? groups() : 0)
-              .mapToObj(group -> segment.tails().get(group).after(state.positions().get(group)))
-              .flatMap(Optional::stream)
-              .toList();
-      if (tails.size() != groups()) {
-        throw catalog
-            .archive()
-            .damaged(name + " belongs to another cluster, or the segment before it is missing");
-      }
-      return new Segment(segment.format(), segment.from(), segment.to(), tails);
-    } catch (BackupException e) {
-      throw catalog.withLastGood(
-          e,
-          state.applied() == 0
-              ? Math.min(baseName.from(), name.from())
-              : segments.get(state.applied() - 1).to());
-    }
+  private Segment linked(Segment stored) {
+    return limits
+        .map(stored::upTo)
+        .orElse(stored)
+        .after(state.positions())
+        .orElseThrow(
+            () ->
+                catalog.explained(
+                    catalog
+                        .archive()
+                        .damaged(
+                            catalog.index().objectOf(state.segment())
+                                + " does not continue the writes before it"),
+                    listed.claim(),
+                    state.segment() - 1));
   }
 
   @Override
@@ -184,6 +203,6 @@ public final class RollForward implements Increments {
   @Override
   public void resume(String checkpoint, LongConsumer progress) {
     state = AdminJson.read(checkpoint.getBytes(UTF_8), State.class);
-    progress.accept(segments.stream().limit(state.applied()).mapToLong(catalog::sizeOf).sum());
+    progress.accept(state.bytes());
   }
 }

@@ -7,6 +7,8 @@ import io.pekkoraft.internal.eventstore.replica.Mutations;
 import io.pekkoraft.internal.eventstore.replica.Mutations.Stamp;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Optional;
+import java.util.stream.IntStream;
 
 /**
  * The writes of all groups with offsets above {@code from}, up to {@code to}. No write has offsets
@@ -14,7 +16,48 @@ import java.util.List;
  *
  * @param tails by the numbers of the groups
  */
-record Segment(int format, long from, long to, List<Tail> tails) {
+record Segment(long from, long to, List<Tail> tails) {
+
+  /** A segment without batches. */
+  static Segment empty(long offset, List<BatchPosition> positions) {
+    return new Segment(
+        offset, offset, positions.stream().map(it -> new Tail(it, List.of())).toList());
+  }
+
+  /** For each group, the last batch that ends here as a whole. */
+  List<BatchPosition> positions() {
+    return tails.stream().map(tail -> tail.positionAt(to)).toList();
+  }
+
+  /** Of the writes that belong to this segment, in their order. */
+  List<Stamp> stamps() {
+    return tails.stream()
+        .flatMap(Tail::stamps)
+        .filter(it -> it.last() > from && it.last() <= to)
+        .sorted(Comparator.comparingLong(Stamp::last))
+        .toList();
+  }
+
+  /** The batches after these positions; empty if it leaves a gap, or is of another history. */
+  Optional<Segment> after(List<BatchPosition> positions) {
+    var rest =
+        IntStream.range(0, tails.size() == positions.size() ? tails.size() : 0)
+            .mapToObj(group -> tails.get(group).after(positions.get(group)))
+            .flatMap(Optional::stream)
+            .toList();
+    return Optional.of(new Segment(from, to, rest)).filter(it -> rest.size() == positions.size());
+  }
+
+  /** The batches up to these positions. */
+  Segment upTo(List<BatchPosition> positions) {
+    return new Segment(
+        from,
+        to,
+        IntStream.range(0, tails.size())
+            .mapToObj(group -> tails.get(group).upTo(positions.get(group)))
+            .toList());
+  }
+
   /** The lowest offset from {@code offset} on that divides no atomic write. */
   long cutAtOrAfter(long offset) {
     var cut = offset;
@@ -46,7 +89,7 @@ record Segment(int format, long from, long to, List<Tail> tails) {
   }
 
   byte[] encode() {
-    var out = new RecordOutput().number(format).number(from).number(to).number(tails.size());
+    var out = new RecordOutput().number(from).number(to).number(tails.size());
     for (var tail : tails) {
       out.number(tail.start().group()).number(tail.start().batch()).number(tail.start().digest());
       write(out, tail.batches());
@@ -57,7 +100,6 @@ record Segment(int format, long from, long to, List<Tail> tails) {
   static Segment decode(byte[] content) {
     var in = new RecordInput(content);
     return new Segment(
-        Archive.supported(in.integer()),
         in.number(),
         in.number(),
         in.list(

@@ -11,38 +11,41 @@ import java.util.List;
 import java.util.stream.IntStream;
 
 /**
- * Fetches the batches for the segment after a head from the backlogs of the replicas. For one use.
+ * Fetches the batches for the segment after an index from the backlogs of the replicas. For one
+ * use.
  */
 final class SegmentBuilder {
   private static final int MAX_PAGE_BYTES = 256 << 10;
 
-  private final Archive archive;
-  private final ChainHead head;
+  private final Index index;
   private final int maxBytes;
   private final List<Cursor> cursors;
   private long bytes;
+  private boolean isCutShort;
 
   /** No replica that answers has kept the next batch of a group. */
   static final class Gap extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
     Gap(int group, long batch) {
-      super(
-          "No replica of "
-              + Placement.groupName(group)
-              + " has kept batch "
-              + batch
-              + ". A new base backup follows, unless a copy of this cluster writes to the same"
-              + " location.");
+      super("No replica of " + Placement.groupName(group) + " has kept batch " + batch + ".");
+    }
+  }
+
+  /** The archive has batches that this cluster has not committed. */
+  static final class Diverged extends RuntimeException {
+    private static final long serialVersionUID = 1L;
+
+    Diverged() {
+      super("The archive has writes that this cluster has not made.");
     }
   }
 
   /**
    * @param maxBytes a segment ends at about this size before compression
    */
-  SegmentBuilder(Archive archive, ChainHead head, List<Groups.Survey> surveys, int maxBytes) {
-    this.archive = archive;
-    this.head = head;
+  SegmentBuilder(Index index, List<Groups.Survey> surveys, int maxBytes) {
+    this.index = index;
     this.maxBytes = maxBytes;
     this.cursors =
         IntStream.range(0, surveys.size())
@@ -51,7 +54,7 @@ final class SegmentBuilder {
   }
 
   /**
-   * Whether no batch follows the head. One that ends no write counts too: it may have parts of an
+   * Whether no batch follows the index. One that ends no write counts too: it may have parts of an
    * abandoned write, and leaves the backlogs only when it is archived.
    */
   boolean isIdle() {
@@ -60,20 +63,32 @@ final class SegmentBuilder {
   }
 
   /**
+   * Checks that the archive ends in this cluster's history.
+   *
+   * @throws Diverged if it does not
+   * @throws Gap if the backlogs can't tell
+   */
+  void requireOwnHistory(List<Fence> fences) {
+    cursors.forEach(cursor -> cursor.readUpTo(fences.get(cursor.group)));
+    cursors.stream().filter(it -> it.horizon() < Long.MAX_VALUE).forEach(Cursor::fetch);
+  }
+
+  /**
    * Always reads on in the group that is furthest behind, so that a segment of limited size gets
    * far.
    *
    * @param fences read after all writes up to {@code target} were committed
    */
-  Segment build(int format, long target, List<Fence> fences) {
+  Segment build(long target, List<Fence> fences) {
     cursors.forEach(cursor -> cursor.readUpTo(fences.get(cursor.group)));
     while (true) {
       var last = Collections.min(cursors, Comparator.comparingLong(Cursor::horizon));
-      if (last.horizon() >= target) {
-        return segment(format, target);
-      } else if (isFull()) {
-        var segment = segment(format, last.horizon());
-        if (head.after(segment).batches() > head.batches()) {
+      if (last.horizon() > target) {
+        return segment(target);
+      } else if (bytes >= maxBytes) {
+        var segment = segment(last.horizon());
+        if (!segment.positions().equals(index.positions())) {
+          isCutShort = true;
           return segment;
         }
       }
@@ -81,15 +96,16 @@ final class SegmentBuilder {
     }
   }
 
-  boolean isFull() {
-    return bytes >= maxBytes;
+  /** Whether the segment was full before it reached its target. */
+  boolean isCutShort() {
+    return isCutShort;
   }
 
-  private Segment segment(int format, long limit) {
+  private Segment segment(long limit) {
     var tails = cursors.stream().map(cursor -> cursor.tail).toList();
-    var to = Math.max(head.through(), Segment.cutAtOrBefore(limit, tails));
+    var to = Math.max(index.end().offset(), Segment.cutAtOrBefore(limit, tails));
     return new Segment(
-        format, head.through(), to, tails.stream().map(tail -> tail.through(to)).toList());
+        index.end().offset(), to, tails.stream().map(tail -> tail.through(to)).toList());
   }
 
   private final class Cursor {
@@ -97,13 +113,13 @@ final class SegmentBuilder {
     private final Groups.Survey survey;
     private final Tail tail;
     private BatchPosition end;
-    private long lastOffset = head.through();
+    private long lastOffset = index.end().offset();
     private long lastBatch;
 
     Cursor(int group, Groups.Survey survey) {
       this.group = group;
       this.survey = survey;
-      this.end = head.positions().get(group);
+      this.end = index.positions().get(group);
       this.tail = new Tail(end, new ArrayList<>());
     }
 
@@ -111,7 +127,7 @@ final class SegmentBuilder {
     void readUpTo(Fence fence) {
       lastBatch = fence.lastBatch();
       if (lastBatch <= end.batch() && !BatchPosition.of(end.group(), fence).equals(end)) {
-        throw archive.foreign();
+        throw new Diverged();
       }
     }
 
@@ -124,7 +140,7 @@ final class SegmentBuilder {
       var page = nextPage();
       end = end.after(page.batches());
       if (end.digest() != page.digest()) {
-        throw archive.foreign();
+        throw new Diverged();
       }
       for (var batch : page.batches()) {
         tail.batches().add(batch);

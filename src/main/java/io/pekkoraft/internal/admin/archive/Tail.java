@@ -41,6 +41,14 @@ record Tail(BatchPosition start, List<Mutations> batches) {
             0, wholeThrough(offset).size() + (partThrough(offset).isPresent() ? 1 : 0)));
   }
 
+  /** The batches up to a position. */
+  Tail upTo(BatchPosition end) {
+    var count = end.batch() - start.batch();
+    return count < 0
+        ? new Tail(end, List.of())
+        : new Tail(start, batches.stream().limit(count).toList());
+  }
+
   /** The batches after a position; empty if this tail leaves a gap, or is of another history. */
   Optional<Tail> after(BatchPosition position) {
     var known = position.batch() - start.batch();

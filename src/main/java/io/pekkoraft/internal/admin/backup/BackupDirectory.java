@@ -20,6 +20,7 @@ import java.nio.file.Path;
 import java.security.DigestInputStream;
 import java.util.HashMap;
 import java.util.HexFormat;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
@@ -27,6 +28,7 @@ import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /**
  * Reads a backup: the {@link BackupManifest}, its data files, and {@code SHA256SUMS} in the format
@@ -35,12 +37,13 @@ import java.util.stream.IntStream;
 public final class BackupDirectory {
   public static final String CHECKSUMS = "SHA256SUMS";
 
-  private static final Pattern CHECKSUM_LINE = Pattern.compile("([0-9a-f]{64})  (\\S+)");
+  public static final String MANIFEST = BackupManifest.FILE;
+  private static final Pattern CHECKSUM_LINE = Pattern.compile("([0-9a-f]{64})  ([^\\s/\\\\]+)");
   private static final int BUFFER_BYTES = 256 << 10;
 
   private final ObjectStore store;
   private final String folder;
-  private final Map<String, Long> sizes;
+  private final Map<String, Long> sizes = new HashMap<>();
   private final Map<String, String> checksums = new HashMap<>();
   private final BackupManifest manifest;
   private final long bytes;
@@ -64,13 +67,16 @@ public final class BackupDirectory {
             .get(folder + CHECKSUMS)
             .orElseThrow(
                 () -> damaged("is incomplete, or is no backup: it has no file " + CHECKSUMS));
-    this.sizes = store.list(folder);
+
     for (var line : new String(lines, ISO_8859_1).lines().toList()) {
       var match = CHECKSUM_LINE.matcher(line);
       if (!match.matches()) {
         throw damaged("is damaged: " + CHECKSUMS + " has an invalid line");
       }
       checksums.put(match.group(2), match.group(1));
+      store
+          .size(folder + match.group(2))
+          .ifPresent(size -> sizes.put(folder + match.group(2), size));
     }
 
     try {
@@ -92,6 +98,29 @@ public final class BackupDirectory {
           BackupException.Reason.REFUSED, "[" + path + "] is not a directory.");
     }
     return new BackupDirectory(new DirectoryStore(path), "");
+  }
+
+  /**
+   * Deletes a backup, also an unfinished one, without a listing. The manifest goes last, so that it
+   * can be repeated.
+   *
+   * @param further the files that the manifest does not name
+   */
+  public static void delete(ObjectStore store, String folder, List<String> further) {
+    store.delete(folder + CHECKSUMS);
+    Stream.concat(
+            further.stream(),
+            store.get(folder + MANIFEST).stream().flatMap(BackupDirectory::filesIn))
+        .forEach(file -> store.delete(folder + file));
+    store.delete(folder + MANIFEST);
+  }
+
+  private static Stream<String> filesIn(byte[] manifest) {
+    try {
+      return BackupManifest.parse(manifest).files().stream();
+    } catch (IllegalArgumentException | BackupException unreadable) {
+      return Stream.empty();
+    }
   }
 
   public static String checksumLine(byte[] sha256, String file) {

@@ -7,6 +7,7 @@ import io.pekkoraft.internal.common.files.DataDirectory;
 import io.pekkoraft.internal.common.util.ClusterClock;
 import io.pekkoraft.internal.common.util.FormatVersions;
 import io.pekkoraft.internal.eventstore.replica.Fence;
+import io.pekkoraft.internal.eventstore.replica.Mutations;
 import io.pekkoraft.internal.eventstore.rocksdb.StorageEngine;
 import io.pekkoraft.internal.group.SnapshotExports;
 import io.pekkoraft.internal.placement.Placement;
@@ -153,6 +154,11 @@ public final class BackupSource implements AutoCloseable {
         snapshots.get(file - manifest.entityGroups()).content().read(snapshotOffset, CHUNK_BYTES);
     snapshotOffset = chunk.size() == 0 ? 0 : snapshotOffset + chunk.size();
     return chunk;
+  }
+
+  /** The next keys of an entity group, instead of its file; none after the last. */
+  public Mutations nextPage(int group) {
+    return new Mutations(Bytes.wrap(cut.orElseThrow().nextPage(group)));
   }
 
   /** The fence of each entity group at the cut. */

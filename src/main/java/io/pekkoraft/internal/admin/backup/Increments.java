@@ -4,6 +4,7 @@ import io.pekkoraft.backup.BackupException;
 import io.pekkoraft.internal.eventstore.replica.Mutations;
 import java.time.Instant;
 import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 
 /**
@@ -15,6 +16,9 @@ public interface Increments {
 
   Instant time();
 
+  /** Of the last write. */
+  long offset();
+
   /** The size of all steps. */
   long bytes();
 
@@ -25,6 +29,9 @@ public interface Increments {
    * @param progress gets the size of each read
    */
   void verifyBase(LongConsumer progress);
+
+  /** Like {@link BackupDirectory#readPages}, with an error that says what is left. */
+  void readPages(int group, Consumer<Mutations> pages);
 
   /**
    * Passes on the changes of one step, with the numbers of their groups.

@@ -15,7 +15,6 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -45,7 +44,7 @@ final class RestoreProgress implements AutoCloseable {
    * @param groups the number of complete groups of the base
    * @param checkpoint see {@link Increments#checkpoint}
    */
-  record Note(String restore, String run, Instant time, int groups, String checkpoint) {}
+  record Note(String restore, String run, long offset, int groups, String checkpoint) {}
 
   /**
    * Changes nothing yet.
@@ -63,7 +62,7 @@ final class RestoreProgress implements AutoCloseable {
             : new Note(
                 restore,
                 UUID.randomUUID().toString(),
-                increments.time(),
+                increments.offset(),
                 0,
                 increments.checkpoint());
     RestorePlan.require(
@@ -71,8 +70,8 @@ final class RestoreProgress implements AutoCloseable {
             || found.size() == staged.size()
                 && found.stream()
                     .allMatch(it -> it.restore().equals(restore) && it.run().equals(note.run())),
-        "A directory has another unfinished restore. Repeat its command with --time "
-            + note.time()
+        "A directory has another unfinished restore. Repeat its command with --offset "
+            + note.offset()
             + ", or empty all directories.");
   }
 
@@ -125,7 +124,7 @@ final class RestoreProgress implements AutoCloseable {
    * @param flush makes the writes so far durable
    */
   void advance(int groups, String checkpoint, Runnable flush) {
-    note = new Note(note.restore(), note.run(), note.time(), groups, checkpoint);
+    note = new Note(note.restore(), note.run(), note.offset(), groups, checkpoint);
     if (System.nanoTime() - savedNanos > INTERVAL.toNanos()) {
       save(flush);
     }

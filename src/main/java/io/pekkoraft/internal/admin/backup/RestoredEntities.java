@@ -141,14 +141,12 @@ final class RestoredEntities {
         (target, flush) -> {
           try {
             for (var group : IntStream.range(first, plan.groups()).toArray()) {
-              increments
-                  .base()
-                  .readPages(
-                      group,
-                      page -> {
-                        target.accept(group, page);
-                        progress.accept(Integer.BYTES + page.size());
-                      });
+              increments.readPages(
+                  group,
+                  page -> {
+                    target.accept(group, page);
+                    progress.accept(Integer.BYTES + page.size());
+                  });
               notes.advance(group + 1, increments.checkpoint(), flush);
             }
             while (increments.applyNext(target, progress)) {

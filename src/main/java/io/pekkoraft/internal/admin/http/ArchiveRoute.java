@@ -23,12 +23,13 @@ import org.apache.pekko.http.javadsl.server.PathMatchers;
 import org.apache.pekko.http.javadsl.server.Route;
 
 /**
- * The routes that read this node's archive. They need the admin token, if one is set.
+ * The routes of this node's archive. They need the admin token, if one is set.
  *
  * <pre>
  *   POST /raft/archive/ranges     {"verify"?}                          what can be restored
  *   POST /raft/archive/events     {"type", "entity", "time", "from"?}  a page of events as of a time
  *   POST /raft/archive/undelete   {"type", "entity", "time"}           409 if the entity exists
+ *   POST /raft/archive/claim                                           409 if it needs no consent
  * </pre>
  */
 final class ArchiveRoute extends AdminDirectives {
@@ -49,6 +50,7 @@ final class ArchiveRoute extends AdminDirectives {
             concat(
                 path("ranges", () -> adminRead(answer(RangesRequest.class, this::ranges))),
                 path("events", () -> adminRead(answer(EntityRequest.class, this::events))),
+                path("claim", () -> adminPost(() -> answer(withConflicts(node.claim())))),
                 path("undelete", () -> adminPost(answer(EntityRequest.class, this::undelete)))));
   }
 
@@ -105,21 +107,25 @@ final class ArchiveRoute extends AdminDirectives {
       CompletionStage<ArchiveReads.Outcome<T>> read,
       String component,
       Function<T, CompletionStage<R>> finish) {
-    return read.thenCompose(
+    return withConflicts(
+        read.thenCompose(
             outcome ->
                 outcome.result().isEmpty()
                     ? CompletableFuture.completedStage(
                         Map.<String, Object>of("pending", outcome.progress()))
                     : finish
                         .apply(outcome.result().get())
-                        .thenApply(result -> Map.<String, Object>of(component, result)))
-        .exceptionallyCompose(
-            failure -> {
-              var cause = Causes.unwrapped(failure);
-              return CompletableFuture.failedStage(
-                  cause instanceof BackupException || cause instanceof SequenceConflict
-                      ? new ProblemException(StatusCodes.CONFLICT, cause.getMessage())
-                      : cause);
-            });
+                        .thenApply(result -> Map.<String, Object>of(component, result))));
+  }
+
+  private static <T> CompletionStage<T> withConflicts(CompletionStage<T> result) {
+    return result.exceptionallyCompose(
+        failure -> {
+          var cause = Causes.unwrapped(failure);
+          return CompletableFuture.failedStage(
+              cause instanceof BackupException || cause instanceof SequenceConflict
+                  ? new ProblemException(StatusCodes.CONFLICT, cause.getMessage())
+                  : cause);
+        });
   }
 }

@@ -4,6 +4,7 @@ import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.MultiGauge;
 import io.micrometer.core.instrument.MultiGauge.Row;
 import io.micrometer.core.instrument.Tags;
+import io.pekkoraft.backup.ArchiveStatus;
 import io.pekkoraft.internal.admin.erasure.Erasure;
 import io.pekkoraft.internal.admin.status.ClockStatus;
 import io.pekkoraft.internal.downing.Downing;
@@ -58,6 +59,10 @@ final class ClusterGauges {
         status.lastBackup().map(backup -> backup.time().getEpochSecond()));
     setRows(RaftMeter.READER_LAG, lagOfOwnReaders(status));
     set(RaftMeter.ARCHIVE_AGE, status.archive().map(archive -> archive.age().toMillis() / 1e3));
+    set(RaftMeter.ARCHIVE_WARNINGS, status.archive().map(archive -> archive.warnings().size()));
+    var drill = status.archive().flatMap(ArchiveStatus::lastDrill);
+    set(RaftMeter.ARCHIVE_DRILL_TIME, drill.map(it -> it.time().getEpochSecond()));
+    set(RaftMeter.ARCHIVE_DRILL_FAILED, drill.map(it -> it.failure().isPresent() ? 1 : 0));
     set(
         RaftMeter.DATA_SIZE,
         status.nodes().stream()

@@ -86,6 +86,19 @@ public enum RaftMeter {
       Kind.NODE_GAUGE,
       Unit.SECONDS,
       "Age of the newest instant that the archive can restore."),
+  ARCHIVE_WARNINGS(
+      "archive.warnings",
+      Kind.NODE_GAUGE,
+      "Warnings of the archive: a recent loss, uncertain times, or a late expiry."),
+  ARCHIVE_DRILL_TIME(
+      "archive.drill.time",
+      Kind.NODE_GAUGE,
+      Unit.SECONDS,
+      "When the last restore drill ended, since 1970."),
+  ARCHIVE_DRILL_FAILED(
+      "archive.drill.failed",
+      Kind.NODE_GAUGE,
+      "1 if the last restore drill has failed, and 0 if it has passed."),
   ERASURE_OVERDUE(
       "erasure.overdue",
       Kind.NODE_GAUGE,

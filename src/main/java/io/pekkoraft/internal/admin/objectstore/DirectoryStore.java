@@ -11,8 +11,11 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
+import java.util.Arrays;
 import java.util.Iterator;
+import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.UUID;
@@ -25,14 +28,61 @@ public record DirectoryStore(Path root) implements ObjectStore {
   private static final int SYNC_BYTES = 2 << 20;
 
   @Override
+  public void prepare() {
+    try {
+      DataDirectory.create(root);
+    } catch (IOException e) {
+      throw failure("", e);
+    }
+  }
+
+  @Override
   public void put(String name, Iterator<Bytes> content) {
+    store(name, content, (from, to) -> Files.move(from, to, StandardCopyOption.ATOMIC_MOVE));
+  }
+
+  @Override
+  public boolean create(String name, byte[] content) {
+    store(name, List.of(Bytes.wrap(content)).iterator(), DirectoryStore::publishIfAbsent);
+    return get(name).filter(stored -> Arrays.equals(stored, content)).isPresent();
+  }
+
+  private static void publishIfAbsent(Path from, Path to) throws IOException {
+    try {
+      Files.createLink(to, from);
+    } catch (IOException | UnsupportedOperationException existsOrHasNoLinks) {
+      if (Files.notExists(to)) {
+        Files.move(from, to, StandardCopyOption.ATOMIC_MOVE);
+      }
+    }
+  }
+
+  @Override
+  public OptionalLong size(String name) {
+    try {
+      return OptionalLong.of(Files.size(root.resolve(name)));
+    } catch (NoSuchFileException e) {
+      return OptionalLong.empty();
+    } catch (IOException e) {
+      throw failure(name, e);
+    }
+  }
+
+  private interface Publication {
+    void publish(Path unfinished, Path file) throws IOException;
+  }
+
+  private void store(String name, Iterator<Bytes> content, Publication publication) {
     var file = root.resolve(name);
     var unfinished = root.resolve(name + "." + UUID.randomUUID() + ".new");
     try {
+      if (!Files.isDirectory(root)) {
+        throw new NoSuchFileException(root.toString());
+      }
       DataDirectory.create(file.getParent());
       try {
         write(unfinished, content);
-        Files.move(unfinished, file, StandardCopyOption.ATOMIC_MOVE);
+        publication.publish(unfinished, file);
       } finally {
         Files.deleteIfExists(unfinished);
       }

@@ -9,6 +9,7 @@ import java.nio.file.Path;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.SortedMap;
 
 /**
@@ -33,7 +34,23 @@ public interface ObjectStore extends AutoCloseable {
     return new DirectoryStore(Path.of(location));
   }
 
-  /** Creates or replaces an object, atomically and durably. */
+  /**
+   * Creates the directory of a new location. No other method does, because a mount may be missing.
+   */
+  default void prepare() {}
+
+  /**
+   * Creates an object unless it exists, and returns whether it has this content then. Some servers
+   * let two concurrent calls both succeed.
+   */
+  boolean create(String name, byte[] content);
+
+  /** In bytes; empty if there is no such object. */
+  OptionalLong size(String name);
+
+  /**
+   * Creates an object, atomically and durably. The caller must choose a name that is not in use.
+   */
   void put(String name, Iterator<Bytes> content);
 
   default void put(String name, byte[] content) {
@@ -56,7 +73,8 @@ public interface ObjectStore extends AutoCloseable {
   }
 
   /**
-   * The sizes of the objects in bytes, by their full names.
+   * The sizes of the objects in bytes, by their full names. A server may leave objects out, and
+   * list deleted ones.
    *
    * @param folder empty, or ends with {@code /}
    */

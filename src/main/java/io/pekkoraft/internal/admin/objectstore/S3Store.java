@@ -9,12 +9,17 @@ import java.io.InputStream;
 import java.io.SequenceInputStream;
 import java.io.UncheckedIOException;
 import java.net.URI;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Base64;
 import java.util.Collections;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Function;
@@ -27,7 +32,9 @@ import software.amazon.awssdk.http.urlconnection.UrlConnectionHttpClient;
 import software.amazon.awssdk.regions.Region;
 import software.amazon.awssdk.services.s3.S3Client;
 import software.amazon.awssdk.services.s3.model.CompletedPart;
+import software.amazon.awssdk.services.s3.model.NoSuchBucketException;
 import software.amazon.awssdk.services.s3.model.NoSuchKeyException;
+import software.amazon.awssdk.services.s3.model.S3Exception;
 
 /** Keeps objects in a bucket of S3, or of a server with the same interface. */
 final class S3Store implements ObjectStore {
@@ -35,6 +42,11 @@ final class S3Store implements ObjectStore {
   private static final int PART_BYTES = 8 << 20;
 
   private static final Duration ATTEMPT_TIMEOUT = Duration.ofMinutes(1);
+
+  private static final int NOT_FOUND = 404;
+  private static final int CONFLICT = 409;
+  private static final int PRECONDITION_FAILED = 412;
+  private static final int NOT_IMPLEMENTED = 501;
 
   private final S3Address address;
   private final String bucket;
@@ -81,20 +93,43 @@ final class S3Store implements ObjectStore {
     var first = nextPart(content, 0);
     call(
         name,
-        key ->
-            content.hasNext()
-                ? putInParts(key, first, content)
-                : client()
-                    .putObject(
-                        it ->
-                            it.bucket(bucket)
-                                .key(key)
-                                .serverSideEncryption(encryption)
-                                .ssekmsKeyId(kmsKey),
-                        first));
+        key -> content.hasNext() ? putInParts(key, first, content) : putWhole(key, first, null));
   }
 
-  private Object putInParts(String key, RequestBody first, Iterator<Bytes> rest) {
+  @Override
+  public boolean create(String name, byte[] content) {
+    if (size(name).isEmpty()) { // Not each server knows the condition.
+      call(name, key -> putIfAbsent(key, nextPart(List.of(Bytes.wrap(content)).iterator(), 0)));
+    }
+    return get(name).filter(stored -> Arrays.equals(stored, content)).isPresent();
+  }
+
+  private Object putIfAbsent(String key, Part content) {
+    try {
+      return putWhole(key, content, "*");
+    } catch (S3Exception e) {
+      return switch (e.statusCode()) {
+        case CONFLICT, PRECONDITION_FAILED -> e;
+        case NOT_IMPLEMENTED -> putWhole(key, content, null);
+        default -> throw e;
+      };
+    }
+  }
+
+  private Object putWhole(String key, Part content, @Nullable String ifNoneMatch) {
+    return client()
+        .putObject(
+            it ->
+                it.bucket(bucket)
+                    .key(key)
+                    .ifNoneMatch(ifNoneMatch)
+                    .contentMD5(content.md5())
+                    .serverSideEncryption(encryption)
+                    .ssekmsKeyId(kmsKey),
+            content.body());
+  }
+
+  private Object putInParts(String key, Part first, Iterator<Bytes> rest) {
     var upload =
         client()
             .createMultipartUpload(
@@ -105,11 +140,17 @@ final class S3Store implements ObjectStore {
       var parts = new ArrayList<CompletedPart>();
       while (rest.hasNext()) {
         var number = parts.size() + 1;
+        var part = number == 1 ? first : nextPart(rest, number);
         var stored =
             client()
                 .uploadPart(
-                    it -> it.bucket(bucket).key(key).uploadId(upload).partNumber(number),
-                    number == 1 ? first : nextPart(rest, number));
+                    it ->
+                        it.bucket(bucket)
+                            .key(key)
+                            .uploadId(upload)
+                            .partNumber(number)
+                            .contentMD5(part.md5()),
+                    part.body());
         parts.add(CompletedPart.builder().partNumber(number).eTag(stored.eTag()).build());
       }
       return client()
@@ -129,16 +170,32 @@ final class S3Store implements ObjectStore {
     }
   }
 
-  private static RequestBody nextPart(Iterator<Bytes> content, int number) {
+  /**
+   * @param md5 in Base64. All servers check it, and Amazon S3 demands it under a default retention
+   */
+  private record Part(RequestBody body, String md5) {}
+
+  private static MessageDigest newMd5() {
+    try {
+      return MessageDigest.getInstance("MD5");
+    } catch (NoSuchAlgorithmException e) {
+      throw new IllegalStateException("Uploads to S3 need MD5, which this JVM lacks.", e);
+    }
+  }
+
+  private static Part nextPart(Iterator<Bytes> content, int number) {
+    var md5 = newMd5();
     var chunks = new ArrayList<Bytes>();
     var size = 0L;
     while (size < PART_BYTES * (1 + number / 1000) && content.hasNext()) {
       var chunk = content.next();
       chunks.add(chunk);
+      md5.update(chunk.buffer());
       size += chunk.size();
     }
-    return RequestBody.fromContentProvider(
-        () -> streamOf(chunks), size, "application/octet-stream");
+    return new Part(
+        RequestBody.fromContentProvider(() -> streamOf(chunks), size, "application/octet-stream"),
+        Base64.getEncoder().encodeToString(md5.digest()));
   }
 
   private static InputStream streamOf(List<Bytes> chunks) {
@@ -155,8 +212,25 @@ final class S3Store implements ObjectStore {
           try {
             var object = client().getObject(it -> it.bucket(bucket).key(key));
             return Optional.of(requiringLength(object, object.response().contentLength()));
-          } catch (NoSuchKeyException e) {
+          } catch (NoSuchKeyException | NoSuchBucketException e) {
             return Optional.empty();
+          }
+        });
+  }
+
+  @Override
+  public OptionalLong size(String name) {
+    return call(
+        name,
+        key -> {
+          try {
+            return OptionalLong.of(
+                client().headObject(it -> it.bucket(bucket).key(key)).contentLength());
+          } catch (S3Exception e) {
+            if (e.statusCode() != NOT_FOUND) {
+              throw e;
+            }
+            return OptionalLong.empty();
           }
         });
   }

@@ -32,8 +32,10 @@ function verdict(status) {
   text($('mark'), MARKS[status.condition]);
   text($('headline'), first.replace(/\.$/, ''));
   text($('subline'), [...others, outlook(status)].join(' '));
-  text($('warnings'), status.warnings.join(' '));
-  $('warnings').hidden = !status.warnings.length;
+  const { problem, lastDrill, warnings: ofArchive = [] } = status.archive ?? {};
+  const warnings = [...status.warnings, problem, lastDrill?.failure, ...ofArchive].filter(Boolean);
+  text($('warnings'), warnings.join(' '));
+  $('warnings').hidden = !warnings.length;
   document.title = `${$('headline').textContent} \u2013 Pekko Raft`;
 }
 
@@ -87,7 +89,15 @@ function totals(status) {
   attribute($('t-backup'), 'title', backup ? `${backup.time}, ${backup.location}` : 'ctl backup DIR takes one');
 }
 
-function showArchive({ location, newest, age: millis, problem }, now) {
+function showDrill(drill, now) {
+  $('t-drill').hidden = false;
+  total('t-drill', !drill ? 'None' : drill.failure ? 'Failed' : 'Passed', drill?.failure ? 'unavailable' : '');
+  text($('t-drill').querySelector('dt'), drill ? `Restore drill, ${age(drill.time, now)}` : 'Restore drill');
+  attribute($('t-drill'), 'title', drill?.time ?? 'A drill follows each base backup');
+}
+
+function showArchive({ location, newest, age: millis, problem, lastDrill }, now) {
+  showDrill(lastDrill, now);
   const value = millis < 120000 ? `${Math.round(millis / 1000)} s ago` : age(newest, now);
   total('t-backup', newest ? value : 'None', newest && !problem && millis < 60000 ? '' : 'degraded');
   text($('t-backup').querySelector('dt'), newest ? `Restorable to ${newest.slice(11, 19)} UTC` : 'Restorable instant');

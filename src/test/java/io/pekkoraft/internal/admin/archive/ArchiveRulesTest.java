@@ -2,13 +2,13 @@ package io.pekkoraft.internal.admin.archive;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.assertj.core.api.Assertions.catchThrowable;
 
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.RaftStatus;
 import io.pekkoraft.backup.BackupException;
-import io.pekkoraft.backup.RestorableRange;
+import io.pekkoraft.backup.RestorePoint;
+import io.pekkoraft.internal.common.util.EpochMicros;
 import io.pekkoraft.internal.eventstore.EventRequest.Append;
 import io.pekkoraft.internal.eventstore.EventRequest.DeleteEntity;
 import io.pekkoraft.internal.eventstore.EventRequest.DeleteEvents;
@@ -16,6 +16,7 @@ import io.pekkoraft.internal.eventstore.EventRequest.LoadSnapshot;
 import io.pekkoraft.internal.eventstore.EventRequest.LoadState;
 import io.pekkoraft.internal.eventstore.EventRequest.SaveSnapshot;
 import io.pekkoraft.internal.eventstore.EventRequest.SaveState;
+import io.pekkoraft.internal.eventstore.Offsets;
 import io.pekkoraft.internal.eventstore.SequenceConflict;
 import io.pekkoraft.internal.eventstore.SnapshotCriteria;
 import io.pekkoraft.internal.eventstore.SnapshotRecord;
@@ -27,40 +28,21 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
-import java.util.TreeMap;
-import java.util.concurrent.TimeUnit;
+import java.util.TreeSet;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.function.Consumer;
+import java.util.function.LongPredicate;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
-import org.apache.pekko.cluster.Member;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-class ArchiveRulesTest {
-  private static final String ID = "A|1";
-
-  private final MemoryStore store = new MemoryStore();
-  private final ModelCluster cluster = new ModelCluster(100, store);
-  private final ModelCluster.Member member = cluster.new Member();
-  private int events;
-
-  /** Returns an instant after the write. */
-  private Instant writeAndArchive() {
-    events++;
-    cluster.run(TestEvents.append(ID, events, events));
-    return member.catchUp();
-  }
-
-  private int eventsAt(Instant time) {
-    return ArchiveChaosTest.orderOf(cluster.restore(Optional.of(time))).size();
-  }
-
-  private List<RestorableRange> verify() {
-    return cluster.archive.catalog().verify(progress -> {});
+class ArchiveRulesTest extends ArchiveFixture {
+  ArchiveRulesTest() {
+    super(1);
   }
 
   @Test
@@ -69,20 +51,20 @@ class ArchiveRulesTest {
           + " unless its end is in doubt")
   void idle() {
     writeAndArchive();
-    cluster.settle(Instants.offsetAt(cluster.instant().plusSeconds(1))); // A reader's ceilings.
-    member.rounds();
+    cluster.archiver().settle(Offsets.at(EpochMicros.of(cluster.now()))); // A reader's ceilings.
+    cluster.archiver().rounds();
     var wakings = cluster.wakings;
 
-    assertThat(member.catchUp()).isEqualTo(cluster.instant());
-    assertThat(eventsAt(cluster.instant())).isOne();
+    assertThat(cluster.catchUp()).isEqualTo(cluster.now());
+    assertThat(eventsAt(cluster.now())).isOne();
     assertThat(cluster.wakings).isEqualTo(wakings);
     assertThat(cluster.released)
         .containsExactly(cluster.groups.stream().mapToLong(it -> it.log().size()).toArray());
-    assertThatThrownBy(() -> eventsAt(cluster.instant().plusMillis(1)))
-        .hasMessageContaining("can't restore");
+    assertThatThrownBy(() -> eventsAt(cluster.now().plusMillis(1)))
+        .hasMessageContaining("not archived yet");
 
     cluster.isConfirmed = false;
-    member.catchUp();
+    cluster.catchUp();
     assertThat(cluster.wakings).isGreaterThan(wakings);
   }
 
@@ -92,21 +74,20 @@ class ArchiveRulesTest {
           + " refused")
   void lostBacklog() {
     var before = writeAndArchive();
-    cluster.run(TestEvents.append("A|2", 1, 1));
+    write();
     cluster.dropBacklog();
-    for (var round = 0; round < 3; round++) {
+    for (var round = 0; round < Archiver.GAP_ROUNDS + 2; round++) {
       cluster.pass(Duration.ofSeconds(1));
-      member.rounds();
-      assertThat(member.archiver.newest()).contains(before);
+      cluster.archiver().rounds();
+      assertThat(status().newest()).contains(before);
     }
-    assertThatThrownBy(() -> cluster.restore(Optional.empty()))
+    assertThatThrownBy(() -> eventsAt(RestorePoint.newest()))
         .hasMessageContaining("no complete base");
 
-    assertThat(eventsAt(member.catchUp())).isEqualTo(2);
+    assertThat(eventsAt(cluster.catchUp())).isEqualTo(2);
     assertThat(eventsAt(before)).isOne();
     assertThat(verify()).hasSize(2);
-    assertThatThrownBy(() -> eventsAt(before.plusMillis(500)))
-        .hasMessageContaining("can't restore");
+    assertThatThrownBy(() -> eventsAt(before.plusMillis(500))).hasMessageContaining("has a gap");
   }
 
   @ParameterizedTest
@@ -114,9 +95,13 @@ class ArchiveRulesTest {
   @DisplayName("any damaged object is an error, whose last good instant can be restored")
   void damage(String kind) {
     IntStream.range(0, 4).forEach(round -> writeAndArchive());
-    var kept = new ArrayList<Integer>();
-    for (var name :
-        Stream.concat(store.named("chain-").stream(), Stream.of(Archive.HEAD)).toList()) {
+    var kept = new TreeSet<Integer>();
+    var names = store.named("generation-");
+    // The first segment precedes the base. Only the cluster would miss the last.
+    for (var name : names.subList(0, names.size() - (kind.equals("missing") ? 1 : 0))) {
+      if (name.endsWith("segment-1")) {
+        continue;
+      }
       var sound = store.objects.remove(name);
       var bytes = Arrays.copyOf(sound, kind.equals("cut") ? sound.length / 2 : sound.length);
       bytes[bytes.length / 2] ^= 1;
@@ -125,7 +110,7 @@ class ArchiveRulesTest {
       }
 
       assertThatThrownBy(this::verify).as(name).isInstanceOf(BackupException.class);
-      assertThatThrownBy(() -> cluster.restore(Optional.empty()))
+      assertThatThrownBy(() -> cluster.restore(RestorePoint.newest()))
           .as(name)
           .isInstanceOfSatisfying(
               BackupException.class,
@@ -136,114 +121,56 @@ class ArchiveRulesTest {
                       .forEach(it -> kept.add(eventsAt(Instant.parse(it.group(1))))));
       store.objects.put(name, sound);
     }
+
     assertThat(kept).containsExactly(1, 2, 3, 4);
   }
 
   @Test
-  @DisplayName("a lost head leaves no gap, and an emptied archive gets a new base at once")
-  void lostHead() {
+  @DisplayName("a lost claim hides no segment")
+  void lostClaim() {
     writeAndArchive();
-    store.delete(Archive.HEAD);
+    cluster.restartAfter(Duration.ZERO);
     writeAndArchive();
-    assertThat(verify()).hasSize(1);
+    store.delete("claims/2");
+    assertThat(eventsAt(RestorePoint.newest())).isEqualTo(2);
 
-    store.objects.clear();
     assertThat(eventsAt(writeAndArchive())).isEqualTo(3);
+    assertThat(verify()).hasSize(1);
   }
 
   @Test
-  @DisplayName("a missing segment leads to a new base")
+  @DisplayName("a missing segment is reported, and leads to a new base; its return closes the gap")
   void heals() {
     writeAndArchive();
-    writeAndArchive();
-    store.delete(store.named("segments").get(1));
-    cluster.pass(BaseBackups.LISTING_INTERVAL);
+    var lost = writeAndArchive();
+    var name = lastSegmentWithWrite();
+    var content = store.objects.remove(name);
+    cluster.runFor(Patrol.INTERVAL);
 
     assertThat(eventsAt(writeAndArchive())).isEqualTo(3);
+    assertThat(status().warnings()).singleElement().asString().contains(name + " is missing");
+    assertThat(verify()).hasSize(2).noneMatch(it -> it.contains(lost));
+
+    store.objects.put(name, content);
+    assertThat(eventsAt(lost)).isEqualTo(2);
   }
 
   @ParameterizedTest
   @ValueSource(longs = {100, 200})
-  @DisplayName(
-      "another cluster, or a copy of this one, writes nothing here, and its segment is not applied")
+  @DisplayName("the segment of another cluster, or of a copy of this one, is not applied")
   void foreign(long id) {
     var elsewhere = new MemoryStore();
-    var twin = new ModelCluster(id, elsewhere);
-    var itsMember = twin.new Member();
-    var intruder = new ModelCluster(id, store);
+    var twin = new ModelCluster(id, elsewhere, 1);
     for (var number = 1; number <= 2; number++) {
       writeAndArchive();
       twin.run(TestEvents.append("B|1", number, number));
-      itsMember.catchUp();
+      twin.catchUp();
     }
-    var before = new TreeMap<>(store.objects);
+    var name = lastSegmentWithWrite();
+    store.objects.put(name, elsewhere.objects.get(name));
 
-    var refused = intruder.new Member();
-    assertThatThrownBy(refused::catchUp).hasMessageContaining("belongs to another cluster");
-    refused.maintain();
-    assertThat(refused.archiver.newest()).isEmpty();
-    assertThat(store.objects).isEqualTo(before);
-
-    store.delete(store.named("segments").get(1));
-    var planted = elsewhere.named("segments").get(1);
-    store.put(planted, elsewhere.objects.get(planted));
     assertThatThrownBy(this::verify)
-        .hasMessageContainingAll("belongs to another cluster", "last good instant");
-  }
-
-  @Test
-  @DisplayName(
-      "a copy of this cluster that has no backlog neither takes the archive over nor shows its"
-          + " instant")
-  void copyWithGap() {
-    var copy = new ModelCluster(100, store);
-    for (var number = 1; number <= 30; number++) {
-      for (var group = 0; group < ModelCluster.GROUPS; group++) {
-        copy.run(
-            TestEvents.append(
-                TestEvents.idInGroup("B", group, ModelCluster.GROUPS), number, number));
-      }
-    }
-    copy.dropBacklog();
-    var intruder = copy.new Member();
-    for (var round = 0; round < 2 * Archiver.GAP_ROUNDS; round++) {
-      writeAndArchive();
-      assertThatThrownBy(intruder.archiver::round).hasMessageContaining("a copy of this cluster");
-      assertThat(intruder.archiver.newest()).isEmpty();
-    }
-    assertThat(verify()).hasSize(1);
-  }
-
-  @Test
-  @DisplayName("a later chain that was abandoned neither hides the current one nor makes it expire")
-  void abandonedChain() {
-    writeAndArchive();
-    var released = cluster.released.clone();
-    var head = store.objects.remove(Archive.HEAD);
-    cluster.new Member().catchUp();
-    store.put(Archive.HEAD, head); // The former archiver returns, with its backlog.
-    System.arraycopy(released, 0, cluster.released, 0, released.length);
-    assertThatThrownBy(() -> cluster.restore(Optional.empty()))
-        .hasMessageContaining("last good instant");
-
-    for (var hour = 0; hour < 5; hour++) {
-      cluster.pass(Duration.ofHours(1));
-      assertThat(eventsAt(writeAndArchive())).isEqualTo(events);
-      assertThat(ArchiveChaosTest.orderOf(cluster.restore(Optional.empty()))).hasSize(events);
-    }
-  }
-
-  @Test
-  @DisplayName("a clock that is far ahead leads to no instant in the future, which would never age")
-  void clockAhead() {
-    cluster.groups.forEach(group -> group.elect(TimeUnit.DAYS.toMicros(1), 0));
-    cluster.run(TestEvents.append(ID, 1, 1));
-    member.work();
-    cluster.pass(BaseBackups.LISTING_INTERVAL);
-    member.work();
-
-    assertThat(member.archiver.newest()).isEmpty();
-    assertThat(ArchiveChaosTest.orderOf(cluster.restore(Optional.empty()))).hasSize(1);
+        .hasMessageContainingAll("does not continue", "last good instant");
   }
 
   @Test
@@ -261,49 +188,79 @@ class ArchiveRulesTest {
   }
 
   @Test
-  @DisplayName("of two clusters that claim an empty archive at the same time, at most one succeeds")
-  void claims() {
-    for (var moment = 0; moment < 6; moment++) {
-      store.objects.clear();
-      var owners = new ArrayList<String>();
-      Consumer<String> claim =
-          id -> {
-            if (catchThrowable(() -> cluster.archive.claim(id)) == null) {
-              owners.add(id);
-            }
-          };
-      var left = new AtomicInteger(moment);
-      store.hook =
-          () -> {
-            if (left.getAndDecrement() == 0) {
-              claim.accept("b");
-            }
-          };
-      claim.accept("a");
-      assertThat(owners).hasSize(1);
-    }
-  }
-
-  @Test
   @DisplayName(
       "retention keeps each instant of its time, and deletes nothing for a base that is damaged")
   void retention() {
     var times = new ArrayList<Instant>();
-    for (var hour = 0; hour < 7; hour++) {
-      cluster.pass(Duration.ofHours(1));
+    for (var hour = 0; hour < 6; hour++) {
       times.add(writeAndArchive());
+      cluster.runFor(Duration.ofMinutes(65));
+      assertThat(eventsAt(times.get(Math.max(0, hour - 1)))).isEqualTo(Math.max(1, hour));
     }
     assertThat(verify()).hasSize(1);
     assertThat(store.named("SHA256SUMS")).hasSize(4);
-    assertThat(eventsAt(cluster.instant().minus(Duration.ofHours(3)))).isEqualTo(4);
-    assertThat(store.named("segments"))
-        .allMatch(
-            name -> ObjectName.parse(name).orElseThrow().to() > Instants.offsetAt(times.get(2)));
+    assertThat(eventsAt(cluster.now().minus(Duration.ofHours(3)))).isEqualTo(4);
 
     store.objects.get(store.named("entities-0").get(1))[5] ^= 1;
-    cluster.pass(Duration.ofHours(1));
-    writeAndArchive();
+    cluster.runFor(Duration.ofMinutes(60));
     assertThat(eventsAt(times.get(3))).isEqualTo(4);
+    assertThat(status().warnings()).singleElement().asString().contains("does not match");
+  }
+
+  /** Returns shortly before the first base expires. */
+  private Instant nearExpiry() {
+    var first = writeAndArchive();
+    cluster.runFor(Duration.ofMinutes(235));
+    return first;
+  }
+
+  @Test
+  @DisplayName("a verification that expiry overtakes succeeds")
+  void verifyDuringExpiry() {
+    var first = nearExpiry();
+    var once = new AtomicBoolean();
+
+    var ranges =
+        cluster
+            .archive
+            .catalog()
+            .verify(
+                progress -> {
+                  if (!once.getAndSet(true)) {
+                    cluster.runFor(Duration.ofMinutes(30));
+                  }
+                });
+
+    assertThat(ranges).singleElement().matches(it -> it.first().isAfter(first));
+  }
+
+  @Test
+  @DisplayName("a restore that has begun gets a grace time, and after that names the retention")
+  void restoreDuringExpiry() {
+    var point = RestorePoint.at(nearExpiry());
+    var quick = cluster.archive.catalog().to(point);
+    var slow = cluster.archive.catalog().to(point);
+    cluster.runFor(Duration.ofMinutes(15));
+    assertThatThrownBy(() -> eventsAt(point)).hasMessageContaining("retention");
+    assertThat(ModelCluster.orderOf(ModelCluster.restore(quick))).hasSize(1);
+
+    cluster.runFor(Duration.ofMinutes(15));
+    assertThatThrownBy(() -> ModelCluster.restore(slow))
+        .hasMessageContaining("has passed the retention")
+        .hasMessageNotContaining("damaged");
+  }
+
+  @Test
+  @DisplayName("the search for the end passes holes, with few questions")
+  void search() {
+    for (var last : List.of(0L, 1L, 2L, 7L, 1000L, 17_280L)) {
+      var questions = new AtomicInteger();
+      LongPredicate exists =
+          it -> questions.incrementAndGet() > 0 && it <= last && (it == last || it % 1024 != 3);
+
+      assertThat(EndSearch.last(exists, 0)).isEqualTo(last);
+      assertThat(questions).hasValueLessThan(100);
+    }
   }
 
   @ParameterizedTest
@@ -320,9 +277,10 @@ class ArchiveRulesTest {
     cluster.run(new SaveState(ID, state));
     cluster.run(new DeleteEvents(ID, deletedTo));
     var history = cluster.run(TestEvents.replay(ID, 1));
-    var before = member.catchUp();
+    var before = cluster.catchUp();
+    cluster.pass(Duration.ofMillis(1));
     long tombstone = cluster.run(new DeleteEntity(ID, 3));
-    assertThat(copyAt(member.catchUp(), 1 << 20).exists()).isFalse();
+    assertThat(copyAt(cluster.catchUp(), 1 << 20).exists()).isFalse();
     assertThatThrownBy(() -> copyAt(before, 100_000)).hasMessageContaining("spare directory");
     var copy = copyAt(before, 1 << 20);
     assertThat(copy.events(1, 9)).isEqualTo(history);
@@ -343,14 +301,14 @@ class ArchiveRulesTest {
         .hasMessageContaining("exists");
     var stale = new Append(ID, tombstone, List.of(TestEvents.event(tombstone + 1, "empty", 1)));
     assertThatThrownBy(() -> cluster.run(stale)).hasCauseInstanceOf(SequenceConflict.class);
-    member.catchUp();
-    assertThat(cluster.restore(Optional.empty()))
+    cluster.catchUp();
+    assertThat(cluster.restore(RestorePoint.newest()))
         .map(ModelCluster::content)
         .isEqualTo(cluster.data().stream().map(ModelCluster::content).toList());
   }
 
   private EntityCopy copyAt(Instant time, long maxBytes) {
-    return cluster.archive.catalog().to(Optional.of(time)).entity(ID, maxBytes, progress -> {});
+    return cluster.archive.catalog().to(RestorePoint.at(time)).entity(ID, maxBytes, progress -> {});
   }
 
   @ParameterizedTest

@@ -18,21 +18,20 @@ public final class LoggedGroup {
     group.settle();
   }
 
-  public LoggedGroup() {
-    elect(0, 0);
+  /** A group that starts on a copy of the disks of another. */
+  public LoggedGroup(LoggedGroup original, HybridClock clock) {
+    original.log().forEach(group.data::write);
+    group.log.addAll(original.log());
+    group.fence = original.group.fence;
+    elect(clock, 0);
     group.settle();
   }
 
   /**
-   * @param surviving how many of the uncommitted proposals the new leader has
+   * Elects a new writer, which has the clocks of a node that the test simulates.
+   *
+   * @param surviving how many of the uncommitted proposals it has
    */
-  public void elect(long skewMicros, int surviving) {
-    var node = group.new Node();
-    node.skewMicros = skewMicros;
-    group.elect(node, surviving);
-  }
-
-  /** Elects a new writer, which has the clocks of a node that the test simulates. */
   public void elect(HybridClock clock, int surviving) {
     group.elect(group.new Node(Optional.of(clock)), surviving);
   }

@@ -1,0 +1,13 @@
+package io.pekkoraft.backup;
+
+import java.time.Instant;
+import java.util.Optional;
+
+/**
+ * The result of a restore drill. After each base backup, a node reads the archive as a restore
+ * does, and compares all its keys and values with those of the running store.
+ *
+ * @param time when the drill ended
+ * @param failure what it has found; empty if the archive restores the running store
+ */
+public record RestoreDrill(Instant time, Optional<String> failure) {}

@@ -1,0 +1,68 @@
+package io.pekkoraft.internal.admin.archive;
+
+import io.pekkoraft.backup.ArchiveStatus;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Optional;
+
+/** Derives a node's {@link ArchiveStatus} from the index that it has read. */
+final class ArchiveHealth {
+  private ArchiveHealth() {}
+
+  /**
+   * @param now the steady time
+   * @param uptime of the node
+   * @param standstill the time since the index has advanced. Unlike {@code now}, it can't be wrong
+   */
+  record Times(Instant now, Duration uptime, Duration standstill) {}
+
+  static ArchiveStatus of(
+      String location,
+      Optional<Index> index,
+      Optional<String> problem,
+      ArchiveSettings settings,
+      Times times) {
+    var newest = index.flatMap(Index::newest);
+    var age =
+        newest
+            .map(
+                it ->
+                    Collections.max(List.of(Duration.between(it, times.now()), times.standstill())))
+            .orElse(times.uptime());
+    return new ArchiveStatus(
+        location,
+        newest,
+        age.truncatedTo(ChronoUnit.MILLIS),
+        problem,
+        index.flatMap(it -> it.inventory().lastDrill()),
+        index.map(it -> warnings(it, settings, times.now())).orElse(List.of()));
+  }
+
+  private static List<String> warnings(Index index, ArchiveSettings settings, Instant now) {
+    var warnings = new ArrayList<String>();
+    index
+        .inventory()
+        .lastLoss()
+        .filter(
+            it -> index.elapsedMillis() - it.elapsedMillis() < settings.baseInterval().toMillis())
+        .ifPresent(loss -> warnings.add(loss.reason()));
+    if (index.current().isPresent() && !index.timeline().endsCertain()) {
+      warnings.add(
+          "The archive's newest times are uncertain, because a clock has jumped or the nodes"
+              + " disagree. A restore without --time, or with --offset, has these writes.");
+    }
+    var delay = Expiry.delay(index, settings, now);
+    if (!delay.isZero()) {
+      warnings.add(
+          "The archive's expiry is "
+              + delay.toHours()
+              + " h late, so deleted data stays longer. Only the time counts in which a node has"
+              + " run, and a base that has failed its drill replaces no older one.");
+    }
+    return warnings;
+  }
+}

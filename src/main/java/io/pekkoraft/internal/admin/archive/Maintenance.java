@@ -1,0 +1,55 @@
+package io.pekkoraft.internal.admin.archive;
+
+import java.util.List;
+import java.util.concurrent.CancellationException;
+import java.util.function.Consumer;
+import java.util.function.IntConsumer;
+
+/**
+ * The archiver's work that may take hours, and so runs beside its rounds. Each task takes what is
+ * due from the {@link Index}, so any node can continue it. Not thread-safe.
+ */
+final class Maintenance {
+  private final Archiver archiver;
+  private final List<Consumer<Index>> tasks;
+
+  /**
+   * @param throttle gets the size of each part of a base that is read or written, and may pause
+   * @param maxDrillKeys see {@link Drill}
+   */
+  Maintenance(
+      Archive archive,
+      Groups groups,
+      Archiver archiver,
+      ArchiveSettings settings,
+      Archiver.Environment environment,
+      IntConsumer throttle,
+      int maxDrillKeys) {
+    this.archiver = archiver;
+    var clock = environment.clock();
+    var patrol = new Patrol(archive, archiver, environment.nanoTime());
+    this.tasks =
+        List.of(
+            patrol::runIfDue,
+            new BaseBackups(archive, groups, archiver, settings, clock, throttle)::takeIfDue,
+            new Drill(archive, groups, archiver, patrol, clock, throttle, maxDrillKeys)::advance,
+            new Expiry(archive, archiver, patrol, settings, throttle)::runIfDue);
+  }
+
+  /** Does what is due. A task that fails does not hold up the others. Blocks. */
+  void run() {
+    RuntimeException failure = null;
+    for (var task : tasks) {
+      try {
+        archiver.written().ifPresent(task);
+      } catch (CancellationException deposed) {
+        return;
+      } catch (RuntimeException e) {
+        failure = failure == null ? e : failure;
+      }
+    }
+    if (failure != null) {
+      throw failure;
+    }
+  }
+}

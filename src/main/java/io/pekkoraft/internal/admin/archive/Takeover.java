@@ -1,0 +1,183 @@
+package io.pekkoraft.internal.admin.archive;
+
+import io.pekkoraft.backup.BackupException;
+import io.pekkoraft.internal.eventstore.replica.Fence;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+
+/**
+ * Decides whether a node may begin a generation, and which index it continues. In doubt it writes
+ * nothing, and an operator decides. Not thread-safe.
+ */
+final class Takeover {
+  /** For so many intervals, the end must stand still if its writer is no node of this cluster. */
+  private static final int PATIENCE = 2;
+
+  private static final String IF_ORIGINAL =
+      " If this cluster is a copy, give it another pekko-raft.archive.location. If it is the"
+          + " original, stop all copies and run `pekko-raft ctl claim-archive`.";
+
+  private final Archive archive;
+  private final Groups groups;
+  private final Duration patience;
+  private final LongSupplier nanoTime;
+  private final Supplier<String> randomWriter;
+
+  private Optional<Mark> watched = Optional.empty();
+  private long watchedSinceNanos;
+  private int advances;
+
+  /**
+   * @param index that the generation continues
+   */
+  record Start(Claim claim, Index index) {}
+
+  Takeover(
+      Archive archive,
+      Groups groups,
+      Duration interval,
+      LongSupplier nanoTime,
+      Supplier<String> randomWriter) {
+    this.archive = archive;
+    this.groups = groups;
+    this.patience = interval.multipliedBy(PATIENCE);
+    this.nanoTime = nanoTime;
+    this.randomWriter = randomWriter;
+  }
+
+  /**
+   * Blocks.
+   *
+   * @param reports of all nodes that answer, with this one
+   * @param hasConsent whether an operator has let the cluster claim the location
+   * @param isUrgent whether a node is stopping, and can't wait to see if a copy writes
+   * @return empty if the node should try again in the next round
+   * @throws BackupException with the reason {@code REFUSED} if an operator must act
+   */
+  Optional<Start> attempt(List<ArchiveReport> reports, boolean hasConsent, boolean isUrgent) {
+    var mark = ArchiveReport.newestMark(reports);
+    var end = EndSearch.from(mark, archive);
+    var index = continued(end.index(), reports, hasConsent);
+    if (!hasConsent && !isAbandoned(end.index(), reports, isUrgent)) {
+      return Optional.empty();
+    }
+    if (end.lastGeneration() == 0) {
+      archive.store().prepare();
+    }
+    var claim = new Claim(end.lastGeneration() + 1, randomWriter.get());
+    if (!archive.claim(claim)) {
+      return Optional.empty();
+    }
+    // The predecessor may have confirmed further segments until the claim.
+    var last = EndSearch.from(end.index().map(Index::mark), archive).index();
+    watched = Optional.empty();
+    return Optional.of(
+        new Start(claim, last.equals(end.index()) ? index : continued(last, reports, hasConsent)));
+  }
+
+  private Index continued(Optional<Index> end, List<ArchiveReport> reports, boolean hasConsent) {
+    var mark = ArchiveReport.newestMark(reports);
+    var marked =
+        mark.map(Mark::object)
+            .filter(it -> Archive.damageOf(() -> archive.segment(it)).isEmpty())
+            .map(archive::index);
+    // On a server that ignores conditions, a late claim can hide a newer generation.
+    var found = Stream.concat(end.stream(), marked.stream()).max(Comparator.comparing(Index::mark));
+    var fences = groups.fences();
+    var surveys = groups.survey();
+    var positions = Groups.positionsAt(fences, surveys);
+    if (found.filter(it -> it.cluster() != Index.clusterOf(positions)).isPresent()) {
+      throw archive.refused(
+          "belongs to another cluster, or to this one before a restore or a recovery. Set"
+              + " pekko-raft.archive.location to a new location.");
+    }
+    var foreign = found.flatMap(it -> foreignWrites(it, fences, surveys, reports));
+    var doubt = foreign.or(() -> lost(found, mark)).or(() -> found.flatMap(it -> moved(reports)));
+    if (doubt.isEmpty()) {
+      return found.orElse(Index.empty(positions));
+    } else if (!hasConsent) {
+      throw archive.refused(doubt.get());
+    }
+    // The writes of a copy are passed over, so that no restore has them.
+    var own = foreign.isEmpty() ? found : marked;
+    var consents =
+        Stream.concat(mark.stream(), found.map(Index::mark).stream()).mapToLong(Mark::consents);
+    return own.orElse(Index.empty(positions)).withConsents(consents.max().orElse(0) + 1);
+  }
+
+  private Optional<String> foreignWrites(
+      Index found, List<Fence> fences, List<Groups.Survey> surveys, List<ArchiveReport> reports) {
+    try {
+      new SegmentBuilder(found, surveys, 1).requireOwnHistory(fences);
+      return Optional.empty();
+    } catch (SegmentBuilder.Diverged e) {
+      return Optional.of(
+          "has writes that this cluster has not made: a copy of its disks has run." + IF_ORIGINAL);
+    } catch (SegmentBuilder.Gap e) {
+      var writer = found.mark().claim().writer();
+      var known =
+          reports.stream()
+              .flatMap(
+                  it ->
+                      Stream.concat(
+                          it.writer().stream(),
+                          it.mark().map(mark -> mark.claim().writer()).stream()));
+      return known.anyMatch(writer::equals)
+          ? Optional.empty()
+          : Optional.of(
+              "ends with writes that this cluster can no longer compare with its own."
+                  + IF_ORIGINAL);
+    }
+  }
+
+  private static Optional<String> lost(Optional<Index> found, Optional<Mark> mark) {
+    return mark.filter(seen -> found.map(it -> it.precedes(seen)).orElse(true))
+        .map(
+            seen ->
+                (found.isEmpty() ? "has vanished or is empty" : "has gone back")
+                    + ": it lacks "
+                    + seen.object()
+                    + ". Check its mount or bucket; the nodes keep the new writes meanwhile. If it"
+                    + " is lost for good, run `pekko-raft ctl claim-archive`.");
+  }
+
+  /** A node may move while most others stay. A copy moves them all. */
+  private static Optional<String> moved(List<ArchiveReport> reports) {
+    var moved = reports.stream().filter(it -> it.place() == Bookmark.Place.OTHER).count();
+    var stayed = reports.stream().filter(it -> it.place() == Bookmark.Place.SAME).count();
+    return moved == 0 || moved < stayed
+        ? Optional.empty()
+        : Optional.of(
+            "was written from these disks under other node names or paths." + IF_ORIGINAL);
+  }
+
+  /**
+   * Nothing tells an identical copy of an idle cluster from the original, but that the original is
+   * still writing.
+   */
+  private boolean isAbandoned(
+      Optional<Index> found, List<ArchiveReport> reports, boolean isUrgent) {
+    var mark = found.map(Index::mark);
+    var writer = mark.map(it -> it.claim().writer());
+    if (mark.isEmpty() || reports.stream().anyMatch(it -> it.writer().equals(writer))) {
+      return true;
+    }
+    if (!mark.equals(watched)) {
+      advances = watched.map(Mark::claim).equals(mark.map(Mark::claim)) ? advances + 1 : 0;
+      watched = mark;
+      watchedSinceNanos = nanoTime.getAsLong();
+    }
+    if (nanoTime.getAsLong() - watchedSinceNanos >= patience.toNanos()) {
+      return true;
+    } else if (advances > 1) { // A deposed archiver may finish one round.
+      throw archive.refused(
+          "is being written by another cluster with the same disks." + IF_ORIGINAL);
+    }
+    return isUrgent && advances == 0;
+  }
+}

@@ -1,0 +1,132 @@
+package io.pekkoraft.mutants;
+
+import static io.pekkoraft.mutants.Mutant.edit;
+import static io.pekkoraft.mutants.Mutant.mutant;
+
+import java.util.stream.Stream;
+
+/** Mutants (deliberate mistakes) in the archive. */
+final class ArchiveMutants {
+  private static final String PREFIX = "own: a certain instant restores the writes before it";
+  private static final String STAYS = "own: an offered instant stays for its retention";
+  private static final String RECOVERS = "own: new instants are certain soon after a fault";
+  private static final String HISTORY = "own: a copy does not write the archive unnoticed";
+  private static final String DRILL = "own: the drill finds what a restore would lack";
+
+  private ArchiveMutants() {}
+
+  private static Mutant.Edit in(String type, String text, String replacement) {
+    return edit("internal/admin/archive/" + type + ".java", text, replacement);
+  }
+
+  static Stream<Mutant> all() {
+    return Stream.of(
+        mutant(
+            "the archive takes all times for certain",
+            PREFIX,
+            Story.ARCHIVE,
+            in("Timeline", "if (!write.time().isCertain() ||", "if ("),
+            in("Timeline", "if (!began.isCertain())", "if (false)")),
+        mutant(
+            "the archive ignores the doubt of a writer",
+            PREFIX,
+            Story.ARCHIVE_TIMES,
+            in("Timeline", "if (!write.time().isCertain() ||", "if (")),
+        mutant(
+            "a restore to a time takes the rest of its segment",
+            PREFIX,
+            Story.ARCHIVE,
+            in("Catalog", "|| write.time().millis() > millis + Timeline.SKEW_MILLIS", ""),
+            in("Catalog", "else if (write.time().millis() <= millis)", "else")),
+        mutant(
+            "a restore to a time stops before its segment",
+            PREFIX,
+            Story.ARCHIVE,
+            in("Catalog", "else if (write.time().millis() <= millis)", "else if (false)")),
+        mutant(
+            "a restore lacks an event at its own timestamp",
+            PREFIX,
+            Story.ARCHIVE_TIMES,
+            in("Catalog", "write.time().millis() <= millis", "write.time().millis() < millis")),
+        mutant(
+            "the time in which no node ran is certain",
+            PREFIX,
+            Story.ARCHIVE_TIMES,
+            in("Timeline", "return wasWatched ||", "return true ||")),
+        mutant(
+            "a refuted stretch stays certain",
+            PREFIX,
+            Story.ARCHIVE_TIMES,
+            in("Archiver", "clock.refuted()", "Optional.empty()")),
+        mutant(
+            "a write that commits slowly counts as a step back",
+            RECOVERS,
+            Story.ARCHIVE,
+            in(
+                "Timeline",
+                "precedesOpenStretch(millis + MAX_COMMIT_MILLIS)",
+                "precedesOpenStretch(millis + SKEW_MILLIS)")),
+        mutant(
+            "expiry goes by the wall clock",
+            STAYS,
+            Story.ARCHIVE,
+            in(
+                "Archiver",
+                "times, elapsed.take())",
+                "times, Math.max(0, clock.read().millis() - before.end().millis()))")),
+        mutant(
+            "expiry trusts a leap of the monotonic clock",
+            STAYS,
+            Story.ARCHIVE_TIMES,
+            in("ElapsedTime", "Math.min(now - tickedNanos, maxTickNanos)", "now - tickedNanos")),
+        mutant(
+            "an empty location is taken for a new archive",
+            STAYS,
+            Story.ARCHIVE,
+            in("Takeover", ".or(() -> lost(found, mark))", "")),
+        mutant(
+            "a deposed archiver offers its segment",
+            STAYS,
+            Story.ARCHIVE,
+            in("Archiver", "|| !archive.isNewest(own.claim)", "")),
+        mutant(
+            "a failed upload is repeated with other content",
+            STAYS,
+            Story.ARCHIVE,
+            in("Archiver", "own.unconfirmed = Optional.of(upload);", "")),
+        mutant(
+            "a segment is not read back",
+            STAYS,
+            Story.ARCHIVE_LOCATION,
+            in("Archiver", "() -> readBack(upload.index(), own.end)", "() -> {}")),
+        mutant(
+            "a listing proves that a segment is missing",
+            STAYS,
+            Story.ARCHIVE,
+            in(
+                "Archive",
+                "return store.size(object).isPresent();",
+                "return object.contains(\"segment\") ? store.list(object.replaceFirst(\"[^/]*$\","
+                    + " \"\")).containsKey(object) : store.size(object).isPresent();")),
+        mutant(
+            "a copy under other paths needs no consent",
+            HISTORY,
+            Story.ARCHIVE_LOCATION,
+            in("Takeover", "moved == 0 || moved < stayed", "true")),
+        mutant(
+            "a copy does not wait for the original",
+            HISTORY,
+            Story.ARCHIVE_LOCATION,
+            in("Takeover", "if (mark.isEmpty() ||", "if (true ||")),
+        mutant(
+            "the drill compares only the numbers of keys",
+            DRILL,
+            Story.DRILL,
+            in("Fingerprint", "|| sums[group] != store.sums[group]", "")),
+        mutant(
+            "a base that has failed its drill replaces the older ones",
+            DRILL,
+            Story.DRILL,
+            in("Expiry", "it.drill() != Base.Drilled.FAILED", "true")));
+  }
+}
