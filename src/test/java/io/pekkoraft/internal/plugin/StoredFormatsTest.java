@@ -127,7 +127,8 @@ class StoredFormatsTest {
   @DisplayName("writes the test data of a new release")
   void write() throws Exception {
     writeAllKindsOfData();
-    // It names the machine, and is not needed for a start.
+    // They name the machine, and are not needed for a start.
+    Files.delete(directory.resolve("data/archive-mark"));
     Files.delete(directory.resolve("data/last-backup"));
     zip(RELEASES.resolve(System.getProperty("formats.write") + ".zip"));
   }

@@ -46,7 +46,7 @@ class InterruptedWritesTest {
   }
 
   private static String dataKeys(ScriptedGroup group) {
-    return keyKinds(group.data).replaceAll("[clnv]", "");
+    return keyKinds(group.data).replaceAll("[clntv]", "");
   }
 
   @Test
