@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.pekkoraft.backup.BackupProgress;
-import io.pekkoraft.backup.RestorePoint;
 import io.pekkoraft.backup.RestoreTarget;
 import io.pekkoraft.backup.javadsl.Backups;
 import java.time.Duration;
@@ -12,6 +11,7 @@ import java.time.Instant;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CancellationException;
 import java.util.function.UnaryOperator;
@@ -96,14 +96,10 @@ final class Disaster {
 
     var target = RestoreTarget.of(nodes.stream().map(ShopNode::dataDir).toList());
     assertThatThrownBy(
-            () ->
-                Backups.restoreArchive(
-                    location(), RestorePoint.newest(), target, Disaster::interrupt))
+            () -> Backups.restoreArchive(location(), Optional.empty(), target, Disaster::interrupt))
         .hasMessageContaining("resume");
     var restored =
-        Backups.restoreArchive(location(), RestorePoint.newest(), target, step -> {})
-            .backup()
-            .time();
+        Backups.restoreArchive(location(), Optional.empty(), target, step -> {}).backup().time();
     var lost = Duration.between(restored, killed);
     cluster.report("lost %s; the shown instant was at most %d ms old", lost, oldest);
     assertThat(restored).isAfterOrEqualTo(shown);

@@ -7,11 +7,11 @@ import io.pekkoraft.backup.BackupException;
 import io.pekkoraft.backup.BackupInfo;
 import io.pekkoraft.backup.BackupProgress;
 import io.pekkoraft.backup.RestorableRange;
-import io.pekkoraft.backup.RestorePoint;
 import io.pekkoraft.backup.RestoreResult;
 import io.pekkoraft.backup.RestoreTarget;
 import io.pekkoraft.internal.admin.archive.Archive;
 import io.pekkoraft.internal.admin.archive.ArchiveNode;
+import io.pekkoraft.internal.admin.archive.RestorePoint;
 import io.pekkoraft.internal.admin.backup.BackupDirectory;
 import io.pekkoraft.internal.admin.backup.BackupNode;
 import io.pekkoraft.internal.admin.backup.BackupWriter;
@@ -20,6 +20,7 @@ import io.pekkoraft.internal.common.util.Ask;
 import io.pekkoraft.internal.common.util.Causes;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -173,19 +174,43 @@ public final class Backups {
   }
 
   /**
-   * Writes the data directories of a new cluster, with the entities as they were at a point. Plain
+   * Writes the data directories of a new cluster, with the entities as they were at a time. Plain
    * groups are those of the base backup before it. Blocks; an exception from {@code progress}
    * interrupts the restore.
    *
    * @param archive a value of {@code pekko-raft.archive.location}
+   * @param time empty for all that is archived. Otherwise the result has each write that was
+   *     acknowledged before it, and none that began after it, within a skew of 1 s. An event is
+   *     included at its own timestamp, and an atomic write as a whole
    * @param target must keep the number of groups
-   * @throws BackupException after the reason {@code FAILED}, the same call resumes the restore
+   * @throws BackupException with the nearest certain instants, if the time is uncertain or not in
+   *     the archive. After the reason {@code FAILED}, the same call resumes the restore
    */
   public static RestoreResult restoreArchive(
+      String archive,
+      Optional<Instant> time,
+      RestoreTarget target,
+      Consumer<BackupProgress> progress) {
+    return restore(
+        archive, time.map(RestorePoint::at).orElse(RestorePoint.newest()), target, progress);
+  }
+
+  /**
+   * Like {@link #restoreArchive}, up to an event and the rest of its atomic write. It depends on no
+   * clock.
+   *
+   * @param offset the value of the {@code Sequence} with which a query has delivered the event
+   * @throws BackupException with the offsets that the archive has, if this is none of them
+   */
+  public static RestoreResult restoreArchiveToOffset(
+      String archive, long offset, RestoreTarget target, Consumer<BackupProgress> progress) {
+    return restore(archive, RestorePoint.atOffset(offset), target, progress);
+  }
+
+  private static RestoreResult restore(
       String archive, RestorePoint point, RestoreTarget target, Consumer<BackupProgress> progress) {
     requireNonNull(target, "target must not be null");
     requireNonNull(progress, "progress must not be null");
-    requireNonNull(point, "point must not be null");
     try (var opened = Archive.at(archive)) {
       return new Restore(opened.catalog().to(point), target).run(progress);
     }

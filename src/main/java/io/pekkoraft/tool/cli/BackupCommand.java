@@ -4,7 +4,6 @@ import io.pekkoraft.PeerId;
 import io.pekkoraft.backup.BackupException;
 import io.pekkoraft.backup.BackupInfo;
 import io.pekkoraft.backup.BackupProgress;
-import io.pekkoraft.backup.RestorePoint;
 import io.pekkoraft.backup.RestoreResult;
 import io.pekkoraft.backup.RestoreTarget;
 import io.pekkoraft.backup.javadsl.Backups;
@@ -300,9 +299,16 @@ final class BackupCommand {
               replicas,
               Optional.ofNullable(isCluster),
               peers.stream().map(PeerId::of).toList());
-      if (isArchive(location)) {
+      if (time != null && offset != null) {
+        throw new CommandException(ExitCode.USAGE, "Give either --time or --offset, not both.");
+      } else if (isArchive(location)) {
         var result =
-            progress.of(listener -> Backups.restoreArchive(location, point(), target, listener));
+            progress.of(
+                listener ->
+                    offset == null
+                        ? Backups.restoreArchive(
+                            location, Optional.ofNullable(time), target, listener)
+                        : Backups.restoreArchiveToOffset(location, offset, target, listener));
         print(result);
         var out = spec.commandLine().getOut();
         result
@@ -322,15 +328,6 @@ final class BackupCommand {
                 + location
                 + "] is none.");
       }
-    }
-
-    private RestorePoint point() {
-      if (time != null && offset != null) {
-        throw new CommandException(ExitCode.USAGE, "Give either --time or --offset, not both.");
-      } else if (time != null) {
-        return RestorePoint.at(time);
-      }
-      return offset == null ? RestorePoint.newest() : RestorePoint.atOffset(offset);
     }
 
     private void print(RestoreResult result) {

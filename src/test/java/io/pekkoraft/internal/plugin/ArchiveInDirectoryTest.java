@@ -10,16 +10,21 @@ import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
 import io.pekkoraft.FullTier;
 import io.pekkoraft.backup.ArchiveStatus;
-import io.pekkoraft.backup.RestorePoint;
 import io.pekkoraft.backup.RestoreTarget;
 import io.pekkoraft.backup.javadsl.Backups;
 import io.pekkoraft.internal.admin.archive.ArchiveNode;
 import io.pekkoraft.internal.common.util.ClusterClock;
+import io.pekkoraft.internal.common.util.EpochMicros;
+import io.pekkoraft.internal.common.util.LogicalClock;
+import io.pekkoraft.internal.eventstore.Offsets;
+import io.pekkoraft.internal.eventstore.replica.NewStore;
+import io.pekkoraft.internal.eventstore.schema.WriterHandover;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.stream.Stream;
 import org.apache.pekko.actor.CoordinatedShutdown;
@@ -77,10 +82,10 @@ class ArchiveInDirectoryTest {
         it -> it.newest().isEmpty() && it.problem().orElse("").contains(problem));
   }
 
-  private String restored(RestorePoint point) throws Exception {
+  private String restored(Optional<Instant> time) throws Exception {
     var name = UUID.randomUUID().toString();
     var target = RestoreTarget.of(List.of(directory.resolve(name))).withCluster(false);
-    Backups.restoreArchive(archive.toString(), point, target, progress -> {});
+    Backups.restoreArchive(archive.toString(), time, target, progress -> {});
     return await(Notebook.write(systems.start(name, "pekko-raft.client.timeout = 60s"), ID));
   }
 
@@ -99,7 +104,7 @@ class ArchiveInDirectoryTest {
     assertThat(archive.getParent()).doesNotExist();
 
     Files.move(directory.resolve("share"), archive.getParent());
-    assertThat(restored(RestorePoint.at(awaitArchived(node)))).isEqualTo("ab");
+    assertThat(restored(Optional.of(awaitArchived(node)))).isEqualTo("ab");
     assertThat(status(node).warnings()).isEmpty();
   }
 
@@ -118,7 +123,7 @@ class ArchiveInDirectoryTest {
 
     assertThat(await(Backups.get(node).claimArchive()).newest()).isPresent();
     awaitArchived(node);
-    assertThat(restored(RestorePoint.newest())).isEqualTo("ab");
+    assertThat(restored(Optional.empty())).isEqualTo("ab");
   }
 
   @Test
@@ -140,7 +145,27 @@ class ArchiveInDirectoryTest {
     assertThat(Backups.listArchive(archive.toString()))
         .hasSizeGreaterThan(1)
         .allMatch(it -> it.last().isBefore(Instant.now()));
-    assertThat(restored(RestorePoint.at(time))).isEqualTo("abc");
+    assertThat(restored(Optional.of(time))).isEqualTo("abc");
+  }
+
+  @Test
+  @DisplayName("a restored cluster begins above the discarded offsets, even if they were ahead")
+  void discardedOffsets() throws Exception {
+    var node = systems.start("data", archiving());
+    await(Notebook.write(node, ID, "a"));
+    var time = awaitArchived(node);
+    awaitArchived(node);
+    var ahead = Offsets.at(EpochMicros.of(time.plus(Duration.ofDays(1))));
+    LogicalClock.get(node).observe(ahead);
+    await(Notebook.write(node, ID, "lost"));
+    awaitArchived(node);
+
+    var target = RestoreTarget.of(List.of(directory.resolve("new")));
+    Backups.restoreArchive(archive.toString(), Optional.of(time), target, progress -> {});
+
+    try (var store = new NewStore(directory.resolve("new"))) {
+      assertThat(store.readAll(WriterHandover::read)).allMatch(it -> it.ceiling() > ahead);
+    }
   }
 
   @Test
@@ -150,7 +175,7 @@ class ArchiveInDirectoryTest {
     await(Notebook.write(node, ID, "a", "b"));
     PersistenceSystems.stop(node);
 
-    assertThat(restored(RestorePoint.newest())).isEqualTo("ab");
+    assertThat(restored(Optional.empty())).isEqualTo("ab");
   }
 
   @Test
@@ -171,7 +196,7 @@ class ArchiveInDirectoryTest {
       await(node.getWhenTerminated());
     }
 
-    assertThat(restored(RestorePoint.newest())).isEqualTo("aaa");
+    assertThat(restored(Optional.empty())).isEqualTo("aaa");
   }
 
   @Test

@@ -13,7 +13,6 @@ import io.pekkoraft.RaftStatus;
 import io.pekkoraft.S3Server;
 import io.pekkoraft.Transfers;
 import io.pekkoraft.backup.ArchiveStatus;
-import io.pekkoraft.backup.RestorePoint;
 import io.pekkoraft.backup.RestoreTarget;
 import io.pekkoraft.backup.javadsl.Backups;
 import io.pekkoraft.internal.admin.objectstore.ObjectStore;
@@ -30,6 +29,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CancellationException;
@@ -328,7 +328,7 @@ class ArchiveOverNodesTest {
             () ->
                 Backups.restoreArchive(
                     location,
-                    RestorePoint.newest(),
+                    Optional.empty(),
                     target,
                     step -> {
                       if (step.fraction() > 0.9) {
@@ -340,11 +340,10 @@ class ArchiveOverNodesTest {
     assertThatThrownBy(
             () ->
                 Backups.restoreArchive(
-                    location, RestorePoint.newest(), target.withCluster(true), step -> {}))
+                    location, Optional.empty(), target.withCluster(true), step -> {}))
         .hasMessageContaining("another unfinished restore");
     var steps = new ArrayList<Long>();
-    Backups.restoreArchive(
-        location, RestorePoint.newest(), target, step -> steps.add(step.bytes()));
+    Backups.restoreArchive(location, Optional.empty(), target, step -> steps.add(step.bytes()));
     assertThat(steps.get(1)).isEqualTo(reached.get());
     var latest = systems.start("latest", archiving());
     assertThat(eventsAfter(Offset.noOffset(), latest)).isEqualTo(order);

@@ -4,7 +4,6 @@ import io.pekkoraft.backup.ArchiveStatus;
 import io.pekkoraft.backup.BackupException;
 import io.pekkoraft.internal.admin.backup.BackupNode;
 import io.pekkoraft.internal.admin.backup.EntityData;
-import io.pekkoraft.internal.admin.objectstore.DirectoryStore;
 import io.pekkoraft.internal.common.files.DataDirectory;
 import io.pekkoraft.internal.common.util.ClusterClock;
 import io.pekkoraft.internal.common.util.ExtensionKey;
@@ -16,7 +15,6 @@ import io.pekkoraft.internal.eventstore.replica.CopyThrottle;
 import io.pekkoraft.internal.placement.Placement;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.HexFormat;
@@ -142,10 +140,7 @@ public final class ArchiveNode implements Extension {
   }
 
   private Bookmark bookmark(Running own, EntityData data) {
-    var location =
-        own.archive().store() instanceof DirectoryStore directory
-            ? directory.root().toAbsolutePath().normalize().toString()
-            : own.archive().store().toString();
+    var location = own.archive().store().absoluteLocation();
     if (!Placement.hasDataDir(system)) {
       return new Bookmark(location, new Bookmark.Home(List.of(""), ""), Optional.empty(), it -> {});
     }
@@ -156,7 +151,7 @@ public final class ArchiveNode implements Extension {
             .filter(node -> name.isEmpty())
             .map(node -> Stream.concat(Stream.of(node.address().hostPort()), hostName()).toList())
             .orElse(List.of(name));
-    return Bookmark.in(Path.of(DataDirectory.of(system)), location, names);
+    return Bookmark.in(DataDirectory.of(system), location, names);
   }
 
   private static Stream<String> hostName() {

@@ -323,6 +323,10 @@ final class Archiver {
   private Upload next(Claim claim, Index before) {
     var began = clock.read();
     var surveys = groups.survey();
+    if (Index.clusterOf(surveys.stream().map(Groups.Survey::newest).toList()) != before.cluster()) {
+      endGeneration();
+      throw Takeover.ofAnotherCluster(archive);
+    }
     var builder = new SegmentBuilder(before, surveys, segmentBytes);
     var needed =
         before.inventory().bases().stream()

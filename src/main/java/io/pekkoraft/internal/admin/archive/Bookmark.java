@@ -1,12 +1,8 @@
 package io.pekkoraft.internal.admin.archive;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
-import io.pekkoraft.internal.admin.api.AdminJson;
-import io.pekkoraft.internal.common.files.ChecksummedFile;
+import io.pekkoraft.internal.admin.backup.NodeFile;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.nio.file.Path;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
@@ -58,30 +54,30 @@ final class Bookmark {
    *
    * @throws UncheckedIOException if the file can't be read
    */
-  static Bookmark in(Path dataDirectory, String location, List<String> names) {
-    var file = new ChecksummedFile(dataDirectory.resolve("archive-mark"));
+  static Bookmark in(String dataDirectory, String location, List<String> names) {
+    var file = NodeFile.in(dataDirectory, "archive-mark", Saved.class);
     try {
       return new Bookmark(
           location,
-          new Home(names, dataDirectory.toRealPath().toString()),
-          file.read().map(text -> AdminJson.read(text.getBytes(UTF_8), Saved.class)),
+          new Home(names, file.realDirectory()),
+          file.read(),
           saved -> write(file, saved));
     } catch (IOException e) {
       throw new UncheckedIOException(
           "This node can't read its record of the archive: "
               + e.getMessage()
               + ". If this is the original cluster, and the location is sound, delete ["
-              + file.path()
+              + file
               + "].",
           e);
     }
   }
 
-  private static void write(ChecksummedFile file, Saved saved) {
+  private static void write(NodeFile<Saved> file, Saved saved) {
     try {
-      file.write(AdminJson.tree(saved).toString());
+      file.write(saved);
     } catch (IOException e) {
-      throw new UncheckedIOException("[" + file.path() + "] can't be written: " + e, e);
+      throw new UncheckedIOException("[" + file + "] can't be written: " + e, e);
     }
   }
 

@@ -3,7 +3,6 @@ package io.pekkoraft.internal.admin.archive;
 import io.pekkoraft.backup.BackupException;
 import io.pekkoraft.backup.BackupProgress;
 import io.pekkoraft.backup.RestorableRange;
-import io.pekkoraft.backup.RestorePoint;
 import io.pekkoraft.internal.admin.backup.BackupDirectory;
 import io.pekkoraft.internal.eventstore.Offsets;
 import java.time.Instant;

@@ -89,6 +89,11 @@ public final class RollForward implements Increments {
   }
 
   @Override
+  public long highestOffset() {
+    return catalog.index().end().offset();
+  }
+
+  @Override
   public long bytes() {
     return bytes;
   }

@@ -92,9 +92,7 @@ final class Takeover {
     var surveys = groups.survey();
     var positions = Groups.positionsAt(fences, surveys);
     if (found.filter(it -> it.cluster() != Index.clusterOf(positions)).isPresent()) {
-      throw archive.refused(
-          "belongs to another cluster, or to this one before a restore or a recovery. Set"
-              + " pekko-raft.archive.location to a new location.");
+      throw ofAnotherCluster(archive);
     }
     var foreign = found.flatMap(it -> foreignWrites(it, fences, surveys, reports));
     var doubt = foreign.or(() -> lost(found, mark)).or(() -> found.flatMap(it -> moved(reports)));
@@ -108,6 +106,12 @@ final class Takeover {
     var consents =
         Stream.concat(mark.stream(), found.map(Index::mark).stream()).mapToLong(Mark::consents);
     return own.orElse(Index.empty(positions)).withConsents(consents.max().orElse(0) + 1);
+  }
+
+  static BackupException ofAnotherCluster(Archive archive) {
+    return archive.refused(
+        "belongs to another cluster, or to this one before a restore or a recovery. Set"
+            + " pekko-raft.archive.location to a new location.");
   }
 
   private Optional<String> foreignWrites(

@@ -19,6 +19,9 @@ public interface Increments {
   /** Of the last write. */
   long offset();
 
+  /** Of the last write in the archive, which the restore may discard. */
+  long highestOffset();
+
   /** The size of all steps. */
   long bytes();
 

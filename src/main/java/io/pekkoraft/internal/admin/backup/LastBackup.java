@@ -1,10 +1,7 @@
 package io.pekkoraft.internal.admin.backup;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.pekkoraft.backup.BackupInfo;
-import io.pekkoraft.internal.admin.api.AdminJson;
-import io.pekkoraft.internal.common.files.ChecksummedFile;
 import io.pekkoraft.internal.common.util.ClusterClock;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -17,18 +14,20 @@ import org.slf4j.LoggerFactory;
 final class LastBackup {
   private static final Logger LOG = LoggerFactory.getLogger(LastBackup.class);
 
-  private final ChecksummedFile file;
+  private final Path dataDirectory;
+  private final NodeFile<BackupInfo> file;
   private final ClusterClock clock;
   private volatile Optional<BackupInfo> last = Optional.empty();
 
   /** Blocks. */
   LastBackup(Path dataDirectory, ClusterClock clock) {
     this.clock = clock;
-    this.file = new ChecksummedFile(dataDirectory.resolve("last-backup"));
+    this.file = NodeFile.in(dataDirectory.toString(), "last-backup", BackupInfo.class);
+    this.dataDirectory = dataDirectory;
     try {
-      last = file.read().map(text -> AdminJson.read(text.getBytes(UTF_8), BackupInfo.class));
-    } catch (IOException | IllegalArgumentException e) {
-      LOG.warn("[{}] is ignored, because it can't be read: {}", file.path(), e.toString());
+      last = file.read();
+    } catch (IOException e) {
+      LOG.warn("[{}] is ignored, because it can't be read: {}", file, e.toString());
     }
   }
 
@@ -49,11 +48,11 @@ final class LastBackup {
     }
     last = Optional.of(backup);
     try {
-      if (Files.isDirectory(file.path().getParent())) { // A node without replicas has none.
-        file.write(AdminJson.tree(backup).toString());
+      if (Files.isDirectory(dataDirectory)) { // A node without replicas has none.
+        file.write(backup);
       }
     } catch (IOException e) {
-      LOG.warn("The last backup can't be noted in [{}]: {}", file.path(), e.toString());
+      LOG.warn("The last backup can't be noted in [{}]: {}", file, e.toString());
     }
   }
 }

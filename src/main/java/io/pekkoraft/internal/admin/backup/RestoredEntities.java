@@ -129,7 +129,7 @@ final class RestoredEntities {
    * @param progress gets the size of each page
    */
   void fillStores(BackupDirectory backup, LongConsumer progress) {
-    withStores((target, flush) -> copy(backup, target, progress));
+    withStores(0, (target, flush) -> copy(backup, target, progress));
   }
 
   /** Like the other method, for a base and its increments, from the last note on. */
@@ -138,6 +138,7 @@ final class RestoredEntities {
     progress.accept(increments.base().bytesOfGroups(0, first));
     increments.resume(notes.note().checkpoint(), progress);
     withStores(
+        increments.highestOffset(),
         (target, flush) -> {
           try {
             for (var group : IntStream.range(first, plan.groups()).toArray()) {
@@ -162,7 +163,10 @@ final class RestoredEntities {
     void fill(BiConsumer<Integer, Mutations> target, Runnable flush);
   }
 
-  private void withStores(Filler filler) {
+  /**
+   * @param assigned an offset that the old cluster is known to have reached
+   */
+  private void withStores(long assigned, Filler filler) {
     OptionalDependency.ROCKSDB.requireFor("Entities");
     var stores = new ArrayList<NewStore>();
     try {
@@ -179,7 +183,7 @@ final class RestoredEntities {
           (group, changes) ->
               stores.forEach(store -> store.write(Placement.groupName(group), changes)),
           () -> stores.forEach(NewStore::flush));
-      raiseCeilings(stores);
+      raiseCeilings(stores, assigned);
       stores.forEach(NewStore::flush);
     } finally {
       stores.forEach(NewStore::close);
@@ -190,13 +194,12 @@ final class RestoredEntities {
    * Offsets may be ahead of the clocks, and no group may write below that of a reader that resumes.
    * That includes the offsets which the old cluster has assigned since the backup.
    */
-  private void raiseCeilings(List<NewStore> stores) {
+  private void raiseCeilings(List<NewStore> stores, long assigned) {
     var highest =
         stores.stream()
             .flatMap(store -> store.readAll(WriterHandover::read).stream())
             .mapToLong(it -> Math.max(it.lastOffset(), it.ceiling()))
-            .max()
-            .orElseThrow();
+            .reduce(assigned, Math::max);
     long discarded =
         stores.stream()
             .flatMap(store -> store.readAll(TimeMark::readLast).stream())

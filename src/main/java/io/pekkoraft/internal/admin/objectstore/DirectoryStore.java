@@ -165,6 +165,11 @@ public record DirectoryStore(Path root) implements ObjectStore {
   }
 
   @Override
+  public String absoluteLocation() {
+    return root.toAbsolutePath().normalize().toString();
+  }
+
+  @Override
   public String toString() {
     return root.toString();
   }

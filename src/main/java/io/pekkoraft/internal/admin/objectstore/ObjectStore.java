@@ -83,6 +83,11 @@ public interface ObjectStore extends AutoCloseable {
   /** Does nothing if there is no such object. */
   void delete(String name);
 
+  /** The location, whatever the working directory is. */
+  default String absoluteLocation() {
+    return toString();
+  }
+
   default BackupException failure(String name, Exception cause) {
     return new BackupException(
         BackupException.Reason.FAILED,

@@ -3,7 +3,6 @@ package io.pekkoraft.internal.admin.archive;
 import io.pekkoraft.backup.ArchiveStatus;
 import io.pekkoraft.backup.BackupException;
 import io.pekkoraft.backup.RestorableRange;
-import io.pekkoraft.backup.RestorePoint;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;

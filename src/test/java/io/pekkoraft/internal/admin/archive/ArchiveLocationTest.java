@@ -3,7 +3,6 @@ package io.pekkoraft.internal.admin.archive;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.pekkoraft.backup.RestorePoint;
 import io.pekkoraft.internal.eventstore.TestEvents;
 import java.io.IOException;
 import java.time.Duration;
@@ -309,6 +308,17 @@ class ArchiveLocationTest extends ArchiveFixture {
 
     assertRefusedOnAllNodes(intruder, "belongs to another cluster");
     assertThat(store.objects).isEqualTo(before);
+  }
+
+  @Test
+  @DisplayName("after a recovery, the running archiver does not continue the former history")
+  void recovery() {
+    var before = writeAndArchive();
+    cluster.recover();
+    write();
+
+    assertRefusedOnAllNodes(cluster, "before a restore or a recovery");
+    assertThat(verify()).singleElement().matches(it -> it.last().equals(before));
   }
 
   @Test

@@ -7,7 +7,6 @@ import io.pekkoraft.LogIndex;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.RaftStatus;
 import io.pekkoraft.backup.BackupException;
-import io.pekkoraft.backup.RestorePoint;
 import io.pekkoraft.internal.common.util.EpochMicros;
 import io.pekkoraft.internal.eventstore.EventRequest.Append;
 import io.pekkoraft.internal.eventstore.EventRequest.DeleteEntity;

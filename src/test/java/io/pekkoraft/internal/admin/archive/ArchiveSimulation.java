@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.backup.BackupException;
 import io.pekkoraft.backup.RestorableRange;
-import io.pekkoraft.backup.RestorePoint;
 import io.pekkoraft.internal.common.util.ClusterClock;
 import io.pekkoraft.internal.eventstore.FeedPage;
 import io.pekkoraft.internal.eventstore.TestEvents;

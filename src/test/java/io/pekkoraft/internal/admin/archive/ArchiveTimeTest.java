@@ -3,7 +3,6 @@ package io.pekkoraft.internal.admin.archive;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.pekkoraft.backup.RestorePoint;
 import io.pekkoraft.internal.common.util.ClusterClock;
 import io.pekkoraft.internal.eventstore.writer.LoggedGroup;
 import java.io.IOException;

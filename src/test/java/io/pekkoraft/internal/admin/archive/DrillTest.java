@@ -2,7 +2,6 @@ package io.pekkoraft.internal.admin.archive;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.pekkoraft.backup.RestorePoint;
 import io.pekkoraft.internal.eventstore.EventRequest.DeleteEntity;
 import io.pekkoraft.internal.eventstore.EventRequest.SaveState;
 import io.pekkoraft.internal.eventstore.TestEvents;

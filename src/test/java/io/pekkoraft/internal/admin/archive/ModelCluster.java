@@ -6,7 +6,6 @@ import io.pekkoraft.Bytes;
 import io.pekkoraft.backup.ArchiveStatus;
 import io.pekkoraft.backup.BackupException;
 import io.pekkoraft.backup.BackupInfo;
-import io.pekkoraft.backup.RestorePoint;
 import io.pekkoraft.internal.admin.api.AdminJson;
 import io.pekkoraft.internal.admin.objectstore.ObjectStore;
 import io.pekkoraft.internal.common.util.ClusterClock;
@@ -79,7 +78,7 @@ final class ModelCluster {
   /** Changes each page of the next cuts, as damage in the store or a fault in the code would. */
   UnaryOperator<Mutations> pages = UnaryOperator.identity();
 
-  private final long id;
+  private long id;
   private final World world;
   private final List<List<BatchPosition>> positions = each(group -> new ArrayList<>());
   private final Member[] leaders = new Member[GROUPS];
@@ -107,6 +106,12 @@ final class ModelCluster {
     members.forEach(Member::start);
     exchangeClocks();
     Arrays.setAll(leaders, group -> members.get(group % nodes));
+  }
+
+  /** Gives the groups new ids while the nodes run, as {@code ctl recover} does. */
+  void recover() {
+    id += GROUPS;
+    positions.forEach(List::clear);
   }
 
   /** A cluster that starts on a copy of the disks. */

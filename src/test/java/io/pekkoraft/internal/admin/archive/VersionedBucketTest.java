@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.FullTier;
 import io.pekkoraft.S3Server;
-import io.pekkoraft.backup.RestorePoint;
 import io.pekkoraft.internal.admin.objectstore.ObjectStore;
 import java.nio.file.Path;
 import java.time.Duration;
