@@ -83,7 +83,7 @@ final class ArchiveMutants {
             "an empty location is taken for a new archive",
             STAYS,
             Story.ARCHIVE,
-            in("Takeover", ".or(() -> lost(found, mark))", "")),
+            in("Takeover", "lost(found, mark).or(() -> foreign)", "foreign")),
         mutant(
             "a deposed archiver offers its segment",
             STAYS,
@@ -122,7 +122,10 @@ final class ArchiveMutants {
             "the drill compares only the numbers of keys",
             DRILL,
             Story.DRILL,
-            in("Fingerprint", "|| sums[group] != store.sums[group]", "")),
+            in(
+                "Fingerprint",
+                "!Arrays.equals(sums[group], from, to, store.sums[group], from, to)",
+                "false")),
         mutant(
             "a base that has failed its drill replaces the older ones",
             DRILL,

@@ -66,7 +66,12 @@ final class ArchiveCommands {
     return drill
         .failure()
         .map(reason -> "FAILED at " + time + ". " + reason)
-        .orElse("passed at " + time + ".");
+        .orElse(
+            "passed at "
+                + time
+                + (drill.compared() < 1
+                    ? ", for " + (int) (100 * drill.compared()) + " % of the keys."
+                    : "."));
   }
 
   static void print(List<RestorableRange> ranges, boolean isVerified, PrintWriter out) {

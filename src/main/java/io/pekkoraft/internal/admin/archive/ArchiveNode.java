@@ -175,7 +175,9 @@ public final class ArchiveNode implements Extension {
   private void hurry() {
     archiver.ifPresent(Archiver::hurry);
     segments.wakeUp();
-    bases.wakeUp();
+    if (stopped.getCount() == 0 || bases.problem.isEmpty()) { // Each attempt pauses the writes.
+      bases.wakeUp();
+    }
   }
 
   // The orderly stop.

@@ -13,6 +13,7 @@ import java.util.Optional;
  * @param problem of its last round, if it has tried to write
  */
 record ArchiveReport(
+    String location,
     Optional<Mark> mark,
     Bookmark.Place place,
     Optional<String> writer,

@@ -5,12 +5,10 @@ import io.pekkoraft.internal.admin.backup.BackupNode;
 import io.pekkoraft.internal.common.util.ClockReading;
 import io.pekkoraft.internal.common.util.ClusterClock;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CancellationException;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.BooleanSupplier;
@@ -32,6 +30,9 @@ final class Archiver {
   /** The archive goes on without a batch that no replica has had for so many rounds. */
   static final int GAP_ROUNDS = 3;
 
+  /** It waits so long for a replica that does not answer. */
+  static final Duration GAP_PATIENCE = Duration.ofMinutes(5);
+
   /** A consent that finds no use must not let a later fault pass. */
   private static final Duration CONSENT_TIME = Duration.ofSeconds(20);
 
@@ -50,6 +51,7 @@ final class Archiver {
   private final ElapsedTime elapsed;
   private Optional<Generation> generation = Optional.empty();
   private int gapRounds;
+  private long gapSinceNanos;
 
   private volatile Optional<Index> confirmed = Optional.empty();
   private volatile boolean isWriting;
@@ -119,7 +121,8 @@ final class Archiver {
 
   ArchiveReport report() {
 
-    return new ArchiveReport(bookmark.mark(), bookmark.place(), lastWriter, isWriting, problem);
+    return new ArchiveReport(
+        bookmark.location(), bookmark.mark(), bookmark.place(), lastWriter, isWriting, problem);
   }
 
   /** Lets the cluster write the location although it is in doubt. */
@@ -164,26 +167,32 @@ final class Archiver {
   void update(Claim of, UnaryOperator<Inventory> change) {
     locked(
         () -> {
+          requireGeneration(of);
           if (generation.flatMap(it -> it.unconfirmed).isPresent()) {
             write(Function.identity());
           }
-          var isApplied = new AtomicBoolean();
-          write(
-              index -> {
-                isApplied.set(generation.filter(it -> it.claim.equals(of)).isPresent());
-                return isApplied.get() ? index.with(change.apply(index.inventory())) : index;
-              });
-          if (!isApplied.get() || !isWriting) {
-            throw new CancellationException("Another generation of the archive has begun.");
-          }
+          write(index -> holds(of) ? index.with(change.apply(index.inventory())) : index);
+          requireGeneration(of);
           return true;
         });
   }
 
-  /** Runs a round in a new generation. */
-  void beginGeneration() {
+  private boolean holds(Claim claim) {
+    return generation.filter(it -> it.claim.equals(claim)).isPresent();
+  }
+
+  /** Maintenance takes long, and must not depose the archiver that has followed meanwhile. */
+  private void requireGeneration(Claim claim) {
+    if (!holds(claim) || !groups.isArchiver()) {
+      throw new CancellationException("Another generation of the archive has begun.");
+    }
+  }
+
+  /** Runs a round in the generation after this one. */
+  void beginGeneration(Claim after) {
     locked(
         () -> {
+          requireGeneration(after);
           generation = Optional.empty();
           return write(Function.identity());
         });
@@ -244,6 +253,7 @@ final class Archiver {
     advancedNanos = nanoTime.getAsLong();
     consentNanos = OptionalLong.empty();
     isRefused = false;
+    gapRounds = 0;
     isUrgent = false;
     groups.release(index.positions());
   }
@@ -263,7 +273,9 @@ final class Archiver {
   }
 
   private boolean holdsGeneration() {
-    var others = groups.reports();
+    // While a new location is rolled out, the bookmarks of the old one say nothing about it.
+    var others =
+        groups.reports().stream().filter(it -> it.location().equals(bookmark.location())).toList();
     if (generation.filter(it -> isStillAtEnd(it, others)).isEmpty()) {
       endGeneration();
       var reports = Stream.concat(others.stream(), Stream.of(report())).toList();
@@ -310,9 +322,8 @@ final class Archiver {
     var object = written.mark().object();
     var stored = archive.segment(object);
     var passesOver =
-        before.end().segment() == 0
-            || written.inventory().holes().stream()
-                .anyMatch(it -> it.before().equals(before.end()));
+        written.inventory().holes().contains(new Inventory.Hole(before.end(), false))
+            || before.isAtBeginning();
     var linked = stored.segment().after(passesOver ? written.positions() : before.positions());
     if (!stored.index().equals(written)
         || !linked.map(Segment::positions).equals(Optional.of(written.positions()))) {
@@ -332,45 +343,41 @@ final class Archiver {
         before.inventory().bases().stream()
             .mapToLong(Base::offset)
             .reduce(before.end().offset(), Math::max);
-    if (before.end().segment() == 0) {
+    if (before.isAtBeginning()) {
       return upload(claim, before, emptyAtNewest(needed), Optional.of(began));
     } else if (needed == before.end().offset() && builder.isIdle()) {
       return upload(claim, before, Segment.empty(needed, before.positions()), Optional.of(began));
     }
     try {
       var segment = builder.build(groups.settle(needed), groups.fences());
-      gapRounds = 0;
       return upload(claim, before, segment, Optional.of(began).filter(it -> !builder.isCutShort()));
     } catch (SegmentBuilder.Diverged e) {
       endGeneration();
       throw e;
     } catch (SegmentBuilder.Gap gap) {
-      if (++gapRounds <= GAP_ROUNDS) {
+      if (!isPermanent(surveys)) {
         throw gap;
       }
-      gapRounds = 0;
-      return upload(claim, withHole(before, gap), emptyAtNewest(needed), Optional.of(began));
+      var after = before.withHole(gap.getMessage());
+      LOG.warn("{}", after.inventory().lastLoss().orElseThrow().reason());
+      return upload(claim, after, emptyAtNewest(needed), Optional.of(began));
     }
+  }
+
+  /** A replica that does not answer may still have the batch. */
+  private boolean isPermanent(List<Groups.Survey> surveys) {
+    if (gapRounds++ == 0) {
+      gapSinceNanos = nanoTime.getAsLong();
+    }
+    return gapRounds > GAP_ROUNDS
+        && (surveys.stream().allMatch(Groups.Survey::isComplete)
+            || nanoTime.getAsLong() - gapSinceNanos >= GAP_PATIENCE.toNanos());
   }
 
   /** Passes over all batches so far. A base that begins after it has them. */
   private Segment emptyAtNewest(long atLeast) {
     var positions = Groups.positionsAt(groups.fences(), groups.survey());
     return Segment.empty(groups.settle(atLeast), positions);
-  }
-
-  private static Index withHole(Index before, SegmentBuilder.Gap gap) {
-    var reason =
-        "The archive has a gap after "
-            + Instant.ofEpochMilli(before.end().millis())
-            + ", and continues with a new base backup. "
-            + gap.getMessage();
-    LOG.warn("{}", reason);
-    return before.with(
-        before
-            .inventory()
-            .with(new Inventory.Hole(before.end(), false))
-            .with(new Inventory.Loss(reason, before.elapsedMillis())));
   }
 
   /**

@@ -13,6 +13,7 @@ import java.util.Optional;
  * @param first from where it restores; empty until the segments have reached {@code offset}
  * @param elapsedMillis {@link Index#elapsedMillis} at {@code first}
  * @param time when it was complete, by a clock that may have been wrong
+ * @param isMissing whether a file is missing. The base counts again when that returns
  */
 record Base(
     Claim claim,
@@ -23,7 +24,8 @@ record Base(
     Optional<Point> first,
     long elapsedMillis,
     Instant time,
-    Drilled drill) {
+    Drilled drill,
+    boolean isMissing) {
 
   enum Drilled {
     NOT_YET,
@@ -41,11 +43,43 @@ record Base(
     }
     var reached = Optional.of(end).filter(it -> it.offset() >= offset);
     return new Base(
-        claim, attempt, startSegment, bytesBefore, offset, reached, elapsed, time, drill);
+        claim,
+        attempt,
+        startSegment,
+        bytesBefore,
+        offset,
+        reached,
+        elapsed,
+        time,
+        drill,
+        isMissing);
+  }
+
+  Base withMissing(boolean missing) {
+    return new Base(
+        claim,
+        attempt,
+        startSegment,
+        bytesBefore,
+        offset,
+        first,
+        elapsedMillis,
+        time,
+        drill,
+        missing);
   }
 
   Base with(Drilled result) {
     return new Base(
-        claim, attempt, startSegment, bytesBefore, offset, first, elapsedMillis, time, result);
+        claim,
+        attempt,
+        startSegment,
+        bytesBefore,
+        offset,
+        first,
+        elapsedMillis,
+        time,
+        result,
+        isMissing);
   }
 }

@@ -59,14 +59,14 @@ final class BaseBackups {
     if (unlisted.isPresent()) {
       list(unlisted.get());
       return;
-    } else if (!isDue(index)) {
+    } else if (!isDue(index) || archiver.report().problem().isPresent()) {
       return;
     }
     // Expiry deletes whole generations, so a base should be at the beginning of one.
     var first = archive.indexIfSound(index.mark().claim().segment(1));
     var age = first.map(it -> index.elapsedMillis() - it.elapsedMillis()).orElse(Long.MAX_VALUE);
     if (age > interval.toMillis() / YOUNG_GENERATION) {
-      archiver.beginGeneration();
+      archiver.beginGeneration(index.mark().claim());
     }
     archiver.written().ifPresent(this::take);
   }
@@ -75,7 +75,7 @@ final class BaseBackups {
   private boolean isDue(Index index) {
     var now = clock.read();
     return index.inventory().bases().stream()
-        .filter(base -> index.inventory().holeAfter(base).isEmpty())
+        .filter(base -> !base.isMissing() && index.inventory().holeAfter(base).isEmpty())
         .reduce((older, newer) -> newer)
         .map(
             base ->
@@ -113,7 +113,8 @@ final class BaseBackups {
                   Optional.empty(),
                   0,
                   Instant.ofEpochMilli(clock.steadyMicros() / 1000),
-                  Base.Drilled.NOT_YET));
+                  Base.Drilled.NOT_YET,
+                  /* isMissing= */ false));
       cut.stored(stored);
     }
     list(unlisted.orElseThrow());

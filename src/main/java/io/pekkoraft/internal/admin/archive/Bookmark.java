@@ -86,6 +86,10 @@ final class Bookmark {
     return saved.filter(it -> it.location().equals(location)).map(Saved::mark);
   }
 
+  String location() {
+    return location;
+  }
+
   Place place() {
     return saved
         .map(it -> it.home().isSameAs(home) ? Place.SAME : Place.OTHER)

@@ -30,7 +30,7 @@ public final class Catalog {
   private final boolean hasBase;
 
   Catalog(Archive archive, EndSearch end) {
-    this(archive, end.index().map(it -> withReturnedSegments(archive, it)), end.damage());
+    this(archive, end.index().map(it -> withReturnedObjects(archive, it)), end.damage());
   }
 
   Catalog(Archive archive, Index index) {
@@ -44,13 +44,18 @@ public final class Catalog {
     this.hasBase = index.filter(it -> !it.reaches().isEmpty()).isPresent();
   }
 
-  /** An operator may have put back a segment that the cluster has missed. */
-  static Index withReturnedSegments(Archive archive, Index stored) {
+  /** An operator may have put back an object that the cluster has missed. */
+  static Index withReturnedObjects(Archive archive, Index stored) {
     var inventory = stored.inventory();
     for (var hole : inventory.holes()) {
       if (hole.isMissingSegment()
           && Archive.damageOf(() -> archive.segment(stored.objectOf(hole.segment()))).isEmpty()) {
         inventory = inventory.without(hole);
+      }
+    }
+    for (var base : inventory.bases()) {
+      if (base.isMissing() && Archive.damageOf(() -> archive.base(base)).isEmpty()) {
+        inventory = inventory.withMissing(base, false);
       }
     }
     return stored.with(inventory);

@@ -308,6 +308,7 @@ final class ClusterGroups implements Groups {
         Collections.max(positions, Comparator.comparingLong(BatchPosition::batch)),
         2 * holders.stream().filter(holder -> holder.report().isApplied()).count()
             > placement.peers(group).size(),
+        holders.size() >= placement.peers(group).size(),
         holders.stream().map(holder -> backlogOn(holder.node())).toList());
   }
 

@@ -5,10 +5,10 @@ import io.pekkoraft.backup.RestoreDrill;
 import io.pekkoraft.internal.common.util.ClusterClock;
 import io.pekkoraft.internal.eventstore.replica.BatchPosition;
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CancellationException;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.IntConsumer;
 import java.util.stream.IntStream;
 import org.slf4j.Logger;
@@ -22,6 +22,8 @@ import org.slf4j.LoggerFactory;
 final class Drill {
   private static final Logger LOG = LoggerFactory.getLogger(Drill.class);
 
+  private static final int MAX_PASSES = 4;
+
   private final Archive archive;
   private final Groups groups;
   private final Archiver archiver;
@@ -31,10 +33,13 @@ final class Drill {
   private final int maxKeys;
   private Optional<Expected> expected = Optional.empty();
 
+  private record Comparison(List<String> differences, double share) {}
+
   private record Expected(Base base, List<BatchPosition> positions, Fingerprint fingerprint) {}
 
   /**
-   * @param maxKeys how many changed keys it holds in memory. With more, it reads in several passes
+   * @param maxKeys how many changed keys it holds in memory. With more, it reads in several passes,
+   *     and then compares only a part of the keys, so that its cost stays linear
    */
   Drill(
       Archive archive,
@@ -68,7 +73,8 @@ final class Drill {
   private Expected readStore(Base base) {
     try (var cut = groups.openCut()) {
       var positions = Groups.positionsAt(cut.fences(), groups.survey());
-      var fingerprint = new Fingerprint(positions.size());
+      // Each base has other hashes, so that partial drills compare other keys.
+      var fingerprint = new Fingerprint(positions.size(), base.offset());
       for (var group = 0; group < positions.size(); group++) {
         for (var page = cut.nextPage(group); page.size() > 0; page = cut.nextPage(group)) {
           fingerprint.add(group, page, key -> true);
@@ -93,16 +99,18 @@ final class Drill {
   }
 
   private void compare(Index index, Expected store) {
-    var differences = new ArrayList<String>();
-    var damage = Archive.damageOf(() -> differences.addAll(differences(index, store)));
+    var comparison = new AtomicReference<>(new Comparison(List.of(), 0));
+    var damage = Archive.damageOf(() -> comparison.set(comparisonWith(store, index)));
     if (damage.isPresent() && !withdrawsDamage(index, store.base())) {
       throw damage.get(); // It was gone at the second look, so the drill is repeated.
     }
     var failure =
         damage
             .map(BackupException::getMessage)
-            .or(() -> differences.stream().findFirst().map(this::describe));
-    var result = new RestoreDrill(Instant.ofEpochMilli(clock.steadyMicros() / 1000), failure);
+            .or(() -> comparison.get().differences().stream().findFirst().map(this::describe));
+    var result =
+        new RestoreDrill(
+            Instant.ofEpochMilli(clock.steadyMicros() / 1000), failure, comparison.get().share());
     failure.ifPresentOrElse(
         reason -> LOG.error("The restore drill has failed. {}", reason),
         () -> LOG.info("The restore drill has passed: the archive restores the running store."));
@@ -136,21 +144,21 @@ final class Drill {
     return new RollForward(new Catalog(archive, index), base, index.end());
   }
 
-  private List<String> differences(Index index, Expected store) {
-    for (var passes = 1; ; passes *= 2) {
-      try {
-        var restored = new Fingerprint(store.positions().size());
-        for (var pass = 0; pass < passes; pass++) {
-          var reached = restore(index, store, new ChangedKeys(pass, passes, maxKeys), restored);
-          if (!reached.equals(store.positions())) {
-            return List.of("it has other batches");
-          }
-        }
-        return restored.differencesFrom(store.fingerprint());
-      } catch (ChangedKeys.TooMany e) {
-        LOG.debug("The restore drill needs more than {} passes.", passes);
+  private Comparison comparisonWith(Expected store, Index index) {
+    var compared = 0;
+    for (var pass = 0; pass < MAX_PASSES && compared < Fingerprint.BUCKETS; pass++) {
+      var changed = new ChangedKeys(compared, maxKeys);
+      var restored = store.fingerprint().emptyCopy();
+      var differences =
+          restore(index, store, changed, restored).equals(store.positions())
+              ? restored.differencesFrom(store.fingerprint(), compared, changed.endBucket())
+              : List.of("it has other batches");
+      compared = changed.endBucket();
+      if (!differences.isEmpty()) {
+        return new Comparison(differences, (double) compared / Fingerprint.BUCKETS);
       }
     }
+    return new Comparison(List.of(), (double) compared / Fingerprint.BUCKETS);
   }
 
   /**

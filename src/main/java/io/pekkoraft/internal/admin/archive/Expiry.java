@@ -66,9 +66,15 @@ final class Expiry {
     }
     oldestNeeded(index)
         .filter(base -> isSound(index, base))
+        .ifPresent(base -> retireBefore(base, claim));
+  }
+
+  /** The grace begins now, which may be hours after the check of the base began. */
+  private void retireBefore(Base base, Claim claim) {
+    archiver
+        .written()
         .ifPresent(
-            base ->
-                archiver.update(claim, inventory -> inventory.from(base, index.elapsedMillis())));
+            now -> archiver.update(claim, inventory -> inventory.from(base, now.elapsedMillis())));
   }
 
   /** The newest base that has been restorable for the whole retention, if anything precedes it. */

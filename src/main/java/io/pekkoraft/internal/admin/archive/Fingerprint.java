@@ -2,25 +2,39 @@ package io.pekkoraft.internal.admin.archive;
 
 import io.pekkoraft.internal.eventstore.replica.Mutations;
 import io.pekkoraft.internal.placement.Placement;
+import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.function.LongPredicate;
-import java.util.stream.IntStream;
 import java.util.zip.CRC32;
 import java.util.zip.CRC32C;
 
 /**
- * The number of keys of each group, and the sum of a hash of each key with its value. A sum does
- * not depend on the order, so a store can be compared without being built. Not thread-safe.
+ * For each group and bucket of keys, their number and the sum of a hash of each key with its value.
+ * A sum does not depend on the order, so a store can be compared without being built. Not
+ * thread-safe.
  */
 final class Fingerprint {
-  private final long[] keys;
-  private final long[] sums;
+  static final int BUCKETS = 256;
+
+  private final long seed;
+  private final long[][] keys;
+  private final long[][] sums;
   private final CRC32 low = new CRC32();
   private final CRC32C high = new CRC32C();
 
-  Fingerprint(int groups) {
-    this.keys = new long[groups];
-    this.sums = new long[groups];
+  Fingerprint(int groups, long seed) {
+    this.seed = seed;
+    this.keys = new long[groups][BUCKETS];
+    this.sums = new long[groups][BUCKETS];
+  }
+
+  Fingerprint emptyCopy() {
+    return new Fingerprint(keys.length, seed);
+  }
+
+  static int bucketOf(long keyHash) {
+    return (int) ((keyHash >>> Integer.SIZE) % BUCKETS);
   }
 
   /**
@@ -31,9 +45,9 @@ final class Fingerprint {
   void add(int group, Mutations puts, LongPredicate isWanted) {
     puts.forEach(
         (key, value) -> {
-          var hash = hash(group, key);
+          var hash = hash(seed + group, key);
           if (isWanted.test(hash)) {
-            replace(group, ChangedKeys.ABSENT, hash(hash, value));
+            replace(group, hash, ChangedKeys.ABSENT, hash(hash, value));
           }
         },
         key -> {});
@@ -43,34 +57,34 @@ final class Fingerprint {
   void apply(int group, Mutations changes, ChangedKeys changed) {
     changes.forEach(
         (key, value) -> {
-          var hash = hash(group, key);
+          var hash = hash(seed + group, key);
           change(group, hash, hash(hash, value), changed);
         },
-        key -> change(group, hash(group, key), ChangedKeys.ABSENT, changed));
+        key -> change(group, hash(seed + group, key), ChangedKeys.ABSENT, changed));
   }
 
   private void change(int group, long key, long entry, ChangedKeys changed) {
     if (changed.covers(key)) {
-      replace(group, changed.put(key, entry), entry);
+      replace(group, key, changed.put(key, entry), entry);
     }
   }
 
-  private void replace(int group, long before, long after) {
-    sums[group] += after - before;
-    keys[group] += (after == ChangedKeys.ABSENT ? 0 : 1) - (before == ChangedKeys.ABSENT ? 0 : 1);
+  private void replace(int group, long key, long before, long after) {
+    sums[group][bucketOf(key)] += after - before;
+    keys[group][bucketOf(key)] +=
+        (after == ChangedKeys.ABSENT ? 0 : 1) - (before == ChangedKeys.ABSENT ? 0 : 1);
   }
 
   /**
    * Never 0. The processor computes both checksums, and their polynomials have no common factor but
    * one. The finalizer of SplitMix64 then removes their linearity.
    */
-  private long hash(long seed, byte[] bytes) {
+  private long hash(long salt, byte[] bytes) {
     low.reset();
     low.update(bytes);
     high.reset();
     high.update(bytes);
-    var hash =
-        mix(mix(seed + bytes.length) ^ (high.getValue() << Integer.SIZE | low.getValue()) ^ seed);
+    var hash = mix(mix(salt + bytes.length) ^ (high.getValue() << Integer.SIZE | low.getValue()));
     return hash == 0 ? 1 : hash;
   }
 
@@ -80,15 +94,22 @@ final class Fingerprint {
     return mixed ^ mixed >>> 31;
   }
 
-  List<String> differencesFrom(Fingerprint store) {
-    return IntStream.range(0, keys.length)
-        .filter(group -> keys[group] != store.keys[group] || sums[group] != store.sums[group])
-        .mapToObj(
-            group ->
-                Placement.groupName(group)
-                    + (keys[group] == store.keys[group]
-                        ? " has other keys or values"
-                        : " has " + keys[group] + " keys instead of " + store.keys[group]))
-        .toList();
+  /**
+   * @param to exclusive
+   */
+  List<String> differencesFrom(Fingerprint store, int from, int to) {
+    var differences = new ArrayList<String>();
+    for (var group = 0; group < keys.length; group++) {
+      var missing =
+          Arrays.stream(store.keys[group], from, to).sum()
+              - Arrays.stream(keys[group], from, to).sum();
+      var name = Placement.groupName(group);
+      if (missing != 0) {
+        differences.add(name + (missing > 0 ? " lacks keys" : " has further keys"));
+      } else if (!Arrays.equals(sums[group], from, to, store.sums[group], from, to)) {
+        differences.add(name + " has other keys or values");
+      }
+    }
+    return differences;
   }
 }

@@ -32,9 +32,14 @@ interface Groups {
    * @param newest of the replica that has applied most
    * @param isConfirmed whether {@code newest} certainly includes each batch that was committed
    *     before the survey
+   * @param isComplete whether all replicas have answered
    * @param backlogs of the replicas that have answered
    */
-  record Survey(BatchPosition newest, boolean isConfirmed, List<BacklogReader> backlogs) {}
+  record Survey(
+      BatchPosition newest,
+      boolean isConfirmed,
+      boolean isComplete,
+      List<BacklogReader> backlogs) {}
 
   interface BacklogReader {
     Backlog.Page read(BatchPosition after, int maxBytes);

@@ -91,6 +91,24 @@ record Index(
         format, consents, end, positions, bytes, elapsedMillis, generations, timeline, changed);
   }
 
+  /** The next segment then passes over all batches so far, and a new base follows. */
+  Index withHole(String cause) {
+    var reason =
+        "The archive has a gap after "
+            + Instant.ofEpochMilli(end.millis())
+            + ", and continues with a new base backup. "
+            + cause;
+    return with(
+        inventory
+            .with(new Inventory.Hole(end, false))
+            .with(new Inventory.Loss(reason, elapsedMillis)));
+  }
+
+  /** Whether no base needs the next segment to continue this one. */
+  boolean isAtBeginning() {
+    return end.segment() == 0 || inventory.holes().contains(new Inventory.Hole(end, false));
+  }
+
   /**
    * The index of the next segment.
    *

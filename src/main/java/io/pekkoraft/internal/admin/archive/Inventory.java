@@ -47,7 +47,9 @@ record Inventory(
 
   Optional<Reach> reachOf(Base base, Point end) {
     var last = holeAfter(base).map(Hole::before).orElse(end);
-    return base.first().filter(it -> !last.isBefore(it)).map(it -> new Reach(base, it, last));
+    return base.first()
+        .filter(it -> !base.isMissing() && !last.isBefore(it))
+        .map(it -> new Reach(base, it, last));
   }
 
   Optional<Hole> holeAfter(Base base) {
@@ -73,6 +75,13 @@ record Inventory(
     var changed =
         bases.stream().map(it -> it.folder().equals(drilled.folder()) ? it.with(outcome) : it);
     return new Inventory(changed.toList(), holes, expired, lastLoss, Optional.of(result));
+  }
+
+  Inventory withMissing(Base base, boolean isMissing) {
+    return withBases(
+        bases.stream()
+            .map(it -> it.folder().equals(base.folder()) ? it.withMissing(isMissing) : it)
+            .toList());
   }
 
   /** Its files stay until its generation expires. */

@@ -2,10 +2,13 @@ package io.pekkoraft.internal.admin.archive;
 
 import io.pekkoraft.backup.BackupException;
 import java.time.Duration;
-import java.util.OptionalLong;
-import java.util.Set;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CancellationException;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -20,9 +23,16 @@ final class Patrol {
   /** It lists an object for each round of the retention time, so it runs rarely. */
   static final Duration INTERVAL = Duration.ofMinutes(10);
 
+  /** The index alone has more. */
+  private static final int MIN_SEGMENT_BYTES = 128;
+
   private final Archive archive;
   private final Archiver archiver;
   private final LongSupplier nanoTime;
+
+  /** Of the segments of each generation; 0 for one that no patrol has seen. */
+  private final Map<Claim, int[]> sizes = new HashMap<>();
+
   private long dueNanos;
 
   Patrol(Archive archive, Archiver archiver, LongSupplier nanoTime) {
@@ -36,48 +46,82 @@ final class Patrol {
     if (nanoTime.getAsLong() - dueNanos < 0) {
       return;
     }
-    var index = Catalog.withReturnedSegments(archive, stored);
+    var index = Catalog.withReturnedObjects(archive, stored);
     for (var hole : stored.inventory().holes()) {
       if (!index.inventory().holes().contains(hole)) {
         archiver.update(index.mark().claim(), inventory -> inventory.without(hole));
       }
     }
+    for (var base : stored.inventory().bases()) {
+      if (!index.inventory().bases().contains(base)) {
+        archiver.update(index.mark().claim(), inventory -> inventory.withMissing(base, false));
+      }
+    }
+    sizes.keySet().removeIf(claim -> claim.generation() < index.inventory().expired().below());
     var checkedTo = 0L;
     for (var reach : index.reaches()) {
-      checkBase(index, reach.base(), () -> archive.base(reach.base()));
-      var from = Math.max(checkedTo + 1, reach.base().startSegment());
-      var missing = firstMissing(index, from, reach.last().segment());
-      missing.ifPresent(segment -> checkSegment(index, segment));
-      checkedTo = missing.orElse(reach.last().segment() + 1) - 1;
+      var base = reach.base();
+      check(index, () -> archive.base(base), () -> inventory -> inventory.withMissing(base, true));
+      checkedTo =
+          checkSegments(
+              index, Math.max(checkedTo + 1, base.startSegment()), reach.last().segment());
     }
     dueNanos = nanoTime.getAsLong() + INTERVAL.toNanos();
   }
 
-  /** Asks by name for what the listing lacks. */
-  private OptionalLong firstMissing(Index index, long from, long to) {
+  /**
+   * Asks by name for what the listing lacks, and reads what has a suspicious size.
+   *
+   * @return the last segment before the first damaged one
+   */
+  private long checkSegments(Index index, long from, long to) {
     var folder = "";
-    Set<String> listed = Set.of();
+    Map<String, Long> listed = Map.of();
     for (var segment = from; segment <= to; segment++) {
-      var claim = index.generationOf(segment).claim();
-      if (!claim.folder().equals(folder)) {
-        folder = claim.folder();
-        listed = archive.store().list(folder).keySet();
+      var generation = index.generationOf(segment);
+      if (!generation.claim().folder().equals(folder)) {
+        folder = generation.claim().folder();
+        listed = archive.store().list(folder);
       }
       var object = index.objectOf(segment);
-      if (!listed.contains(object) && !archive.has(object)) {
-        return OptionalLong.of(segment);
+      var size =
+          listed.containsKey(object) ? listed.get(object) : archive.store().size(object).orElse(0);
+      var hasChanged =
+          remember(generation.claim(), (int) (segment - generation.firstSegment()), (int) size);
+      if ((size < MIN_SEGMENT_BYTES || hasChanged) && !checkSegment(index, segment)) {
+        return segment - 1;
       }
     }
-    return OptionalLong.empty();
+    return to;
   }
 
-  /** Returns whether the base is sound. */
+  /** Returns whether an earlier patrol has seen another size. */
+  private boolean remember(Claim claim, int position, int size) {
+    var known = sizes.getOrDefault(claim, new int[0]);
+    known = position < known.length ? known : Arrays.copyOf(known, 2 * position + 1);
+    sizes.put(claim, known);
+    var before = known[position];
+    known[position] = size;
+    return before != 0 && before != size;
+  }
+
+  /**
+   * Returns whether the base is sound.
+   *
+   * @param read reads all its files
+   */
   boolean checkBase(Index index, Base base, Runnable read) {
-    return check(index, read, inventory -> inventory.without(base));
+    return check(
+        index,
+        read,
+        () ->
+            Archive.damageOf(() -> archive.base(base)).isPresent()
+                ? inventory -> inventory.withMissing(base, true)
+                : inventory -> inventory.without(base));
   }
 
-  private void checkSegment(Index index, long segment) {
-    check(index, () -> archive.segment(index.objectOf(segment)), holeAt(index, segment, true));
+  private boolean checkSegment(Index index, long segment) {
+    return checkStep(index, segment, () -> archive.segment(index.objectOf(segment)));
   }
 
   /**
@@ -86,26 +130,28 @@ final class Patrol {
    * @param read applies it
    */
   boolean checkStep(Index index, long segment, Runnable read) {
-    var isMissing = Archive.damageOf(() -> archive.segment(index.objectOf(segment))).isPresent();
-    return check(index, read, holeAt(index, segment, isMissing));
+    return check(
+        index,
+        read,
+        () -> {
+          var isMissing =
+              Archive.damageOf(() -> archive.segment(index.objectOf(segment))).isPresent();
+          var hole = new Inventory.Hole(endBefore(index, segment), isMissing);
+          return inventory -> inventory.with(hole);
+        });
   }
 
-  private UnaryOperator<Inventory> holeAt(Index index, long segment, boolean isMissing) {
-    return inventory -> inventory.with(new Inventory.Hole(endBefore(index, segment), isMissing));
-  }
-
+  /** If the segment before is lost too, no base leads here, or an earlier hole will end it. */
   private Point endBefore(Index index, long segment) {
-    for (var before = segment - 1; before >= index.firstSegment(); before--) {
-      var end = archive.indexIfSound(index.objectOf(before)).map(Index::end);
-      if (end.isPresent()) {
-        return new Point(segment - 1, end.get().offset(), end.get().millis());
-      }
-    }
-    return new Point(segment - 1, 0, 0);
+    return Optional.of(segment - 1)
+        .filter(before -> before >= index.firstSegment())
+        .flatMap(before -> archive.indexIfSound(index.objectOf(before)))
+        .map(Index::end)
+        .orElse(new Point(segment - 1, 0, 0));
   }
 
   /** While a mount is away, all objects are missing. So damage must show twice, around a claim. */
-  private boolean check(Index index, Runnable read, UnaryOperator<Inventory> withdrawal) {
+  private boolean check(Index index, Runnable read, Supplier<UnaryOperator<Inventory>> withdrawal) {
     var claim = index.mark().claim();
     if (Archive.damageOf(read).isEmpty()) {
       return true;
@@ -116,7 +162,8 @@ final class Patrol {
     if (damage.isPresent()) {
       LOG.error("{}", damage.get());
       var loss = new Inventory.Loss(damage.get(), index.elapsedMillis());
-      archiver.update(claim, inventory -> withdrawal.apply(inventory).with(loss));
+      var change = withdrawal.get();
+      archiver.update(claim, inventory -> change.apply(inventory).with(loss));
     }
     return damage.isEmpty();
   }

@@ -18,6 +18,9 @@ final class Takeover {
   /** For so many intervals, the end must stand still if its writer is no node of this cluster. */
   private static final int PATIENCE = 2;
 
+  /** An archiver that crashes may have written so many segments that no other node has seen. */
+  private static final int MAX_UNSEEN = 2;
+
   private static final String IF_ORIGINAL =
       " If this cluster is a copy, give it another pekko-raft.archive.location. If it is the"
           + " original, stop all copies and run `pekko-raft ctl claim-archive`.";
@@ -95,14 +98,18 @@ final class Takeover {
       throw ofAnotherCluster(archive);
     }
     var foreign = found.flatMap(it -> foreignWrites(it, fences, surveys, reports));
-    var doubt = foreign.or(() -> lost(found, mark)).or(() -> found.flatMap(it -> moved(reports)));
+    var doubt = lost(found, mark).or(() -> foreign).or(() -> found.flatMap(it -> moved(reports)));
     if (doubt.isEmpty()) {
       return found.orElse(Index.empty(positions));
     } else if (!hasConsent) {
       throw archive.refused(doubt.get());
     }
-    // The writes of a copy are passed over, so that no restore has them.
-    var own = foreign.isEmpty() ? found : marked;
+    // The writes of a copy are left out, if the own end is still there. Otherwise a hole follows
+    // them, because the older instants may be all that is left.
+    var own =
+        foreign.isEmpty()
+            ? found
+            : marked.or(() -> found.map(it -> it.withHole("Its writes can't be continued.")));
     var consents =
         Stream.concat(mark.stream(), found.map(Index::mark).stream()).mapToLong(Mark::consents);
     return own.orElse(Index.empty(positions)).withConsents(consents.max().orElse(0) + 1);
@@ -123,20 +130,21 @@ final class Takeover {
       return Optional.of(
           "has writes that this cluster has not made: a copy of its disks has run." + IF_ORIGINAL);
     } catch (SegmentBuilder.Gap e) {
-      var writer = found.mark().claim().writer();
-      var known =
-          reports.stream()
-              .flatMap(
-                  it ->
-                      Stream.concat(
-                          it.writer().stream(),
-                          it.mark().map(mark -> mark.claim().writer()).stream()));
-      return known.anyMatch(writer::equals)
+      return isKnown(found.mark(), reports)
           ? Optional.empty()
           : Optional.of(
               "ends with writes that this cluster can no longer compare with its own."
                   + IF_ORIGINAL);
     }
+  }
+
+  /** Without a backlog no hash compares the histories, and a copy knows the writer too. */
+  private static boolean isKnown(Mark end, List<ArchiveReport> reports) {
+    return reports.stream().anyMatch(it -> it.writer().equals(Optional.of(end.claim().writer())))
+        || reports.stream()
+            .flatMap(it -> it.mark().stream())
+            .anyMatch(
+                it -> it.claim().equals(end.claim()) && end.ordinal() - it.ordinal() <= MAX_UNSEEN);
   }
 
   private static Optional<String> lost(Optional<Index> found, Optional<Mark> mark) {

@@ -7,6 +7,7 @@ import io.pekkoraft.internal.eventstore.replica.Mutations.Stamp;
 import java.time.Instant;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
@@ -27,6 +28,9 @@ record Timeline(List<Stretch> stretches, boolean isOpen, Optional<ClusterClock.R
 
   /** A write has its time before it commits, so it can follow a later reading of the archiver. */
   static final long MAX_COMMIT_MILLIS = 60_000;
+
+  /** Each segment has them all. */
+  static final int MAX_STRETCHES = 512;
 
   /** A longer time in which no node ran could also be a clock that was set forward meanwhile. */
   private static final long MAX_UNWATCHED_MILLIS = 60_000;
@@ -98,6 +102,7 @@ record Timeline(List<Stretch> stretches, boolean isOpen, Optional<ClusterClock.R
     var stamps = segment.stamps();
     stamps.forEach(next::add);
     round.began().ifPresent(began -> next.end(began, segment.to(), stamps.isEmpty()));
+    next.limit();
     return new Timeline(
         List.copyOf(next.all),
         next.isOpen,
@@ -158,6 +163,17 @@ record Timeline(List<Stretch> stretches, boolean isOpen, Optional<ClusterClock.R
         extend(offset, began.millis());
       } else if (hasNoWrites) {
         begin(new Point(segment, offset, began.millis()));
+      }
+    }
+
+    /** A node that stays in doubt could add a stretch in each round. The shortest give way. */
+    void limit() {
+      while (all.size() > MAX_STRETCHES) {
+        all.remove(
+            all.stream()
+                .limit(all.size() - 1)
+                .min(Comparator.comparingLong(Stretch::millis))
+                .orElseThrow());
       }
     }
 

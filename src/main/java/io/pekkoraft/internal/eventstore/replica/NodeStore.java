@@ -173,11 +173,15 @@ public final class NodeStore implements Extension, AutoCloseable {
     return find(group, peer).pin();
   }
 
-  /** Stops all peers, and has the engine of a view kept in the {@link Quarantine}. Blocks. */
-  public void markOutvoted(PinnedView view, String reason) {
+  /**
+   * Stops all peers, and has the engine of a view kept in the {@link Quarantine}. Blocks.
+   *
+   * @param now the steady time; a wrong wall clock would make the erasure of the files due
+   */
+  public void markOutvoted(PinnedView view, String reason, Instant now) {
     var outvoted = view.database();
     if (!outvoted.hasFailed()) {
-      var missed = PendingErasure.at(Instant.now()); // The files miss all later deletions.
+      var missed = PendingErasure.at(now); // The files miss all later deletions.
       quarantine.ifPresent(
           it -> it.markOutvoted(outvoted.pendingErasure().map(missed::withTimesOf).orElse(missed)));
     }

@@ -3,6 +3,7 @@ package io.pekkoraft.internal.eventstore.scrub;
 import io.pekkoraft.Bytes;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.RaftException;
+import io.pekkoraft.internal.common.util.ClusterClock;
 import io.pekkoraft.internal.eventstore.replica.NodeStore;
 import io.pekkoraft.internal.eventstore.replica.PinnedView;
 import io.pekkoraft.internal.eventstore.replica.PinnedView.Digest;
@@ -15,6 +16,7 @@ import io.pekkoraft.internal.placement.Placement;
 import io.pekkoraft.internal.transport.node.RaftNode;
 import io.pekkoraft.internal.transport.request.NodeService;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
@@ -158,7 +160,8 @@ final class ReplicaComparison implements NodeService {
                 + "/"
                 + own
                 + " differs from that of the majority at batch "
-                + batch);
+                + batch,
+            Instant.ofEpochMilli(ClusterClock.get(system).steadyMicros() / 1000));
       }
       // This node reads as much for the others as they read for it.
       return new Span(verdict, digest.cost() * (calls.size() + 1), digest.nextKey());

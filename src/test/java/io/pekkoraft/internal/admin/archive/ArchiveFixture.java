@@ -51,6 +51,22 @@ abstract class ArchiveFixture {
     return cluster.archiver().status();
   }
 
+  Index index() {
+    return cluster.archiver().archiver.confirmed().orElseThrow();
+  }
+
+  /** Runs a task once, at the first access to the store that a method makes. */
+  void during(String method, Runnable task) {
+    store.hook =
+        () -> {
+          if (StackWalker.getInstance()
+              .walk(it -> it.anyMatch(frame -> frame.getMethodName().equals(method)))) {
+            store.hook = () -> {};
+            task.run();
+          }
+        };
+  }
+
   /** The segment that has the last write so far. */
   String lastSegmentWithWrite() {
     return store.named("segment-").stream()

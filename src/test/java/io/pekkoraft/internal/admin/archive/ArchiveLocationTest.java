@@ -94,6 +94,7 @@ class ArchiveLocationTest extends ArchiveFixture {
   void goneBack() {
     var first = writeAndArchive();
     var snapshot = new TreeMap<>(store.objects);
+    cluster.restartAfter(Duration.ZERO); // So that no node knows the writer of the snapshot.
     writeAndArchive();
     store.objects = snapshot;
     assertRefusedOnAllNodes(cluster, "has gone back");
@@ -103,6 +104,49 @@ class ArchiveLocationTest extends ArchiveFixture {
     assertThat(eventsAt(first)).isOne();
     assertThat(verify()).hasSize(2);
     assertThat(status().warnings()).singleElement().asString().contains("has a gap after");
+  }
+
+  @Test
+  @DisplayName(
+      "a new location is rolled out without a consent, and a return to the old one keeps it")
+  void otherLocation() {
+    var first = writeAndArchive();
+    var former = store.objects;
+    store.objects = new TreeMap<>();
+    cluster.archiver().location = "new";
+    cluster.archiver().restart();
+    assertThat(eventsAt(writeAndArchive())).isEqualTo(2);
+
+    store.objects = former;
+    cluster.members.forEach(it -> it.location = "former");
+    cluster.restartAfter(Duration.ZERO);
+    assertRefusedOnAllNodes(cluster, "can no longer compare");
+    cluster.archiver().archiver.consent();
+    assertThat(eventsAt(cluster.catchUp())).isEqualTo(2);
+    assertThat(eventsAt(first)).isOne();
+  }
+
+  @Test
+  @DisplayName("a deposed node that ends its maintenance does not depose its successor")
+  void deposedDuringMaintenance() {
+    writeAndArchive();
+    var former = cluster.archiver();
+    var claims = new ArrayList<String>();
+    during(
+        "isSound",
+        () -> {
+          cluster.members.get(1).lead(0, 0);
+          former.rounds();
+          cluster.archiver().rounds();
+          claims.addAll(store.named("claims/"));
+        });
+    while (claims.isEmpty()) {
+      cluster.pass(Duration.ofMinutes(1));
+      former.rounds();
+      former.maintain();
+    }
+
+    assertThat(store.named("claims/")).isEqualTo(claims);
   }
 
   @Test
@@ -285,7 +329,6 @@ class ArchiveLocationTest extends ArchiveFixture {
   void copyWithoutBacklog() {
     writeAndArchive();
     var copy = cluster.copyAt("/data");
-    cluster.restartAfter(Duration.ZERO);
     writeAndArchive();
     for (var number = 1; number <= 30; number++) {
       for (var group = 0; group < ModelCluster.GROUPS; group++) {

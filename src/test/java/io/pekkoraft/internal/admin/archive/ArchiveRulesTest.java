@@ -125,6 +125,70 @@ class ArchiveRulesTest extends ArchiveFixture {
   }
 
   @Test
+  @DisplayName("the archive waits for a replica that does not answer before it leaves a gap")
+  void silentReplica() {
+    writeAndArchive();
+    write();
+    cluster.dropBacklog();
+    cluster.doAllAnswer = false;
+    cluster.work();
+    assertThat(index().inventory().holes()).isEmpty();
+
+    cluster.runFor(Archiver.GAP_PATIENCE);
+    assertThat(eventsAt(cluster.catchUp())).isEqualTo(2);
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {0, 200})
+  @DisplayName("a segment that is cut short later is reported, and leads to a new base")
+  void shortened(int size) {
+    writeAndArchive();
+    writeAndArchive();
+    cluster.runFor(size == 0 ? Duration.ZERO : Patrol.INTERVAL);
+    store.objects.compute(lastSegmentWithWrite(), (name, bytes) -> Arrays.copyOf(bytes, size));
+    cluster.runFor(Patrol.INTERVAL);
+
+    assertThat(eventsAt(cluster.catchUp())).isEqualTo(2);
+    assertThat(status().warnings()).hasSize(1);
+  }
+
+  @Test
+  @DisplayName("a base whose file is missing is not offered, until the file returns")
+  void baseReturns() {
+    var first = writeAndArchive();
+    var name = store.named(".data").get(0);
+    var content = store.objects.remove(name);
+    cluster.runFor(Patrol.INTERVAL);
+    assertThat(eventsAt(cluster.catchUp())).isOne();
+    assertThat(verify()).noneMatch(it -> it.contains(first));
+
+    store.objects.put(name, content);
+    assertThat(eventsAt(first)).isOne();
+    cluster.runFor(Patrol.INTERVAL.plusMinutes(1));
+    assertThat(index().ranges()).anyMatch(it -> it.contains(first));
+  }
+
+  @Test
+  @DisplayName(
+      "the grace time begins when a time leaves the list, however long the check before took")
+  void graceAfterSlowCheck() {
+    nearExpiry();
+    var old = store.named("generation-1/");
+    during(
+        "isSound",
+        () -> {
+          for (var minute = 0; minute < 16; minute++) {
+            cluster.pass(Duration.ofMinutes(1));
+            cluster.archiver().rounds();
+          }
+        });
+    cluster.runFor(Duration.ofMinutes(12));
+
+    assertThat(index().inventory().expired().below()).isEqualTo(2);
+    assertThat(store.objects).containsKeys(old.toArray(String[]::new));
+  }
+
+  @Test
   @DisplayName("a lost claim hides no segment")
   void lostClaim() {
     writeAndArchive();

@@ -3,12 +3,14 @@ package io.pekkoraft.internal.admin.archive;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.pekkoraft.internal.common.util.ClockReading;
 import io.pekkoraft.internal.common.util.ClusterClock;
 import io.pekkoraft.internal.eventstore.writer.LoggedGroup;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
@@ -198,6 +200,20 @@ class ArchiveTimeTest extends ArchiveFixture {
 
     assertThat(verify()).hasSize(1);
     assertThat(eventsAt(end.minusSeconds(300))).isEqualTo(2);
+  }
+
+  @Test
+  @DisplayName("a clock that keeps jumping does not let the index grow without a limit")
+  void manyJumps() {
+    var timeline = Timeline.EMPTY;
+    for (var number = 1; number <= 4 * Timeline.MAX_STRETCHES; number++) {
+      var reading = new ClockReading(5000L * number, number <= 10 || number % 2 == 0);
+      var round = new Timeline.Round(Optional.of(reading), reading.millis(), 0, Optional.empty());
+      timeline = timeline.after(number, Segment.empty(0, List.of()), round);
+    }
+
+    assertThat(timeline.stretches()).hasSize(Timeline.MAX_STRETCHES);
+    assertThat(timeline.stretches().get(0).millis()).isEqualTo(45_000);
   }
 
   @Test

@@ -45,13 +45,25 @@ class DrillTest extends ArchiveFixture {
         () -> {
           cluster.run(new DeleteEntity(ID, 1));
           cluster.run(new SaveState("S|1", TestEvents.state(2, 2, 10)));
-          cluster.run(TestEvents.append("B|1", 1, 200)); // More keys than one pass holds.
+          cluster.run(TestEvents.append("B|1", 1, 150)); // More keys than one pass holds.
         });
     cluster.catchUp();
 
     assertThat(failure()).isEmpty();
+    assertThat(status().lastDrill().orElseThrow().compared()).isOne();
     assertThat(cluster.members)
         .allMatch(it -> it.status().lastDrill().equals(status().lastDrill()));
+  }
+
+  @Test
+  @DisplayName("after very many writes during the base, the drill compares a part, and says so")
+  void partial() {
+    write();
+    duringNextBase(() -> cluster.run(TestEvents.append("B|1", 1, 2000)));
+    cluster.catchUp();
+
+    assertThat(failure()).isEmpty();
+    assertThat(status().lastDrill().orElseThrow().compared()).isBetween(0.05, 0.3);
   }
 
   @Test
@@ -100,7 +112,7 @@ class DrillTest extends ArchiveFixture {
   @Test
   @DisplayName("a base that lacks an event fails, although its checksums are right")
   void missingEvent() {
-    assertFinds((key, value, page) -> {}, "keys instead of");
+    assertFinds((key, value, page) -> {}, "lacks keys");
   }
 
   @Test

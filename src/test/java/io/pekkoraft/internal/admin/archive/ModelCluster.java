@@ -63,7 +63,7 @@ final class ModelCluster {
   private static final int SEGMENT_BYTES = 8 << 10;
 
   /** So few that most drills need several passes. */
-  private static final int DRILL_KEYS = 64;
+  private static final int DRILL_KEYS = 256;
 
   final List<Member> members = new ArrayList<>();
   final List<LoggedGroup> groups = new ArrayList<>();
@@ -73,6 +73,7 @@ final class ModelCluster {
   final long[] released = new long[GROUPS];
 
   boolean isConfirmed = true;
+  boolean doAllAnswer = true;
   int wakings;
 
   /** Changes each page of the next cuts, as damage in the store or a fault in the code would. */
@@ -134,6 +135,7 @@ final class ModelCluster {
   final class Member implements Groups {
     final String name;
     String path = "/data";
+    String location = "";
     Optional<Bookmark.Saved> saved = Optional.empty();
 
     /** By how much its wall clock is wrong. */
@@ -164,7 +166,10 @@ final class ModelCluster {
           new Archiver.Environment(clock, nanoTime, () -> "w" + ++world.writers, SEGMENT_BYTES);
       var bookmark =
           new Bookmark(
-              "", new Bookmark.Home(List.of(name), path), saved, it -> saved = Optional.of(it));
+              location,
+              new Bookmark.Home(List.of(name), path),
+              saved,
+              it -> saved = Optional.of(it));
       archiver = new Archiver(archive, this, bookmark, SETTINGS.interval(), environment);
       maintenance =
           new Maintenance(archive, this, archiver, SETTINGS, environment, size -> {}, DRILL_KEYS);
@@ -246,6 +251,7 @@ final class ModelCluster {
               new Survey(
                   end(group),
                   isConfirmed,
+                  doAllAnswer,
                   List.of((after, maxBytes) -> page(group, (int) after.batch(), maxBytes))));
     }
 

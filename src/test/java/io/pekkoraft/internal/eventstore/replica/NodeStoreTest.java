@@ -389,7 +389,7 @@ class NodeStoreTest {
       store.erase("g", PeerId.of("p2"));
       var since = store.pendingErasure().orElseThrow().since();
       try (var view = store.pin("g", PeerId.of("p1"))) {
-        store.markOutvoted(view, "it differs");
+        store.markOutvoted(view, "it differs", Instant.now());
       }
 
       var pending = store.pendingErasure().orElseThrow();
