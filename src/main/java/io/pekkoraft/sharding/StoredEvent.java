@@ -9,6 +9,7 @@ import java.util.Set;
  * object.
  *
  * @param sequenceNr the number of the event within its entity, from 1
+ * @param offset its place in the order of all events, which a query delivers as a {@code Sequence}
  * @param timestamp the time of the write, by the clock of the node that led the entity's group
  * @param serializerId the identifier of the Pekko serializer that has written {@code bytes}
  * @param manifest the manifest of that serializer, often a class name
@@ -16,6 +17,7 @@ import java.util.Set;
  */
 public record StoredEvent(
     long sequenceNr,
+    long offset,
     Instant timestamp,
     int serializerId,
     String manifest,

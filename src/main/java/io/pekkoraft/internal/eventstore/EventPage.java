@@ -5,6 +5,7 @@ import java.util.List;
 /**
  * Consecutive events of one persistence id.
  *
+ * @param offsets of each event; none in a page whose events are yet to be stored
  * @param hasMore whether the requested range has further events
  * @param highestSequenceNr the highest number that the id has used; it survives deletions
  * @param deletedTo the events up to this number are deleted. If it reaches the start of a page
@@ -14,6 +15,7 @@ import java.util.List;
  */
 public record EventPage(
     List<EventRecord> events,
+    List<Long> offsets,
     boolean hasMore,
     long highestSequenceNr,
     long deletedTo,

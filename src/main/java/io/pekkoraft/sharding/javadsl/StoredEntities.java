@@ -8,6 +8,7 @@ import io.pekkoraft.internal.common.util.PersistenceIds;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
 import io.pekkoraft.internal.common.util.Slices;
 import io.pekkoraft.internal.entity.region.EntityRuntime;
+import io.pekkoraft.internal.eventstore.EventPage;
 import io.pekkoraft.internal.eventstore.EventRecord;
 import io.pekkoraft.internal.eventstore.EventRequest;
 import io.pekkoraft.internal.eventstore.EventRequest.DeleteEntity;
@@ -30,6 +31,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.function.Predicate;
+import java.util.stream.IntStream;
 import org.apache.pekko.Done;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.annotation.InternalApi;
@@ -95,7 +97,7 @@ public final class StoredEntities {
     requirePageSize(limit);
     return forCaller(
         ask(new Replay(prefix.concat(entityId), fromSequenceNr, Long.MAX_VALUE, limit))
-            .thenApply(page -> page.events().stream().map(StoredEntities::storedEvent).toList()));
+            .thenApply(StoredEntities::storedEvents));
   }
 
   /** The event object, before event adapters. Throws the serializer's exception if it fails. */
@@ -228,10 +230,17 @@ public final class StoredEntities {
   }
 
   @InternalApi
-  public static StoredEvent storedEvent(EventRecord event) {
+  public static List<StoredEvent> storedEvents(EventPage page) {
+    return IntStream.range(0, page.events().size())
+        .mapToObj(index -> storedEvent(page.events().get(index), page.offsets().get(index)))
+        .toList();
+  }
+
+  private static StoredEvent storedEvent(EventRecord event, long offset) {
     var payload = event.payload();
     return new StoredEvent(
         event.sequenceNr(),
+        offset,
         Instant.ofEpochMilli(event.timestamp()),
         payload.serializerId(),
         payload.manifest(),

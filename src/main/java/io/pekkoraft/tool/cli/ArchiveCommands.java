@@ -44,21 +44,21 @@ final class ArchiveCommands {
     }
   }
 
-  static String describe(ArchiveStatus archive) {
-    return "Archive: "
-        + archive
-            .newest()
-            .map(time -> "restorable to " + time + ", " + archive.age().toSeconds() + " s ago")
-            .orElse("no restorable instant is known")
-        + ", in "
-        + archive.location()
-        + "."
-        + Stream.concat(archive.problem().stream(), archive.warnings().stream())
-            .map(" "::concat)
-            .collect(Collectors.joining())
-        + System.lineSeparator()
-        + "Last restore drill: "
-        + archive.lastDrill().map(ArchiveCommands::describe).orElse("none.");
+  static List<String> describe(ArchiveStatus archive) {
+    return List.of(
+        "Archive: "
+            + archive
+                .newest()
+                .map(time -> "restorable to " + time + ", " + archive.age().toSeconds() + " s ago")
+                .orElse("no restorable instant is known")
+            + ", in "
+            + archive.location()
+            + "."
+            + Stream.concat(archive.problem().stream(), archive.warnings().stream())
+                .map(" "::concat)
+                .collect(Collectors.joining()),
+        "Last restore drill: "
+            + archive.lastDrill().map(ArchiveCommands::describe).orElse("none."));
   }
 
   private static String describe(RestoreDrill drill) {
@@ -80,7 +80,10 @@ final class ArchiveCommands {
     }
     ranges.forEach(range -> out.println("Restorable: " + range));
     if (ranges.isEmpty()) {
-      out.println("The archive has no restorable instant.");
+      throw new CommandException(
+          ExitCode.FAILED,
+          "The archive has no certain instant to restore. Check the location, and the archive's"
+              + " line in `pekko-raft ctl status`.");
     }
   }
 

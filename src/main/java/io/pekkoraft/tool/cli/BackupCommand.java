@@ -120,7 +120,7 @@ final class BackupCommand {
         Locale.ROOT,
         "%s as of %s, %s",
         String.join(", ", parts),
-        backup.time().truncatedTo(ChronoUnit.SECONDS),
+        backup.time().truncatedTo(ChronoUnit.MILLIS),
         ClusterCommands.bytes(backup.bytes()));
   }
 

@@ -77,7 +77,10 @@ final class ClusterCommands {
                 .orElse(""));
     ctl.println(
         "Last backup: " + cluster.lastBackup().map(ClusterCommands::backup).orElse("none") + ".");
-    cluster.archive().map(ArchiveCommands::describe).ifPresent(ctl::println);
+    cluster
+        .archive()
+        .map(ArchiveCommands::describe)
+        .ifPresent(lines -> lines.forEach(ctl::println));
   }
 
   /** Lists of groups with the same problems, the worst first, except what the summary says. */

@@ -171,6 +171,8 @@ class ArchiveOverNodesTest {
             .take(6)
             .runForeach(it -> seen.add(it.event()), node);
     awaitUntil(() -> seen.size() == 3);
+    var offset = ((Sequence) eventsAfter(Offset.noOffset(), node).get(0).offset()).value();
+    assertThat(ctl("--json events Note deleted").exits(0).out()).contains("\"" + offset + "\"");
     ctl("delete-entity Note deleted --yes").exits(0);
 
     assertThat(ctl("events Note deleted" + time).exits(0).out()).hasLineCount(3);
@@ -204,7 +206,7 @@ class ArchiveOverNodesTest {
         });
     awaitUntil(() -> status(nodes.get(0)).lastDrill().isPresent());
     assertThat(ctl("status").out())
-        .contains("Archive: restorable to", "s3://archives/notes", "Last restore drill: passed");
+        .contains("Archive: restorable to", "s3://archives/notes", "\nLast restore drill: passed");
     assertThat(ctl("claim-archive").exits(1).err()).contains("needs no consent");
   }
 
@@ -301,6 +303,7 @@ class ArchiveOverNodesTest {
           it -> it.newest().isEmpty() && it.problem().orElse("").contains("is empty"));
     }
 
+    ctl("archive").exits(1);
     assertThat(ctl("claim-archive").exits(0).out()).contains("writes the archive");
     awaitArchived();
   }

@@ -33,6 +33,7 @@ public interface EntityApi {
   /**
    * A stored event. Only one of the last three components is present.
    *
+   * @param offset as a string, because JavaScript and jq would round the number
    * @param event the event, if Jackson has serialized it
    * @param text the {@code toString} of any other event
    * @param unreadable why the node can't deserialize the event
@@ -40,6 +41,7 @@ public interface EntityApi {
   @JsonInclude(NON_ABSENT)
   record EventView(
       long sequenceNr,
+      Optional<String> offset,
       Instant timestamp,
       int serializerId,
       String manifest,

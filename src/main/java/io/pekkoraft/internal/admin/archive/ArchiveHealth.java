@@ -16,29 +16,33 @@ final class ArchiveHealth {
   /**
    * @param now the steady time
    * @param uptime of the node
-   * @param standstill the time since the index has advanced. Unlike {@code now}, it can't be wrong
    */
-  record Times(Instant now, Duration uptime, Duration standstill) {}
+  record Times(Instant now, Duration uptime) {}
 
   static ArchiveStatus of(
       String location,
-      Optional<Index> index,
+      Optional<Archiver> archiver,
       Optional<String> problem,
       ArchiveSettings settings,
       Times times) {
+    var index = archiver.flatMap(Archiver::confirmed);
     var newest = index.flatMap(Index::newest);
+    // The standstill does not depend on a wall clock, so no wrong one can hide an outage.
     var age =
         newest
             .map(
                 it ->
-                    Collections.max(List.of(Duration.between(it, times.now()), times.standstill())))
+                    Collections.max(
+                        List.of(
+                            Duration.between(it, times.now()),
+                            archiver.orElseThrow().standstill())))
             .orElse(times.uptime());
     return new ArchiveStatus(
         location,
         newest,
         age.truncatedTo(ChronoUnit.MILLIS),
         problem,
-        index.flatMap(it -> it.inventory().lastDrill()),
+        archiver.flatMap(Archiver::lastDrill),
         index.map(it -> warnings(it, settings, times.now())).orElse(List.of()));
   }
 

@@ -188,41 +188,56 @@ public final class ArchiveNode implements Extension {
     shutdown.addTask(
         phase,
         "pekko-raft-archive",
-        () ->
-            CompletableFuture.supplyAsync(
-                () -> {
-                  if (archiver.isPresent() && isPossible.getAsBoolean()) {
-                    uploadRest(phase, System.nanoTime() + limit);
-                  }
-                  return Done.done();
-                },
-                RaftDispatchers.clients(system)));
+        () -> {
+          var deadline = System.nanoTime() + limit;
+          return CompletableFuture.supplyAsync(
+                  () -> archiver.isEmpty() || !isPossible.getAsBoolean() || uploadRest(deadline),
+                  RaftDispatchers.clients(system))
+              .completeOnTimeout(false, limit, TimeUnit.NANOSECONDS) // A request may hang.
+              .exceptionally(failure -> false)
+              .thenApply(
+                  isComplete -> {
+                    if (!isComplete) {
+                      warnOfRest(phase);
+                    }
+                    return Done.done();
+                  });
+        });
   }
 
-  private void uploadRest(String phase, long deadline) {
+  private void warnOfRest(String phase) {
+    LOG.warn(
+        "This node stops, although the archive may lack its last writes, so keep its data"
+            + " directory. {}",
+        problem()
+            .orElse(
+                "The next start uploads them. To give a stop more time, raise"
+                    + " pekko.coordinated-shutdown.phases."
+                    + phase
+                    + ".timeout."));
+  }
+
+  /** Returns whether the archive has all writes that this node has applied. */
+  private boolean uploadRest(long deadline) {
     var groups = running.orElseThrow().groups();
+    var own = archiver.orElseThrow();
     var applied = groups.ownPositions();
     groups.beginStopping();
-    var wasRefused = archiver.orElseThrow().isRefused();
-    while (!wasRefused && !restores(applied) && System.nanoTime() - deadline < 0) {
+    while (!own.isRefused() && System.nanoTime() - deadline < 0) {
+      // The archiver may have stopped before it has told this node of its last segment.
+      if (restores(own.confirmed(), applied)
+          || !groups.isArchiver() && restores(own.storedEnd(), applied)) {
+        return true;
+      }
       hurry();
       pause(STOP_POLL.toNanos());
     }
-    if (!restores(applied)) {
-      LOG.warn(
-          "This node stops, although the archive may lack its last writes. {} Keep the data"
-              + " directories. The next start uploads the rest;"
-              + " pekko.coordinated-shutdown.phases.{}.timeout gives a stop more time.",
-          problem().orElse("The upload has not ended in time."),
-          phase);
-    }
+    return false;
   }
 
   /** A last batch without a write, such as a new ceiling, need not be archived. */
-  private boolean restores(List<BatchPosition> applied) {
-    return archiver
-        .flatMap(Archiver::confirmed)
-        .filter(index -> index.current().isPresent())
+  private boolean restores(Optional<Index> end, List<BatchPosition> applied) {
+    return end.filter(index -> index.current().isPresent())
         .filter(index -> running.orElseThrow().groups().hasNoWrites(index.positions(), applied))
         .isPresent();
   }
@@ -310,13 +325,11 @@ public final class ArchiveNode implements Extension {
         it ->
             ArchiveHealth.of(
                 it.archive().store().toString(),
-                archiver.flatMap(Archiver::confirmed),
+                archiver,
                 problem(),
                 it.settings(),
                 new ArchiveHealth.Times(
-                    Instant.ofEpochMilli(ClusterClock.get(system).steadyMicros() / 1000),
-                    uptime,
-                    archiver.map(Archiver::standstill).orElse(uptime))));
+                    Instant.ofEpochMilli(ClusterClock.get(system).steadyMicros() / 1000), uptime)));
   }
 
   /**
@@ -342,13 +355,13 @@ public final class ArchiveNode implements Extension {
                     own.archive()
                         .refused("needs no consent. " + problem().orElse("Nothing was changed.")));
     var deadline = System.nanoTime() + CLAIM_TIMEOUT.toNanos();
-    while (current.confirmed().isEmpty() && System.nanoTime() - deadline < 0) {
+    while (current.isRefused() && System.nanoTime() - deadline < 0) {
       report(ClusterGroups.Kind.CONSENT);
       own.groups().passOnConsent();
       hurry();
       pause(5 * STOP_POLL.toNanos());
     }
-    if (current.confirmed().isEmpty()) {
+    if (current.isRefused()) {
       throw new BackupException(
           BackupException.Reason.REFUSED, problem().orElse("The archive has not advanced."));
     }

@@ -1,6 +1,7 @@
 package io.pekkoraft.internal.admin.archive;
 
 import io.pekkoraft.backup.BackupException;
+import io.pekkoraft.backup.RestoreDrill;
 import io.pekkoraft.internal.admin.backup.BackupNode;
 import io.pekkoraft.internal.common.util.ClockReading;
 import io.pekkoraft.internal.common.util.ClusterClock;
@@ -50,6 +51,7 @@ final class Archiver {
 
   private final ElapsedTime elapsed;
   private Optional<Generation> generation = Optional.empty();
+  private boolean hasReadBookmark;
   private int gapRounds;
   private long gapSinceNanos;
 
@@ -60,7 +62,11 @@ final class Archiver {
   private volatile OptionalLong consentNanos = OptionalLong.empty();
   private volatile long advancedNanos;
   private volatile boolean isUrgent;
-  private volatile boolean isRefused;
+
+  /** It lasts until the archive advances, whichever node leads meanwhile. */
+  private volatile Optional<BackupException> refusal = Optional.empty();
+
+  private volatile Optional<RestoreDrill> lastDrill = Optional.empty();
 
   /** The generation that this node writes. */
   private static final class Generation {
@@ -109,9 +115,23 @@ final class Archiver {
     return confirmed;
   }
 
+  /** The newest index at the location; empty if that can't be read. Blocks. */
+  Optional<Index> storedEnd() {
+    try {
+      return EndSearch.from(bookmark.mark(), archive).index();
+    } catch (BackupException e) {
+      return Optional.empty();
+    }
+  }
+
   /** Like {@link #confirmed}, but empty unless this node is the archiver. */
   Optional<Index> written() {
     return confirmed.filter(it -> isWriting);
+  }
+
+  /** It outlasts the loss of the location, so that an alert does not end with it. */
+  Optional<RestoreDrill> lastDrill() {
+    return lastDrill;
   }
 
   /** The time since {@link #confirmed} has advanced, or since the start. */
@@ -134,9 +154,9 @@ final class Archiver {
     return consentNanos.stream().anyMatch(it -> nanoTime.getAsLong() - it < CONSENT_TIME.toNanos());
   }
 
-  /** Whether the last round has found that the cluster must not write the location. */
+  /** Whether a round has found that the cluster must not write the location. */
   boolean isRefused() {
-    return isRefused;
+    return refusal.isPresent();
   }
 
   /** A node waits for the next round before it stops. */
@@ -148,6 +168,12 @@ final class Archiver {
   boolean round() {
     return locked(
         () -> {
+          if (!hasReadBookmark) {
+            // So that the status is right from the start. A takeover may yet withdraw it.
+            confirmed = bookmark.mark().map(Mark::object).flatMap(archive::indexIfSound);
+            lastDrill = confirmed.flatMap(it -> it.inventory().lastDrill());
+            hasReadBookmark = true;
+          }
           if (groups.isArchiver()) {
             return write(Function.identity());
           }
@@ -202,11 +228,15 @@ final class Archiver {
     lock.lock();
     try {
       elapsed.tick();
-      return task.getAsBoolean();
+      var result = task.getAsBoolean();
+      if (refusal.isPresent()) {
+        throw refusal.get();
+      }
+      return result;
     } catch (BackupException e) {
       if (Archive.isRefusal(e)) {
         confirmed = Optional.empty();
-        isRefused = true;
+        refusal = Optional.of(e);
       }
       throw e;
     } finally {
@@ -252,7 +282,8 @@ final class Archiver {
     confirmed = Optional.of(index);
     advancedNanos = nanoTime.getAsLong();
     consentNanos = OptionalLong.empty();
-    isRefused = false;
+    refusal = Optional.empty();
+    lastDrill = index.inventory().lastDrill().or(() -> lastDrill);
     gapRounds = 0;
     isUrgent = false;
     groups.release(index.positions());

@@ -125,8 +125,21 @@ public final class Catalog {
     var segment =
         firstWhere(
             end -> end.offset() >= offset, reach.base().startSegment(), reach.last().segment());
-    var end = read(segment).index().end();
-    return new RollForward(this, reach.base(), new Point(segment, offset, end.millis()));
+    var stored = read(segment);
+    var end = stored.index().end();
+    // The time of its last write, or else one before all writes of the segment.
+    long millis =
+        stored.segment().stamps().stream()
+            .filter(write -> write.first() <= offset)
+            .map(write -> write.time().millis())
+            .reduce((earlier, later) -> later)
+            .or(
+                () ->
+                    archive
+                        .indexIfSound(index().objectOf(segment - 1))
+                        .map(it -> it.end().millis()))
+            .orElse(end.millis());
+    return new RollForward(this, reach.base(), new Point(segment, offset, millis));
   }
 
   private String offsets() {
@@ -227,7 +240,8 @@ public final class Catalog {
             + reason
             + ". "
             + (nearest.isEmpty() ? "" : "The nearest certain instants are " + nearest + ". ")
-            + "With --offset, it restores the offsets "
+            + "`pekko-raft ctl --json events` shows the offset of an event, and --offset restores"
+            + " each of "
             + offsets()
             + ". Nothing was changed.");
   }

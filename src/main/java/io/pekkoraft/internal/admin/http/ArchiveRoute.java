@@ -78,8 +78,8 @@ final class ArchiveRoute extends AdminDirectives {
           var entities = store.storedEntities(request.type());
           var page = copy.events(request.from().orElse(1L), PAGE_SIZE);
           var views =
-              page.events().stream()
-                  .map(event -> EntitiesRoute.view(StoredEntities.storedEvent(event), entities))
+              StoredEntities.storedEvents(page).stream()
+                  .map(event -> EntitiesRoute.view(event, entities))
                   .toList();
           return CompletableFuture.completedStage(
               new EventsPage(

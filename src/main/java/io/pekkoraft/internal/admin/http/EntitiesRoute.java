@@ -166,6 +166,7 @@ final class EntitiesRoute extends AdminDirectives {
     event.bytes().buffer().get(bytes);
     return new EventView(
         event.sequenceNr(),
+        Optional.of(Long.toString(event.offset())),
         event.timestamp(),
         event.serializerId(),
         event.manifest(),

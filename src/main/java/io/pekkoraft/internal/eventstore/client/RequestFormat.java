@@ -105,13 +105,19 @@ public final class RequestFormat {
       new Format<>(
           (out, page) ->
               out.list(page.events(), RecordOutput::event)
+                  .list(page.offsets(), RecordOutput::number)
                   .flag(page.hasMore())
                   .number(page.highestSequenceNr())
                   .number(page.deletedTo())
                   .number(page.erasedAt()),
           in ->
               new EventPage(
-                  in.list(RecordInput::event), in.flag(), in.number(), in.number(), in.number()));
+                  in.list(RecordInput::event),
+                  in.list(RecordInput::number),
+                  in.flag(),
+                  in.number(),
+                  in.number(),
+                  in.number()));
 
   private static final Format<SnapshotRecord> SNAPSHOT =
       new Format<>(

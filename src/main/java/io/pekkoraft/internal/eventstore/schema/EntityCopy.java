@@ -8,6 +8,7 @@ import io.pekkoraft.internal.eventstore.SequenceConflict;
 import io.pekkoraft.internal.eventstore.SnapshotCriteria;
 import io.pekkoraft.internal.eventstore.replica.Mutations;
 import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 
 /**
@@ -87,7 +88,13 @@ public final class EntityCopy {
     return new Undelete(
         id,
         tombstone,
-        new EventPage(events, false, head.highest(), head.deletedTo(), head.erasedAt()),
+        new EventPage(
+            events,
+            /* offsets= */ List.of(),
+            false,
+            head.highest(),
+            head.deletedTo(),
+            head.erasedAt()),
         snapshot,
         States.read(id, head, data)
             .map(stored -> stored.load(data))

@@ -199,11 +199,12 @@ final class Events {
           .run(request.fromSequenceNr(), request.toSequenceNr(), page::offer);
     }
     return new EventPage(
-        page.events, page.hasMore, head.highest(), head.deletedTo(), head.erasedAt());
+        page.events, page.offsets, page.hasMore, head.highest(), head.deletedTo(), head.erasedAt());
   }
 
   private static final class Page {
     private final List<EventRecord> events = new ArrayList<>();
+    private final List<Long> offsets = new ArrayList<>();
     private final long max;
     private final Predicate<Stored> endsPage;
     private final StoreView view;
@@ -221,6 +222,7 @@ final class Events {
       if (!hasMore) {
         var event = stored.load(view);
         events.add(event);
+        offsets.add(stored.offset());
         bytes += Math.max(size, event.payload().bytes().size());
       }
       return !hasMore;

@@ -155,6 +155,7 @@ class ArchiveLocationTest extends ArchiveFixture {
     writeAndArchive();
     store.objects.clear();
     cluster.work();
+    assertThat(status().lastDrill()).isPresent();
     cluster.archiver().archiver.consent();
     assertThat(eventsAt(cluster.catchUp())).isOne();
     assertThat(cluster.members).allMatch(it -> it.status().newest().equals(status().newest()));
@@ -239,8 +240,13 @@ class ArchiveLocationTest extends ArchiveFixture {
     staging.run(TestEvents.append("Test|1", 1, 9));
     assertRefusedOnAllNodes(staging, "under other node names or paths");
     assertThat(store.objects).isEqualTo(before);
+    staging.members.get(1).lead(0, 0);
+    staging.members.get(0).rounds();
+    assertThat(staging.members.get(0).status().problem()).isPresent();
 
     cluster.restartAfter(Duration.ZERO);
+    cluster.step(Duration.ZERO);
+    assertThat(cluster.members).allMatch(it -> it.status().newest().isPresent());
     assertThat(eventsAt(writeAndArchive())).isEqualTo(2);
   }
 

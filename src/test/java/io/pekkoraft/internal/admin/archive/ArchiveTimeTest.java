@@ -245,6 +245,8 @@ class ArchiveTimeTest extends ArchiveFixture {
     for (var event : ModelCluster.orderOf(cluster.data())) {
       assertThat(eventsAt(Instant.ofEpochMilli(event.timestamp()))).isEqualTo(event.number());
       assertThat(eventsAt(RestorePoint.atOffset(event.offset()))).isEqualTo(event.number());
+      assertThat(cluster.archive.catalog().to(RestorePoint.atOffset(event.offset())).time())
+          .isEqualTo(Instant.ofEpochMilli(event.timestamp()));
     }
     assertThatThrownBy(() -> eventsAt(RestorePoint.atOffset(5)))
         .hasMessageContaining("It has the offsets");

@@ -220,13 +220,12 @@ final class ModelCluster {
     ArchiveStatus status() {
       return ArchiveHealth.of(
           "",
-          archiver.confirmed(),
+          Optional.of(archiver),
           problem,
           SETTINGS,
           new ArchiveHealth.Times(
               Instant.ofEpochMilli(clock.steadyMicros() / 1000),
-              Duration.of(world.micros - startMicros, ChronoUnit.MICROS),
-              archiver.standstill()));
+              Duration.of(world.micros - startMicros, ChronoUnit.MICROS)));
     }
 
     @Override

@@ -66,7 +66,7 @@ class RequestFormatTest {
             new EventRequest.Undelete(
                 "A|1",
                 3,
-                new EventPage(TestEvents.append("A|1", 2, 2).events(), false, 2, 1, 0),
+                new EventPage(TestEvents.append("A|1", 2, 2).events(), List.of(7L), false, 2, 1, 0),
                 Optional.of(TestEvents.snapshot(1, 3)),
                 Optional.of(TestEvents.state(1, -5, 3))),
             new Purge("A|1"))

@@ -30,6 +30,7 @@ import io.pekkoraft.internal.eventstore.EventRequest.Purge;
 import io.pekkoraft.internal.eventstore.EventRequest.Replay;
 import io.pekkoraft.internal.eventstore.EventRequest.SaveSnapshot;
 import io.pekkoraft.internal.eventstore.EventRequest.SaveState;
+import io.pekkoraft.internal.eventstore.Feed;
 import io.pekkoraft.internal.eventstore.SequenceConflict;
 import io.pekkoraft.internal.eventstore.SizeLimit;
 import io.pekkoraft.internal.eventstore.SnapshotCriteria;
@@ -252,8 +253,10 @@ class RequestRulesTest {
 
     store.execute(new DeleteEvents(ID, Long.MAX_VALUE));
     store.execute(append(ID, 3001, 3001));
+    var offset = TestEvents.entries(store, new Feed(Feed.Kind.EVENTS_BY_TAG, "a")).get(0).offset();
     assertThat(store.execute(replay(ID, 1)))
-        .isEqualTo(new EventPage(append(ID, 3001, 3001).events(), false, 3001, 3000, 0));
+        .isEqualTo(
+            new EventPage(append(ID, 3001, 3001).events(), List.of(offset), false, 3001, 3000, 0));
   }
 
   @Test
