@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
@@ -60,8 +61,11 @@ public record Marker(String text) {
 
   private boolean isIn(Path file) throws IOException {
     var bytes = Files.readAllBytes(file);
-    if (file.toString().endsWith(".gz")) {
-      return isIn(new GZIPInputStream(new ByteArrayInputStream(bytes)).readAllBytes());
+    if (file.getFileName().toString().matches("segment-\\d+")) { // Of an archive.
+      var start = Integer.BYTES + ByteBuffer.wrap(bytes).getInt();
+      return isIn(
+          new GZIPInputStream(new ByteArrayInputStream(bytes, start, bytes.length - start))
+              .readAllBytes());
     }
     return isIn(bytes) || file.toString().endsWith(".sst") && isInTable(file);
   }

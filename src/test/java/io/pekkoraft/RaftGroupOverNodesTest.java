@@ -130,7 +130,8 @@ class RaftGroupOverNodesTest {
     var successor =
         groups.get(0).admin().peers().stream().filter(p -> !p.equals(leader)).findFirst().get();
 
-    assertThat(await(groups.get(1).admin().transferLeadership(successor))).isEqualTo(successor);
+    assertThat(Transfers.untilSuccess(() -> groups.get(1).admin().transferLeadership(successor)))
+        .isEqualTo(successor);
     assertThat(await(groups.get(2).propose(new Add(1)))).isEqualTo(2);
     for (var peer : groups.get(0).admin().peers()) {
       assertThat(

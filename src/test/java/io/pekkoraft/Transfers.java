@@ -23,7 +23,8 @@ public final class Transfers {
     untilSuccess(() -> group.transferLeadership(to));
   }
 
-  private static PeerId untilSuccess(Supplier<CompletionStage<PeerId>> transfer) throws Exception {
+  /** Returns the new leader. */
+  public static PeerId untilSuccess(Supplier<CompletionStage<PeerId>> transfer) throws Exception {
     return (PeerId)
         awaitValue(
             () -> await(transfer.get().<Object>handle((to, failure) -> to == null ? failure : to)),

@@ -11,6 +11,7 @@ import io.pekkoraft.FreePorts;
 import io.pekkoraft.FullTier;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.RaftEvent;
+import io.pekkoraft.Transfers;
 import io.pekkoraft.guide.Counter.Add;
 import io.pekkoraft.guide.Counter.Get;
 import io.pekkoraft.javadsl.RaftGroup;
@@ -197,7 +198,8 @@ class GuideTest {
     assertThat(await(RequestExamples.proposeAndHandleErrors(counter))).isEqualTo("The sum is 84");
     assertThat(await(RequestExamples.proposeAndReadInSession(kit.system()))).isEqualTo(85);
     GroupExamples.subscribe(kit.system(), events.ref());
-    assertThat(await(GroupExamples.transferLeadership(counter))).isEqualTo(PeerId.of("p2"));
+    assertThat(Transfers.untilSuccess(() -> GroupExamples.transferLeadership(counter)))
+        .isEqualTo(PeerId.of("p2"));
     events.expectMessageClass(RaftEvent.class);
     assertThat(await(GroupExamples.replacePeer(counter)).configuration().voters())
         .isEqualTo(PeerId.setOf("p2", "p3", "p4"));

@@ -21,6 +21,7 @@ import io.pekkoraft.SumMachine.Add;
 import io.pekkoraft.SumMachine.Get;
 import io.pekkoraft.SumMachine.Unhandled;
 import io.pekkoraft.TestSettings;
+import io.pekkoraft.Transfers;
 import io.pekkoraft.journal.JournalException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -159,7 +160,8 @@ class RaftGroupTest {
             .findFirst()
             .orElseThrow();
 
-    assertThat(await(group.admin().transferLeadership(successor))).isEqualTo(successor);
+    assertThat(Transfers.untilSuccess(() -> group.admin().transferLeadership(successor)))
+        .isEqualTo(successor);
     assertThat(await(group.propose(new Add(3)))).isEqualTo(5);
     await(group.stop());
   }

@@ -107,7 +107,7 @@ public final class Backups {
    * What such a copy has archived can't be restored afterwards.
    *
    * @return completes when the archive advances. Fails with a {@link BackupException} if it needs
-   *     no consent, belongs to another cluster, or does not advance within 20 s
+   *     no consent, belongs to another cluster, or does not advance within 15 s
    */
   public CompletionStage<ArchiveStatus> claimArchive() {
     return ArchiveNode.get(system).claim();

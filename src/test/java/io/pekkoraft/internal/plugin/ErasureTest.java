@@ -133,12 +133,12 @@ class ErasureTest {
     var archive = directory.resolve("archive");
     return archive.resolve(
         kept.filesIn(archive).stream()
-            .filter(it -> it.endsWith("/SHA256SUMS"))
+            .filter(it -> it.contains("/base-"))
             .max(
                 Comparator.comparing(
                     it -> Integer.valueOf(it.replaceFirst("generation-(\\d+).*", "$1"))))
             .orElseThrow()
-            .replace("/SHA256SUMS", ""));
+            .replaceFirst("/[^/]+$", ""));
   }
 
   private static CompletionStage<String> writeUntil(

@@ -174,11 +174,11 @@ class CtlTest {
 
   @Test
   @DisplayName("leadership transfers to the named peer")
-  void transfersLeadership() {
+  void transfersLeadership() throws Exception {
     write();
     var leader = ctl("status", "--json").json().get("leader").asText();
     var next = leader.equals("p2") ? "p3" : "p2";
-    assertThat(ctl("transfer", next).exits(ExitCode.OK).out()).contains(next);
+    assertThat(Shell.untilSuccess(() -> ctl("transfer", next)).out()).contains(next);
     write(); // Waits until the new leader is elected.
     assertThat(ctl("status", "--json").json().get("leader").asText()).isEqualTo(next);
   }

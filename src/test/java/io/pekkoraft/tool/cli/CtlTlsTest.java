@@ -78,9 +78,9 @@ class CtlTlsTest {
 
   @Test
   @DisplayName("a client with a certificate still needs the admin token to transfer leadership")
-  void transferNeedsToken() {
+  void transferNeedsToken() throws Exception {
     assertThat(asAlice("transfer").exits(ExitCode.FAILED).err()).contains("--token");
-    asAlice("transfer", "--token", TOKEN).exits(ExitCode.OK);
+    Shell.untilSuccess(() -> asAlice("transfer", "--token", TOKEN));
   }
 
   @Test

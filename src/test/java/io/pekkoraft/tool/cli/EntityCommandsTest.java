@@ -149,7 +149,7 @@ class EntityCommandsTest {
     await(admin.members());
     var before = await(admin.leader()).orElseThrow();
 
-    ctl("transfer", "--group", "entities-1").exits(ExitCode.OK);
+    Shell.untilSuccess(() -> ctl("transfer", "--group", "entities-1"));
 
     assertThat(await(admin.status(before.id())).orElseThrow().term()).isGreaterThan(before.term());
   }

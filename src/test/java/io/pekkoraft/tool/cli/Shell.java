@@ -1,5 +1,6 @@
 package io.pekkoraft.tool.cli;
 
+import static io.pekkoraft.Futures.awaitValue;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -12,6 +13,7 @@ import java.io.StringWriter;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
+import java.util.concurrent.Callable;
 import java.util.stream.Stream;
 
 /** Runs the command line in this process, without a terminal. */
@@ -74,5 +76,10 @@ public final class Shell {
         throw new UncheckedIOException("The output is not JSON: " + out(), e);
       }
     }
+  }
+
+  /** For a transfer, which a leader abandons after an election timeout. */
+  static Outcome untilSuccess(Callable<Outcome> command) throws Exception {
+    return awaitValue(command, outcome -> outcome.exitCode() == ExitCode.OK);
   }
 }

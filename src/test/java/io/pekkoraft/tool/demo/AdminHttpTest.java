@@ -1,7 +1,9 @@
 package io.pekkoraft.tool.demo;
 
+import static io.pekkoraft.Futures.awaitValue;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.internal.admin.http.RaftRoutes;
@@ -69,19 +71,24 @@ class AdminHttpTest {
   @Test
   @DisplayName(
       "POST /raft/transfer transfers leadership to the named peer, or else to any other peer")
-  void transfer() {
+  void transfer() throws Exception {
     http.putWithRetries("/kv/transfer", "x");
     for (var i = 0; i < 3; i++) {
       var leaderStatus = http.get("/raft/status").json();
       var to = leaderStatus.get("peers").fieldNames().next();
-      var transferred = post("/raft/transfer", "{\"to\": \"" + to + "\"}").is(200).json();
+      var transferred = transferWith("{\"to\": \"" + to + "\"}");
       assertThat(transferred.get("to").textValue()).isEqualTo(to);
       http.get("/kv/transfer").is(200);
       assertThat(http.get("/raft/status").json().get("leader").textValue()).isEqualTo(to);
-      var nextLeader = post("/raft/transfer", "").is(200).json().get("to").textValue();
+      var nextLeader = transferWith("").get("to").textValue();
       assertThat(nextLeader).isNotEqualTo(to);
       http.get("/kv/transfer").is(200);
     }
+  }
+
+  /** Repeats a transfer that the leader has abandoned after an election timeout. */
+  private JsonNode transferWith(String body) throws Exception {
+    return awaitValue(() -> post("/raft/transfer", body), it -> it.status() == 200).json();
   }
 
   @Test

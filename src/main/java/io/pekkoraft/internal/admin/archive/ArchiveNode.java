@@ -51,7 +51,9 @@ public final class ArchiveNode implements Extension {
   /** The drill's table takes at most this part of the heap. */
   private static final int DRILL_HEAP_SHARE = 32;
 
-  private static final Duration CLAIM_TIMEOUT = Duration.ofSeconds(20);
+  /** Below the request timeout of Pekko HTTP. */
+  private static final Duration CLAIM_TIMEOUT = Duration.ofSeconds(15);
+
   private static final Duration STOP_POLL = Duration.ofMillis(50);
 
   private final ActorSystem<?> system;
@@ -86,9 +88,13 @@ public final class ArchiveNode implements Extension {
     system.classicSystem().registerOnTermination((Runnable) this::stop);
     ready.thenRun(() -> segments.start(() -> rounds(own, data), settings.interval(), 1));
     if (Placement.hasDataDir(system)) {
+      var started = ready.toCompletableFuture();
       // First while the other nodes still form a quorum, then for what was written since.
-      uploadAtStop(ShutdownPhases.of(system).transferLeadership(), () -> true);
-      uploadAtStop(CoordinatedShutdown.PhaseBeforeActorSystemTerminate(), groups::isAlone);
+      BooleanSupplier hasStarted = () -> started.isDone() && !started.isCompletedExceptionally();
+      uploadAtStop(ShutdownPhases.of(system).transferLeadership(), hasStarted);
+      uploadAtStop(
+          CoordinatedShutdown.PhaseBeforeActorSystemTerminate(),
+          () -> hasStarted.getAsBoolean() && groups.isAlone());
     }
   }
 
@@ -191,7 +197,7 @@ public final class ArchiveNode implements Extension {
         () -> {
           var deadline = System.nanoTime() + limit;
           return CompletableFuture.supplyAsync(
-                  () -> archiver.isEmpty() || !isPossible.getAsBoolean() || uploadRest(deadline),
+                  () -> !isPossible.getAsBoolean() || uploadRest(deadline),
                   RaftDispatchers.clients(system))
               .completeOnTimeout(false, limit, TimeUnit.NANOSECONDS) // A request may hang.
               .exceptionally(failure -> false)
@@ -220,13 +226,12 @@ public final class ArchiveNode implements Extension {
   /** Returns whether the archive has all writes that this node has applied. */
   private boolean uploadRest(long deadline) {
     var groups = running.orElseThrow().groups();
-    var own = archiver.orElseThrow();
     var applied = groups.ownPositions();
     groups.beginStopping();
-    while (!own.isRefused() && System.nanoTime() - deadline < 0) {
+    while (archiver.filter(Archiver::isRefused).isEmpty() && System.nanoTime() - deadline < 0) {
       // The archiver may have stopped before it has told this node of its last segment.
-      if (restores(own.confirmed(), applied)
-          || !groups.isArchiver() && restores(own.storedEnd(), applied)) {
+      if (restores(archiver.flatMap(Archiver::confirmed), applied)
+          || !groups.isArchiver() && restores(archiver.flatMap(Archiver::storedEnd), applied)) {
         return true;
       }
       hurry();

@@ -6,6 +6,7 @@ import static io.pekkoraft.internal.eventstore.TestEvents.snapshot;
 import static io.pekkoraft.internal.eventstore.TestEvents.state;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.pekkoraft.Bytes;
 import io.pekkoraft.internal.common.util.Slices;
 import io.pekkoraft.internal.eventstore.EventRequest;
 import io.pekkoraft.internal.eventstore.EventRequest.DeleteEntity;
@@ -106,7 +107,12 @@ class RegroupingTest {
 
   private static void assertSameContent(Groups actual, Groups expected) {
     for (var id : IDS) {
-      assertThat(actual.execute(new Load(id))).isEqualTo(expected.execute(new Load(id)));
+      // Two stores assign other offsets to the writes after a regrouping.
+      assertThat(actual.execute(new Load(id)))
+          .usingRecursiveComparison()
+          .withEqualsForType(Bytes::equals, Bytes.class)
+          .ignoringFields("page.offsets")
+          .isEqualTo(expected.execute(new Load(id)));
       assertThat(actual.execute(new LoadState(id))).isEqualTo(expected.execute(new LoadState(id)));
     }
     FEEDS.forEach(

@@ -6,6 +6,7 @@ import static io.pekkoraft.internal.eventstore.TestEvents.snapshot;
 import static io.pekkoraft.internal.eventstore.TestEvents.state;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.pekkoraft.internal.eventstore.EventPage;
 import io.pekkoraft.internal.eventstore.EventRequest.Append;
 import io.pekkoraft.internal.eventstore.EventRequest.Insertion;
 import io.pekkoraft.internal.eventstore.EventRequest.Load;
@@ -37,8 +38,20 @@ class InterruptedWritesTest {
           new Feed(Feed.Kind.STATES_BY_TAG, "t"));
 
   private static List<Object> visibleIn(InMemoryEventGroup data) {
+    var loaded = data.execute(new Load(ID));
+    var page = loaded.page(); // A repeated write has other offsets.
     var seen =
-        new ArrayList<Object>(List.of(data.execute(new Load(ID)), data.execute(new LoadState(ID))));
+        new ArrayList<Object>(
+            List.of(
+                loaded.snapshot(),
+                new EventPage(
+                    page.events(),
+                    List.of(),
+                    page.hasMore(),
+                    page.highestSequenceNr(),
+                    page.deletedTo(),
+                    page.erasedAt()),
+                data.execute(new LoadState(ID))));
     for (var feed : FEEDS) {
       seen.add(TestEvents.entries(data, feed).stream().map(FeedPage.Entry::payload).toList());
     }
