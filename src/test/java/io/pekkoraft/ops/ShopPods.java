@@ -26,6 +26,8 @@ import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.apache.pekko.actor.CoordinatedShutdown;
+import org.apache.pekko.actor.PoisonPill;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 
@@ -108,9 +110,24 @@ final class ShopPods implements AutoCloseable {
   }
 
   void endLastPod() throws Exception {
-    var pod = pods.remove(pods.size() - 1);
-    pod.terminate();
-    await(pod.getWhenTerminated());
+    end(List.of(pods.remove(pods.size() - 1)));
+  }
+
+  /**
+   * A JVM exits after the coordinated shutdown, which closes its sockets. An actor system alone may
+   * not end: over TLS, Artery 1.7.0 sometimes waits for its outgoing connections without a limit.
+   */
+  private static void end(List<ActorSystem<Void>> ending) {
+    var reason = CoordinatedShutdown.unknownReason();
+    var shutdowns =
+        ending.stream().map(pod -> CoordinatedShutdown.get(pod).runAll(reason)).toList();
+    shutdowns.forEach(it -> it.handle((done, timeout) -> done).toCompletableFuture().join());
+    for (var pod : ending) {
+      pod.classicSystem()
+          .actorSelection("/system/IO-TCP/selectors/*/*")
+          .tell(PoisonPill.getInstance(), null);
+      pod.getWhenTerminated().toCompletableFuture().orTimeout(2, TimeUnit.MINUTES).join();
+    }
   }
 
   /**
@@ -226,7 +243,6 @@ final class ShopPods implements AutoCloseable {
   @Override
   public void close() {
     apiServer.stop(0);
-    pods.forEach(ActorSystem::terminate);
-    pods.forEach(pod -> pod.getWhenTerminated().toCompletableFuture().join());
+    end(pods);
   }
 }
