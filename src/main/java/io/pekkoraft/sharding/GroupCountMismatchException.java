@@ -14,9 +14,9 @@ public final class GroupCountMismatchException extends IllegalStateException {
   @InternalApi
   public GroupCountMismatchException(int existing, int configured) {
     super(
-        "The entities are hashed into "
+        "The number of groups in the event store is "
             + existing
-            + " groups, but this node is configured for "
+            + ", but this node has started with "
             + configured
             + ". Set pekko-raft.event-store.groups = "
             + existing

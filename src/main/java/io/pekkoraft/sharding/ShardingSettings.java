@@ -5,13 +5,15 @@ import io.pekkoraft.internal.common.util.FormerSettings;
 import io.pekkoraft.internal.common.util.SettingsReader;
 import io.pekkoraft.internal.common.util.Slices;
 import java.time.Duration;
+import java.util.OptionalInt;
 import org.apache.pekko.actor.typed.ActorSystem;
 
 /**
  * Settings of replicated entities. {@code reference.conf} describes each of them under {@code
  * pekko-raft.event-store} and {@code pekko-raft.sharding}.
  *
- * @param groups the number of Raft groups into which the entities are hashed, from 1 to 1024
+ * @param groups the number of Raft groups, from 1 to 1024; empty for that of the existing store, or
+ *     one in a new store
  * @param replicas the number of peers of each group, from 1 to 9
  * @param passivateIdleAfter the time without a command after which the node that leads the group
  *     passivates an entity; positive
@@ -19,13 +21,13 @@ import org.apache.pekko.actor.typed.ActorSystem;
  *     1
  */
 public record ShardingSettings(
-    int groups, int replicas, Duration passivateIdleAfter, int maxWaiting) {
+    OptionalInt groups, int replicas, Duration passivateIdleAfter, int maxWaiting) {
 
   /** The maximum number of replicas of a group. */
   public static final int MAX_REPLICAS = 9;
 
   public ShardingSettings {
-    requireInRange("event-store.groups", groups, Slices.COUNT);
+    groups.ifPresent(count -> requireInRange("event-store.groups", count, Slices.COUNT));
     requireInRange("event-store.replicas", replicas, MAX_REPLICAS);
     if (passivateIdleAfter.isNegative() || passivateIdleAfter.isZero()) {
       throw new IllegalArgumentException(
@@ -57,7 +59,9 @@ public record ShardingSettings(
   public static ShardingSettings create(Config raft) {
     FormerSettings.refuseInSection(raft);
     return new ShardingSettings(
-        raft.getInt("event-store.groups"),
+        raft.getString("event-store.groups").equals("auto")
+            ? OptionalInt.empty()
+            : OptionalInt.of(raft.getInt("event-store.groups")),
         raft.getInt("event-store.replicas"),
         raft.getDuration("sharding.passivate-idle-after"),
         raft.getInt("sharding.max-waiting"));

@@ -99,7 +99,10 @@ public final class SimulatedEntities {
     var limits =
         new EntityLimits(
             new ShardingSettings(
-                groups.size(), defaults.replicas(), PASSIVATE_IDLE_AFTER, defaults.maxWaiting()),
+                defaults.groups(),
+                defaults.replicas(),
+                PASSIVATE_IDLE_AFTER,
+                defaults.maxWaiting()),
             HEAP_BYTES);
     var processors = new ArrayList<ActorRef<GroupProcessor.Message>>();
     for (var writer :

@@ -140,7 +140,7 @@ public final class PeerStorage {
   }
 
   /** Whether the embedded journal has ever stored events of a peer. */
-  private static boolean hasJournalOf(ActorSystem<?> system, String group, PeerId id) {
+  public static boolean hasJournalOf(ActorSystem<?> system, String group, PeerId id) {
     return WalExtension.hasEverStored(system, PeerPersistence.persistenceId(group, id));
   }
 

@@ -102,9 +102,10 @@ public final class Node implements Extension {
     }
 
     // 2. The data directory.
+    int groupCount = settings.groups().orElseGet(() -> storedGroupCount(system, raft).orElse(1));
     var setup =
         new Placement.Setup(
-            settings.groups(), settings.replicas(), ReplicaStateMachine::new, WriteTime::of, raft);
+            groupCount, settings.replicas(), ReplicaStateMachine::new, WriteTime::of, raft);
     this.placement =
         Placement.isClusterNode(system)
             ? new ClusterPlacement(system, setup)
@@ -120,7 +121,7 @@ public final class Node implements Extension {
 
     // 3. The parts that follow the leaders. They precede the peers, which report an election once.
     ClockExchange.start(system, placement);
-    var names = IntStream.range(0, settings.groups()).mapToObj(Placement::groupName).toList();
+    var names = IntStream.range(0, groupCount).mapToObj(Placement::groupName).toList();
     var writers =
         EventWriters.start(
             system,
@@ -143,7 +144,7 @@ public final class Node implements Extension {
     // 5. The scrub, backups, status, erasure and health.
     this.scrub =
         Placement.hasDataDir(system)
-            ? Optional.of(new Scrub(system, scrubSettings, placement, settings.groups()))
+            ? Optional.of(new Scrub(system, scrubSettings, placement, groupCount))
             : Optional.empty();
 
     var data = new EntityData(placement, groups, writers, scrub);
@@ -205,6 +206,12 @@ public final class Node implements Extension {
               + " its members alone. Remove the setting. To spread the replicas over sites, set"
               + " pekko-raft.event-store.zone.");
     }
+  }
+
+  private static Optional<Integer> storedGroupCount(ActorSystem<?> system, RaftSettings raft) {
+    return Placement.isClusterNode(system)
+        ? ClusterPlacement.storedGroupCount(system)
+        : LocalPlacement.storedGroupCount(system, raft);
   }
 
   private static RaftSettings raftSettings(ActorSystem<?> system) {

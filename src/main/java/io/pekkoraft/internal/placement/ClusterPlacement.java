@@ -116,6 +116,14 @@ public final class ClusterPlacement implements Placement {
     return placementDirectory(system).filter(PlacementFiles::hasTable).isPresent();
   }
 
+  /** The number of groups in this node's saved placement table, if it has one. Starts nothing. */
+  public static Optional<Integer> storedGroupCount(ActorSystem<?> system) {
+    return placementDirectory(system)
+        .filter(PlacementFiles::hasTable)
+        .flatMap(directory -> PlacementFiles.in(directory).saved())
+        .map(saved -> saved.table().entityGroupCount());
+  }
+
   @Override
   public List<RaftGroup> start() {
     var clients =

@@ -1,6 +1,7 @@
 package io.pekkoraft.internal.placement;
 
 import io.pekkoraft.PeerId;
+import io.pekkoraft.RaftSettings;
 import io.pekkoraft.StateMachine;
 import io.pekkoraft.health.ReadinessProblem;
 import io.pekkoraft.internal.common.files.DataDirectory;
@@ -8,6 +9,7 @@ import io.pekkoraft.internal.common.files.FormatMarker;
 import io.pekkoraft.internal.common.util.Causes;
 import io.pekkoraft.internal.common.util.FormatVersions;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
+import io.pekkoraft.internal.group.PeerStorage;
 import io.pekkoraft.internal.placement.driver.PlacementGroup;
 import io.pekkoraft.internal.placement.driver.PlacementStateMachine;
 import io.pekkoraft.internal.placement.plan.PlacementRules;
@@ -54,6 +56,19 @@ public final class LocalPlacement implements Placement {
 
   private static PeerId peer(int number) {
     return PeerId.of("r" + number);
+  }
+
+  /**
+   * The number of groups that the WAL has, if it has any. The placement table confirms it later,
+   * because it can be read only when its group runs.
+   */
+  public static Optional<Integer> storedGroupCount(ActorSystem<?> system, RaftSettings raft) {
+    var count = 0;
+    while (PeerStorage.usesEmbeddedJournal(raft)
+        && PeerStorage.hasJournalOf(system, Placement.groupName(count), PEER)) {
+      count++;
+    }
+    return Optional.of(count).filter(found -> found > 0);
   }
 
   @Override

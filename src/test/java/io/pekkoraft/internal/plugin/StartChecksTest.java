@@ -90,7 +90,7 @@ class StartChecksTest {
   @DisplayName(
       "each mode refuses the other's directory, and one command takes 50 entities to a cluster")
   void toCluster() throws Exception {
-    writeFifty(systems.start("one", ""), "a.b", "a", ".", "b");
+    writeFifty(systems.start("one", "pekko-raft.event-store.groups = 3"), "a.b", "a", ".", "b");
     systems.close();
     assertThatThrownBy(() -> systems.startNode("one", "store", ""))
         .hasMessageContaining("journal to-cluster");
@@ -106,7 +106,12 @@ class StartChecksTest {
     assertThat(journal("to-cluster", "n1", "n4").exits(1).err()).contains("has no event store");
     assertThatThrownBy(() -> systems.start("n1", ""))
         .hasMessageContaining("Include pekko-raft-cluster");
-    writeFifty(startCluster().get(2), "a.bc", "c");
+    var cluster =
+        NODES.stream()
+            .map(name -> systems.startNode(name, "store", "pekko-raft.event-store.groups = auto"))
+            .toList();
+    writeFifty(cluster.get(2), "a.bc", "c");
+    assertThat(Node.get(cluster.get(2)).groups()).hasSize(3);
   }
 
   @Test

@@ -23,6 +23,9 @@ import java.util.function.Predicate;
  * Decides on which data directories replicas are created, and which ones are moved or removed.
  * Unless its directory is lost, a replica is moved or added only while all directories of its group
  * are present.
+ *
+ * <p>If the store has one group, the placement group follows it to the same directories. Otherwise
+ * the cluster would depend on two quorums, and could lose the members that have its data.
  */
 final class MovePlanner {
   /**
@@ -32,6 +35,9 @@ final class MovePlanner {
   private static final Comparator<DataDirLoad> BY_NUMBER =
       Comparator.comparingInt(dataDir -> dataDir.number);
 
+  private static final String FIRST_GROUP = PlacementTable.ENTITY_GROUP_PREFIX + 0;
+
+  private final boolean hasOneGroup;
   private final int wantedReplicas;
   private final int movesPerNode;
   private final List<Move> movesInProgress;
@@ -73,6 +79,7 @@ final class MovePlanner {
         .groups()
         .forEach((group, numbers) -> numbers.forEach(number -> add(group, dataDirs.get(number))));
     this.movesPerNode = movesPerNode;
+    hasOneGroup = table.entityGroupCount() == 1 && members.containsKey(FIRST_GROUP);
     wantedReplicas = table.replicas();
     movesInProgress = table.moves();
     movesInProgress.forEach(this::apply);
@@ -173,7 +180,34 @@ final class MovePlanner {
         .or(() -> moveOffDataDirs(DataDirState.DRAINING::equals))
         .or(() -> resize(this::grow))
         .or(this::spreadOverZones)
-        .or(this::balance);
+        .or(this::balance)
+        .or(this::follow);
+  }
+
+  private boolean follows(String group) {
+    return hasOneGroup && group.equals(PlacementTable.GROUP);
+  }
+
+  /** Whether a replica of the group on this directory would be apart from the only other group. */
+  private boolean isApart(String group, DataDirLoad dataDir) {
+    return hasOneGroup
+        && !dataDir.groups.contains(follows(group) ? FIRST_GROUP : PlacementTable.GROUP);
+  }
+
+  /** Moves a replica of the placement group to a directory of the only other group. */
+  private Optional<Move> follow() {
+    var group = PlacementTable.GROUP;
+    if (!follows(group)) {
+      return Optional.empty();
+    }
+    return members.get(group).stream()
+        .filter(from -> isApart(group, from) && !isBusy(from) && canMove(group, from))
+        .flatMap(
+            from ->
+                members.get(FIRST_GROUP).stream()
+                    .filter(to -> canTake(group, to) && !isBusy(to))
+                    .map(to -> move(group, from, to)))
+        .findFirst();
   }
 
   private Optional<Move> resize(Function<String, Optional<Move>> plan) {
@@ -205,6 +239,7 @@ final class MovePlanner {
                 .thenComparing(dataDir -> !dataDir.isPresent)
                 .thenComparing(dataDir -> !dataDir.canReceive())
                 .thenComparing(dataDir -> dataDir.countInZone(members.get(group)))
+                .thenComparing(dataDir -> isApart(group, dataDir))
                 .thenComparing(DataDirLoad::compareLoad)
                 .thenComparing(dataDir -> !leads(dataDir, group)));
     var canBegin =
@@ -225,11 +260,19 @@ final class MovePlanner {
         : surplus(group) <= 0 && isIdle(group) && isComplete(group);
   }
 
-  /** Whether a group has a leader, and no move. */
+  /**
+   * Whether a group has a leader, and no move. A following placement group also waits for the other
+   * group's move, whose copy takes long: their voters then differ only briefly.
+   */
   private boolean isIdle(String group) {
     return !leaderless.contains(group)
-        && !excludedGroups.contains(group)
-        && removals.stream().noneMatch(move -> move.group().equals(group));
+        && !hasMove(group)
+        && !(follows(group) && hasMove(FIRST_GROUP));
+  }
+
+  private boolean hasMove(String group) {
+    return excludedGroups.contains(group)
+        || removals.stream().anyMatch(move -> move.group().equals(group));
   }
 
   private boolean isComplete(String group) {
@@ -254,7 +297,7 @@ final class MovePlanner {
    */
   private Optional<Move> firstMoveAway(DataDirLoad from) {
     return from.groups.stream()
-        .sorted(Comparator.comparing(group -> leads(from, group)))
+        .sorted(Comparator.comparing(this::follows).thenComparing(group -> leads(from, group)))
         .flatMap(group -> moveAway(group, from).stream())
         .findFirst();
   }
@@ -277,6 +320,7 @@ final class MovePlanner {
 
   private Optional<Move> spreadOverZones() {
     return members.keySet().stream()
+        .filter(group -> !follows(group))
         .flatMap(
             group ->
                 members.get(group).stream().flatMap(from -> moveOutOfZone(group, from).stream()))
@@ -339,13 +383,19 @@ final class MovePlanner {
    */
   private Optional<DataDirLoad> bestTarget(String group, Collection<DataDirLoad> others) {
     return dataDirs.values().stream()
-        .filter(dataDir -> dataDir.canReceive() && !dataDir.groups.contains(group))
-        .filter(dataDir -> !removals.contains(Move.removing(group, dataDir.number)))
+        .filter(dataDir -> canTake(group, dataDir))
         .min(
             Comparator.comparing((DataDirLoad dataDir) -> dataDir.countInZone(others))
+                .thenComparing(dataDir -> isApart(group, dataDir))
                 .thenComparing(this::isBusy)
                 .thenComparing(DataDirLoad::compareLoad)
                 .thenComparing(dataDir -> tieBreaker(group, dataDir.number)));
+  }
+
+  private boolean canTake(String group, DataDirLoad dataDir) {
+    return dataDir.canReceive()
+        && !dataDir.groups.contains(group)
+        && !removals.contains(Move.removing(group, dataDir.number));
   }
 
   /**

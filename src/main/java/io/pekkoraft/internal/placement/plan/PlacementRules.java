@@ -54,11 +54,11 @@ public record PlacementRules(Duration lostAfter, int movesPerNode) {
       table = table.withNewDataDir(dataDir);
     }
     var planner = new MovePlanner(table, table.dataDirs().keySet(), 1);
-    table =
-        table.withGroup(PlacementTable.GROUP, planner.foundersOf(PlacementTable.GROUP, replicas));
+    var voters = planner.foundersOf(PlacementTable.GROUP, replicas);
+    table = table.withGroup(PlacementTable.GROUP, voters);
     for (var number = 0; number < groups; number++) {
       var group = PlacementTable.ENTITY_GROUP_PREFIX + number;
-      table = table.withGroup(group, planner.foundersOf(group, replicas));
+      table = table.withGroup(group, groups == 1 ? voters : planner.foundersOf(group, replicas));
     }
     return table;
   }

@@ -25,6 +25,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.Queue;
 import java.util.Set;
 import java.util.function.BiConsumer;
@@ -110,7 +111,9 @@ class ActiveEntitiesTest {
     nanosPerEvent = 0;
     store = new InMemoryEventGroup(1 << 20, () -> 1);
     limits =
-        new EntityLimits(new ShardingSettings(1, 1, Duration.ofMinutes(2), MAX_WAITING), 10_000);
+        new EntityLimits(
+            new ShardingSettings(OptionalInt.empty(), 1, Duration.ofMinutes(2), MAX_WAITING),
+            10_000);
     var group =
         new EventGroup() {
           @Override

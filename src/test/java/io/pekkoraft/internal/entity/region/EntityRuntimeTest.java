@@ -54,9 +54,10 @@ class EntityRuntimeTest {
   }
 
   @Test
-  @DisplayName("ten types share 16 groups, keep their entities apart, and are quiescent at rest")
+  @DisplayName("ten types share one group, keep their entities apart, and are quiescent at rest")
   void typesShareQuiescentGroups() throws Exception {
-    var sharding = start("pekko-raft.election-timeout { min = 1s, max = 2s }");
+    var sharding =
+        start("pekko-raft { event-store.groups = auto, election-timeout { min = 1s, max = 2s } }");
     await(Node.get(kit.system()).ready()); // The groups start without any type.
 
     for (var i = 0; i < 10; i++) {
@@ -71,8 +72,8 @@ class EntityRuntimeTest {
     }
 
     assertThat(await(LocalPeerStatus.ask(kit.system(), TIMEOUT)))
-        .as("one peer of 16 entity groups and of the placement group")
-        .hasSize(17);
+        .as("one peer of the entity group and one of the placement group")
+        .hasSize(2);
     awaitUntil(
         () ->
             await(LocalPeerStatus.ask(kit.system(), TIMEOUT)).stream()
@@ -111,6 +112,18 @@ class EntityRuntimeTest {
             });
 
     awaitValue(() -> deadLetters.receiveMessage().message(), command::equals);
+  }
+
+  @Test
+  @DisplayName("a store of 16 groups keeps them if the settings name no number")
+  void keepsGroupsByDefault() throws Exception {
+    await(start("pekko-raft.event-store.groups = 16").init(accounts("Account")));
+    stop();
+
+    var sharding = start("pekko-raft.event-store.groups = auto");
+
+    await(sharding.init(accounts("Account")));
+    assertThat(sharding.groups()).hasSize(16);
   }
 
   @Test

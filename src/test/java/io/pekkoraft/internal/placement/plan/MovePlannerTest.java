@@ -10,6 +10,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Random;
 import java.util.Set;
 import java.util.SortedSet;
 import java.util.stream.Collectors;
@@ -235,6 +236,64 @@ class MovePlannerTest {
   /** A planner with one move at a time for each data directory, while directory 2 is away. */
   private static MovePlanner plannerWithoutDataDir2(PlacementTable table) {
     return new MovePlanner(table, Set.of(1, 3, 4), 1);
+  }
+
+  /** One group and the placement group on the same three of five directories. */
+  private static PlacementTable oneGroupOnFive() {
+    return PlacementRules.firstTable(
+        TABLE_ID, List.copyOf(table(0, 5, "", "", "", "", "").dataDirs().values()), 1, 3);
+  }
+
+  @Test
+  @DisplayName("the placement group ends on the directories of the only group, whatever happens")
+  void placementGroupFollows() {
+    for (var seed = 0; seed < 200; seed++) {
+      var random = new Random(seed);
+      var table = oneGroupOnFive();
+      for (var step = 0; step < 8; step++) {
+        assertThat(table.groups().get(PlacementTable.GROUP))
+            .as("seed %d, step %d", seed, step)
+            .isEqualTo(table.groups().get("entities-0"))
+            .hasSize(table.replicas());
+        table = afterAllMoves(changed(changed(table, random), random));
+      }
+    }
+  }
+
+  /** Sets another number of replicas, or replaces a directory by one of any zone and capacity. */
+  private static PlacementTable changed(PlacementTable table, Random random) {
+    if (random.nextInt(3) == 0) {
+      return table.withReplicas(1 + random.nextInt(5));
+    }
+    var up =
+        table.dataDirs().keySet().stream()
+            .filter(number -> table.dataDirs().get(number).state() == DataDirState.UP)
+            .toList();
+    var state = random.nextBoolean() ? DataDirState.LOST : DataDirState.DRAINING;
+    var name = "new-" + table.highestDataDirNumber();
+    return table
+        .withDataDir(up.get(random.nextInt(up.size())), dataDir -> dataDir.withState(state))
+        .withNewDataDir(
+            new DataDir(
+                name, name, "z" + random.nextInt(3), 1 + random.nextInt(200), "", DataDirState.UP));
+  }
+
+  @Test
+  @DisplayName(
+      "the placement group leaves a draining directory after the only group, a lost one with it")
+  void placementGroupWaitsForTheCopy() {
+    var table = oneGroupOnFive();
+    int from = table.groups().get("entities-0").first();
+    var draining = table.withDataDir(from, dataDir -> dataDir.withState(DataDirState.DRAINING));
+    var lost = table.withDataDir(from, dataDir -> dataDir.withState(DataDirState.LOST));
+
+    assertThat(moves(draining)).extracting(Move::group).containsExactly("entities-0");
+    var copy = moves(draining).get(0);
+    var following = new Move(PlacementTable.GROUP, from, copy.to());
+    var copying = draining.withMoves(List.of(copy));
+    assertThat(moves(copying)).isEmpty();
+    assertThat(moves(copying.withCompleted(copy))).containsExactly(following);
+    assertThat(moves(lost)).containsExactly(copy, following);
   }
 
   @Test
