@@ -9,6 +9,7 @@ import com.typesafe.config.ConfigUtil;
 import io.pekkoraft.internal.common.files.DataDirectory;
 import io.pekkoraft.internal.common.util.FormerSettings;
 import io.pekkoraft.internal.common.util.InternalLimits;
+import io.pekkoraft.internal.common.util.LogSize;
 import io.pekkoraft.internal.common.util.SettingsReader;
 import io.pekkoraft.javadsl.RaftClient;
 import io.pekkoraft.javadsl.RaftGroup;
@@ -148,8 +149,8 @@ public record RaftSettings(
                 maxEntries,
                 config.getBytes("snapshots.max-size"),
                 Math.min(maxEntries, limits.snapshotMinEntries()),
-                config.getBytes("snapshots.keep-size")),
-            config.getBytes("snapshots.max-log-size")),
+                LogSize.KEPT.bytes(config)),
+            LogSize.MAX.bytes(config)),
         read(Wal.class, config, "wal"),
         new Client(
             config.getDuration("client.timeout"),

@@ -18,6 +18,7 @@ import io.pekkoraft.internal.common.files.FormatMarker;
 import io.pekkoraft.internal.common.util.Ask;
 import io.pekkoraft.internal.common.util.ClusterClock;
 import io.pekkoraft.internal.common.util.ExtensionKey;
+import io.pekkoraft.internal.common.util.LogSize;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
 import io.pekkoraft.internal.common.util.SettingsReader;
 import io.pekkoraft.internal.downing.Downing;
@@ -87,7 +88,7 @@ public final class Node implements Extension {
     reportStarting(system);
 
     // 1. The checks that need no open file.
-    var raft = raftSettings(system);
+    var plain = RaftSettings.create(system);
     var settings = ShardingSettings.create(system);
     var scrubSettings = Scrub.Settings.of(system);
     var archive = ArchiveSettings.of(system);
@@ -102,7 +103,8 @@ public final class Node implements Extension {
     }
 
     // 2. The data directory.
-    int groupCount = settings.groups().orElseGet(() -> storedGroupCount(system, raft).orElse(1));
+    int groupCount = settings.groups().orElseGet(() -> storedGroupCount(system, plain).orElse(1));
+    var raft = raftSettings(system, groupCount);
     var setup =
         new Placement.Setup(
             groupCount, settings.replicas(), ReplicaStateMachine::new, WriteTime::of, raft);
@@ -214,8 +216,8 @@ public final class Node implements Extension {
         : LocalPlacement.storedGroupCount(system, raft);
   }
 
-  private static RaftSettings raftSettings(ActorSystem<?> system) {
-    var config = DataDirectory.settingsOf(system);
+  private static RaftSettings raftSettings(ActorSystem<?> system, int groupCount) {
+    var config = LogSize.sharedAmong(groupCount, DataDirectory.settingsOf(system));
     var after = SettingsReader.durationOrOff(config, "quiescence.after").orElse(QUIESCENT_AFTER);
     return RaftSettings.create(
         config.withValue(
@@ -294,7 +296,10 @@ public final class Node implements Extension {
                     silent,
                     groups.size());
               } else {
-                LOG.info("The event store has started: all {} groups answer.", groups.size());
+                LOG.info(
+                    "The event store has started: {} of {} groups answer.",
+                    groups.size(),
+                    groups.size());
               }
               return Done.done();
             });

@@ -25,8 +25,6 @@ import org.jspecify.annotations.Nullable;
  * recently used first. Not thread-safe.
  */
 final class ActiveEntities {
-  /** Limits the memory for pages of events, and for entities whose size is not known yet. */
-  static final int MAX_LOADS = 64;
 
   private final Function<String, EntityProcessor> processors;
   private final EntityLimits limits;
@@ -115,7 +113,7 @@ final class ActiveEntities {
     }
     if (entity.waiting.isEmpty()) {
       becomeIdle(entity);
-    } else if (!entity.processor.isLoaded() && loads == MAX_LOADS) {
+    } else if (!entity.processor.isLoaded() && loads >= limits.maxLoadsOfGroup()) {
       waitingToLoad.addLast(entity);
     } else {
       entity.running = new Running(entity, entity.waiting.removeFirst());
@@ -130,7 +128,7 @@ final class ActiveEntities {
     entity.running = null;
     resize(entity, entity.processor.heapBytes());
     loads -= attempt.isLoad ? 1 : 0;
-    while (loads < MAX_LOADS && !waitingToLoad.isEmpty()) {
+    while (loads < limits.maxLoadsOfGroup() && !waitingToLoad.isEmpty()) {
       proceed(waitingToLoad.removeFirst());
     }
     if (failure instanceof NotLeader || failure instanceof SequenceConflict) {

@@ -14,6 +14,11 @@ public final class EntityLimits {
   /** The default of {@code pekko.cluster.sharding.buffer-size}. */
   private static final int MAX_COMMANDS = 100_000;
 
+  /** Limits the memory for pages of events, and for entities whose size is not known yet. */
+  static final int MAX_LOADS = 512;
+
+  private static final int MIN_LOADS_OF_GROUP = 16;
+
   private final ShardingSettings settings;
   private final long heapBytes;
   private final AtomicLong usedBytes = new AtomicLong();
@@ -40,6 +45,11 @@ public final class EntityLimits {
   /** The groups that this node leads have equal shares, and may borrow what the others leave. */
   boolean mustShrink(long groupBytes) {
     return usedBytes.get() > heapBytes && groupBytes > heapBytes / Math.max(1, ledGroups.size());
+  }
+
+  /** How many entities each of the groups that this node leads may load at a time. */
+  int maxLoadsOfGroup() {
+    return Math.max(MIN_LOADS_OF_GROUP, MAX_LOADS / Math.max(1, ledGroups.size()));
   }
 
   void leadershipGained(Object group) {

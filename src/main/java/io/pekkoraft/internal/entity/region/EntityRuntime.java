@@ -21,6 +21,8 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -76,19 +78,17 @@ public final class EntityRuntime {
       List<EventWriter> writers, ShardingSettings settings) {
     var limits =
         new EntityLimits(settings, MemoryBudget.get(system).bytesFor(MemoryBudget.Share.ENTITIES));
-    // Groups share executors, so that a thread that wakes up finds several tasks.
+    // Few executors, so that a thread that wakes up finds several tasks. Each group uses all.
     var executors =
         Stream.generate(() -> RaftDispatchers.newEntityExecutor(system))
             .limit(Math.max(1, Runtime.getRuntime().availableProcessors() / 2))
             .toList();
+    Executor anyExecutor =
+        task -> executors.get(ThreadLocalRandom.current().nextInt(executors.size())).execute(task);
     var processors = new ArrayList<ActorRef<GroupProcessor.Message>>();
     for (var number = 0; number < writers.size(); number++) {
       var environment =
-          new EntityEnvironment(
-              system,
-              writers.get(number),
-              executors.get(number % executors.size()),
-              System::nanoTime);
+          new EntityEnvironment(system, writers.get(number), anyExecutor, System::nanoTime);
       processors.add(
           system.systemActorOf(
               GroupProcessor.create(

@@ -34,7 +34,7 @@ import org.apache.pekko.pattern.StatusReply;
  * previous snapshot file is deleted only after the journal durably names the new one.
  */
 public final class PeerSnapshots {
-  /** With its data on disk, a peer keeps this part of {@code max-log-size} in memory: 256 KiB. */
+  /** With its data on disk, a peer keeps this part of {@code max-log-size} in memory. */
   private static final int LOADED_LOG_DIVISOR = 512;
 
   private final PeerContext context;

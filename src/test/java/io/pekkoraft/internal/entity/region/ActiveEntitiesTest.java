@@ -426,12 +426,12 @@ class ActiveEntitiesTest {
   @Test
   @DisplayName("a limited number of entities load at once, and the others wait")
   void limitedLoads() {
-    for (var i = 0; i < 200; i++) {
+    for (var i = 0; i < 600; i++) {
       send("Words|" + i, "x");
     }
-    assertThat(submitted).hasSize(ActiveEntities.MAX_LOADS);
+    assertThat(submitted).hasSize(EntityLimits.MAX_LOADS);
     answerAll();
-    assertThat(outcomes).hasSize(200).containsOnly("[x]");
+    assertThat(outcomes).hasSize(600).containsOnly("[x]");
   }
 
   @Test
