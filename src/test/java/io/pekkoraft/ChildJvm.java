@@ -28,6 +28,7 @@ public final class ChildJvm {
   public static List<String> command(String... arguments) {
     var command = new ArrayList<>(List.of(JAVA));
     command.addAll(OPTIONS);
+    command.addAll(TestMatrix.jvmOptions());
     command.addAll(List.of(arguments));
     return command;
   }

@@ -13,27 +13,31 @@ import org.junit.jupiter.api.extension.ExtensionContext;
 /**
  * Gives the nodes of a test class four event loops, as they have on eight cores. On the two cores
  * of CI they would have one, which hides races between groups. Half of the node tests have this
- * annotation.
+ * annotation. A number of the {@link TestMatrix} takes precedence.
  */
 @ExtendWith(FourEventLoops.SystemProperty.class)
 @Retention(RetentionPolicy.RUNTIME)
 @Target(ElementType.TYPE)
 public @interface FourEventLoops {
-  /** The system property. Fixtures pass it on to the processes that they start. */
-  String SETTING = "pekko-raft.node.tcp.threads";
 
   /** Sets the property while the class runs. */
   final class SystemProperty implements BeforeAllCallback, AfterAllCallback {
+    private static final boolean IS_GIVEN = System.getProperty(TestMatrix.EVENT_LOOPS) != null;
+
     @Override
     public void beforeAll(ExtensionContext context) {
-      System.setProperty(SETTING, "4");
-      ConfigFactory.invalidateCaches();
+      if (!IS_GIVEN) {
+        System.setProperty(TestMatrix.EVENT_LOOPS, "4");
+        ConfigFactory.invalidateCaches();
+      }
     }
 
     @Override
     public void afterAll(ExtensionContext context) {
-      System.clearProperty(SETTING);
-      ConfigFactory.invalidateCaches();
+      if (!IS_GIVEN) {
+        System.clearProperty(TestMatrix.EVENT_LOOPS);
+        ConfigFactory.invalidateCaches();
+      }
     }
   }
 }

@@ -34,9 +34,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import shop.Transaction;
 
-/**
- * Runs the examples of projections.md, with the default of 16 groups and the stock offset table.
- */
+/** Runs the examples of projections.md, with the stock offset table. */
 @FullTier
 class ProjectionsTest {
   private static final int ACCOUNTS = 20;
@@ -49,7 +47,7 @@ class ProjectionsTest {
         "node",
         """
         include "pekko-raft-cluster"
-        pekko-raft.event-store { groups = 16, replicas = 1 }
+        pekko-raft.event-store { replicas = 1 }
         pekko.remote.artery.canonical { hostname = 127.0.0.1, port = %1$s }
         pekko.cluster { seed-nodes = ["pekko://app@127.0.0.1:%1$s"], jmx.enabled = off }
         pekko.coordinated-shutdown.run-by-actor-system-terminate = off

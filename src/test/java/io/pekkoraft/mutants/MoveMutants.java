@@ -8,12 +8,27 @@ import java.util.stream.Stream;
 /** Mutants (deliberate mistakes) in the moves of replicas. */
 final class MoveMutants {
   private static final String AVAILABLE = "own: a group serves while its replicas move";
+  private static final String ONE_QUORUM =
+      "own: one group and the placement group have the same voters";
   private static final String TABLE = "own: the placement table lists the members of each group";
 
   private MoveMutants() {}
 
   static Stream<Mutant> all() {
     return Stream.of(
+        mutant(
+            "the placement group does not follow the only group",
+            ONE_QUORUM,
+            Story.MOVE_PLANS,
+            edit("internal/placement/plan/MovePlanner.java", ".or(this::follow)", "")),
+        mutant(
+            "the placement group moves while the only group is copied",
+            ONE_QUORUM,
+            Story.MOVE_PLANS,
+            edit(
+                "internal/placement/plan/MovePlanner.java",
+                "&& !(follows(group) && hasMove(FIRST_GROUP))",
+                "")),
         mutant(
             "a move promotes a learner that has not caught up",
             AVAILABLE,

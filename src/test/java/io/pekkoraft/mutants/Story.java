@@ -81,11 +81,12 @@ enum Story implements LongFunction<String> {
   VOTES(1, new UnitTests("eventstore.scrub.ComparisonTest")),
   REQUESTS(1, new UnitTests("eventstore.schema.RequestRulesTest")),
   BACKUP_CUT(1, new UnitTests("admin.backup.EntityCutTest")),
-  ARCHIVE(6, seed -> ArchiveSimulation.run(seed, Duration.ofHours(2))),
+  ARCHIVE(6, seed -> ArchiveSimulation.run(seed, 3, Duration.ofHours(2))),
   ARCHIVE_LOCATION(1, new UnitTests("admin.archive.ArchiveLocationTest")),
   ARCHIVE_TIMES(1, new UnitTests("admin.archive.ArchiveTimeTest")),
   DRILL(1, new UnitTests("admin.archive.DrillTest")),
   MOVE_STEPS(1, new UnitTests("placement.driver.ReplicaMoveTest")),
+  MOVE_PLANS(1, new UnitTests("placement.plan.MovePlannerTest")),
   FOUNDING_STEPS(1, new UnitTests("placement.cluster.ClusterFounderTest")),
   RESTARTED_MAJORITY(2, FoundingStories::majorityRestarts),
 

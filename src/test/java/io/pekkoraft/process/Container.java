@@ -49,7 +49,7 @@ final class Container {
     spec.get("command").forEach(word -> options.add(word.asText()));
     options.removeIf(word -> !word.startsWith("-D"));
     options.add("-Dshop.port=" + node.shopPort());
-    options.add("-Dpekko-raft.event-store.groups=" + cluster.groups());
+    options.add(cluster.groupsOption());
     command.addAll(
         Jvm.command(
             options, List.of("samples/src/main/resources", "target/sample-lib/*"), Shop.class));

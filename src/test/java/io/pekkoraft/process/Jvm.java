@@ -4,7 +4,6 @@ import static java.nio.file.StandardOpenOption.CREATE;
 import static java.nio.file.StandardOpenOption.WRITE;
 
 import io.pekkoraft.ChildJvm;
-import io.pekkoraft.FourEventLoops;
 import java.io.File;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
@@ -46,10 +45,7 @@ final class Jvm {
             // The Pekko Discovery in target/sample-lib is older than the Pekko of this build.
             "-Dpekko.fail-mixed-versions=off",
             "-XX:SharedArchiveFile=" + ARCHIVE);
-    var eventLoops = System.getProperty(FourEventLoops.SETTING);
-    if (eventLoops != null) {
-      command.add("-D" + FourEventLoops.SETTING + "=" + eventLoops);
-    }
+
     command.addAll(options);
     command.addAll(List.of("-cp", String.join(File.pathSeparator, entries), main.getName()));
     return command;

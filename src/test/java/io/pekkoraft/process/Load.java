@@ -22,8 +22,8 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * One client for each Raft group, which sells its own product unit by unit through random nodes.
- * Each reply tells how many units are sold, so it shows a lost or repeated write at once.
+ * At least one client for each Raft group. Each sells its own product unit by unit through random
+ * nodes. Each reply tells how many units are sold, so it shows a lost or repeated write at once.
  */
 final class Load implements AutoCloseable {
   /** Sales are counted modulo this number, so a delivery may be repeated after a timeout. */
@@ -31,6 +31,9 @@ final class Load implements AutoCloseable {
 
   /** Leaves most of a small machine to the nodes that start. */
   private static final int PAUSE_MILLIS = 500;
+
+  /** Enough that most nodes have the shard of a product. */
+  private static final int MIN_CLIENTS = 6;
 
   private final ShopCluster cluster;
   private final List<Client> clients;
@@ -41,7 +44,8 @@ final class Load implements AutoCloseable {
 
   Load(ShopCluster cluster) {
     this.cluster = cluster;
-    this.clients = IntStream.range(0, cluster.groups()).mapToObj(Client::new).toList();
+    this.clients =
+        IntStream.range(0, Math.max(MIN_CLIENTS, cluster.groups())).mapToObj(Client::new).toList();
   }
 
   /**
@@ -177,10 +181,11 @@ final class Load implements AutoCloseable {
     private volatile long unanswered;
     private volatile long sold;
 
-    Client(int group) {
+    Client(int number) {
+      var group = number % cluster.groups();
       product =
           Stream.iterate(0, i -> i + 1)
-              .map(i -> i + "-in-group-" + group)
+              .map(i -> i + "-of-client-" + number)
               .filter(id -> Slices.groupOf("Product|" + id, cluster.groups()) == group)
               .findFirst()
               .orElseThrow();

@@ -5,6 +5,7 @@ import static io.pekkoraft.Futures.awaitValue;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.typesafe.config.ConfigRenderOptions;
 import io.pekkoraft.Postgres;
+import io.pekkoraft.TestMatrix;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.IntSummaryStatistics;
@@ -75,7 +76,8 @@ class ShardingOutageBenchmark {
         System.getProperty("process.downing", "quorum,resolver,tuned-resolver").split(",")) {
       try (var database = name.equals("quorum") ? null : Postgres.start(Network.BRIDGE);
           var cluster =
-              new ShopCluster(name, SweepingShop.class, 16, number -> hosts.get(number - 1))) {
+              new ShopCluster(
+                  name, SweepingShop.class, TestMatrix.groups(), number -> hosts.get(number - 1))) {
         cluster.set(SHARDING);
         if (database != null) {
           cluster.exclude("pekko-raft");

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.pekkoraft.Bytes;
 import io.pekkoraft.Programs;
 import io.pekkoraft.S3Server;
+import io.pekkoraft.TestMatrix;
 import io.pekkoraft.internal.eventstore.RecordInput;
 import io.pekkoraft.internal.eventstore.replica.StoredReplica;
 import io.pekkoraft.internal.eventstore.rocksdb.RocksEngine;
@@ -46,7 +47,7 @@ class ShopArchiveTest {
           + " what the console has shown, and any earlier time")
   void disaster() throws Exception {
     try (var s3 = new S3Server(directory.resolve("s3"));
-        var cluster = ShopCluster.create("archived", Shop.class, 4);
+        var cluster = ShopCluster.create("archived", Shop.class, TestMatrix.groups());
         var load = new Load(cluster)) {
       var disaster = new Disaster(cluster, s3::location);
       var location = disaster.location();

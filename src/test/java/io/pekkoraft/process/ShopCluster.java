@@ -4,6 +4,7 @@ import static io.pekkoraft.Futures.awaitUntil;
 import static io.pekkoraft.Futures.awaitValue;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.pekkoraft.TestMatrix;
 import io.pekkoraft.internal.placement.plan.Eviction;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -60,7 +61,7 @@ final class ShopCluster implements AutoCloseable {
   /**
    * @param main {@link Shop}, or {@link RaftEntityShop}, which gets seed nodes and no downing
    *     provider
-   * @param groups the number of Raft groups; fewer than the default of 16 save processor time
+   * @param groups {@link TestMatrix#groups}, unless the test needs a certain number
    */
   ShopCluster(String name, Class<?> main, int groups, IntFunction<Host> hosts) throws IOException {
     this.directory = Jvm.DIRECTORY.resolve(name);
@@ -70,7 +71,7 @@ final class ShopCluster implements AutoCloseable {
     Host.run("rm", "-rf", directory.toString());
     Files.createDirectories(directory);
     Runtime.getRuntime().addShutdownHook(killAtExit);
-    set("pekko-raft.event-store.groups = " + groups);
+
     set("pekko-raft.event-store.allow-ephemeral-storage = on"); // The build may run in a container.
     var first = nodes(1, 2, 3).stream();
     if (hasRaftEntities()) {
@@ -119,7 +120,21 @@ final class ShopCluster implements AutoCloseable {
   }
 
   ShopNode node(int number) {
-    return nodes.computeIfAbsent(number, key -> new ShopNode(this, number, hosts.apply(number)));
+    return nodes.computeIfAbsent(number, this::newNode);
+  }
+
+  private ShopNode newNode(int number) {
+    var node = new ShopNode(this, number, hosts.apply(number));
+    node.addJvmOption(groupsOption());
+    return node;
+  }
+
+  /**
+   * An option, because the JVM also gets that of the {@link TestMatrix}, which a file can't
+   * override.
+   */
+  String groupsOption() {
+    return "-D" + TestMatrix.GROUPS + "=" + (groups == 1 ? "auto" : groups);
   }
 
   List<ShopNode> nodes(int... numbers) {

@@ -3,6 +3,7 @@ package io.pekkoraft.process;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.FourEventLoops;
+import io.pekkoraft.TestMatrix;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.DriverManager;
@@ -53,7 +54,8 @@ class ShopFaultsTest {
     var network = new Network();
     var database = Server.createTcpServer("-tcpAllowOthers").start();
     try (var view = DriverManager.getConnection("jdbc:h2:mem:view");
-        var cluster = new ShopCluster("faults", WitnessedShop.class, 16, network::addHost);
+        var cluster =
+            new ShopCluster("faults", WitnessedShop.class, TestMatrix.groups(), network::addHost);
         var load = new Load(cluster)) {
       var story = new Story(network, cluster, load, cluster.directory().resolve("witness"));
       cluster.set(

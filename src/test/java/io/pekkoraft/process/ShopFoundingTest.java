@@ -3,6 +3,7 @@ package io.pekkoraft.process;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.FreePorts;
+import io.pekkoraft.TestMatrix;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
@@ -18,7 +19,7 @@ class ShopFoundingTest {
   @Test
   @DisplayName("two of three nodes that return with new addresses serve, and the third joins them")
   void newAddresses() throws Exception {
-    try (var cluster = ShopCluster.create("founding", Shop.class, 2)) {
+    try (var cluster = ShopCluster.create("founding", Shop.class, TestMatrix.groups())) {
       cluster.start(1, 2, 3);
       cluster.poll(
           () -> cluster.node(1).post("/products/tea/receive/7", ""), ShopNode.Response::isOk);

@@ -2,6 +2,7 @@ package io.pekkoraft.process;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.pekkoraft.TestMatrix;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.UUID;
@@ -29,7 +30,8 @@ class ShopOnKubernetesTest {
 
   public static void main(String[] args) throws Exception {
     var network = new Network();
-    try (var cluster = new ShopCluster("kubernetes", Shop.class, 4, network::addHost);
+    try (var cluster =
+            new ShopCluster("kubernetes", Shop.class, TestMatrix.groups(), network::addHost);
         var load = new Load(cluster)) {
       var programs = Path.of(System.getProperty("process.kubernetes")).toAbsolutePath();
       var kubernetes = new ControlPlane(programs, cluster.directory());

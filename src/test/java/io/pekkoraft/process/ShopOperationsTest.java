@@ -5,6 +5,7 @@ import static io.pekkoraft.Futures.awaitUntil;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.FourEventLoops;
+import io.pekkoraft.TestMatrix;
 import io.pekkoraft.tool.cli.Shell;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -32,7 +33,7 @@ class ShopOperationsTest {
 
   @BeforeAll
   void start() throws Exception {
-    cluster = ShopCluster.create("operations", Shop.class, 4);
+    cluster = ShopCluster.create("operations", Shop.class, TestMatrix.groups());
     // Pekko drops buffered requests when it rebalances a shard, which a backup must not be blamed
     // for.
     cluster.set("pekko.cluster.sharding.rebalance-interval = 1h");

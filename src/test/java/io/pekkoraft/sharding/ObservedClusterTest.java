@@ -129,6 +129,7 @@ class ObservedClusterTest {
           pekko-raft.node.unreachable-after = 10s
           pekko-raft {
             data-dir = "%s"
+            event-store.groups = 16
             monitoring.metrics = micrometer
             metrics { max-groups = 2, interval = 500ms }
           }

@@ -23,12 +23,13 @@ final class AvailabilityOracle {
   private static final Duration REQUEST_INTERVAL = Duration.ofMillis(500);
 
   private final Hosts hosts;
-  private final long[] waitingSince = new long[Hosts.GROUPS];
+  private final long[] waitingSince;
 
   private int round;
 
   AvailabilityOracle(Hosts hosts) {
     this.hosts = hosts;
+    this.waitingSince = new long[hosts.groups()];
   }
 
   void restartClocks() {
@@ -45,7 +46,7 @@ final class AvailabilityOracle {
     hosts.later(REQUEST_INTERVAL, this::nextRound);
     round++;
     var running = hosts.running();
-    for (var group = 0; group < Hosts.GROUPS; group++) {
+    for (var group = 0; group < hosts.groups(); group++) {
       check(group);
       if (!running.isEmpty()) {
         append(running.get((round + group) % running.size()), group);

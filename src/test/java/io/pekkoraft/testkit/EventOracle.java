@@ -31,19 +31,21 @@ final class EventOracle {
   private static final String TYPE = "Account";
 
   private final Hosts hosts;
-  private final List<String> ids =
-      IntStream.range(0, Hosts.GROUPS)
-          .mapToObj(group -> TestEvents.idInGroup(TYPE, group, Hosts.GROUPS))
-          .toList();
+  private final List<String> ids;
 
   /** For each group, the payloads by sequence number. Each append has another payload. */
-  private final List<TreeMap<Long, Payload>> acknowledged =
-      Stream.generate(() -> new TreeMap<Long, Payload>()).limit(Hosts.GROUPS).toList();
+  private final List<TreeMap<Long, Payload>> acknowledged;
 
   private int appends;
 
   EventOracle(Hosts hosts) {
     this.hosts = hosts;
+    this.ids =
+        IntStream.range(0, hosts.groups())
+            .mapToObj(group -> TestEvents.idInGroup(TYPE, group, hosts.groups()))
+            .toList();
+    this.acknowledged =
+        Stream.generate(() -> new TreeMap<Long, Payload>()).limit(hosts.groups()).toList();
   }
 
   /**
@@ -87,7 +89,7 @@ final class EventOracle {
   void requireAllInEachReplica() {
     var expected = acknowledged.stream().map(Map::copyOf).toList();
     hosts.runFor(Duration.ofSeconds(1)); // The followers apply the last events.
-    for (var group = 0; group < Hosts.GROUPS; group++) {
+    for (var group = 0; group < hosts.groups(); group++) {
       for (var host : hosts.running()) {
         if (hosts.groupsOn(host).contains(Placement.groupName(group))) {
           requireAll(expected.get(group), host, Placement.groupName(group));

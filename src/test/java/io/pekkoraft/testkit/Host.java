@@ -147,11 +147,11 @@ final class Host {
     placement =
         new ClusterPlacement(
             system,
-            new Placement.Setup(Hosts.GROUPS, 3, ReplicaStateMachine::new, WriteTime::of, raft),
+            new Placement.Setup(hosts.groups(), 3, ReplicaStateMachine::new, WriteTime::of, raft),
             cluster,
             Optional.of(volume));
     NodeStore.get(system).open();
-    var names = IntStream.range(0, Hosts.GROUPS).mapToObj(Placement::groupName).toList();
+    var names = IntStream.range(0, hosts.groups()).mapToObj(Placement::groupName).toList();
     var writers =
         EventWriters.start(
             system,
@@ -187,7 +187,7 @@ final class Host {
   void saveFirstTable(String id, List<Host> members) {
     var dataDirs = members.stream().map(Host::dataDir).toList();
     volume.save(
-        new Saved(PlacementRules.firstTable(id, dataDirs, Hosts.GROUPS, 3), new TreeSet<>()));
+        new Saved(PlacementRules.firstTable(id, dataDirs, hosts.groups(), 3), new TreeSet<>()));
   }
 
   private DataDir dataDir() {

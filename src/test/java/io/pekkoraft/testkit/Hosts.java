@@ -22,7 +22,6 @@ import org.apache.pekko.actor.Address;
 
 /** A simulated cluster of {@link Host}s. The first three are the seed nodes. */
 final class Hosts {
-  static final int GROUPS = 3;
 
   private static final Config SETTINGS =
       ConfigFactory.parseString(
@@ -32,27 +31,36 @@ final class Hosts {
   private static final Duration SETTLE_TIMEOUT = Duration.ofMinutes(5);
 
   private final Trace trace = new Trace(Integer.getInteger("sim.lines", 100));
+  private final int groups;
   private final World world;
   private final SplittableRandom random;
   private final HostNetwork network;
-  private final AvailabilityOracle oracle = new AvailabilityOracle(this);
-  private final EventOracle eventOracle = new EventOracle(this);
+  private final AvailabilityOracle oracle;
+  private final EventOracle eventOracle;
   private final List<Host> all = new ArrayList<>();
   private PlacementTable table = PlacementTable.create("");
   private boolean downsByQuorum;
   private int seedCount = 3;
 
-  private Hosts(long seed) {
+  private Hosts(long seed, int groups) {
+    this.groups = groups;
+    this.oracle = new AvailabilityOracle(this);
+    this.eventOracle = new EventOracle(this);
     this.world = new World(seed, trace);
     this.random = world.random();
     this.network = new HostNetwork(world);
   }
 
+  /** Runs a story with the default of one group. */
+  static Hosts run(long seed, int count, Consumer<Hosts> story) {
+    return run(seed, count, 1, story);
+  }
+
   /**
    * Runs a story on hosts that are not started yet. A failure names the seed and the last events.
    */
-  static Hosts run(long seed, int count, Consumer<Hosts> story) {
-    var hosts = new Hosts(seed);
+  static Hosts run(long seed, int count, int groups, Consumer<Hosts> story) {
+    var hosts = new Hosts(seed, groups);
     IntStream.range(0, count).forEach(i -> hosts.add());
     try {
       story.accept(hosts);
@@ -110,6 +118,9 @@ final class Hosts {
     all.forEach(this::requireAnswersThrough);
     eventOracle.requireAllInEachReplica();
     assertThat(table.groups().values()).allMatch(group -> group.size() == table.replicas());
+    if (groups == 1) {
+      assertThat(Set.copyOf(table.groups().values())).as("the sets of voters").hasSize(1);
+    }
   }
 
   private Optional<String> problem() {
@@ -135,7 +146,7 @@ final class Hosts {
   /** Requires that each group answers a request from this host within the oracle's bound. */
   void requireAnswersThrough(Host host) {
     var deadline = time().plus(AvailabilityOracle.BOUND);
-    for (var group = 0; group < GROUPS; group++) {
+    for (var group = 0; group < groups; group++) {
       while (resultOf(oracle.append(host, group).thenApply(done -> true)).isEmpty()) {
         assertThat(time()).as("group %d answers through %s", group, host).isLessThan(deadline);
       }
@@ -219,6 +230,10 @@ final class Hosts {
 
   List<Address> seeds() {
     return all.stream().limit(seedCount).map(Host::address).toList();
+  }
+
+  int groups() {
+    return groups;
   }
 
   EventOracle eventOracle() {

@@ -22,4 +22,10 @@ class OrderSimulationTest {
   void oneClock() {
     LongStream.rangeClosed(1, Seeds.count(1)).forEach(OrderStories::oneClock);
   }
+
+  @Test
+  @DisplayName("with one group and jumping clocks, all readers see one order")
+  void oneGroup() {
+    LongStream.rangeClosed(1, Seeds.count(1)).forEach(OrderStories::oneGroup);
+  }
 }

@@ -20,9 +20,9 @@ import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Customers and their orders are written to three groups under random faults, through the
- * production transport, client and writers. Live readers move between the hosts, and resume from
- * their offsets. A leader that is cut off or paused keeps answering the readers of its own host.
+ * Customers and their orders are written under random faults, through the production transport,
+ * client and writers. Live readers move between the hosts, and resume from their offsets. A leader
+ * that is cut off or paused keeps answering the readers of its own host.
  */
 public final class OrderStories {
   private static final Duration LENGTH = Duration.ofSeconds(30);
@@ -104,14 +104,19 @@ public final class OrderStories {
 
   /** An order is written from any host, without a message from the host of its customer. */
   public static void oneClock(long seed) {
-    Hosts.run(seed, 3, hosts -> new OrderStories(hosts, true).run());
+    Hosts.run(seed, 3, 3, hosts -> new OrderStories(hosts, true).run());
   }
 
   /**
    * The clocks jump by seconds in both directions. An order is written from its customer's host.
    */
   public static void skewedClocks(long seed) {
-    Hosts.run(seed, 3, hosts -> new OrderStories(hosts, false).run());
+    Hosts.run(seed, 3, 3, hosts -> new OrderStories(hosts, false).run());
+  }
+
+  /** Like {@link #skewedClocks}, with one group instead of three. */
+  public static void oneGroup(long seed) {
+    Hosts.run(seed, 3, 1, hosts -> new OrderStories(hosts, false).run());
   }
 
   private void run() {

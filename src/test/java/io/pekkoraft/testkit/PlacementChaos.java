@@ -8,7 +8,7 @@ import org.apache.pekko.actor.Address;
 /**
  * Injects random faults into a cluster of hosts, while hosts are added and drained, and the number
  * of replicas changes. Faults overlap. With an even seed, the placement group founds the Pekko
- * Cluster.
+ * Cluster. Seeds 0 and 1 of each four have one group, and the others three.
  */
 final class PlacementChaos {
   private static final int FAULTS = 20;
@@ -30,6 +30,7 @@ final class PlacementChaos {
     return Hosts.run(
         seed,
         3 + Math.floorMod(seed, 3),
+        Math.floorMod(seed, 4) < 2 ? 1 : 3,
         hosts -> {
           if (seed % 2 == 0) {
             hosts.useQuorumDowning();

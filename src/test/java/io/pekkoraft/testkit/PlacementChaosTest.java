@@ -14,6 +14,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Runs the placement in the simulator. The {@link AvailabilityOracle} watches each story. {@code
@@ -143,6 +144,7 @@ class PlacementChaosTest {
     Hosts.run(
         1,
         5,
+        3,
         hosts -> {
           hosts.all().forEach(Host::start);
           hosts.world().runUntil(() -> hosts.table().version() > 0, HALF_A_MINUTE.toNanos());
@@ -162,12 +164,13 @@ class PlacementChaosTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"a, b", "b, a"})
+  @CsvSource({"a, b, 1", "b, a, 1", "a, b, 3", "b, a, 3"})
   @DisplayName("the groups form although their founders have saved two different first tables")
-  void twoFirstTables(String firstId, String secondId) {
+  void twoFirstTables(String firstId, String secondId, int groups) {
     Hosts.run(
         1,
         4,
+        groups,
         hosts -> {
           // n1 failed when only n2 had its table, and n3 created another one without n1.
           var all = hosts.all();
@@ -200,11 +203,12 @@ class PlacementChaosTest {
     FoundingStories.emptyFirstSeedIsCutOff(1);
   }
 
-  @Test
+  @ParameterizedTest
+  @ValueSource(longs = {2, 4})
   @FullTier
   @DisplayName("under random faults, no node founds a cluster while a member holds a lease")
-  void foundingUnderFaults() {
-    PlacementChaos.run(2);
+  void foundingUnderFaults(long seed) {
+    PlacementChaos.run(seed);
   }
 
   private static void setReplicas(Hosts hosts, int replicas) {
@@ -214,22 +218,24 @@ class PlacementChaosTest {
         .isPresent();
   }
 
-  @Test
+  @ParameterizedTest
+  @ValueSource(ints = {1, 3})
   @FullTier
   @DisplayName(
       "under load, three replicas become five, two nodes die, all groups serve, and shrink to the"
           + " survivors")
-  void threeBecomeFive() {
+  void threeBecomeFive(int groups) {
     Hosts.run(
         1,
         5,
+        groups,
         hosts -> {
           hosts.found();
           hosts.runFor(Duration.ofMinutes(1)); // The groups compact their logs.
           setReplicas(hosts, 5);
           hosts.settle();
           assertThat(hosts.all().stream().mapToInt(Host::copies).sum())
-              .isGreaterThanOrEqualTo(2 * Hosts.GROUPS);
+              .isGreaterThanOrEqualTo(2 * hosts.groups());
 
           hosts.host(1).loseDisk();
           hosts.host(2).loseDisk();
@@ -242,6 +248,31 @@ class PlacementChaosTest {
           hosts.host(3).kill();
           hosts.running().forEach(hosts::requireAnswersThrough);
           hosts.eventOracle().requireAllInEachReplica();
+        });
+  }
+
+  @Test
+  @FullTier
+  @DisplayName(
+      "on five nodes, one quorum decides for the placement and the only group while all nodes are"
+          + " replaced")
+  void allNodesAreReplaced() {
+    Hosts.run(
+        1,
+        5,
+        hosts -> {
+          hosts.found();
+          for (var old : hosts.all()) {
+            hosts.add();
+            hosts.settle();
+            assertThat(
+                    hosts.resultOf(
+                        old.operate(operations -> operations.setDraining(old.toString(), true))))
+                .isPresent();
+            hosts.runFor(Duration.ofSeconds(1));
+            hosts.settle();
+            assertThat(hosts.groupsOn(old)).isEmpty();
+          }
         });
   }
 

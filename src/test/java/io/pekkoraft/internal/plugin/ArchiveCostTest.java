@@ -103,10 +103,7 @@ class ArchiveCostTest {
 
   private static List<ActorSystem<Void>> start(PersistenceSystems systems, Object location)
       throws Exception {
-    var settings =
-        "pekko-raft { event-store.groups = 16, client.timeout = 60s, archive.location = \""
-            + location
-            + "\" }";
+    var settings = "pekko-raft { client.timeout = 60s, archive.location = \"" + location + "\" }";
     var nodes =
         Stream.of("n1", "n2", "n3")
             .map(name -> systems.startNode(name, "store", settings))

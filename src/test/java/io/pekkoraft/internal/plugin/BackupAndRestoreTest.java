@@ -78,7 +78,7 @@ class BackupAndRestoreTest {
 
   @BeforeAll
   static void backUp() throws Exception {
-    systems = new PersistenceSystems(shared);
+    systems = new PersistenceSystems(shared, 3);
     source = systems.start("source", SETTINGS + "pekko-raft.http.admin-token = " + TOKEN);
     var binding = await(RaftManagement.bind(source, "127.0.0.1", 0));
     endpoint = "http://127.0.0.1:" + binding.localAddress().getPort();
@@ -353,7 +353,7 @@ class BackupAndRestoreTest {
     Consumer<BackupProgress> startNode =
         step -> {
           if (step.bytes() > 0) {
-            try (var early = new PersistenceSystems(target)) {
+            try (var early = new PersistenceSystems(target, 3)) {
               var system = early.start("n1", "");
               assertThatThrownBy(() -> Node.get(system)).hasMessageContaining("A restore");
               WalExtension.open(system);

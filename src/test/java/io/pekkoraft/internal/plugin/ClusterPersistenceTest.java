@@ -10,6 +10,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.pekkoraft.FourEventLoops;
 import io.pekkoraft.FreePorts;
 import io.pekkoraft.FullTier;
+import io.pekkoraft.TestMatrix;
 import io.pekkoraft.internal.eventstore.SequenceConflict;
 import io.pekkoraft.internal.eventstore.TestEvents;
 import io.pekkoraft.internal.node.Node;
@@ -182,7 +183,9 @@ class ClusterPersistenceTest {
       awaitProgress();
       awaitValue(
           () -> ctl.apply("status").out(),
-          out -> out.contains("4 of 4 groups are under-replicated"));
+          out ->
+              out.contains(
+                  "%1$d of %1$d groups are under-replicated".formatted(TestMatrix.groups() + 1)));
 
       isWriting = false;
       for (var entity = 0; entity < ENTITIES; entity++) {

@@ -119,7 +119,7 @@ class JdbcMigrationTest {
 
       assertThat(in.out()).contains("ids: 3, events: 2, snapshots: 1, durable states: 1.");
       assertThat(in.err()).contains("100 %  copying", "without Pekko Cluster");
-      try (var systems = new PersistenceSystems(directory)) {
+      try (var systems = new PersistenceSystems(directory, 3)) {
         var raft = systems.start("data", "");
         assertThat(run(raft, "a", writing("4"))).startsWith("2:1+2", "3:3", "3:recovered", "4:4");
         assertThat(run(raft, "deleted", ScriptedActor::finish)).startsWith("2:recovered");
@@ -180,7 +180,7 @@ class JdbcMigrationTest {
             "jdbc",
             ConfigFactory.load(ConfigFactory.parseString(PROJECTION).withFallback(jdbcPlugins)));
     var servers = Executors.newCachedThreadPool();
-    try (var systems = new PersistenceSystems(directory)) {
+    try (var systems = new PersistenceSystems(directory, 3)) {
       if (Boolean.getBoolean("migration.cluster")) {
         serveTwoMoreNodes(servers);
       }

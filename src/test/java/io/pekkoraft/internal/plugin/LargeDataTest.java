@@ -4,6 +4,7 @@ import static io.pekkoraft.Futures.await;
 import static io.pekkoraft.internal.raft.role.SnapshotDsl.bytes;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.pekkoraft.TestMatrix;
 import io.pekkoraft.internal.eventstore.EventRequest.DeleteEvents;
 import io.pekkoraft.internal.eventstore.TestEvents;
 import io.pekkoraft.internal.node.Node;
@@ -35,7 +36,6 @@ import org.junit.jupiter.api.io.TempDir;
 class LargeDataTest {
   private static final String DEFAULTS =
       """
-      pekko-raft.event-store.groups = 16
       pekko-raft.node.unreachable-after = 400ms
       pekko-raft.election-timeout { min = 150ms, max = 300ms }
       """;
@@ -113,9 +113,9 @@ class LargeDataTest {
       for (var i = 0; i < nodes.size(); i++) {
         var node = nodes.get(i);
         // The ids share a group, so one node writes locally, and two through the network.
-        var id = TestEvents.idInGroup("Large" + i, 0, 16);
+        var id = TestEvents.idInGroup("Large" + i, 0, TestMatrix.groups());
         assertStoredThrough(node, id);
-        var many = TestEvents.idInGroup("Many" + i, 0, 16);
+        var many = TestEvents.idInGroup("Many" + i, 0, TestMatrix.groups());
         write(node, many, 32, 1 << 20);
         assertThat(countByTag(node, many)).isZero();
         write(node, many, 20_000, 840);

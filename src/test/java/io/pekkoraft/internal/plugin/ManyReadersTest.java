@@ -16,10 +16,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * Measures what stalled queries cost a node with 16 groups. {@code -Dreaders=1000} takes about a
- * minute.
- */
+/** Measures what stalled queries cost a node. {@code -Dreaders=1000} takes about a minute. */
 @EnabledIfSystemProperty(named = "readers", matches = "\\d+")
 class ManyReadersTest {
 
@@ -28,7 +25,7 @@ class ManyReadersTest {
   void measure(@TempDir Path directory) throws Exception {
     int count = Integer.getInteger("readers");
     try (var systems = new PersistenceSystems(directory)) {
-      var system = systems.start("node", "pekko-raft.event-store.groups = 16");
+      var system = systems.start("node", "");
       var journal =
           PersistenceQuery.get(system)
               .getReadJournalFor(RaftReadJournal.class, RaftReadJournal.Identifier());

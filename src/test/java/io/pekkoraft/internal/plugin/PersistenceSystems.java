@@ -3,6 +3,7 @@ package io.pekkoraft.internal.plugin;
 import com.typesafe.config.ConfigFactory;
 import com.typesafe.config.ConfigValueFactory;
 import io.pekkoraft.FreePorts;
+import io.pekkoraft.TestMatrix;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -19,6 +20,7 @@ import org.apache.pekko.actor.typed.javadsl.Behaviors;
 public final class PersistenceSystems implements AutoCloseable {
   private final Path directory;
   private final ActorSystemSetup setup;
+  private final String defaults;
   private final Map<String, Integer> ports = new LinkedHashMap<>();
   private final List<ActorSystem<Void>> systems = new ArrayList<>();
 
@@ -26,7 +28,17 @@ public final class PersistenceSystems implements AutoCloseable {
     this(directory, ActorSystemSetup.empty());
   }
 
+  /** For a test that needs this number of groups. */
+  public PersistenceSystems(Path directory, int groups) {
+    this(directory, ActorSystemSetup.empty(), TestMatrix.GROUPS + " = " + groups + "\n");
+  }
+
   PersistenceSystems(Path directory, ActorSystemSetup setup) {
+    this(directory, setup, "");
+  }
+
+  private PersistenceSystems(Path directory, ActorSystemSetup setup, String defaults) {
+    this.defaults = defaults;
     this.directory = directory;
     this.setup = setup;
   }
@@ -37,8 +49,8 @@ public final class PersistenceSystems implements AutoCloseable {
         ConfigFactory.parseString(
                 """
                 include "pekko-raft-persistence"
-                pekko-raft.event-store.groups = 3
                 """
+                    + defaults
                     + settings)
             .withValue(
                 "pekko-raft.data-dir",

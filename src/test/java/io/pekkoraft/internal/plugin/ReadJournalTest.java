@@ -53,7 +53,7 @@ class ReadJournalTest {
 
   @BeforeAll
   static void start(@TempDir Path directory) {
-    systems = new PersistenceSystems(directory);
+    systems = new PersistenceSystems(directory, 3);
     system =
         systems.start(
             "node", "pekko-raft.quiescence.after = 3s, " + LocalPlacement.TEST_REPLICAS + " = 3");

@@ -70,7 +70,7 @@ class SelfHealingTest {
   @BeforeAll
   void startNodes(@TempDir Path temporary) throws Exception {
     directory = temporary;
-    systems = new PersistenceSystems(directory);
+    systems = new PersistenceSystems(directory, 3);
     List.of("n1", "n2", "n3").forEach(this::start);
     recoverAndWrite();
     awaitSound();

@@ -37,7 +37,7 @@ class StartChecksTest {
 
   @BeforeEach
   void create() {
-    systems = new PersistenceSystems(directory);
+    systems = new PersistenceSystems(directory, 3);
   }
 
   @AfterEach
@@ -90,7 +90,7 @@ class StartChecksTest {
   @DisplayName(
       "each mode refuses the other's directory, and one command takes 50 entities to a cluster")
   void toCluster() throws Exception {
-    writeFifty(systems.start("one", "pekko-raft.event-store.groups = 3"), "a.b", "a", ".", "b");
+    writeFifty(systems.start("one", ""), "a.b", "a", ".", "b");
     systems.close();
     assertThatThrownBy(() -> systems.startNode("one", "store", ""))
         .hasMessageContaining("journal to-cluster");

@@ -75,7 +75,7 @@ class StoredFormatsTest {
 
     Application(Path directory, String name, Object archive) throws Exception {
 
-      systems = new PersistenceSystems(directory);
+      systems = new PersistenceSystems(directory, 3);
       system =
           systems.start(
               name,
@@ -185,7 +185,7 @@ class StoredFormatsTest {
     }
     var onlyPlainGroups = "pekko.actor.typed.library-extensions = []";
     for (var settings : List.of("", clusterSettings(), onlyPlainGroups)) {
-      try (var systems = new PersistenceSystems(directory)) {
+      try (var systems = new PersistenceSystems(directory, 3)) {
         assertThatThrownBy(
                 () ->
                     RaftGroup.spawn(

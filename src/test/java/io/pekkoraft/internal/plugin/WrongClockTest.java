@@ -44,7 +44,7 @@ class WrongClockTest {
 
   @BeforeEach
   void start() {
-    systems = new PersistenceSystems(directory);
+    systems = new PersistenceSystems(directory, 3);
   }
 
   @AfterEach

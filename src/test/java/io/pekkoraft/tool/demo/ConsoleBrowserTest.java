@@ -103,7 +103,9 @@ class ConsoleBrowserTest {
                       "pekko-raft.http.port",
                       httpPort,
                       "pekko-raft.http.admin-token",
-                      TOKEN))
+                      TOKEN,
+                      "pekko-raft.event-store.groups",
+                      16))
               .withFallback(TicketOfficeConfig.cluster(seeds, name))
               .withFallback(ConfigFactory.parseString(BUSY_MACHINE))
               .withFallback(placeOf(name))

@@ -66,14 +66,14 @@ public final class ArchiveSimulation {
     private static final long serialVersionUID = 1L;
   }
 
-  private ArchiveSimulation(long seed) {
+  private ArchiveSimulation(long seed, int groups) {
     this.random = new Random(seed * 7919);
-    this.cluster = new ModelCluster(100, store, seed % 3 == 0 ? 1 : 3);
+    this.cluster = new ModelCluster(100, store, seed % 3 == 0 ? 1 : 3, groups);
   }
 
   /** Returns how often each kind of fault and of check has occurred. */
-  public static Map<String, Integer> run(long seed, Duration time) {
-    var simulation = new ArchiveSimulation(seed);
+  public static Map<String, Integer> run(long seed, int groups, Duration time) {
+    var simulation = new ArchiveSimulation(seed, groups);
     try {
       simulation.run(time);
     } catch (AssertionError | BackupException e) {
@@ -202,7 +202,7 @@ public final class ArchiveSimulation {
       }
       case 11, 12 -> {
         count("election");
-        var group = random.nextInt(2) * random.nextInt(ModelCluster.GROUPS);
+        var group = random.nextInt(2) * random.nextInt(cluster.groupCount);
         cluster.members.forEach(
             it -> it.isDeluded = it == cluster.archiver() && random.nextBoolean());
         anyMember().lead(group, random.nextInt(3));

@@ -11,7 +11,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** {@code -Dsim.seeds=N} runs more seeds. Every third has one node, and the others three. */
+/**
+ * {@code -Dsim.seeds=N} runs more seeds. Every third has one node, and the others three. Odd seeds
+ * have one group, and even ones three.
+ */
 @Tag("simulated")
 @FullTier
 class ArchiveSimulationTest {
@@ -25,7 +28,7 @@ class ArchiveSimulationTest {
       "for 10 hours of faults, each instant that is offered restores the writes before it, and none"
           + " after it, until its retention has passed")
   void tenHours(int seed) {
-    var counts = ArchiveSimulation.run(seed, Duration.ofHours(10));
+    var counts = ArchiveSimulation.run(seed, seed % 2 == 0 ? 3 : 1, Duration.ofHours(10));
 
     System.out.println("Seed " + seed + ": " + counts);
     assertThat(counts)

@@ -70,7 +70,9 @@ final class ModelCluster {
   final Archive archive;
 
   /** The backlog of each group has the batches after this one. */
-  final long[] released = new long[GROUPS];
+  final long[] released;
+
+  final int groupCount;
 
   boolean isConfirmed = true;
   boolean doAllAnswer = true;
@@ -81,8 +83,8 @@ final class ModelCluster {
 
   private long id;
   private final World world;
-  private final List<List<BatchPosition>> positions = each(group -> new ArrayList<>());
-  private final Member[] leaders = new Member[GROUPS];
+  private final List<List<BatchPosition>> positions;
+  private final Member[] leaders;
 
   /** The true time, which a cluster shares with its copies. */
   private static final class World {
@@ -92,13 +94,21 @@ final class ModelCluster {
   }
 
   ModelCluster(long id, ObjectStore store, int nodes) {
-    this(id, new Archive(store), new World(), nodes);
-    for (var group = 0; group < GROUPS; group++) {
+    this(id, store, nodes, GROUPS);
+  }
+
+  ModelCluster(long id, ObjectStore store, int nodes, int groupCount) {
+    this(id, new Archive(store), new World(), nodes, groupCount);
+    for (var group = 0; group < groupCount; group++) {
       groups.add(new LoggedGroup(leaders[group].offsets));
     }
   }
 
-  private ModelCluster(long id, Archive archive, World world, int nodes) {
+  private ModelCluster(long id, Archive archive, World world, int nodes, int groupCount) {
+    this.groupCount = groupCount;
+    this.released = new long[groupCount];
+    this.leaders = new Member[groupCount];
+    this.positions = each(group -> new ArrayList<>());
     this.id = id;
     this.archive = archive;
     this.world = world;
@@ -111,21 +121,21 @@ final class ModelCluster {
 
   /** Gives the groups new ids while the nodes run, as {@code ctl recover} does. */
   void recover() {
-    id += GROUPS;
+    id += groupCount;
     positions.forEach(List::clear);
   }
 
   /** A cluster that starts on a copy of the disks. */
   ModelCluster copyAt(String path) {
-    var copy = new ModelCluster(id, archive, world, members.size());
-    System.arraycopy(released, 0, copy.released, 0, GROUPS);
+    var copy = new ModelCluster(id, archive, world, members.size(), groupCount);
+    System.arraycopy(released, 0, copy.released, 0, groupCount);
     for (var number = 0; number < members.size(); number++) {
       copy.members.get(number).saved = members.get(number).saved;
       copy.members.get(number).path = path;
       copy.members.get(number).start();
     }
     copy.exchangeClocks();
-    for (var group = 0; group < GROUPS; group++) {
+    for (var group = 0; group < groupCount; group++) {
       copy.groups.add(new LoggedGroup(groups.get(group), copy.leaders[group].offsets));
     }
     return copy;
@@ -181,7 +191,7 @@ final class ModelCluster {
     void restart() {
       start();
       exchangeClocks();
-      IntStream.range(0, GROUPS).filter(it -> leaders[it] == this).forEach(it -> lead(it, 0));
+      IntStream.range(0, groupCount).filter(it -> leaders[it] == this).forEach(it -> lead(it, 0));
     }
 
     void lead(int group, int surviving) {
@@ -257,7 +267,7 @@ final class ModelCluster {
     @Override
     public long settle(long atLeast) {
       wakings++;
-      var slices = each(group -> Slices.firstSliceOf(group, GROUPS));
+      var slices = each(group -> Slices.firstSliceOf(group, groupCount));
       var highest =
           slices.stream()
               .mapToLong(slice -> run(Watch.end(slice)).lastOffset())
@@ -314,11 +324,11 @@ final class ModelCluster {
               "format", FormatVersions.SUPPORTED.newest(),
               "id", "",
               "time", now(),
-              "entityGroups", GROUPS,
+              "entityGroups", groupCount,
               "plainGroups", List.of());
       var files = new LinkedHashMap<String, Iterator<Bytes>>();
       files.put("manifest.json", List.of(Bytes.wrap(AdminJson.write(manifest))).iterator());
-      for (var group = 0; group < GROUPS; group++) {
+      for (var group = 0; group < groupCount; group++) {
         var page = unread.get(group).bytes();
         var length = Bytes.wrap(ByteBuffer.allocate(Integer.BYTES).putInt(page.size()).array());
         files.put(Placement.groupName(group) + ".data", List.of(length, page).iterator());
@@ -364,7 +374,7 @@ final class ModelCluster {
     pass(downtime);
     members.forEach(Member::start);
     exchangeClocks();
-    IntStream.range(0, GROUPS).forEach(group -> leaders[group].lead(group, 0));
+    IntStream.range(0, groupCount).forEach(group -> leaders[group].lead(group, 0));
   }
 
   /** Lets time pass, and each node do what is due; the archiver first. */
@@ -411,7 +421,7 @@ final class ModelCluster {
   }
 
   private LoggedGroup groupOf(EventRequest<?> request) {
-    return groups.get(Slices.groupOfSlice(request.slice(), GROUPS));
+    return groups.get(Slices.groupOfSlice(request.slice(), groupCount));
   }
 
   List<InMemoryEventGroup> data() {
@@ -423,9 +433,13 @@ final class ModelCluster {
   }
 
   static List<InMemoryEventGroup> restore(RollForward steps) {
-    var restored = each(group -> new InMemoryEventGroup(TestEvents.MAX_BATCH_BYTES, () -> 1));
+    var restored =
+        Stream.generate(() -> new InMemoryEventGroup(TestEvents.MAX_BATCH_BYTES, () -> 1))
+            .limit(steps.positions().size())
+            .toList();
     steps.verifyBase(size -> {});
-    IntStream.range(0, GROUPS).forEach(group -> steps.readPages(group, restored.get(group)::write));
+    IntStream.range(0, restored.size())
+        .forEach(group -> steps.readPages(group, restored.get(group)::write));
     while (steps.applyNext((group, changes) -> restored.get(group).write(changes), size -> {})) {}
     return restored;
   }
@@ -444,8 +458,8 @@ final class ModelCluster {
         .toList();
   }
 
-  private static <T> List<T> each(IntFunction<T> ofGroup) {
-    return IntStream.range(0, GROUPS).mapToObj(ofGroup).toList();
+  private <T> List<T> each(IntFunction<T> ofGroup) {
+    return IntStream.range(0, groupCount).mapToObj(ofGroup).toList();
   }
 
   private BatchPosition position(int group, int batch) {

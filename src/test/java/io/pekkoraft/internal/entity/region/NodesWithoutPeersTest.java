@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.pekkoraft.FourEventLoops;
 import io.pekkoraft.FullTier;
+import io.pekkoraft.TestMatrix;
 import io.pekkoraft.health.Health;
 import io.pekkoraft.internal.entity.region.Account.Balance;
 import io.pekkoraft.internal.entity.region.Account.Deposit;
@@ -123,9 +124,9 @@ class NodesWithoutPeersTest {
       nodes.initAll();
       nodes.kill("n3"); // No node becomes up while a member is unreachable.
       var added = nodes.start("n4");
-      assertThat(added.settings().config().getString(FourEventLoops.SETTING))
+      assertThat(added.settings().config().getString(TestMatrix.EVENT_LOOPS))
           .as("the fixture passes the number of event loops on")
-          .isEqualTo("4");
+          .isEqualTo(System.getProperty(TestMatrix.EVENT_LOOPS));
       await(nodes.init("n4"));
 
       depositInEachGroup(nodes, "n4", 1);
