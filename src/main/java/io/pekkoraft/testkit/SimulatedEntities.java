@@ -112,7 +112,6 @@ public final class SimulatedEntities {
             cluster.settings(),
             new ClusterClock(
                 () -> 1000 * (1 + cluster.time().toMillis()), () -> cluster.time().toNanos()),
-            /* processorLoad= */ () -> 0,
             FormatVersions.SUPPORTED::newest,
             List::of)) {
       var environment =

@@ -7,7 +7,7 @@ import io.pekkoraft.internal.entity.region.CommandRouter;
 import io.pekkoraft.internal.entity.region.DeliveryListener;
 import io.pekkoraft.internal.entity.region.EntityRegion;
 import io.pekkoraft.internal.entity.region.GroupProcessor;
-import io.pekkoraft.internal.eventstore.routing.RequestStream;
+import io.pekkoraft.internal.entity.region.RequestStream;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;

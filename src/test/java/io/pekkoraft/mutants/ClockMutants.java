@@ -61,7 +61,7 @@ final class ClockMutants {
             OFFSETS,
             Story.TIME,
             edit(
-                "internal/eventstore/writer/EventWriter.java",
+                "internal/eventstore/writer/WriterActor.java",
                 "clock.time().isInformed()",
                 "true")),
         mutant(

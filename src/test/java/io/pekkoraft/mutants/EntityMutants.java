@@ -39,7 +39,7 @@ final class EntityMutants {
             COMMAND_ORDER,
             Story.ENTITIES,
             edit(
-                "internal/eventstore/routing/LeaderChannel.java",
+                "internal/entity/region/LeaderChannel.java",
                 "if (earlier != null && earlier.streamId() != stream.id()) {",
                 "if (false) {")),
         mutant(

@@ -128,16 +128,16 @@ final class JournalMutants {
             ANSWER,
             Story.WRITER,
             edit(
-                "internal/eventstore/writer/EventWriter.java",
-                "found.lastBatch() > fence.lastBatch()",
+                "internal/eventstore/writer/WriterActor.java",
+                "read.stored() > read.fence().lastBatch()",
                 "false")),
         mutant(
             "the writer takes the batches of its successor for damage",
             ANSWER,
             Story.WRITER,
             edit(
-                "internal/eventstore/writer/EventWriter.java",
-                "latest.lastBatch() < stored",
+                "internal/eventstore/writer/WriterActor.java",
+                "compared.latest().lastBatch() < compared.stored()",
                 "true")),
         mutant(
             "a backup trusts the pause of the writers",

@@ -30,8 +30,8 @@ public final class NextRelease {
               "private long lastOffset; public int format;"),
           edit(
               "internal/eventstore/writer/WriterSession.java",
-              "result = decision.applyTo(change);",
-              "change.format = format; result = decision.applyTo(change);"),
+              "Object result = decision.applyTo(change);",
+              "change.format = format; Object result = decision.applyTo(change);"),
           edit(
               EVENTS,
               "stored.encode()",

@@ -96,8 +96,8 @@ final class StoreMutants {
             EVICTION,
             Story.FENCING,
             edit(
-                "internal/eventstore/writer/EventWriter.java",
-                "epoch.learnEvictions(evictions.get());",
+                "internal/eventstore/writer/WriterActor.java",
+                "session.learnEvictions(setup.evictions().get());",
                 "")),
         mutant(
             "a peer starts with a store that is behind its checkpoint",

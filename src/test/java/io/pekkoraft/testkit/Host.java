@@ -13,6 +13,7 @@ import io.pekkoraft.internal.eventstore.EventRequest;
 import io.pekkoraft.internal.eventstore.TestEvents;
 import io.pekkoraft.internal.eventstore.client.EventClient;
 import io.pekkoraft.internal.eventstore.client.EventRouter;
+import io.pekkoraft.internal.eventstore.client.EventServer;
 import io.pekkoraft.internal.eventstore.reader.Readers;
 import io.pekkoraft.internal.eventstore.replica.NodeStore;
 import io.pekkoraft.internal.eventstore.replica.ReplicaStateMachine;
@@ -161,10 +162,10 @@ final class Host {
             new ClusterClock(
                 () -> TestEvents.START_MICROS + hosts.time().plus(clockSkew).toNanos() / 1000,
                 () -> hosts.time().plus(clockSkew).toNanos()),
-            /* processorLoad= */ () -> 1,
             placement::formatVersion,
             placement::evictions);
-    client = new EventRouter(system, placement, writers);
+    client = new EventRouter(system, placement, raft, writers);
+    EventServer.start(system, placement, writers);
     readers = null;
     placement.start();
     placement.refused().thenAccept(hosts.world()::fail);

@@ -21,10 +21,6 @@ public sealed interface EventRequest<R> {
     return false;
   }
 
-  default EventRequest<R> withoutWaiting() {
-    return this;
-  }
-
   /** A request that concerns one persistence id. */
   sealed interface IdRequest<R> extends EventRequest<R> {
     String persistenceId();
@@ -340,11 +336,6 @@ public sealed interface EventRequest<R> {
 
     public static Watch until(int slice, long watermark) {
       return new Watch(slice, Long.MAX_VALUE, watermark, true);
-    }
-
-    @Override
-    public Watch withoutWaiting() {
-      return new Watch(slice, after, atLeast, false);
     }
   }
 }

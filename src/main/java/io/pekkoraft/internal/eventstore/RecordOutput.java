@@ -54,6 +54,18 @@ public final class RecordOutput {
     return this;
   }
 
+  /** Writes the fields of another record. */
+  public RecordOutput append(RecordOutput other) {
+    if (!other.before.isEmpty()) {
+      before = toByteString().concat(other.before);
+      size = 0;
+    }
+    reserve(other.size);
+    System.arraycopy(other.array, 0, array, size, other.size);
+    size += other.size;
+    return this;
+  }
+
   public RecordOutput text(String text) {
     return bytes(Bytes.wrap(utf8(text)));
   }

@@ -26,12 +26,12 @@ import io.pekkoraft.internal.downing.DowningConfigCheck;
 import io.pekkoraft.internal.entity.region.EntityRuntime;
 import io.pekkoraft.internal.eventstore.client.EventClient;
 import io.pekkoraft.internal.eventstore.client.EventRouter;
+import io.pekkoraft.internal.eventstore.client.EventServer;
 import io.pekkoraft.internal.eventstore.replica.NodeStore;
 import io.pekkoraft.internal.eventstore.replica.ReplicaStateMachine;
 import io.pekkoraft.internal.eventstore.schema.WriteTime;
 import io.pekkoraft.internal.eventstore.scrub.Scrub;
 import io.pekkoraft.internal.eventstore.scrub.ScrubStatus;
-import io.pekkoraft.internal.eventstore.writer.BatchPacer;
 import io.pekkoraft.internal.eventstore.writer.EventWriters;
 import io.pekkoraft.internal.placement.ClusterPlacement;
 import io.pekkoraft.internal.placement.LocalPlacement;
@@ -130,10 +130,10 @@ public final class Node implements Extension {
             names,
             raft,
             ClusterClock.get(system),
-            BatchPacer::processorLoad,
             placement::formatVersion,
             placement::evictions);
-    this.client = new EventRouter(system, placement, writers);
+    this.client = new EventRouter(system, placement, raft, writers);
+    EventServer.start(system, placement, writers);
     this.entities = new EntityRuntime(system, settings, placement, writers);
     system.systemActorOf(LeadershipLog.create(names), "raft-leadership-log", RaftDispatchers.PEERS);
 

@@ -9,6 +9,9 @@ import io.pekkoraft.internal.eventstore.EventRequest;
 import io.pekkoraft.internal.eventstore.EventRequest.Append;
 import io.pekkoraft.internal.eventstore.EventRequest.DeleteEvents;
 import io.pekkoraft.internal.eventstore.EventRequest.Recover;
+import io.pekkoraft.internal.eventstore.Loaded;
+import io.pekkoraft.internal.eventstore.RecordInput;
+import io.pekkoraft.internal.eventstore.RecordOutput;
 import io.pekkoraft.internal.eventstore.SnapshotCriteria;
 import io.pekkoraft.internal.eventstore.TestEvents;
 import io.pekkoraft.internal.eventstore.client.EventClient;
@@ -213,8 +216,13 @@ class RecoveryPrefetchTest implements EventClient {
 
     for (var actor : actors) {
       var request = new Recover(actor.id, SnapshotCriteria.ALL);
-      var reply = RequestFormat.writeResult(request, execute(request)).toArray();
-      prefetch.begin(actor.id, actor.self).accept(RequestFormat.readResult(request, reply));
+      var reply = new RecordOutput();
+      RequestFormat.writeOutcome(reply, request, execute(request), null);
+      var fill = prefetch.begin(actor.id, actor.self);
+      RequestFormat.readOutcome(
+          new RecordInput(reply.toArray()),
+          request,
+          (loaded, failure) -> fill.accept((Loaded) loaded));
     }
 
     assertThat(actors)

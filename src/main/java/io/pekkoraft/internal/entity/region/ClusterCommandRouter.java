@@ -2,8 +2,6 @@ package io.pekkoraft.internal.entity.region;
 
 import io.pekkoraft.PeerId;
 import io.pekkoraft.RaftException.CommandRefused;
-import io.pekkoraft.internal.eventstore.routing.LeaderService;
-import io.pekkoraft.internal.eventstore.routing.RequestStream;
 import io.pekkoraft.internal.placement.Placement;
 import io.pekkoraft.internal.transport.request.NodeService;
 import java.time.Duration;

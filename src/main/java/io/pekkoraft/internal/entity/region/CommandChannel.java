@@ -6,7 +6,6 @@ import io.pekkoraft.RaftException.OutcomeUnknown;
 import io.pekkoraft.RaftException.Overloaded;
 import io.pekkoraft.internal.common.util.Causes;
 import io.pekkoraft.internal.entity.region.CommandDelivery.DeliveryState;
-import io.pekkoraft.internal.eventstore.routing.LeaderChannel;
 import java.time.Duration;
 import java.util.Locale;
 import java.util.concurrent.TimeoutException;

@@ -3,7 +3,6 @@ package io.pekkoraft.internal.entity.region;
 import io.pekkoraft.RaftException;
 import io.pekkoraft.RaftException.NotLeader;
 import io.pekkoraft.RaftException.Overloaded;
-import io.pekkoraft.internal.eventstore.routing.LeaderChannel;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReference;

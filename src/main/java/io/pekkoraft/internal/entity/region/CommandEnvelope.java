@@ -1,7 +1,6 @@
 package io.pekkoraft.internal.entity.region;
 
 import io.pekkoraft.Bytes;
-import io.pekkoraft.internal.eventstore.routing.RequestStream;
 import io.pekkoraft.internal.raft.serialization.PekkoCommandCodec;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;

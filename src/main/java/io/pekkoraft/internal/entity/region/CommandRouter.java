@@ -1,8 +1,6 @@
 package io.pekkoraft.internal.entity.region;
 
 import io.pekkoraft.PeerId;
-import io.pekkoraft.internal.eventstore.routing.PeerLinks;
-import io.pekkoraft.internal.eventstore.routing.RequestStream;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import org.apache.pekko.actor.typed.ActorRef;

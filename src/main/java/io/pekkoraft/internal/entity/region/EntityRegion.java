@@ -10,7 +10,6 @@ import io.pekkoraft.internal.common.util.Ask;
 import io.pekkoraft.internal.common.util.MessageBatcher;
 import io.pekkoraft.internal.common.util.MessageBatcher.Batch;
 import io.pekkoraft.internal.common.util.Slices;
-import io.pekkoraft.internal.eventstore.routing.RequestStream;
 import io.pekkoraft.internal.group.PeerRegistry;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -4,7 +4,6 @@ import io.pekkoraft.PeerId;
 import io.pekkoraft.RaftEvent.RoleChanged;
 import io.pekkoraft.RaftStatus;
 import io.pekkoraft.internal.common.util.MessageBatcher;
-import io.pekkoraft.internal.eventstore.routing.RequestStream;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.Optional;

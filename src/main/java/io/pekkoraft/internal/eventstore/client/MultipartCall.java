@@ -29,7 +29,7 @@ record MultipartCall(Function<byte[], CompletionStage<byte[]>> link, Executor ex
   /** Above the usual pages, and below the smallest {@code max-frame-size}. */
   static final int PART_BYTES = 384 << 10;
 
-  /** No request or result of {@link RequestFormat} begins with this byte. */
+  /** No message of {@link ListFormat} begins with this byte. */
   static final int MARK = 127;
 
   static final int BEGIN = 0;

@@ -18,6 +18,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import org.apache.pekko.util.ByteString;
 import org.jspecify.annotations.Nullable;
@@ -46,8 +47,10 @@ final class MultipartServer {
   interface Handler {
     /**
      * @param reserve gets the size of a value before it is read, and may throw {@link Overloaded}
+     * @param earlierParts sends a small part of the reply, before the result
      */
-    CompletionStage<ByteString> handle(byte[] request, LongConsumer reserve);
+    CompletionStage<ByteString> handle(
+        byte[] request, LongConsumer reserve, Consumer<byte[]> earlierParts);
   }
 
   /**
@@ -61,10 +64,10 @@ final class MultipartServer {
     this.timer = timer;
   }
 
-  CompletionStage<byte[]> answer(byte[] message) {
+  CompletionStage<byte[]> answer(byte[] message, Consumer<byte[]> earlierParts) {
     var in = new RecordInput(message);
     if (in.number() != MARK) {
-      return new Transfer().execute(message);
+      return new Transfer().execute(message, earlierParts);
     }
     var kind = in.number();
     if (kind == MultipartCall.BEGIN) {
@@ -75,7 +78,7 @@ final class MultipartServer {
     if (transfer == null) {
       return CompletableFuture.failedStage(expired());
     }
-    return kind == MultipartCall.PUT ? transfer.put(in.bytes()) : transfer.nextPart();
+    return kind == MultipartCall.PUT ? transfer.put(in.bytes(), earlierParts) : transfer.nextPart();
   }
 
   /** Only reads have large replies, so the request has had no effect. */
@@ -112,7 +115,7 @@ final class MultipartServer {
       return new RecordOutput().number(id).toArray();
     }
 
-    synchronized CompletionStage<byte[]> put(Bytes part) {
+    synchronized CompletionStage<byte[]> put(Bytes part, Consumer<byte[]> earlierParts) {
       if (request == null) {
         return CompletableFuture.failedStage(expired());
       }
@@ -124,12 +127,12 @@ final class MultipartServer {
       var whole = CompletableFuture.completedStage(request.array());
       request = null;
       waiting.remove(id);
-      return whole.thenComposeAsync(this::execute, executor);
+      return whole.thenComposeAsync(bytes -> execute(bytes, earlierParts), executor);
     }
 
-    CompletionStage<byte[]> execute(byte[] whole) {
+    CompletionStage<byte[]> execute(byte[] whole, Consumer<byte[]> earlierParts) {
       return CompletableFuture.completedStage(whole)
-          .thenCompose(bytes -> handler.handle(bytes, this::reserve))
+          .thenCompose(bytes -> handler.handle(bytes, this::reserve, earlierParts))
           .whenComplete(
               (result, failure) -> {
                 if (failure != null || result.size() <= PART_BYTES) {

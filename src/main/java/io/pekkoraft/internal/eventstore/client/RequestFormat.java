@@ -19,7 +19,6 @@ import io.pekkoraft.internal.eventstore.EventRequest.DeleteState;
 import io.pekkoraft.internal.eventstore.EventRequest.Describe;
 import io.pekkoraft.internal.eventstore.EventRequest.Fetch;
 import io.pekkoraft.internal.eventstore.EventRequest.FindTime;
-import io.pekkoraft.internal.eventstore.EventRequest.Insertion;
 import io.pekkoraft.internal.eventstore.EventRequest.ListIds;
 import io.pekkoraft.internal.eventstore.EventRequest.ListTypes;
 import io.pekkoraft.internal.eventstore.EventRequest.LoadSnapshot;
@@ -41,13 +40,11 @@ import io.pekkoraft.internal.eventstore.StateRecord;
 import io.pekkoraft.internal.raft.serialization.RaftCbor;
 import io.pekkoraft.internal.transport.request.SerializedRaftException;
 import java.io.IOException;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
 import org.apache.pekko.Done;
-import org.apache.pekko.util.ByteString;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -210,54 +207,15 @@ public final class RequestFormat {
 
   private RequestFormat() {}
 
-  public record Received(Sender sender, EventRequest<?> request) {}
+  record Received(Sender sender, EventRequest<?> request) {}
 
-  public static <R> ByteString writeRequest(Sender sender, EventRequest<R> request) {
+  static <R> void writeRequest(RecordOutput out, Sender sender, EventRequest<R> request) {
     var kind = kindOf(request);
-    var out = new RecordOutput().text(kind.manifest);
-    out.number(sender.uid()).list(sender.evicted(), RecordOutput::number);
+    out.text(kind.manifest).number(sender.uid()).list(sender.evicted(), RecordOutput::number);
     kind.request.write.accept(out, request);
-    return out.toByteString();
   }
 
-  public static Received readRequest(byte[] bytes) {
-    return readRequest(new RecordInput(bytes));
-  }
-
-  /** Reads a whole list of a {@link WriteChannel}, so that a malformed one has no effect. */
-  static List<Received> readWrites(byte[] list) {
-    var in = new RecordInput(list);
-    in.number(); // The mark.
-    var writes = new ArrayList<Received>();
-    do {
-      var write = readRequest(in);
-      if (!(write.request() instanceof Insertion) || writes.size() == WriteChannel.MAX_WRITES) {
-        throw new IllegalArgumentException(
-            "A list may have only writes, and at most " + WriteChannel.MAX_WRITES + ".");
-      }
-      writes.add(write);
-    } while (in.hasMore());
-    return writes;
-  }
-
-  /** The end of a write in a list: its failure, or null. */
-  static void writeOutcome(RecordOutput out, @Nullable Throwable failure) {
-    out.flag(failure == null);
-    if (failure instanceof SequenceConflict) {
-      out.flag(true).text(failure.getMessage());
-    } else if (failure != null) {
-      FAILURE.write.accept(out.flag(false), SerializedRaftException.of(failure));
-    }
-  }
-
-  static @Nullable Throwable readOutcome(RecordInput in) {
-    if (in.flag()) {
-      return null;
-    }
-    return in.flag() ? new SequenceConflict(in.text()) : FAILURE.read.apply(in).asException();
-  }
-
-  private static Received readRequest(RecordInput in) {
+  static Received readRequest(RecordInput in) {
     var manifest = in.text();
     for (var kind : KINDS) {
       if (kind.manifest.equals(manifest)) {
@@ -269,26 +227,36 @@ public final class RequestFormat {
         "Unknown request " + PrintableText.line(manifest) + ". Upgrade this node.");
   }
 
-  public static <R> ByteString writeResult(EventRequest<R> request, R result) {
-    var out = new RecordOutput().flag(true);
-    kindOf(request).result.write.accept(out, result);
-    return out.toByteString();
-  }
-
-  /** The transport carries the other failures. */
-  public static ByteString writeConflict(SequenceConflict conflict) {
-    return new RecordOutput().flag(false).text(conflict.getMessage()).toByteString();
-  }
-
   /**
-   * @throws SequenceConflict if that is the reply
+   * @param failure null after a success
    */
-  public static <R> R readResult(EventRequest<R> request, byte[] bytes) {
-    var in = new RecordInput(bytes);
-    if (!in.flag()) {
-      throw new SequenceConflict(in.text());
+  @SuppressWarnings("unchecked") // The writer gives each request a result of its type.
+  public static <R> void writeOutcome(
+      RecordOutput out,
+      EventRequest<R> request,
+      @Nullable Object result,
+      @Nullable Throwable failure) {
+    out.flag(failure == null);
+    if (failure == null) {
+      kindOf(request).result.write.accept(out, (R) result);
+    } else if (failure instanceof SequenceConflict) {
+      out.flag(true).text(failure.getMessage());
+    } else {
+      FAILURE.write.accept(out.flag(false), SerializedRaftException.of(failure));
     }
-    return kindOf(request).result.read.apply(in);
+  }
+
+  public static void readOutcome(
+      RecordInput in,
+      EventRequest<?> request,
+      BiConsumer<@Nullable Object, @Nullable Throwable> callback) {
+    if (in.flag()) {
+      callback.accept(kindOf(request).result.read.apply(in), null);
+    } else if (in.flag()) {
+      callback.accept(null, new SequenceConflict(in.text()));
+    } else {
+      callback.accept(null, FAILURE.read.apply(in).asException());
+    }
   }
 
   private static <T> Format<T> cbor(JavaType type) {

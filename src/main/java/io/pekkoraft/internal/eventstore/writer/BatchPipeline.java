@@ -9,7 +9,6 @@ import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import java.util.function.Consumer;
-import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -23,13 +22,6 @@ final class BatchPipeline<W> {
   /** Bounds the bytes in flight. */
   static final int MAX_IN_FLIGHT = 4;
 
-  /** A group is busy while so many writes are in flight. With fewer, latency matters more. */
-  static final int BUSY_WRITES = 3;
-
-  /** A batch with so many writes gains little from further ones. */
-  static final int LARGE_BATCH_WRITES = 64;
-
-  private final Predicate<Runnable> linger;
   private final long epoch;
   private final int maxStepBytes;
   private final Deque<Unsent<W>> unsent = new ArrayDeque<>();
@@ -46,18 +38,11 @@ final class BatchPipeline<W> {
 
     /** Of the last write that ends in this batch; 0 if there is none. */
     long lastOffset;
-
-    boolean hasAskedToLinger;
-    boolean isLingering;
   }
 
   private record Sent<W>(long number, List<W> writes) {}
 
-  /**
-   * @param linger see {@link BatchPacer#linger}
-   */
-  BatchPipeline(Fence claimed, int maxBatchBytes, Predicate<Runnable> linger) {
-    this.linger = linger;
+  BatchPipeline(Fence claimed, int maxBatchBytes) {
     this.epoch = claimed.epoch();
     this.lastSent = claimed.lastBatch();
     this.lastCommitted = claimed.lastBatch();
@@ -103,12 +88,9 @@ final class BatchPipeline<W> {
     unsent.getLast().lastOffset = offsets.last();
   }
 
-  /**
-   * Proposes the batches that the window allows. In a busy group, the last one keeps growing,
-   * because a batch costs the replicas several times as much as a write in it.
-   */
-  void send(boolean mayLinger, Consumer<ReplicaCommand.Batch> propose) {
-    while (sent.size() < MAX_IN_FLIGHT && isNextDue(mayLinger)) {
+  /** Proposes the batches that are due. */
+  void send(Consumer<ReplicaCommand.Batch> propose) {
+    while (sent.size() < MAX_IN_FLIGHT && isNextDue()) {
       var batch = unsent.remove();
       if (batch.reservedFor != null) {
         batch.mutations.addAll(batch.reservedFor.get());
@@ -121,25 +103,15 @@ final class BatchPipeline<W> {
     }
   }
 
-  private boolean isNextDue(boolean mayLinger) {
-    if (unsent.size() != 1) {
-      return !unsent.isEmpty();
-    }
-    var batch = unsent.getFirst();
-    if (!batch.hasAskedToLinger) {
-      batch.hasAskedToLinger = true;
-      batch.isLingering = linger.test(() -> batch.isLingering = false);
-    }
-    return !isBusy()
-        && (!mayLinger || !batch.isLingering || batch.writes.size() >= LARGE_BATCH_WRITES);
-  }
-
-  private boolean isBusy() {
-    var writes = 0;
-    for (var batch : sent) {
-      writes += batch.writes().size();
-    }
-    return writes >= BUSY_WRITES;
+  /**
+   * A batch leaves when the last one has committed, and grows until then: a round costs the
+   * replicas many times as much as a write in it. Only large batches do not wait for each other.
+   */
+  private boolean isNextDue() {
+    return !unsent.isEmpty()
+        && (sent.isEmpty()
+            || unsent.size() > 1
+            || unsent.getFirst().mutations.size() >= maxStepBytes / 2);
   }
 
   /** Removes and returns the writes that the fence has accepted. */

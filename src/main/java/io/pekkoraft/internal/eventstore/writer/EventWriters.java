@@ -13,7 +13,6 @@ import io.pekkoraft.internal.placement.plan.Eviction;
 import io.pekkoraft.internal.raft.persistence.MemoryBudget;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.function.DoubleSupplier;
 import java.util.function.IntSupplier;
 import java.util.function.Supplier;
 import org.apache.pekko.actor.typed.ActorSystem;
@@ -30,7 +29,6 @@ public final class EventWriters {
    * once.
    *
    * @param groups the names of the groups, which run a {@link ReplicaStateMachine}
-   * @param processorLoad see {@link BatchPacer#processorLoad}
    * @return the writers, in the order of {@code groups}
    */
   public static List<EventWriter> start(
@@ -38,7 +36,6 @@ public final class EventWriters {
       List<String> groups,
       RaftSettings raft,
       ClusterClock time,
-      DoubleSupplier processorLoad,
       IntSupplier activeFormat,
       Supplier<List<Eviction>> evictions) {
     var timeout = raft.client().timeout();
@@ -48,24 +45,23 @@ public final class EventWriters {
             memory.bytesFor(MemoryBudget.Share.REQUESTS),
             memory.bytesFor(MemoryBudget.Share.LARGE_WRITES),
             groups.size());
-    var clock = new HybridClock(LogicalClock.get(system), time);
-    var pacer = BatchPacer.of(system, processorLoad);
+    var setup =
+        new WriterSetup(
+            new HybridClock(LogicalClock.get(system), time),
+            groups.size(),
+            budget,
+            memory.bytesFor(MemoryBudget.Share.HEADS),
+            ReplicaStateMachine.maxBatchBytes(raft),
+            timeout,
+            activeFormat,
+            evictions);
     var writers = new LinkedHashMap<String, EventWriter>();
     for (var group : groups) {
-      var host =
-          new ActorHost(
-              system, Mailboxes.nameInGroup("raft-writer", group), () -> time.read().millis());
+      var name = Mailboxes.nameInGroup("raft-writer", group);
       writers.put(
           group,
           new EventWriter(
-              host,
-              clock,
-              pacer,
-              budget,
-              ReplicaStateMachine.maxBatchBytes(raft),
-              timeout,
-              activeFormat,
-              evictions));
+              system.systemActorOf(WriterActor.create(setup), name, RaftDispatchers.PEERS)));
     }
     var leaders = new LinkedHashMap<String, PeerId>(); // A test may run several peers of a group.
     Behavior<RoleChanged> listener =

@@ -66,9 +66,7 @@ final class JobQueue {
     if (isSweeping) {
       var id = unswept.iterator().next();
       unswept.remove(id);
-      add(
-          new WriterRequest(
-              Sender.LOCAL, new Sweep(id), bytes -> {}, (done, failure) -> sweepNext()));
+      add(new WriterRequest(Sender.LOCAL, new Sweep(id), (done, failure) -> sweepNext()));
     }
   }
 

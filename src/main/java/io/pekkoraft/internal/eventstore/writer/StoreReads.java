@@ -3,32 +3,27 @@ package io.pekkoraft.internal.eventstore.writer;
 import io.pekkoraft.internal.eventstore.Workload;
 import io.pekkoraft.internal.eventstore.schema.RequestRules;
 import io.pekkoraft.internal.eventstore.schema.RequestRules.Decided;
+import io.pekkoraft.internal.eventstore.writer.WriterMessage.ReadFailed;
+import io.pekkoraft.internal.eventstore.writer.WriterMessage.StoreRead;
 import java.util.List;
 import java.util.Map;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
-import org.jspecify.annotations.Nullable;
 
 /** Decides requests on the threads that read the store, with a queue for each {@link Workload}. */
 final class StoreReads {
   private static final int MAX_JOBS_PER_READ = 32;
 
   private final LocalReplica replica;
-  private final WriterHost host;
-  private final BiConsumer<WriterRequest, Decided> onDecided;
-  private final Consumer<Throwable> onFailure;
+  private final WriterMailbox mailbox;
+  private final WriterSession session;
   private final Map<Workload, Stage<WriterRequest>> stages =
       Workload.each(workload -> new Stage<>());
 
-  StoreReads(
-      LocalReplica replica,
-      WriterHost host,
-      BiConsumer<WriterRequest, Decided> onDecided,
-      Consumer<Throwable> onFailure) {
+  StoreReads(LocalReplica replica, WriterMailbox mailbox, WriterSession session) {
     this.replica = replica;
-    this.host = host;
-    this.onDecided = onDecided;
-    this.onFailure = onFailure;
+    this.mailbox = mailbox;
+    this.session = session;
   }
 
   void add(WriterRequest job) {
@@ -49,15 +44,19 @@ final class StoreReads {
                 jobs.stream().map(job -> job.request).toList(),
                 view,
                 index -> jobs.get(index).reservation),
-        host.<List<Decided>>asTask((decided, failure) -> onRead(jobs, decided, failure)));
+        mailbox.<List<Decided>>pipe(
+            decided -> new StoreRead(session, jobs, decided),
+            cause -> new ReadFailed(session, cause)));
   }
 
-  private void onRead(
-      List<WriterRequest> jobs, @Nullable List<Decided> decided, @Nullable Throwable failure) {
+  /**
+   * Passes on the decisions of a read, unless it was drained. Its other requests are read again.
+   */
+  void finish(StoreRead read, BiConsumer<WriterRequest, Decided> onDecided) {
+    var jobs = read.requests();
+    var decided = read.decided();
     var stage = stages.get(jobs.get(0).workload);
-    if (failure != null) {
-      onFailure.accept(failure);
-    } else if (stage.finish(jobs)) {
+    if (stage.finish(jobs)) {
       stage.waiting.addAll(jobs.subList(decided.size(), jobs.size()));
       for (var i = 0; i < decided.size(); i++) {
         onDecided.accept(jobs.get(i), decided.get(i));

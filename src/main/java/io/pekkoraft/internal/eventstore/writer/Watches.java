@@ -24,11 +24,13 @@ final class Watches {
   /** An answer after this time shows the reader that the leader is still there. */
   static final Duration MAX_HOLD = Duration.ofSeconds(2);
 
-  static final int MAX_CHANGES = 2048;
+  /** For all groups of a node together. */
+  static final int MAX_CHANGES = 32_768;
 
   private record Change(long offset, int topic) {}
 
-  private final WriterHost host;
+  private final Runnable startTimer;
+  private final int maxChanges;
   private final JobQueue jobs;
   private final Watermark watermark;
   private final LongSupplier lastBatch;
@@ -42,8 +44,13 @@ final class Watches {
 
   private boolean isTimerSet;
 
-  Watches(WriterHost host, JobQueue jobs, Watermark watermark, LongSupplier lastBatch) {
-    this.host = host;
+  /**
+   * @param startTimer has {@link #answerAll} called after {@link #MAX_HOLD}
+   */
+  Watches(
+      Runnable startTimer, int groups, JobQueue jobs, Watermark watermark, LongSupplier lastBatch) {
+    this.startTimer = startTimer;
+    this.maxChanges = MAX_CHANGES / groups;
     this.jobs = jobs;
     this.watermark = watermark;
     this.lastBatch = lastBatch;
@@ -56,13 +63,13 @@ final class Watches {
     }
     if (!isTimerSet) {
       isTimerSet = true;
-      host.schedule(
-          MAX_HOLD,
-          () -> {
-            isTimerSet = false;
-            drain(this::answer);
-          });
+      startTimer.run();
     }
+  }
+
+  void answerAll() {
+    isTimerSet = false;
+    drain(this::answer);
   }
 
   void committed(IdRequest<?> write, long offset) {
@@ -71,7 +78,7 @@ final class Watches {
           write,
           topic -> {
             changes.addFirst(new Change(offset, topic.hash()));
-            if (changes.size() > MAX_CHANGES) {
+            if (changes.size() > maxChanges) {
               rememberedAfter = changes.removeLast().offset();
             }
           });

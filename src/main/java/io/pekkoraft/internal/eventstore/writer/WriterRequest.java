@@ -10,7 +10,7 @@ import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /** A request on its way through the writer. */
-final class WriterRequest {
+public final class WriterRequest {
   /** An estimate of the memory that a request needs besides its payloads. */
   private static final int OVERHEAD_BYTES = 256;
 
@@ -29,8 +29,21 @@ final class WriterRequest {
   /** The next request of the same persistence id. */
   @Nullable WriterRequest next;
 
+  /**
+   * @param callback see {@link io.pekkoraft.internal.eventstore.EventGroup#submit}
+   */
+  public <R> WriterRequest(
+      Sender sender,
+      EventRequest<R> request,
+      BiConsumer<@Nullable R, @Nullable Throwable> callback) {
+    this(sender, request, bytes -> {}, callback);
+  }
+
+  /**
+   * @param reservation gets the size of each large value before it is read, and may throw to refuse
+   */
   @SuppressWarnings("unchecked") // The rules give each request a result of its type.
-  <R> WriterRequest(
+  public <R> WriterRequest(
       Sender sender,
       EventRequest<R> request,
       LongConsumer reservation,

@@ -25,14 +25,17 @@ import io.pekkoraft.internal.eventstore.schema.Head;
 import io.pekkoraft.internal.eventstore.schema.MutationBuilder;
 import io.pekkoraft.internal.eventstore.schema.OffsetGaps;
 import io.pekkoraft.internal.eventstore.schema.RequestRules;
-import io.pekkoraft.internal.eventstore.schema.RequestRules.Decided;
 import io.pekkoraft.internal.eventstore.schema.TimeMark;
 import io.pekkoraft.internal.eventstore.schema.WriterHandover;
+import io.pekkoraft.internal.eventstore.writer.WriterMessage.BatchAnswered;
+import io.pekkoraft.internal.eventstore.writer.WriterMessage.BatchFailed;
+import io.pekkoraft.internal.eventstore.writer.WriterMessage.Confirmed;
+import io.pekkoraft.internal.eventstore.writer.WriterMessage.ReadFailed;
+import io.pekkoraft.internal.eventstore.writer.WriterMessage.StoreRead;
+import io.pekkoraft.internal.eventstore.writer.WriterMessage.WatchesDue;
 import io.pekkoraft.internal.placement.plan.Eviction;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.function.IntSupplier;
 import java.util.function.LongFunction;
@@ -46,21 +49,19 @@ import org.jspecify.annotations.Nullable;
  * not wait.
  */
 final class WriterSession {
-  private static final int MAX_CACHED_HEADS = 4096;
 
   private final long number;
   private final LocalReplica replica;
-  private final WriterHost host;
+  private final WriterMailbox mailbox;
   private final HybridClock clock;
   private final JobQueue jobs;
   private final BatchPipeline<Write> pipeline;
 
-  /** Committed heads, the least recently used first. */
-  private final Map<String, Head> heads = new LinkedHashMap<>(16, 0.75f, true);
+  private final HeadCache heads;
 
   private final StoreReads reads;
   private final LargeSnapshots snapshots;
-  private final Stage<Answer> confirmations = new Stage<>();
+  private final Stage<Reply> confirmations = new Stage<>();
   private final Watermark watermark;
   private final Watches watches;
 
@@ -79,36 +80,62 @@ final class WriterSession {
   /** The batch that stores {@link #fenced}. No request begins until it is committed. */
   private long fencingBatch;
 
-  record Write(
+  /** What a decision amounts to. */
+  private sealed interface Outcome {}
+
+  /** The result of a read, or of a write that changes nothing. */
+  private record Answer(Object result) implements Outcome {}
+
+  private record Refusal(RuntimeException reason) implements Outcome {}
+
+  /**
+   * @param floor the offsets of the change are above it
+   */
+  private record Change(
+      Object result,
+      MutationBuilder mutations,
+      List<Mutations> steps,
+      long floor,
+      ClusterClock.Moment time,
+      int format)
+      implements Outcome {}
+
+  /** A change that waits for the commit of its batch. */
+  private record Write(
       WriterRequest job,
       Object result,
       Optional<Head> head,
       MutationBuilder.FollowUp followUp,
       long lastOffset) {}
 
-  private record Answer(
-      WriterRequest job, @Nullable Object result, @Nullable RuntimeException refusal) {}
+  /** An answer or refusal that waits for a read of the fence. */
+  record Reply(WriterRequest job, @Nullable Object result, @Nullable RuntimeException refusal) {}
 
   WriterSession(
+      WriterSetup setup,
       Fence claimed,
       WriterHandover handover,
       LocalReplica replica,
-      WriterHost host,
-      HybridClock clock,
-      JobQueue jobs,
-      BatchPipeline<Write> pipeline,
-      IntSupplier activeFormat) {
+      WriterMailbox mailbox,
+      JobQueue jobs) {
     this.number = claimed.epoch();
     this.replica = replica;
-    this.host = host;
-    this.clock = clock;
+    this.mailbox = mailbox;
+    this.clock = setup.clock();
     this.jobs = jobs;
-    this.pipeline = pipeline;
-    this.reads = new StoreReads(replica, host, this::onDecided, this::end);
+    this.pipeline = new BatchPipeline<>(claimed, setup.maxBatchBytes());
+    this.heads = new HeadCache(setup.headCacheBytes() / setup.groups());
+    this.reads = new StoreReads(replica, mailbox, this);
     this.snapshots = new LargeSnapshots(pipeline);
     this.watermark = new Watermark(clock, handover);
-    this.watches = new Watches(host, jobs, watermark, pipeline::lastCommitted);
-    this.activeFormat = activeFormat;
+    this.watches =
+        new Watches(
+            () -> mailbox.schedule(Watches.MAX_HOLD, new WatchesDue(this)),
+            setup.groups(),
+            jobs,
+            watermark,
+            pipeline::lastCommitted);
+    this.activeFormat = setup.activeFormat();
     this.storedFormat = handover.formatVersion();
     this.fenced = handover.fenced();
     this.timeMark = handover.timeMark();
@@ -126,7 +153,7 @@ final class WriterSession {
   }
 
   boolean hasInFlight() {
-    return pipeline.hasInFlight() || !hasEnded() && watermark.hasUncommitted();
+    return pipeline.hasInFlight() || watermark.hasUncommitted();
   }
 
   void learnEvictions(List<Eviction> evictions) {
@@ -168,14 +195,15 @@ final class WriterSession {
         watches.hold(job);
         continue;
       }
-      decideFromCache(job).ifPresentOrElse(decision -> apply(job, decision), () -> reads.add(job));
+      decideFromCache(job)
+          .ifPresentOrElse(decision -> execute(job, decision), () -> reads.add(job));
     }
     watches.advance(this::addStep);
     if (mayWrite) {
       snapshots.advance();
     }
     if (mayWrite || watermark.hasUncommitted()) {
-      pipeline.send(/* mayLinger= */ !isPaused, this::propose);
+      pipeline.send(this::propose);
     }
     reads.start(pipeline.lastCommitted());
     confirmations.start(Integer.MAX_VALUE, this::confirm);
@@ -186,17 +214,38 @@ final class WriterSession {
       return Optional.of(change -> watches.progress(watch));
     }
     return job.request instanceof IdRequest<?> request
-        ? Optional.ofNullable(heads.get(request.persistenceId()))
+        ? heads
+            .get(request.persistenceId())
             .flatMap(head -> RequestRules.decideFromHead(request, head))
         : Optional.empty();
   }
 
-  private void onDecided(WriterRequest job, Decided decided) {
-    cache(job, decided.head());
-    apply(job, decided.decision());
+  void onStoreRead(StoreRead read) {
+    reads.finish(
+        read,
+        (job, decided) -> {
+          cache(job, decided.head());
+          execute(job, decided.decision());
+        });
   }
 
-  private void apply(WriterRequest job, Decision<?> decision) {
+  void onWatchesDue() {
+    watches.answerAll();
+  }
+
+  private void execute(WriterRequest job, Decision<?> decision) {
+    var outcome = outcomeOf(job, decision);
+    if (outcome instanceof Change change) {
+      write(job, change);
+    } else if (outcome instanceof Answer answer) {
+      answer(job, answer.result());
+    } else {
+      refuse(job, ((Refusal) outcome).reason());
+    }
+  }
+
+  /** Changes nothing, so the outcome may be dropped. */
+  private Outcome outcomeOf(WriterRequest job, Decision<?> decision) {
     var time = clock.time().now();
     var floor = watermark.floor(time);
     // An earlier writer may have learned of an upgrade before this node.
@@ -204,46 +253,63 @@ final class WriterSession {
     var change =
         new MutationBuilder(
             floor, job.request.slice(), time.reading().millis(), pipeline.maxStepBytes());
-    Object result;
-    List<Mutations> steps;
     try {
       fenced.requireAbsent(job.sender);
-      result = decision.applyTo(change);
-      steps = change.finish();
-      if (job.request instanceof Insertion && !steps.isEmpty()) {
+      Object result = decision.applyTo(change);
+      var steps = change.finish();
+      if (steps.isEmpty()) {
+        return new Answer(result);
+      }
+      if (job.request instanceof Insertion) {
         requireDiskSpace();
       }
-    } catch (RuntimeException refusal) {
-      if (job.request instanceof Fetch fetch && refusal instanceof SequenceConflict) {
-        addStep(OffsetGaps.refusal(fetch.seen()));
-      }
-      confirmations.waiting.add(new Answer(job, null, refusal));
-      return;
+      return new Change(result, change, steps, floor, time, format);
+    } catch (RuntimeException reason) {
+      return new Refusal(reason);
     }
+  }
+
+  /**
+   * A load is proven by the write that follows it, and a page with all it has asked for is final.
+   */
+  private void answer(WriterRequest job, Object result) {
     if (job.request instanceof Load
         || job.request instanceof Fetch fetch && fetch.to() <= ((FeedPage) result).end()) {
       jobs.end(job, result, null);
-    } else if (steps.isEmpty()) {
-      confirmations.waiting.add(new Answer(job, result, null));
-    } else if (isPaused) {
-      deferred.add(job);
     } else {
-      beginFormat(format);
-      LongFunction<Write> write =
-          last -> new Write(job, result, change.head(), change.followUp(), last);
-      if (job.request instanceof SaveSnapshot && steps.size() > 1) {
-        watermark.skipTo(change.lastOffset());
-        snapshots.add(
-            job,
-            steps,
-            rest -> {
-              var then = clock.time().now();
-              var later = watermark.floor(then);
-              add(write.apply(Offsets.next(later, job.request.slice())), rest, later, then);
-            });
-      } else {
-        add(write.apply(change.lastOffset()), steps, floor, time);
-      }
+      confirmations.waiting.add(new Reply(job, result, null));
+    }
+  }
+
+  private void refuse(WriterRequest job, RuntimeException reason) {
+    if (job.request instanceof Fetch fetch && reason instanceof SequenceConflict) {
+      addStep(OffsetGaps.refusal(fetch.seen()));
+    }
+    confirmations.waiting.add(new Reply(job, null, reason));
+  }
+
+  private void write(WriterRequest job, Change change) {
+    if (isPaused) {
+      deferred.add(job);
+      return;
+    }
+    beginFormat(change.format());
+    var mutations = change.mutations();
+    LongFunction<Write> endingAt =
+        last -> new Write(job, change.result(), mutations.head(), mutations.followUp(), last);
+    if (job.request instanceof SaveSnapshot && change.steps().size() > 1) {
+      // Other writes pass its steps, so it gets its place in the order with the last of them.
+      watermark.skipTo(mutations.lastOffset());
+      snapshots.add(
+          job,
+          change.steps(),
+          rest -> {
+            var then = clock.time().now();
+            var later = watermark.floor(then);
+            add(endingAt.apply(Offsets.next(later, job.request.slice())), rest, later, then);
+          });
+    } else {
+      add(endingAt.apply(mutations.lastOffset()), change.steps(), change.floor(), change.time());
     }
   }
 
@@ -276,41 +342,46 @@ final class WriterSession {
     }
   }
 
-  private void confirm(List<Answer> answers) {
+  private void confirm(List<Reply> replies) {
     replica.readFence(
-        host.asTask(
-            (fence, failure) -> {
-              if (failure != null) {
-                end(failure);
-              } else if (fence.epoch() != number) {
-                learn(fence);
-              } else if (confirmations.finish(answers)) {
-                answers.forEach(
-                    answer -> jobs.end(answer.job(), answer.result(), answer.refusal()));
-              }
-            }));
+        mailbox.pipe(
+            fence -> new Confirmed(this, replies, fence), cause -> new ReadFailed(this, cause)));
+  }
+
+  void onConfirmed(Confirmed confirmed) {
+    var fence = confirmed.fence();
+    if (fence.epoch() != number) {
+      learn(fence);
+    } else if (confirmations.finish(confirmed.replies())) {
+      confirmed.replies().forEach(reply -> jobs.end(reply.job(), reply.result(), reply.refusal()));
+    }
   }
 
   private void propose(ReplicaCommand.Batch batch) {
-    var batchNumber = batch.number();
+    var batchNumber = batch.number(); // The callback must not hold the batch's bytes.
     replica.propose(
-        batch, host.asTask((fence, failure) -> onProposed(batchNumber, fence, failure)));
+        batch,
+        mailbox.pipe(
+            fence -> new BatchAnswered(this, batchNumber, fence),
+            cause -> new BatchFailed(this, batchNumber, cause)));
   }
 
-  private void onProposed(long batch, @Nullable Fence fence, @Nullable Throwable failure) {
-    if (failure == null) {
-      if (!fence.contains(number, batch)) {
-        end(superseded());
-        retry(pipeline.takeSentFrom(batch));
-      }
-      learn(fence);
-    } else {
-      end(failure);
-      if (failure instanceof NotLeader
-          || failure instanceof Overloaded
-          || failure instanceof CommandRefused) {
-        retry(pipeline.takeSentFrom(batch));
-      }
+  void onBatchAnswered(BatchAnswered answered) {
+    if (!answered.fence().contains(number, answered.batch())) {
+      end(superseded());
+      retry(pipeline.takeSentFrom(answered.batch()));
+    }
+    learn(answered.fence());
+  }
+
+  /** After any failure but these, the batch may still be committed, and stays in doubt. */
+  void onBatchFailed(BatchFailed failed) {
+    var failure = failed.cause();
+    end(failure);
+    if (failure instanceof NotLeader
+        || failure instanceof Overloaded
+        || failure instanceof CommandRefused) {
+      retry(pipeline.takeSentFrom(failed.batch()));
     }
   }
 
@@ -349,7 +420,7 @@ final class WriterSession {
       heads.clear();
       retry(pipeline.takeUnsent());
       snapshots.drain(job -> jobs.retry(job, endReason));
-      confirmations.drain(answer -> jobs.retry(answer.job(), endReason));
+      confirmations.drain(reply -> jobs.retry(reply.job(), endReason));
       reads.drain(job -> jobs.retry(job, endReason));
       watches.drain(job -> jobs.retry(job, endReason));
       deferred.forEach(job -> jobs.retry(job, endReason));
@@ -392,9 +463,6 @@ final class WriterSession {
 
   private void cache(WriterRequest job, Optional<Head> head) {
     head.ifPresent(present -> heads.put(idOf(job), present));
-    if (heads.size() > MAX_CACHED_HEADS) {
-      heads.remove(heads.keySet().iterator().next());
-    }
   }
 
   private static String idOf(WriterRequest job) {

@@ -4,7 +4,9 @@ import io.pekkoraft.ClientMessage.Request;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.RaftException;
 import io.pekkoraft.RaftException.CommandRefused;
+import java.time.Duration;
 import java.util.Optional;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.pattern.StatusReply;
@@ -16,7 +18,7 @@ import org.apache.pekko.pattern.StatusReply;
  * @param <A> the type of the reply
  */
 public final class PendingRequest<A> {
-  private final Function<ActorRef<StatusReply<A>>, Request<A>> request;
+  private final Function<PeerTransport, Attempt<A>> attemptOver;
   private Target target;
   private final Retry retry;
   private final long deadline;
@@ -57,6 +59,12 @@ public final class PendingRequest<A> {
     UNTIL_DEADLINE
   }
 
+  /** Sends a request once, like {@link PeerTransport#ask}. */
+  @FunctionalInterface
+  public interface Attempt<A> {
+    boolean send(PeerId to, Duration timeout, Consumer<StatusReply<A>> onReply);
+  }
+
   /** Receives the outcome of the request. One method is called, once. */
   public interface Callback<A> {
     void succeeded(A reply);
@@ -92,15 +100,40 @@ public final class PendingRequest<A> {
       Retry retry,
       long deadline,
       Callback<A> callback) {
-    this.request = request;
+    this(
+        target,
+        retry,
+        transport -> (to, timeout, onReply) -> transport.ask(to, request, timeout, onReply),
+        deadline,
+        callback);
+  }
+
+  private PendingRequest(
+      Target target,
+      Retry retry,
+      Function<PeerTransport, Attempt<A>> attemptOver,
+      long deadline,
+      Callback<A> callback) {
+    this.attemptOver = attemptOver;
     this.target = target;
     this.retry = retry;
     this.deadline = deadline;
     this.callback = callback;
   }
 
-  public Function<ActorRef<StatusReply<A>>, Request<A>> request() {
-    return request;
+  /**
+   * A request for a service that runs beside the leader, with {@link Retry#AT_MOST_ONCE}.
+   *
+   * @param deadline the time at which the request times out
+   */
+  public static <A> PendingRequest<A> toLeader(
+      Attempt<A> attempt, long deadline, Callback<A> callback) {
+    return new PendingRequest<>(
+        Target.LEADER, Retry.AT_MOST_ONCE, unused -> attempt, deadline, callback);
+  }
+
+  Attempt<A> attemptOver(PeerTransport transport) {
+    return attemptOver.apply(transport);
   }
 
   boolean isForLeader() {

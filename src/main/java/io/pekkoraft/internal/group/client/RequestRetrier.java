@@ -186,11 +186,10 @@ public final class RequestRetrier {
   private <A> boolean trySend(long number, PendingRequest<A> request, PeerId to, long now) {
     var attempt = request.nextAttempt();
     var isReachable =
-        setup
-            .transport()
-            .<A>ask(
+        request
+            .attemptOver(setup.transport())
+            .send(
                 to,
-                request.request(),
                 Duration.ofNanos(request.timeLeft(now)),
                 reply -> onReply.accept(new PeerReply(number, attempt, to, reply)));
     if (isReachable) {

@@ -54,6 +54,9 @@ public final class MemoryBudget implements Extension {
     /** The requests that wait in the writers, except large writes. */
     REQUESTS(8),
 
+    /** The heads that the writers have cached. */
+    HEADS(16),
+
     /** The large writes that wait in the writers. */
     LARGE_WRITES(16),
 

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.Bytes;
 import io.pekkoraft.GoldenFile;
-import io.pekkoraft.internal.eventstore.routing.RequestStream;
 import java.util.Optional;
 import org.apache.pekko.actor.Address;
 import org.junit.jupiter.api.DisplayName;

@@ -11,7 +11,6 @@ import io.pekkoraft.RaftException.OutcomeUnknown;
 import io.pekkoraft.RaftException.Overloaded;
 import io.pekkoraft.RaftStatus.Role;
 import io.pekkoraft.Term;
-import io.pekkoraft.internal.eventstore.routing.RequestStream;
 import io.pekkoraft.sharding.GroupCountMismatchException;
 import java.time.Duration;
 import java.util.ArrayDeque;

@@ -10,7 +10,6 @@ import io.pekkoraft.RaftException.NotLeader;
 import io.pekkoraft.RaftException.ResultLost;
 import io.pekkoraft.internal.common.pekko.ReplyRef;
 import io.pekkoraft.internal.common.util.Ask;
-import io.pekkoraft.internal.eventstore.routing.RequestStream;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;

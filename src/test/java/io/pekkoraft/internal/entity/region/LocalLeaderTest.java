@@ -2,7 +2,6 @@ package io.pekkoraft.internal.entity.region;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.pekkoraft.internal.eventstore.routing.RequestStream;
 import java.util.Set;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;

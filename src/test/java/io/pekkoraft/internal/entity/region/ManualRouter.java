@@ -2,7 +2,6 @@ package io.pekkoraft.internal.entity.region;
 
 import io.pekkoraft.PeerId;
 import io.pekkoraft.RaftException.NotLeader;
-import io.pekkoraft.internal.eventstore.routing.RequestStream;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;

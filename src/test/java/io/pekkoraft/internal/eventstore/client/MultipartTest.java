@@ -24,7 +24,7 @@ class MultipartTest {
   private int messagesUntilCut = Integer.MAX_VALUE;
   private final MultipartServer server =
       new MultipartServer(
-          (request, reserve) -> {
+          (request, reserve, earlierParts) -> {
             reserve.accept(reply.getNow(body(1)).size());
             handled.add(ByteString.fromArray(request));
             return reply;
@@ -54,7 +54,7 @@ class MultipartTest {
     return messagesUntilCut-- == 0
         ? new CompletableFuture<>()
         : server
-            .answer(message)
+            .answer(message, part -> {})
             .thenApply(
                 answer -> {
                   assertThat(answer.length).isLessThanOrEqualTo(PART);

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.pekkoraft.Bytes;
 import io.pekkoraft.GoldenFile;
 import io.pekkoraft.RaftException.CommandRefused;
+import io.pekkoraft.internal.common.util.Ask;
 import io.pekkoraft.internal.eventstore.EventPage;
 import io.pekkoraft.internal.eventstore.EventRequest;
 import io.pekkoraft.internal.eventstore.EventRequest.DeleteEntity;
@@ -34,6 +35,7 @@ import io.pekkoraft.internal.eventstore.TimeRanges;
 import io.pekkoraft.internal.eventstore.schema.InMemoryEventGroup;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
@@ -82,34 +84,46 @@ class RequestFormatTest {
   }
 
   private <R> void assertGolden(EventRequest<R> request, R result) {
-    var sent = RequestFormat.writeRequest(SENDER, request).toArrayUnsafe();
-    var reply = RequestFormat.writeResult(request, result).toArrayUnsafe();
+    var sent = bytesOf(request);
+    var reply = bytesOf(request, result);
 
     GoldenFile.matching(
         "request/" + new RecordInput(sent).text(),
         new RecordOutput().bytes(Bytes.wrap(sent)).bytes(Bytes.wrap(reply)).toArray());
-    assertThat(RequestFormat.readRequest(sent))
+    assertThat(RequestFormat.readRequest(new RecordInput(sent)))
         .isEqualTo(new RequestFormat.Received(SENDER, request));
-    assertThat(RequestFormat.readResult(request, reply)).isEqualTo(result);
+    assertThat(resultIn(reply, request)).isEqualTo(result);
+  }
+
+  private static byte[] bytesOf(EventRequest<?> request) {
+    var out = new RecordOutput();
+    RequestFormat.writeRequest(out, SENDER, request);
+    return out.toArray();
+  }
+
+  private static byte[] bytesOf(EventRequest<?> request, Object result) {
+    var out = new RecordOutput();
+    RequestFormat.writeOutcome(out, request, result, null);
+    return out.toArray();
+  }
+
+  private static Object resultIn(byte[] reply, EventRequest<?> request) {
+    var result = new CompletableFuture<Object>();
+    RequestFormat.readOutcome(new RecordInput(reply), request, Ask.completing(result));
+    return result.join();
   }
 
   @Test
   @DisplayName("an empty result is read back")
   void emptyResult() {
     var load = new LoadState("A|1");
-    assertThat(
-            RequestFormat.readResult(
-                load, RequestFormat.writeResult(load, Optional.empty()).toArrayUnsafe()))
-        .isEmpty();
+    assertThat(resultIn(bytesOf(load, Optional.empty()), load)).isEqualTo(Optional.empty());
   }
 
   @Test
   @DisplayName("an id that is not valid Unicode is refused, so that it can't become another id")
   void invalidId() {
-    assertThatThrownBy(
-            () ->
-                RequestFormat.writeRequest(SENDER, new Purge("A|" + Character.MIN_SURROGATE))
-                    .toArrayUnsafe())
+    assertThatThrownBy(() -> bytesOf(new Purge("A|" + Character.MIN_SURROGATE)))
         .isInstanceOf(CommandRefused.class);
   }
 }

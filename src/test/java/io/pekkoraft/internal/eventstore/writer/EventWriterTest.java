@@ -81,17 +81,46 @@ class EventWriterTest {
   }
 
   @Test
-  @DisplayName("a few writes leave at once, and further ones gather in the next batch")
+  @DisplayName("a write leaves at once, and those that come during its round share the next batch")
   void gathering() {
     var writes = IntStream.range(0, 10).mapToObj(id -> propose("A|" + id)).toList();
-    assertThat(group.uncommitted).hasSize(BatchPipeline.BUSY_WRITES);
 
-    for (var batch = 0; batch <= BatchPipeline.BUSY_WRITES; batch++) {
+    for (var committed : List.of(1, 10)) {
+      assertThat(group.uncommitted).hasSize(1);
       group.commitOne();
       group.decide();
+      assertThat(writes).filteredOn(CompletableFuture::isDone).hasSize(committed);
     }
+  }
 
-    assertThat(writes).allSatisfy(write -> assertThat(write).isCompletedWithValue(Done.done()));
+  @Test
+  @DisplayName("a write reads its head only if the cache has dropped it")
+  void cachedHeads() {
+    for (var id = 0; id < 7000; id++) {
+      one.submit(append("A|" + id, 1, 1));
+    }
+    group.settle();
+
+    one.submit(append("A|6999", 2, 2));
+    group.host.runTasks();
+    assertThat(group.reads).isEmpty();
+    one.submit(append("A|0", 2, 2));
+    group.host.runTasks();
+    assertThat(group.reads).hasSize(1);
+  }
+
+  @Test
+  @DisplayName("the reply to an abandoned claim begins no session")
+  void abandonedClaim() {
+    group.elect(one, 0);
+    group.decide();
+    group.commitOne();
+    one.writer.leadershipGained(one);
+    var write = one.submit(append("A|1", 1, 1));
+    group.settle();
+
+    assertThat(write).isCompletedWithValue(Done.done());
+    assertThat(group.fence.epoch()).isEqualTo(3);
   }
 
   @Test
@@ -163,7 +192,9 @@ class EventWriterTest {
   @DisplayName("a deposed writer learns which of its batches were committed")
   void resolves() {
     var kept = propose("A|1");
-    var lost = propose("A|2");
+    var lost = one.submit(new SaveSnapshot("A|2", snapshot(0, HALF_A_BATCH)));
+    group.decide();
+    assertThat(group.uncommitted).hasSize(2);
 
     group.elect(two, 1);
     two.submit(append("A|3", 1, 1));

@@ -7,6 +7,7 @@ import static io.pekkoraft.internal.eventstore.TestEvents.snapshot;
 import static io.pekkoraft.internal.eventstore.TestEvents.state;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.pekkoraft.ClientMessage.Request;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.RaftException.CommandRefused;
 import io.pekkoraft.RaftException.OutcomeUnknown;
@@ -14,6 +15,7 @@ import io.pekkoraft.RaftSettings;
 import io.pekkoraft.internal.common.util.Ask;
 import io.pekkoraft.internal.common.util.ClusterClock;
 import io.pekkoraft.internal.common.util.FormatVersions;
+import io.pekkoraft.internal.common.util.RaftDispatchers;
 import io.pekkoraft.internal.eventstore.EventRequest;
 import io.pekkoraft.internal.eventstore.EventRequest.DeleteEvents;
 import io.pekkoraft.internal.eventstore.EventRequest.DeleteSnapshots;
@@ -27,10 +29,15 @@ import io.pekkoraft.internal.eventstore.IdSummary;
 import io.pekkoraft.internal.eventstore.RecordInput;
 import io.pekkoraft.internal.eventstore.Sender;
 import io.pekkoraft.internal.eventstore.SnapshotCriteria;
+import io.pekkoraft.internal.eventstore.client.Call;
 import io.pekkoraft.internal.eventstore.client.EventTransport;
-import io.pekkoraft.internal.eventstore.client.GroupRequests;
+import io.pekkoraft.internal.eventstore.client.ListAttempt;
+import io.pekkoraft.internal.eventstore.client.WriterClient;
 import io.pekkoraft.internal.eventstore.replica.ReplicaCommand.Batch;
 import io.pekkoraft.internal.eventstore.replica.ReplicaStateMachine;
+import io.pekkoraft.internal.group.GroupPeers;
+import io.pekkoraft.internal.group.client.ClientSetup;
+import io.pekkoraft.internal.group.client.PeerTransport;
 import io.pekkoraft.internal.placement.plan.Eviction;
 import io.pekkoraft.testkit.Cluster;
 import io.pekkoraft.testkit.PeerProcess;
@@ -44,10 +51,14 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.BiConsumer;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.regex.Pattern;
+import org.apache.pekko.actor.typed.ActorRef;
+import org.apache.pekko.pattern.StatusReply;
 
 /**
  * The production client, writer and store under random faults, while incarnations are evicted and
@@ -88,7 +99,7 @@ public final class FencingStories {
   private final class Process {
     final PeerProcess self;
     final EventWriter writer;
-    final WriterHost clientHost;
+
     List<Eviction> known = List.of();
     Incarnation member;
 
@@ -102,11 +113,10 @@ public final class FencingStories {
                   RaftSettings.create(system),
                   new ClusterClock(
                       () -> 1000 * (1 + cluster.time().toMillis()), () -> cluster.time().toNanos()),
-                  /* processorLoad= */ () -> 0,
                   FormatVersions.SUPPORTED::newest,
                   () -> known)
               .get(0);
-      this.clientHost = new ActorHost(system, "client", () -> 0);
+
       this.member = new Incarnation(this);
     }
 
@@ -116,11 +126,11 @@ public final class FencingStories {
   }
 
   /** An evicted one shares its process with the next, because restarts are slow to simulate. */
-  private final class Incarnation implements EventTransport {
+  private final class Incarnation implements EventTransport, PeerTransport {
     final long uid = incarnations.size() + 1;
     final String id = "Node|" + uid + ";";
     final Process process;
-    final GroupRequests requests;
+    final ActorRef<WriterClient.Message> client;
     long sequenceNr;
     long revision;
     boolean isEvicted;
@@ -129,14 +139,34 @@ public final class FencingStories {
 
     Incarnation(Process process) {
       this.process = process;
-      this.requests = new GroupRequests(0, this, process.clientHost, process.self::nanoTime);
+      var system = process.self.system();
+      var setup =
+          new ClientSetup(
+              process.self.group(),
+              () -> peers,
+              RaftSettings.create(system),
+              this,
+              process.self::nanoTime,
+              random);
+      var spawned = new AtomicReference<ActorRef<WriterClient.Message>>(system.ignoreRef());
+      process.self.run(
+          () ->
+              spawned.set(
+                  system.systemActorOf(
+                      WriterClient.create(setup, this, 1),
+                      "client-" + uid,
+                      RaftDispatchers.PEERS)));
+      this.client = spawned.get();
       incarnations.add(this);
       cluster.later(upTo(100), this::keepWriting);
     }
 
     <R> CompletableFuture<R> ask(EventRequest<R> request) {
       var result = new CompletableFuture<R>();
-      process.self.run(() -> requests.ask(request, TIMEOUT, Ask.completing(result)));
+      process.self.run(
+          () ->
+              client.tell(
+                  new Call<>(request, process.self.nanoTime(), TIMEOUT, Ask.completing(result))));
       return result;
     }
 
@@ -176,30 +206,50 @@ public final class FencingStories {
     }
 
     @Override
-    public List<PeerId> peers(int group) {
-      return peers;
+    public <A> boolean ask(
+        PeerId to,
+        Function<ActorRef<StatusReply<A>>, Request<A>> request,
+        Duration timeout,
+        Consumer<StatusReply<A>> onReply) {
+      var target = processes.get(to).self;
+      Consumer<StatusReply<A>> sendBack =
+          reply -> target.send(process.self, false, () -> onReply.accept(reply));
+      return sendTo(
+          to,
+          () ->
+              new GroupPeers(target.system(), target.group(), new TreeSet<>())
+                  .ask(to, request, timeout, sendBack));
     }
 
     @Override
-    public boolean isReachable(PeerId peer) {
-      return cluster.isRunning(peer);
-    }
-
-    @Override
-    public <R> void send(
-        PeerId peer, EventRequest<R> request, Duration timeout, BiConsumer<R, Throwable> callback) {
-      var sender = Sender.of(request, uid, process.known);
-      var target = processes.get(peer);
-      var reply = new CompletableFuture<R>();
-      reply.whenComplete(callback);
-      BiConsumer<R, Throwable> sendBack =
-          (result, failure) ->
-              target.self.send(
-                  process.self, false, () -> Ask.completing(reply).accept(result, failure));
-      process.self.send(target.self, false, () -> target.writer.submit(sender, request, sendBack));
+    public boolean send(PeerId to, ListAttempt list) {
+      var target = processes.get(to);
+      var requests = new ArrayList<WriterRequest>();
+      for (var i = 0; i < list.size(); i++) {
+        var position = i;
+        var request = list.request(position);
+        requests.add(
+            new WriterRequest(
+                Sender.of(request, uid, process.known),
+                request,
+                (result, failure) ->
+                    target.self.send(
+                        process.self, false, () -> list.answer(position, result, failure))));
+      }
+      if (!sendTo(to, () -> target.writer.submit(requests))) {
+        return false;
+      }
       cluster.later(
           ATTEMPT_TIMEOUT,
-          () -> process.self.run(() -> reply.completeExceptionally(new OutcomeUnknown("timeout"))));
+          () -> process.self.run(() -> list.failRest(new OutcomeUnknown("timeout"))));
+      return true;
+    }
+
+    private boolean sendTo(PeerId peer, Runnable delivery) {
+      if (cluster.isRunning(peer)) {
+        process.self.send(processes.get(peer).self, false, delivery);
+      }
+      return cluster.isRunning(peer);
     }
   }
 

@@ -36,7 +36,7 @@ import java.util.stream.Stream;
 /** A group with a fence, whose commits and replies the test controls. */
 final class ScriptedGroup {
   static final int QUEUE_BYTES = 16 << 20;
-  static final Duration MAX_LINGER = Duration.ofMillis(200);
+
   static final Duration DOUBT_TIMEOUT = Duration.ofSeconds(5);
 
   final ManualHost host = new ManualHost();
@@ -56,9 +56,6 @@ final class ScriptedGroup {
     int activeFormat = FormatVersions.SUPPORTED.newest();
     List<Eviction> evictions = List.of();
     final HybridClock clock;
-    double processorLoad = 1;
-    final BatchPacer pacer =
-        new BatchPacer(MAX_LINGER, () -> 1_000_000 * host.currentTimeMillis(), () -> processorLoad);
 
     final EventWriter writer;
     boolean isCutOff;
@@ -80,14 +77,17 @@ final class ScriptedGroup {
       this.clock = given.orElse(new HybridClock(new LogicalClock(), time));
       this.writer =
           new EventWriter(
-              host,
-              clock,
-              pacer,
-              new QueueBudget(QUEUE_BYTES, QUEUE_BYTES, 1),
-              TestEvents.MAX_BATCH_BYTES,
-              DOUBT_TIMEOUT,
-              () -> activeFormat,
-              () -> evictions);
+              host.spawn(
+                  WriterActor.create(
+                      new WriterSetup(
+                          clock,
+                          /* groups= */ 1,
+                          new QueueBudget(QUEUE_BYTES, QUEUE_BYTES, 1),
+                          /* headCacheBytes= */ 1 << 20,
+                          TestEvents.MAX_BATCH_BYTES,
+                          DOUBT_TIMEOUT,
+                          () -> activeFormat,
+                          () -> evictions))));
     }
 
     @Override
@@ -106,7 +106,7 @@ final class ScriptedGroup {
 
     <R> CompletableFuture<R> submit(Sender sender, EventRequest<R> request) {
       var result = new CompletableFuture<R>();
-      writer.submit(sender, request, Ask.completing(result));
+      writer.submit(List.of(new WriterRequest(sender, request, Ask.completing(result))));
       return result;
     }
 

@@ -250,7 +250,7 @@ class TimeTest {
     group.elect(new HybridClock(new LogicalClock(), cluster.machines.get(1).clock), 0);
     reply = group.submit(append("A|2", 1, 1));
     while (group.commit()) {}
-    group.pass(EventWriter.CLOCK_PATIENCE.plusSeconds(1));
+    group.pass(WriterActor.CLOCK_PATIENCE.plusSeconds(1));
     while (group.commit()) {}
     assertThat(reply).isCompleted();
   }

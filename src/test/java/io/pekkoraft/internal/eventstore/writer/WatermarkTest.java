@@ -67,8 +67,9 @@ class WatermarkTest {
   void forgets() {
     one.submit(NEXT);
     for (var id = 0; id < Watches.MAX_CHANGES / 4; id++) {
-      one.run(append("A|" + id, 1, 1));
+      one.submit(append("A|" + id, 1, 1));
     }
+    group.settle();
 
     assertThat(one.run(NEXT).join().topics()).isEmpty();
   }

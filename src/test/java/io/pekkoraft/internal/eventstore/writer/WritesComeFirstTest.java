@@ -114,12 +114,14 @@ class WritesComeFirstTest {
     var refused = new CompletableFuture<Loaded>();
     var other = one.submit(new Load("B|2"));
     one.writer.submit(
-        Sender.LOCAL,
-        new Load("B|1"),
-        bytes -> {
-          throw new Overloaded(bytes + " bytes");
-        },
-        Ask.completing(refused));
+        List.of(
+            new WriterRequest(
+                Sender.LOCAL,
+                new Load("B|1"),
+                bytes -> {
+                  throw new Overloaded(bytes + " bytes");
+                },
+                Ask.completing(refused))));
     group.settle();
 
     assertThat(failureOf(refused)).isInstanceOf(Overloaded.class).hasMessage("1000000 bytes");

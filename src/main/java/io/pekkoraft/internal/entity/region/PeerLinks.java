@@ -1,4 +1,4 @@
-package io.pekkoraft.internal.eventstore.routing;
+package io.pekkoraft.internal.entity.region;
 
 import io.pekkoraft.PeerId;
 import java.util.List;

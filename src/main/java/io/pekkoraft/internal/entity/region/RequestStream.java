@@ -1,4 +1,4 @@
-package io.pekkoraft.internal.eventstore.routing;
+package io.pekkoraft.internal.entity.region;
 
 /**
  * Identifies a stream: a sequence of requests that one node sends to the leader of one group, and

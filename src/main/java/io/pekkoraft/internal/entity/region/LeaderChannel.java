@@ -1,4 +1,4 @@
-package io.pekkoraft.internal.eventstore.routing;
+package io.pekkoraft.internal.entity.region;
 
 import io.pekkoraft.PeerId;
 import io.pekkoraft.RaftException.NotLeader;
@@ -60,8 +60,7 @@ public abstract class LeaderChannel<R extends LeaderChannel.Request> {
     /** Unique in a channel. A repeated request keeps it, and so its place in the queue. */
     long arrivalNumber();
 
-    /** Null for a request that may overtake any other. */
-    @Nullable String orderKey();
+    String orderKey();
   }
 
   protected enum SendResult {
@@ -164,9 +163,7 @@ public abstract class LeaderChannel<R extends LeaderChannel.Request> {
       leader.mayHaveSteppedDown(peer, now); // Otherwise later requests would overtake this one.
       return SendResult.WAIT_FOR_LEADER;
     }
-    if (key != null) {
-      inFlightByKey.put(key, new InFlight(stream.id(), earlier == null ? 1 : earlier.count() + 1));
-    }
+    inFlightByKey.put(key, new InFlight(stream.id(), earlier == null ? 1 : earlier.count() + 1));
     leader.requestSent(now, PROBE_TIMEOUT);
     if (stream.isFirst()) {
       streamId = OptionalLong.of(nextStreamId++);
@@ -190,7 +187,7 @@ public abstract class LeaderChannel<R extends LeaderChannel.Request> {
     if (repeats) {
       enqueue(attempt.request(), SendResult.WAIT_FOR_LEADER);
     }
-    if (key == null || mayHaveNewLeader || isWaitingForCapacity) {
+    if (mayHaveNewLeader || isWaitingForCapacity) {
       sendWaiting();
     } else {
       sendWaiting(key);
@@ -256,11 +253,9 @@ public abstract class LeaderChannel<R extends LeaderChannel.Request> {
       return;
     }
     waiting.put(request.arrivalNumber(), request);
-    if (request.orderKey() != null) {
-      waitingByKey
-          .computeIfAbsent(request.orderKey(), key -> new TreeMap<>())
-          .put(request.arrivalNumber(), request);
-    }
+    waitingByKey
+        .computeIfAbsent(request.orderKey(), key -> new TreeMap<>())
+        .put(request.arrivalNumber(), request);
     scheduleTick();
   }
 

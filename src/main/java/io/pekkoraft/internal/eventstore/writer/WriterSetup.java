@@ -1,0 +1,27 @@
+package io.pekkoraft.internal.eventstore.writer;
+
+import io.pekkoraft.internal.placement.plan.Eviction;
+import java.time.Duration;
+import java.util.List;
+import java.util.function.IntSupplier;
+import java.util.function.Supplier;
+
+/**
+ * What the writers of a node share.
+ *
+ * @param groups the number of writers, among which the node's caches are divided
+ * @param headCacheBytes the memory for the cached heads of all writers
+ * @param maxBatchBytes the maximum size of the mutations of a batch, at least 63 KiB
+ * @param doubtTimeout how long a writer tries to learn the outcome of a batch that has failed
+ * @param activeFormat returns the cluster's active format version
+ * @param evictions returns those that this node knows; the same list until they change
+ */
+record WriterSetup(
+    HybridClock clock,
+    int groups,
+    QueueBudget budget,
+    long headCacheBytes,
+    int maxBatchBytes,
+    Duration doubtTimeout,
+    IntSupplier activeFormat,
+    Supplier<List<Eviction>> evictions) {}
