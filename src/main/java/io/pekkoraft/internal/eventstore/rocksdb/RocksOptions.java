@@ -73,9 +73,13 @@ final class RocksOptions implements AutoCloseable {
     // Block checksums leave parts of a table out. Java has no setter for checksums of whole files.
     var checksums = new Properties();
     checksums.setProperty("file_checksum_gen_factory", "FileChecksumGenCrc32cFactory");
+    // Each insert searches from the last one with the same range, kind of key, and slice.
+    var hints = new Properties();
+    hints.setProperty("memtable_insert_with_hint_prefix_extractor", "rocksdb.CappedPrefix.7");
     database =
         own(new Options(
-                own(DBOptions.getDBOptionsFromProps(checksums)), own(new ColumnFamilyOptions())))
+                own(DBOptions.getDBOptionsFromProps(checksums)),
+                own(ColumnFamilyOptions.getColumnFamilyOptionsFromProps(hints))))
             .setEnv(env)
             .setTableFormatConfig(tables)
             .setCompressionType(CompressionType.LZ4_COMPRESSION)
@@ -83,6 +87,9 @@ final class RocksOptions implements AutoCloseable {
             .setWriteBufferSize(bufferBytes)
             .setMaxWriteBufferNumber(3)
             .setAllowConcurrentMemtableWrite(false)
+            // A Bloom filter spares lookups of older keys the search of the write buffers.
+            .setMemtableWholeKeyFiltering(true)
+            .setMemtablePrefixBloomSizeRatio(0.02)
             .setMaxBackgroundJobs(Math.max(2, Runtime.getRuntime().availableProcessors() / 2))
             // Checkpoints flush small files; more of them share the cost of one merge.
             .setLevel0FileNumCompactionTrigger(8)
