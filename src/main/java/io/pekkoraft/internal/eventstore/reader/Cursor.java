@@ -117,6 +117,13 @@ final class Cursor {
     }
   }
 
+  /** Fetches while the consumer works, unless the page would displace those of other readers. */
+  void readAhead() {
+    if (readers.budget.isAmple()) {
+      refill(/* isNext= */ false);
+    }
+  }
+
   /** If only empty cursors fetched, the merge would wait for a round trip to each group in turn. */
   private boolean isLow() {
     return !hasEntry() || buffer.size() < lastPageEntries && readers.budget.isAmple();

@@ -21,7 +21,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Merges the groups of one feed by offset. An entry is delivered once no group can have an earlier
- * one. The reader sends requests only while its consumer waits. The public methods are thread-safe.
+ * one. While the consumer works on a chunk, the reader fetches at most one further page of each
+ * group. The public methods are thread-safe.
  */
 public final class FeedReader {
 
@@ -175,6 +176,7 @@ public final class FeedReader {
       } else {
         var written = chunk.get(0).timestamp(); // An id has none.
         behindSinceMillis = written > 0 ? written : readers.host.currentTimeMillis();
+        cursors.forEach(Cursor::readAhead);
         reply(chunk);
       }
     }

@@ -15,13 +15,12 @@ import java.util.Set;
  * complete up to the watermark. So an idle reader causes no request.
  */
 final class GroupWatch {
-  static final int MAX_FETCHES = 4;
 
   /** After writes that concern no reader, so that a busy group does not answer for each batch. */
   private static final Duration PAUSE = Duration.ofMillis(10);
 
   final int slice;
-  final FetchQueue fetches = new FetchQueue(MAX_FETCHES);
+  final FetchQueue fetches;
 
   private final Readers readers;
   private final Map<Integer, Set<Cursor>> byTopic = new LinkedHashMap<>();
@@ -33,7 +32,8 @@ final class GroupWatch {
   private boolean isAwaitingWrite;
   private boolean isRaising;
 
-  GroupWatch(Readers readers, int slice) {
+  GroupWatch(Readers readers, int slice, int maxFetches) {
+    this.fetches = new FetchQueue(maxFetches);
     this.readers = readers;
     this.slice = slice;
   }

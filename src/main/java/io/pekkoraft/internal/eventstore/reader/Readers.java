@@ -24,6 +24,11 @@ import org.slf4j.LoggerFactory;
 public final class Readers {
   private static final Logger LOG = LoggerFactory.getLogger(Readers.class);
 
+  /** The groups divide them, so that one without a quorum can't hold them all. */
+  private static final int MAX_FETCHES = 16;
+
+  static final int MIN_FETCHES_PER_GROUP = 4;
+
   final WriterHost host;
   final ReadBudget budget;
 
@@ -44,10 +49,11 @@ public final class Readers {
     this.host = host;
     this.timeout = timeout;
     var count = client.groupCount();
-    this.budget = new ReadBudget(maxBytes, count * GroupWatch.MAX_FETCHES);
+    var fetches = Math.max(MIN_FETCHES_PER_GROUP, MAX_FETCHES / count);
+    this.budget = new ReadBudget(maxBytes, count * fetches);
     this.groups =
         IntStream.range(0, count)
-            .mapToObj(group -> new GroupWatch(this, Slices.firstSliceOf(group, count)))
+            .mapToObj(group -> new GroupWatch(this, Slices.firstSliceOf(group, count), fetches))
             .toList();
   }
 
@@ -68,7 +74,11 @@ public final class Readers {
   public CompletionStage<Long> currentOffset() {
     return highest(
             slice -> client.ask(Watch.end(slice), timeout).thenApply(GroupProgress::lastOffset))
-        .thenCompose(end -> highest(slice -> awaitWatermark(slice, end)));
+        .thenCompose(
+            end ->
+                groups.size() == 1
+                    ? CompletableFuture.completedStage(end)
+                    : highest(slice -> awaitWatermark(slice, end)));
   }
 
   private CompletionStage<Long> highest(IntFunction<CompletionStage<Long>> ofSlice) {

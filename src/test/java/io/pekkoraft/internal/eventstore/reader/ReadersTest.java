@@ -23,14 +23,21 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class ReadersTest {
   private static final int BUDGET = 1 << 20;
   private static final Feed TAG = new Feed(Kind.EVENTS_BY_TAG, "a");
 
-  private final ScriptedStore store = new ScriptedStore();
+  private ScriptedStore store = new ScriptedStore();
   private final ManualHost host = new ManualHost();
-  private final Readers readers = new Readers(store, host, Duration.ZERO, BUDGET);
+  private Readers readers = new Readers(store, host, Duration.ZERO, BUDGET);
+
+  private void useGroups(int count) {
+    store = new ScriptedStore(count);
+    readers = new Readers(store, host, Duration.ZERO, BUDGET);
+  }
 
   private FeedReader open(Feed feed, boolean isLive) {
     return readers.open(FeedQuery.resuming(feed, 0, isLive));
@@ -57,9 +64,11 @@ class ReadersTest {
     host.pass(time);
   }
 
-  @Test
+  @ParameterizedTest
+  @ValueSource(ints = {1, 16})
   @DisplayName("1 000 stalled readers stay within the budget, hold up no other, and then continue")
-  void stalled() {
+  void stalled(int groups) {
+    useGroups(groups);
     for (var id = 0; id < 300; id++) {
       store.write(new Append("A|" + id * 7919, 0, List.of(event(1, "w", 2000))));
     }
@@ -85,7 +94,7 @@ class ReadersTest {
     store.write(append(TestEvents.idInGroup("A", 0, 16), 1, 1));
     next(open(new Feed(Kind.EVENTS_BY_TAG, "idle"), true));
     store.loseQuorum(0);
-    for (var i = 0; i < GroupWatch.MAX_FETCHES; i++) {
+    for (var i = 0; i < Readers.MIN_FETCHES_PER_GROUP; i++) {
       next(open(new Feed(Kind.EVENTS_BY_TAG, "other"), true));
     }
     var queued = IntStream.range(0, 100).mapToObj(i -> next(open(TAG, true))).toList();
@@ -113,6 +122,18 @@ class ReadersTest {
     var read = IntStream.range(0, 12).map(turn -> next(reader).getNow(null).size()).sum();
 
     assertThat(read).isEqualTo(4000);
+  }
+
+  @Test
+  @DisplayName("a reader fetches one page while its consumer works, and no more if that stalls")
+  void readsAhead() {
+    useGroups(1);
+    writeToRandomGroups(1000);
+    var delivered = next(open(TAG, true)).getNow(null).stream().mapToLong(Entry::bytes).sum();
+    pass(Duration.ofSeconds(3));
+    assertThat(readers.budget.bufferedBytes())
+        .isBetween(delivered, 3 * delivered)
+        .isEqualTo(store.fetchedBytes() - delivered);
   }
 
   @Test

@@ -16,10 +16,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 
 /**
- * The production writers of 16 groups in memory, on one node. Each commits at once. Thread-safe.
+ * The production writers of some groups in memory, on one node. Each commits at once. Thread-safe.
  */
 public final class ScriptedStore implements EventClient {
-  private final List<ScriptedGroup> groups = Stream.generate(ScriptedGroup::new).limit(16).toList();
+  private final List<ScriptedGroup> groups;
   private final List<Runnable> unanswered = new ArrayList<>();
   private long clock;
   private int unavailableGroup = -1;
@@ -27,6 +27,11 @@ public final class ScriptedStore implements EventClient {
   private long fetchedBytes;
 
   public ScriptedStore() {
+    this(16);
+  }
+
+  public ScriptedStore(int groupCount) {
+    groups = Stream.generate(ScriptedGroup::new).limit(groupCount).toList();
     groups.forEach(group -> group.elect(group.new Node(), 0));
   }
 
@@ -79,6 +84,10 @@ public final class ScriptedStore implements EventClient {
 
   public synchronized int requests() {
     return requests;
+  }
+
+  public synchronized int batches() {
+    return groups.stream().mapToInt(group -> group.log.size()).sum();
   }
 
   public synchronized long fetchedBytes() {

@@ -7,13 +7,16 @@ import static io.pekkoraft.internal.eventstore.TestEvents.state;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.pekkoraft.internal.eventstore.EventRequest;
 import io.pekkoraft.internal.eventstore.EventRequest.Append;
 import io.pekkoraft.internal.eventstore.EventRequest.SaveState;
+import io.pekkoraft.internal.eventstore.EventRequest.Watch;
 import io.pekkoraft.internal.eventstore.Feed;
 import io.pekkoraft.internal.eventstore.Feed.Kind;
 import io.pekkoraft.internal.eventstore.FeedPage.Entry;
 import io.pekkoraft.internal.eventstore.Offsets;
 import io.pekkoraft.internal.eventstore.TestEvents;
+import io.pekkoraft.internal.eventstore.client.EventClient;
 import io.pekkoraft.internal.eventstore.reader.Readers;
 import io.pekkoraft.internal.eventstore.writer.ActorHost;
 import io.pekkoraft.internal.eventstore.writer.ScriptedStore;
@@ -25,6 +28,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
@@ -36,6 +41,8 @@ import org.apache.pekko.stream.javadsl.Source;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /** The streams and their offsets, on 16 groups in memory. */
 class FeedsTest {
@@ -132,6 +139,56 @@ class FeedsTest {
                     .cause()
                     .isInstanceOf(IllegalArgumentException.class)
                     .hasMessageContainingAll(reason, "Clear the offset"));
+  }
+
+  @ParameterizedTest
+  @EnumSource(Kind.class)
+  @DisplayName("with one group, no query causes a batch or waits for a watermark")
+  void oneGroup(Kind kind) throws Exception {
+    var group = new ScriptedStore(1);
+    var client =
+        new EventClient() {
+          @Override
+          public int groupCount() {
+            return 1;
+          }
+
+          @Override
+          public <R> CompletionStage<R> ask(EventRequest<R> request, Duration timeout) {
+            return request instanceof Watch watch && watch.atLeast() > 0
+                ? CompletableFuture.failedStage(new AssertionError(watch))
+                : group.ask(request, timeout);
+          }
+        };
+    var ownReaders = new Readers(client, HOST, Duration.ZERO, 1 << 20);
+    var feeds = new FeedEntries(ownReaders, client, group.clock(), Duration.ZERO);
+    var feed =
+        switch (kind) {
+          case EVENTS_BY_TYPE, STATES_BY_TYPE -> new Feed(kind, "A");
+          case EVENTS_BY_TAG -> new Feed(kind, "a");
+          case STATES_BY_TAG -> new Feed(kind, "t");
+          case EVENTS_BY_ID -> new Feed(kind, "A|1");
+          case IDS, ALL_EVENTS -> new Feed(kind, "");
+        };
+    group.write(append("A|1", 1, 1));
+    group.write(new SaveState("A|1", state(1, 1, 1)));
+    group.pass(Duration.ofSeconds(1));
+    var batches = group.batches();
+
+    for (var start : List.of(Offset.noOffset(), Offset.timestamp(Instant.EPOCH))) {
+      assertThat(all(feeds.from(feed, start, false))).hasSize(1);
+    }
+    long now = await(ownReaders.currentOffset());
+    var live = feeds.from(feed, Offset.noOffset(), true).runWith(Sink.queue(), KIT.system());
+    assertThat(await(live.pull())).isPresent();
+    group.pass(Duration.ofSeconds(5));
+    assertThat(group.batches()).isEqualTo(batches);
+
+    group.write(append(kind == Kind.IDS ? "A|2" : "A|1", kind == Kind.IDS ? 1 : 2, 2));
+    group.write(new SaveState("A|1", state(2, 2, 1)));
+    assertThat(await(live.pull()).orElseThrow().offset()).isGreaterThan(now);
+    live.cancel();
+    assertThat(group.batches()).isEqualTo(batches + 2);
   }
 
   @Test
