@@ -2,6 +2,7 @@ package io.pekkoraft.internal.eventstore.replica;
 
 import io.pekkoraft.internal.eventstore.rocksdb.StorageEngine;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Optional;
 import java.util.function.BiPredicate;
 import java.util.function.Consumer;
@@ -45,6 +46,15 @@ final class ReplicaView implements StoreView, AutoCloseable {
   private Optional<byte[]> get(int range, byte[] key) {
     try {
       return view.get(range, key);
+    } catch (StorageEngine.Failure e) {
+      throw report(e);
+    }
+  }
+
+  @Override
+  public List<Optional<byte[]>> getAll(List<byte[]> keys) {
+    try {
+      return view.getAll(stored.range(), keys);
     } catch (StorageEngine.Failure e) {
       throw report(e);
     }

@@ -1,5 +1,6 @@
 package io.pekkoraft.internal.eventstore.replica;
 
+import java.util.List;
 import java.util.Optional;
 import java.util.function.BiPredicate;
 
@@ -12,6 +13,11 @@ public interface StoreView {
   long lastBatch();
 
   Optional<byte[]> get(byte[] key);
+
+  /** The values in the order of their keys. It is cheaper than a {@link #get} for each. */
+  default List<Optional<byte[]>> getAll(List<byte[]> keys) {
+    return keys.stream().map(this::get).toList();
+  }
 
   /**
    * Visits the keys from {@code from} up to but not including {@code to}, in ascending order.

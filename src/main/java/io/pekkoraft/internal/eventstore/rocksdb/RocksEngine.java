@@ -19,6 +19,7 @@ import java.util.concurrent.locks.ReentrantReadWriteLock;
 import java.util.function.BiPredicate;
 import java.util.function.Consumer;
 import java.util.function.IntConsumer;
+import java.util.stream.IntStream;
 import org.rocksdb.CompactRangeOptions;
 import org.rocksdb.ReadOptions;
 import org.rocksdb.RocksDB;
@@ -314,6 +315,19 @@ public final class RocksEngine implements StorageEngine {
           () -> {
             requireOpen();
             return Optional.ofNullable(db.get(read, key(range, key)));
+          });
+    }
+
+    @Override
+    public List<Optional<byte[]>> getAll(int range, List<byte[]> keys) {
+      return call(
+          () -> {
+            requireOpen();
+            var found = db.multiGetAsList(read, keys.stream().map(it -> key(range, it)).toList());
+            // RocksJava also returns null for a key that it can't read. A single lookup throws.
+            return IntStream.range(0, keys.size())
+                .mapToObj(i -> Optional.ofNullable(found.get(i)).or(() -> get(range, keys.get(i))))
+                .toList();
           });
     }
 

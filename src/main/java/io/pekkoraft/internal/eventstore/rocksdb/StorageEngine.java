@@ -72,6 +72,11 @@ public interface StorageEngine extends AutoCloseable {
   interface View extends AutoCloseable {
     Optional<byte[]> get(int range, byte[] key);
 
+    /** The values in the order of their keys. */
+    default List<Optional<byte[]>> getAll(int range, List<byte[]> keys) {
+      return keys.stream().map(key -> get(range, key)).toList();
+    }
+
     /**
      * Visits keys in ascending order, while {@code visitor} returns true.
      *

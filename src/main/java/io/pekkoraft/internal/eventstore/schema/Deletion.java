@@ -20,6 +20,7 @@ final class Deletion {
   private final Head before;
   private final StoreView view;
   private final Garbage garbage = new Garbage();
+  private final boolean isMarked;
   private Head head;
 
   Deletion(String persistenceId, Head head, StoreView view) {
@@ -28,6 +29,7 @@ final class Deletion {
     this.before = head;
     this.head = head;
     this.view = view;
+    this.isMarked = view.get(keys.sweepMark()).isPresent();
   }
 
   Decision<Done> ofEvents(long toSequenceNr) {
@@ -104,7 +106,7 @@ final class Deletion {
     if (garbage.hasMore()) {
       change.put(keys.sweepMark(), new byte[0]);
       change.followWith(MutationBuilder.FollowUp.SWEEP);
-    } else {
+    } else if (isMarked) { // Each page of a feed would pass a needless deletion.
       change.delete(keys.sweepMark());
     }
   }

@@ -11,7 +11,8 @@ import io.pekkoraft.internal.eventstore.RecordInput;
 import io.pekkoraft.internal.eventstore.SequenceConflict;
 import io.pekkoraft.internal.eventstore.replica.StoreView;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
+import java.util.Collections;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -31,16 +32,21 @@ final class FeedScan {
   /** Of each {@link IndexScan}. A page among deleted keys ends then, even if it is empty. */
   private static final int MAX_STEPS = 192;
 
-  private record Reference(long offset, String persistenceId, long number) {}
+  /** How many records are looked up together. Each has at most 32 KiB of its payload. */
+  private static final int MAX_LOOKUPS = 64;
 
-  private record Id(Keys keys, Head head) {}
+  /** More deleted marks than this are not passed, and count as a mark. */
+  private static final int MAX_DELETED_MARKS = 256;
+
+  private record Reference(long offset, String persistenceId, long number) {}
 
   private final Fetch request;
   private final StoreView view;
   private final long end;
-  private final Map<String, Id> ids = new LinkedHashMap<>();
+  private final Map<String, Head> heads = new HashMap<>();
   private final TreeMap<Long, Reference> references = new TreeMap<>();
   private final List<Entry> entries = new ArrayList<>();
+  private boolean mayHideEvents;
   private long readTo;
   private long bytes;
   private int nextBytes;
@@ -71,11 +77,10 @@ final class FeedScan {
       case ALL_EVENTS -> collectAllTypes(Namespace.of(name));
       case EVENTS_BY_ID -> replay(name);
     }
-    for (var reference : references.values()) {
-      if (!load(reference).map(this::offer).orElse(true)) {
-        break;
-      }
-    }
+    load(
+        references.values().stream()
+            .filter(reference -> request.feed().contains(Slices.sliceOf(reference.persistenceId())))
+            .toList());
     return new FeedPage(entries, readTo, end, nextBytes);
   }
 
@@ -116,6 +121,9 @@ final class FeedScan {
 
   /** The names take turns, so that none passes deleted keys beyond the end of the page. */
   private void collect(Index index, String... names) {
+    mayHideEvents =
+        (index == Index.EVENTS_BY_TYPE || index == Index.EVENTS_BY_TAG)
+            && (mayHave(Keys.SWEEP_MARKS) || mayHave(Keys.STAGING_MARKS));
     var open = new ArrayList<Collector>();
     for (var name : names) {
       open.add(new Collector(index, name));
@@ -124,6 +132,14 @@ final class FeedScan {
       open.removeIf(collector -> collector.scan.step(Math.min(readTo, end), collector::visit));
     }
     open.forEach(collector -> endAt(collector.scan.position()));
+  }
+
+  /** Only an id with a mark has hidden events, so a page without marks needs no heads. */
+  private boolean mayHave(byte[] marks) {
+    var found = new ArrayList<byte[]>();
+    return !view.tryScan(
+            marks, Keys.endOf(marks), MAX_DELETED_MARKS, (key, value) -> !found.add(key))
+        || !found.isEmpty();
   }
 
   private void endAt(long offset) {
@@ -136,20 +152,19 @@ final class FeedScan {
     final int limit =
         Math.min(MAX_INDEX_ENTRIES, 1 + request.maxBytes() / FeedPage.ENTRY_OVERHEAD_BYTES);
     final IndexScan scan;
-    final boolean hasEvents;
+
     int hiddenEntries;
 
     Collector(Index index, String name) {
       this.scan = new IndexScan(view, index, name, request.after());
-      this.hasEvents = index == Index.EVENTS_BY_TYPE || index == Index.EVENTS_BY_TAG;
     }
 
     boolean visit(byte[] key, byte[] value) {
       var offset = Keys.numberOf(key);
       var in = new RecordInput(value);
       var reference = new Reference(offset, in.text(), in.number());
-      var cost = ids.containsKey(reference.persistenceId()) ? 1 : ENTRIES_PER_HEAD;
-      if (hasEvents && isHidden(reference)) {
+      var cost = heads.containsKey(reference.persistenceId()) ? 1 : ENTRIES_PER_HEAD;
+      if (mayHideEvents && isHidden(reference)) {
         hiddenEntries += cost;
         if (hiddenEntries >= MAX_HIDDEN_ENTRIES) {
           endAt(offset);
@@ -166,32 +181,56 @@ final class FeedScan {
 
   /** Whether an event is deleted but not swept yet, or belongs to an unfinished write. */
   private boolean isHidden(Reference reference) {
-    var id =
-        ids.computeIfAbsent(
-            reference.persistenceId(), name -> new Id(new Keys(name), Head.require(view, name)));
-    return reference.number() <= id.head().deletedTo() || reference.number() > id.head().highest();
+    var head = heads.computeIfAbsent(reference.persistenceId(), id -> Head.require(view, id));
+    return reference.number() <= head.deletedTo() || reference.number() > head.highest();
   }
 
-  private Optional<Entry> load(Reference reference) {
-    var name = reference.persistenceId();
-    if (!request.feed().contains(Slices.sliceOf(name))) {
-      return Optional.empty();
+  private void load(List<Reference> wanted) {
+    for (var from = 0; from < wanted.size(); ) {
+      var some = wanted.subList(from, Math.min(wanted.size(), from + likelyToFit()));
+      var values = lookUp(some);
+      for (var i = 0; i < some.size(); i++) {
+        if (!decode(some.get(i), values.get(i)).map(this::offer).orElse(true)) {
+          return;
+        }
+      }
+      from += some.size();
     }
+  }
+
+  /** How many further records the page needs if they are like the earlier ones. */
+  private int likelyToFit() {
+    var room = Math.max(0, request.maxBytes() - bytes);
+    return entries.isEmpty() ? 1 : (int) Math.min(MAX_LOOKUPS, 1 + room * entries.size() / bytes);
+  }
+
+  private List<Optional<byte[]>> lookUp(List<Reference> some) {
+    return request.feed().kind() == Feed.Kind.IDS
+        ? Collections.nCopies(some.size(), Optional.empty())
+        : view.getAll(some.stream().map(this::keyOf).toList());
+  }
+
+  private byte[] keyOf(Reference reference) {
+    var keys = new Keys(reference.persistenceId());
+    return request.feed().isOfStates() ? keys.state() : keys.event(reference.number());
+  }
+
+  private Optional<Entry> decode(Reference reference, Optional<byte[]> value) {
+    var name = reference.persistenceId();
     if (request.feed().kind() == Feed.Kind.IDS) {
       return Optional.of(
           new Entry(reference.offset(), name, 0, 0, Optional.empty(), "", Optional.empty()));
     }
     if (request.feed().isOfStates()) {
-      var state =
-          view.get(new Keys(name).state())
-              .orElseThrow(() -> MissingData.state(name, reference.number()));
+      var state = value.orElseThrow(() -> MissingData.state(name, reference.number()));
       return Optional.of(
           Entry.of(reference.offset(), name, States.Stored.decode(state).load(view)));
     }
-    var event =
-        view.get(ids.get(name).keys().event(reference.number()))
-            .orElseThrow(() -> MissingData.event(name, reference.number()));
-    return Optional.of(entryOf(name, Events.Stored.decode(event)));
+    // The deletion of an event that was already missing leaves its index entries.
+    if (value.isEmpty() && !isHidden(reference)) {
+      throw MissingData.event(name, reference.number());
+    }
+    return value.map(event -> entryOf(name, Events.Stored.decode(event)));
   }
 
   private Entry entryOf(String id, Events.Stored stored) {

@@ -119,7 +119,15 @@ public final class RequestRules {
 
     @Override
     public Optional<byte[]> get(byte[] key) {
-      var value = view.get(key);
+      return metered(view.get(key));
+    }
+
+    @Override
+    public List<Optional<byte[]>> getAll(List<byte[]> keys) {
+      return view.getAll(keys).stream().map(this::metered).toList();
+    }
+
+    private Optional<byte[]> metered(Optional<byte[]> value) {
       bytes += value.map(present -> present.length).orElse(0);
       return value;
     }

@@ -103,6 +103,19 @@ class RocksEngineTest extends StorageEngineContract {
         .hasMessageContainingAll("is damaged", file.getFileName().toString());
   }
 
+  @Test
+  @DisplayName(
+      "a damaged value fails a lookup of several keys, and does not look like a missing one")
+  void damageAmongKeys() throws IOException {
+    putOneMib(2);
+    BitFlips.flipMiddle(files(directory, ".sst").get(0));
+    var keys = IntStream.range(0, 256).mapToObj(i -> new byte[] {(byte) i}).toList();
+
+    try (var view = store.view()) {
+      assertThatThrownBy(() -> view.getAll(2, keys)).isInstanceOf(StorageEngine.Damaged.class);
+    }
+  }
+
   @ParameterizedTest
   @ValueSource(strings = {".sst", "MANIFEST", "CURRENT"})
   @DisplayName("the scrub finds a bit near the end of any file, also of a cached table from a copy")

@@ -3,6 +3,7 @@ package io.pekkoraft.internal.eventstore.schema;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.internal.eventstore.EventRequest.Append;
+import io.pekkoraft.internal.eventstore.EventRequest.DeleteEvents;
 import io.pekkoraft.internal.eventstore.Feed;
 import io.pekkoraft.internal.eventstore.FeedPage;
 import io.pekkoraft.internal.eventstore.TestEvents;
@@ -57,6 +58,29 @@ class DeletedKeysTest {
   private static void deleteEntries(StorageEngine.Changes changes, String type, long count) {
     for (var offset = 1; offset <= count; offset++) {
       changes.delete(RANGE, Keys.indexEntry(Index.EVENTS_BY_TYPE, type, offset));
+    }
+  }
+
+  @Test
+  @DisplayName("a sweep mark behind many deleted ones still hides its events")
+  void behindDeletedMarks() {
+    var group = new InMemoryEventGroup(1 << 20, () -> 1);
+    group.execute(TestEvents.append("A|1", 1, 3000));
+    var change = new MutationBuilder(0, 0, 1, 1 << 20);
+    RequestRules.decide(new DeleteEvents("A|1", 2999), group).decision().applyTo(change);
+    change.finish().forEach(group::write);
+
+    try (var engine = RocksEngine.inMemory(16 << 20)) {
+      engine.write(
+          changes -> {
+            for (var i = 0; i < 10_000; i++) {
+              changes.delete(RANGE, new Keys("B|" + i).sweepMark());
+            }
+            put(changes, group);
+          });
+
+      var feed = new Feed(Feed.Kind.EVENTS_BY_TYPE, "A");
+      assertThat(TestEvents.entries(new BoundedView(engine.view()), feed)).hasSize(1);
     }
   }
 

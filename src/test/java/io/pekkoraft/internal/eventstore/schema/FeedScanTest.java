@@ -13,6 +13,7 @@ import io.pekkoraft.internal.eventstore.Feed.Kind;
 import io.pekkoraft.internal.eventstore.FeedPage;
 import io.pekkoraft.internal.eventstore.SequenceRange;
 import io.pekkoraft.internal.eventstore.TestEvents;
+import io.pekkoraft.internal.eventstore.replica.Mutations;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Function;
@@ -41,6 +42,20 @@ class FeedScanTest {
 
     assertThat(pagesOf(new Feed(Kind.EVENTS_BY_TAG, "a")))
         .containsExactly(List.of(), List.of(), List.of(40_000L));
+  }
+
+  @Test
+  @DisplayName("the events of a large write are hidden until its last step")
+  void unfinished() {
+    store.execute(append("A|1", 1, 1));
+    var change =
+        new MutationBuilder(WriterHandover.lastOffset(store), 0, 1, TestEvents.MAX_BATCH_BYTES);
+    RequestRules.decide(append("A|1", 2, 3000), store).decision().applyTo(change);
+    var batch = Mutations.builder().addAll(change.finish().get(0));
+    WriterHandover.putLastOffset(batch, change.lastOffset());
+    store.write(batch.build());
+
+    assertThat(pagesOf(new Feed(Kind.EVENTS_BY_TAG, "a"))).containsExactly(List.of(1L));
   }
 
   @Test

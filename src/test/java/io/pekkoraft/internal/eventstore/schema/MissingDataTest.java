@@ -103,6 +103,16 @@ class MissingDataTest {
   }
 
   @Test
+  @DisplayName("a feed passes a missing event once it is deleted")
+  void deletedAfterLoss() {
+    store.execute(append(ID, 1, 3));
+    lose(KEYS.event(2));
+    store.execute(new DeleteEvents(ID, 2));
+
+    assertThat(TestEvents.entries(store, new Feed(Feed.Kind.EVENTS_BY_TYPE, "A"))).hasSize(1);
+  }
+
+  @Test
   @DisplayName("a recovery needs all events after its snapshot, and none before")
   void afterSnapshot() {
     store.execute(append(ID, 1, 5));
