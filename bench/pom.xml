@@ -30,7 +30,6 @@
 
     <pekko-raft.version>0.1.0-SNAPSHOT</pekko-raft.version>
     <pekko.version>1.7.0</pekko.version>
-    <netty.version>4.2.21.Final</netty.version>
     <pcollections.version>4.0.2</pcollections.version>
     <sofajraft.version>1.4.1</sofajraft.version>
     <jgroups-raft.version>1.1.4.Final</jgroups-raft.version>

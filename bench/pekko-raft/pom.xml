@@ -16,6 +16,7 @@
       <artifactId>harness</artifactId>
     </dependency>
     <dependency>
+      <!-- It brings the Netty that applications get by default. -->
       <groupId>io.pekkoraft</groupId>
       <artifactId>pekko-raft_2.13</artifactId>
     </dependency>
@@ -53,17 +54,6 @@
       <groupId>org.apache.pekko</groupId>
       <artifactId>pekko-serialization-jackson_2.13</artifactId>
       <version>${pekko.version}</version>
-    </dependency>
-    <dependency>
-      <groupId>io.netty</groupId>
-      <artifactId>netty-handler</artifactId>
-      <version>${netty.version}</version>
-    </dependency>
-    <dependency>
-      <groupId>io.netty</groupId>
-      <artifactId>netty-transport-native-epoll</artifactId>
-      <version>${netty.version}</version>
-      <classifier>linux-x86_64</classifier>
     </dependency>
     <dependency>
       <groupId>org.pcollections</groupId>

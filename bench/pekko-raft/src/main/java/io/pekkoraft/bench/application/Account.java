@@ -2,6 +2,7 @@ package io.pekkoraft.bench.application;
 
 import io.pekkoraft.CborSerializable;
 import io.pekkoraft.sharding.RaftEntity;
+import java.util.Set;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.persistence.typed.PersistenceId;
 import org.apache.pekko.persistence.typed.javadsl.CommandHandlerWithReply;
@@ -10,15 +11,22 @@ import org.apache.pekko.persistence.typed.javadsl.EventSourcedBehaviorWithEnforc
 
 /** One account, written for both APIs. It keeps every event and saves no snapshots. */
 public final class Account {
+  static final String TAG = "deposits";
+
   private Account() {}
 
   public sealed interface Command extends CborSerializable {}
 
-  public record Deposit(long cents, String memo, ActorRef<Balance> replyTo) implements Command {}
+  public record Deposit(long cents, String memo, boolean tagged, ActorRef<Balance> replyTo)
+      implements Command {}
 
   public record Get(ActorRef<Balance> replyTo) implements Command {}
 
-  public record Deposited(long cents, String memo) implements CborSerializable {}
+  public record Deposited(long cents, String memo, boolean tagged) implements CborSerializable {
+    Set<String> tags() {
+      return tagged ? Set.of(TAG) : Set.of();
+    }
+  }
 
   public record Balance(long cents, String lastMemo) implements CborSerializable {
     Balance after(Deposited event) {
@@ -41,7 +49,7 @@ public final class Account {
               Deposit.class,
               (balance, deposit) ->
                   Effect()
-                      .persist(new Deposited(deposit.cents(), deposit.memo()))
+                      .persist(new Deposited(deposit.cents(), deposit.memo(), deposit.tagged()))
                       .thenReply(deposit.replyTo(), after -> after))
           .onCommand(Get.class, (balance, get) -> Effect().reply(get.replyTo(), balance))
           .build();
@@ -53,6 +61,11 @@ public final class Account {
           .forAnyState()
           .onEvent(Deposited.class, (balance, event) -> balance.after(event))
           .build();
+    }
+
+    @Override
+    public Set<String> tagsFor(Deposited event) {
+      return event.tags();
     }
   }
 
@@ -75,7 +88,7 @@ public final class Account {
               Deposit.class,
               (balance, deposit) ->
                   Effect()
-                      .persist(new Deposited(deposit.cents(), deposit.memo()))
+                      .persist(new Deposited(deposit.cents(), deposit.memo(), deposit.tagged()))
                       .thenReply(deposit.replyTo(), after -> after))
           .onCommand(Get.class, (balance, get) -> Effect().reply(get.replyTo(), balance))
           .build();
@@ -87,6 +100,11 @@ public final class Account {
           .forAnyState()
           .onEvent(Deposited.class, (balance, event) -> balance.after(event))
           .build();
+    }
+
+    @Override
+    public Set<String> tagsFor(Deposited event) {
+      return event.tags();
     }
   }
 }

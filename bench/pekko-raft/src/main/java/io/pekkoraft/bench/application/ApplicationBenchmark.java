@@ -1,15 +1,19 @@
 package io.pekkoraft.bench.application;
 
+import io.netty.util.Version;
 import io.pekkoraft.bench.load.SyncedWrite;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Callable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Help.Visibility;
 import picocli.CommandLine.Option;
 
 /** The command {@code bench/run application}. */
@@ -21,40 +25,75 @@ import picocli.CommandLine.Option;
     description =
         "Measures entities on three nodes as an application runs them, beside PostgreSQL.")
 public final class ApplicationBenchmark implements Callable<Integer> {
-  /** The processor time of the compilers at which the nodes are warm, in percent of one core. */
-  private static final double WARM_COMPILERS = 10;
-
-  private static final int WARM_UP_SLICE_MILLIS = 10_000;
-  private static final int SETTLE_MILLIS = 500;
+  private static final int WARM_UP_SECONDS = 250;
+  private static final int FIRST_TIER_WARM_UP_SECONDS = 40;
 
   @Option(
       names = "--systems",
       split = ",",
-      paramLabel = "NAME",
-      description = "${COMPLETION-CANDIDATES}")
-  private List<Backend> backends = List.of(Backend.values());
+      paramLabel = "SYSTEM",
+      defaultValue = "raft-journal,postgres",
+      description =
+          "The first is compared with the others. Each is raft-journal, raft-entity, postgres,"
+              + " postgres-standby or no-journal; then, for another build, @ and its jar or"
+              + " classes; then options for its JVMs, after spaces.")
+  private List<Setup> setups;
 
   @Option(
       names = "--cases",
       split = ",",
       paramLabel = "NAME",
+      defaultValue = "tags-256,tags-16,no-tags-256,no-tags-16,rebuild,projection-256,slow-sync-200",
       description = "${COMPLETION-CANDIDATES}")
-  private List<Case> cases = List.of(Case.values());
+  private List<Case> cases;
+
+  @Option(
+      names = "--starts",
+      paramLabel = "COUNT",
+      description = "Starts of each system; 0 only writes the report")
+  private int starts = 1;
 
   @Option(
       names = "--windows",
       paramLabel = "COUNT",
-      description = "Measurements of each case, in one cluster")
+      description = "Measurements of each case in a start")
   private int windows = 3;
 
   @Option(names = "--seconds", paramLabel = "SECONDS", description = "Duration of a window")
-  private int seconds = 10;
+  private int seconds = 6;
 
   @Option(
       names = "--warm-up",
       paramLabel = "SECONDS",
-      description = "Longest warm-up. It ends earlier when the compilers need a tenth of a core.")
-  private int warmUp = 600;
+      showDefaultValue = Visibility.NEVER,
+      description =
+          "Load on each system before the first window: "
+              + WARM_UP_SECONDS
+              + ", or "
+              + FIRST_TIER_WARM_UP_SECONDS
+              + " with --first-tier")
+  private Integer warmUp;
+
+  @Option(
+      names = "--fully-warm",
+      split = ",",
+      paramLabel = "SYSTEM",
+      showDefaultValue = Visibility.NEVER,
+      description =
+          "At the end, load these of the systems until their compilers need a tenth of a core, and"
+              + " repeat the cases before rebuild")
+  private List<Setup> fullyWarm = List.of();
+
+  @Option(
+      names = "--first-tier",
+      description = "Use only the first-tier compiler, which is slower, but steady within a minute")
+  private boolean isFirstTier;
+
+  @Option(
+      names = "--rebuild-events",
+      paramLabel = "COUNT",
+      description = "What each node reads in a rebuild, if all systems have as many")
+  private int rebuildEvents = 50_000;
 
   @Option(
       names = "--jvm",
@@ -74,47 +113,40 @@ public final class ApplicationBenchmark implements Callable<Integer> {
   @Option(
       names = "--output",
       paramLabel = "DIRECTORY",
-      description = "Earlier results in it are kept")
-  private Path output =
-      Path.of(
-          System.getProperty("bench.home", "."),
-          "target/results",
-          Instant.now().truncatedTo(ChronoUnit.SECONDS).toString().replace(":", ""));
+      description = "Earlier starts in it count in the report")
+  private Path output = Path.of(System.getProperty("bench.home", "."), "target/results", now());
 
   private ApplicationBenchmark() {}
 
   public static void main(String[] arguments) {
-    System.exit(new CommandLine(new ApplicationBenchmark()).execute(arguments));
+    System.exit(
+        new CommandLine(new ApplicationBenchmark())
+            .registerConverter(Setup.class, Setup::parse)
+            .execute(arguments));
   }
 
   @Override
   public Integer call() throws Exception {
-    if (backends.contains(Backend.POSTGRES) && !Postgres.isInstalled()) {
+    if (setups.stream().anyMatch(setup -> setup.backend().isPostgres())
+        && !Postgres.isInstalled()) {
       return refuse(
           "PostgreSQL is missing: apt-get install postgresql, or choose other --systems.");
     }
     if (windows < 1 || seconds < 1) {
       return refuse("--windows and --seconds must be at least 1.");
     }
-    if (cases.contains(Case.OVERLOAD) && !cases.contains(Case.WRITES_2048)) {
-      return refuse("The case overload needs the case writes-2048, which finds the capacity.");
+    if (cases.contains(Case.OVERLOAD) && !cases.contains(Case.TAGS_2048)) {
+      return refuse("The case overload needs the case tags-2048, which finds the capacity.");
     }
-    var logs = Files.createDirectories(output.resolve("logs"));
-    var report = new Report(output);
-    System.out.printf(
-        "%d processors, Java %s. A synced write takes %.2f ms.%n%s",
-        Runtime.getRuntime().availableProcessors(),
-        Runtime.version(),
-        SyncedWrite.medianMillis(data, 256, Duration.ofSeconds(1)),
-        Report.header());
-    for (var backend : backends) {
-      try (var trial = new Trial(data, logs)) {
-        run(backend, trial, report);
-        if (backend == Backend.RAFT_ENTITY || backend == Backend.RAFT_JOURNAL) {
-          System.out.printf(
-              "%s: an event takes %d bytes on each node%n", backend, trial.storedBytesPerEvent());
-        }
-      }
+    if (setups.stream().map(Setup::name).distinct().count() < setups.size()) {
+      return refuse("--systems names a system twice. Give the jars of two builds different names.");
+    }
+    if (!setups.containsAll(fullyWarm)) {
+      return refuse("--fully-warm must name some of the --systems.");
+    }
+    var report = new Report(Files.createDirectories(output));
+    for (var i = 0; i < starts; i++) {
+      runStart(report);
     }
     System.out.printf("%n%s%nWritten to %s%n", report.write(), output);
     return CommandLine.ExitCode.OK;
@@ -125,96 +157,67 @@ public final class ApplicationBenchmark implements Callable<Integer> {
     return CommandLine.ExitCode.USAGE;
   }
 
-  private void run(Backend backend, Trial trial, Report report) throws Exception {
-    var began = Instant.now();
-    trial.start(backend, jvmOptions);
-    System.out.printf("%s: first reply after %d s%n", backend, secondsSince(began));
-    if (cases.contains(Case.FIRST_200_SECONDS)) {
-      report.add(trial.measure(Case.FIRST_200_SECONDS, Case.FIRST_200_SECONDS.load));
-      if (warmUp > 0) {
-        measureWindows(windowed(), trial, report);
+  private static String now() {
+    return Instant.now().truncatedTo(ChronoUnit.SECONDS).toString().replace(":", "");
+  }
+
+  private void runStart(Report report) throws Exception {
+    var name = now();
+    noteEnvironment(name, report);
+    var trials = new ArrayList<Trial>();
+    try {
+      for (var setup : setups) {
+        trials.add(new Trial(setup, trials.size(), data, output.resolve("logs").resolve(name)));
       }
-    }
-    warmUp(windowed(), trial);
-    measureWindows(windowed(), trial, report);
-    System.out.printf("%s: the live heaps are %s MiB%n", backend, trial.liveHeapsMib());
-    if (backend == Backend.POSTGRES) {
-      trial.addStandby();
-      warmUp(windowed(), trial);
-      measureWindows(windowed(), trial, report);
-    }
-    audit(backend, trial); // The unknown outcomes of an overload could hide an error.
-    if (cases.contains(Case.OVERLOAD)) {
-      measureOverload(trial, report);
-      audit(backend, trial);
-    }
-    if (cases.contains(Case.MILLION)) { // Last, because its entities fill the heaps.
-      measureMillion(trial, report);
-      audit(backend, trial);
+      var sorted = cases.stream().distinct().sorted().toList();
+      run(new Start(name, trials, sorted, windows, seconds * 1000, rebuildEvents, report));
+    } catch (Exception e) {
+      report.note("The start %s has FAILED: %s", name, e);
+      throw e;
+    } finally {
+      trials.forEach(Trial::close);
     }
   }
 
-  private static void audit(Backend backend, Trial trial) throws Exception {
-    if (backend != Backend.NO_JOURNAL) {
-      trial.audit();
-    }
-  }
-
-  private static void measureOverload(Trial trial, Report report) throws Exception {
-    var rate = (int) (2 * report.bestWrites(trial.system()));
-    var began = Instant.now();
-    report.add(trial.measure(Case.OVERLOAD, Case.OVERLOAD.load.atRate(rate)));
-    System.out.printf(
-        "%s: %d writes were due each second; all had ended after %d s%n",
-        trial.system(), rate, secondsSince(began));
-  }
-
-  private void measureMillion(Trial trial, Report report) throws Exception {
-    System.out.printf("%s: creating a million accounts, which takes minutes%n", trial.system());
-    var created =
-        trial.measure(Case.MILLION, Load.onceEach(Load.Kind.WRITE, Load.Accounts.MILLION));
-    System.out.printf("%s: created %.0f per second%n", trial.system(), created.perSecond());
-    warmUp(List.of(Case.MILLION), trial);
-    measureWindows(List.of(Case.MILLION), trial, report);
-  }
-
-  private List<Case> windowed() {
-    return cases.stream().filter(each -> each.hasWindows() && each != Case.MILLION).toList();
-  }
-
-  /** Runs the first case for most of the time, and the others briefly, so that all are compiled. */
-  private void warmUp(List<Case> chosen, Trial trial) throws Exception {
-    var began = Instant.now();
-    while (!chosen.isEmpty() && secondsSince(began) < warmUp) {
-      trial.markWarm();
-      for (var other : chosen.subList(1, chosen.size())) {
-        trial.measure(other, other.load.lasting(SETTLE_MILLIS));
-      }
-      var first = chosen.get(0);
-      var window = trial.measure(first, first.load.lasting(WARM_UP_SLICE_MILLIS));
-      System.out.printf(
-          "%s: warm-up for %d s, %.0f commands/s, compilers at %.0f %% of a core%s%n",
-          trial.system(),
-          secondsSince(began),
-          window.perSecond(),
-          window.compilers(),
-          window.failures().isEmpty() ? "" : ", " + window.failures());
-      if (window.compilers() <= WARM_COMPILERS) {
-        return;
+  private void noteEnvironment(String start, Report report) throws IOException {
+    var netty = Version.identify();
+    report.note(
+        "**%s**: %d processors, Java %s%s, Netty %s with %s. A synced write takes %.2f ms",
+        start,
+        Runtime.getRuntime().availableProcessors(),
+        Runtime.version(),
+        jvmOptions.isEmpty() ? "" : " " + jvmOptions,
+        netty.get("netty-transport").artifactVersion(),
+        netty.containsKey("netty-transport-native-epoll") ? "epoll" : "Java's sockets",
+        SyncedWrite.medianMillis(data, 256, Duration.ofSeconds(1)));
+    for (var setup : setups) {
+      if (setup.backend().isRaft()) {
+        report.note(
+            "%s: %s of %s",
+            setup, setup.library().getFileName(), Files.getLastModifiedTime(setup.library()));
       }
     }
   }
 
-  /** The cases take turns, so that a slow period of the machine does not fall on one of them. */
-  private void measureWindows(List<Case> chosen, Trial trial, Report report) throws Exception {
-    for (var round = 0; round < windows; round++) {
-      for (var measured : chosen) {
-        report.add(trial.measure(measured, measured.load.lasting(seconds * 1000)));
-      }
+  private void run(Start start) throws Exception {
+    var options = new ArrayList<String>();
+    if (isFirstTier) { // Without the second tier, the code cache would shrink to 48 MiB.
+      options.addAll(List.of("-XX:TieredStopAtLevel=1", "-XX:ReservedCodeCacheSize=240m"));
     }
-  }
+    options.addAll(jvmOptions);
+    start.launch(options);
 
-  private static long secondsSince(Instant began) {
-    return Duration.between(began, Instant.now()).toSeconds();
+    var load = warmUp != null ? warmUp : isFirstTier ? FIRST_TIER_WARM_UP_SECONDS : WARM_UP_SECONDS;
+    var tier = isFirstTier ? ", first tier" : "";
+    var warmth = "After " + load + " s of load" + tier;
+    start.warmUp(Duration.ofSeconds(load));
+    start.measurePlainCases(warmth);
+    start.measureOtherCases(warmth);
+    if (!fullyWarm.isEmpty()) {
+      start.only(fullyWarm::contains).warmUpFully();
+      start.only(fullyWarm::contains).measurePlainCases("Fully warm" + tier);
+    }
+    start.audit();
+    start.noteSizes();
   }
 }

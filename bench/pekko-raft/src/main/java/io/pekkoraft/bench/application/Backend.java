@@ -4,10 +4,23 @@ import java.util.Locale;
 
 /** How the accounts run and where their events are stored. Each has a configuration file. */
 enum Backend {
-  RAFT_ENTITY,
   RAFT_JOURNAL,
+  RAFT_ENTITY,
   POSTGRES,
+  POSTGRES_STANDBY,
   NO_JOURNAL;
+
+  boolean isPostgres() {
+    return this == POSTGRES || this == POSTGRES_STANDBY;
+  }
+
+  boolean isRaft() {
+    return this == RAFT_JOURNAL || this == RAFT_ENTITY;
+  }
+
+  boolean hasQueries() {
+    return this == RAFT_JOURNAL || isPostgres();
+  }
 
   @Override
   public String toString() {

@@ -4,12 +4,13 @@ package io.pekkoraft.bench.application;
  * The commands that all three nodes send together.
  *
  * @param inFlight the constant number of unanswered commands, unless there is a rate
- * @param perSecond the fixed arrival rate, or 0
+ * @param perSecond the mean rate of random arrivals, or 0
  * @param millis the duration; 0 to visit each account once
  */
 record Load(Kind kind, Accounts accounts, int inFlight, int perSecond, int millis) {
   enum Kind {
     WRITE,
+    UNTAGGED_WRITE,
     READ
   }
 

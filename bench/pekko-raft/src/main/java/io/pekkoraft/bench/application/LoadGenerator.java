@@ -9,6 +9,7 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -82,11 +83,12 @@ final class LoadGenerator {
     return (total + Nodes.COUNT - 1 - node) / Nodes.COUNT;
   }
 
+  /** The gaps are random, because equal ones would let the nodes send at the same moments. */
   private void sendAtRate(long perSecond) throws InterruptedException {
-    var count = perSecond * load.millis() / 1000;
-    var finished = new CountDownLatch((int) count);
-    for (var i = 0L; i < count; i++) {
-      var due = startNanos + TimeUnit.SECONDS.toNanos(i) / perSecond;
+    var finished = new Semaphore(0);
+    var sent = 0;
+    for (var next = startNanos; next - endNanos < 0; sent++) {
+      var due = next;
       while (System.nanoTime() - due < 0) {
         LockSupport.parkNanos(due - System.nanoTime());
       }
@@ -94,10 +96,11 @@ final class LoadGenerator {
           .whenComplete(
               (balance, failure) -> {
                 record(due, balance, failure);
-                finished.countDown();
+                finished.release();
               });
+      next += (long) (ThreadLocalRandom.current().nextExponential() * 1e9 / perSecond);
     }
-    finished.await();
+    finished.acquire(sent);
   }
 
   private void sendNext(CountDownLatch finished) {
@@ -141,7 +144,13 @@ final class LoadGenerator {
     var memo = new byte[MEMO_RANDOM_BYTES];
     ThreadLocalRandom.current().nextBytes(memo);
     return bank.ask(
-        id, replyTo -> new Account.Deposit(1, Base64.getEncoder().encodeToString(memo), replyTo));
+        id,
+        replyTo ->
+            new Account.Deposit(
+                1,
+                Base64.getEncoder().encodeToString(memo),
+                load.kind() == Load.Kind.WRITE,
+                replyTo));
   }
 
   private void record(long beganNanos, Balance balance, Throwable failure) {

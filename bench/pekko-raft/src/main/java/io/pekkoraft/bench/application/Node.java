@@ -1,7 +1,6 @@
 package io.pekkoraft.bench.application;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
-import com.sun.management.ThreadMXBean;
 import io.pekkoraft.RaftEvent.RoleChanged;
 import io.pekkoraft.RaftException.Overloaded;
 import io.pekkoraft.RaftStatus;
@@ -12,7 +11,6 @@ import java.lang.management.ManagementFactory;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.Arrays;
-import java.util.HashMap;
 import java.util.Map;
 import java.util.Scanner;
 import java.util.concurrent.CompletableFuture;
@@ -26,85 +24,120 @@ import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.cluster.sharding.typed.javadsl.ClusterSharding;
 import org.apache.pekko.persistence.jdbc.testkit.javadsl.SchemaUtils;
 
-/** The process of a node. It reads a {@link Load} from each line, and answers with an outcome. */
+/**
+ * The process of a node. It reads a {@link Request} from each line, and answers with an {@link
+ * Outcome}.
+ */
 public final class Node {
-  /** The line that makes a node flush the event stores of all nodes. */
-  static final String FLUSH = "flush";
-
-  /** The line that makes a node collect its garbage, and answer with the bytes that remain. */
-  static final String LIVE_HEAP = "live heap";
-
   private static final Duration TIMEOUT = Duration.ofSeconds(5);
 
   private Node() {}
 
+  enum Action {
+    /** Sends the node's share of the load. */
+    LOAD,
+    /** Reads {@code count} events of the tag, and answers with the nanoseconds. */
+    REBUILD,
+    FOLLOW,
+    /** Follows until {@code count} events have come, and answers with their delay. */
+    CATCH_UP,
+    /** Flushes the event stores of all nodes. */
+    FLUSH,
+    /** Collects the garbage. */
+    COLLECT,
+    NOTHING
+  }
+
+  /**
+   * @param load null unless the action needs one
+   */
+  record Request(Action action, Load load, long count) {
+    static Request of(Action action, long count) {
+      return new Request(action, null, count);
+    }
+  }
+
   /**
    * @param micros the compressed histogram of the latencies
-   * @param elections won by the peers of this node, including transfers of leadership
+   */
+  record Sent(byte[] micros, long inTime, Map<String, Long> failures, long unknown, long cents) {}
+
+  /**
+   * @param sent null unless the request had a load
+   * @param threads what they have used since the previous outcome
+   * @param elections won by the peers of this node since then, including transfers of leadership
    * @param heapBytes in use at the end, including garbage
    */
   record Outcome(
-      byte[] micros,
-      long inTime,
-      Map<String, Long> failures,
-      long unknown,
-      long cents,
-      long allocatedBytes,
+      Sent sent,
+      long answer,
+      Map<String, ThreadUsage.Used> threads,
       long elections,
       long heapBytes) {}
 
   public static void main(String[] arguments) throws Exception {
     var number = Integer.getInteger("NODE") - 1;
+    var backend = Backend.valueOf(arguments[0]);
     var system = ActorSystem.create(Behaviors.empty(), "bank");
+    try {
+      serve(system, backend, number);
+    } catch (Exception e) {
+      e.printStackTrace();
+    } finally {
+      Runtime.getRuntime().halt(0);
+    }
+  }
+
+  private static void serve(ActorSystem<?> system, Backend backend, int number) throws Exception {
     var elections = countElections(system);
-    var bank = limitAsks(start(system, Backend.valueOf(arguments[0]), number));
+    var bank = limitAsks(start(system, backend, number));
     while (bank.ask("first", Account.Get::new)
         .handle((balance, failure) -> failure != null)
         .toCompletableFuture()
         .join()) {
       TimeUnit.MILLISECONDS.sleep(100);
     }
-    System.out.println("{}");
 
     var json = new ObjectMapper();
+    var projections = new Projections(system, backend);
+    var memory = ManagementFactory.getMemoryMXBean();
+    var usage = ThreadUsage.now();
     for (var lines = new Scanner(System.in); lines.hasNextLine(); ) {
-      var line = lines.nextLine();
-      if (line.equals(FLUSH)) {
-        flushStateStores(system);
-        System.out.println("{}");
-        continue;
+      var request = json.readValue(lines.nextLine(), Request.class);
+      Sent sent = null;
+      var answer = 0L;
+      switch (request.action()) {
+        case LOAD -> sent = send(new LoadGenerator(bank, request.load(), number));
+        case REBUILD -> answer = projections.rebuild(request.count());
+        case FOLLOW -> projections.follow();
+        case CATCH_UP -> answer = projections.catchUp(request.count());
+        case FLUSH -> flushStateStores(system);
+        case COLLECT -> memory.gc();
+        case NOTHING -> {}
       }
-      if (line.equals(LIVE_HEAP)) {
-        var memory = ManagementFactory.getMemoryMXBean();
-        memory.gc();
-        System.out.println("{\"bytes\":" + memory.getHeapMemoryUsage().getUsed() + "}");
-        continue;
-      }
-      var load = json.readValue(line, Load.class);
-      var allocatedBefore = allocatedByThread();
-      elections.set(0);
-      var generator = new LoadGenerator(bank, load, number);
-      generator.run();
-      var allocated =
-          allocatedByThread().entrySet().stream()
-              .mapToLong(
-                  thread -> thread.getValue() - allocatedBefore.getOrDefault(thread.getKey(), 0L))
-              .sum();
-      var micros = ByteBuffer.allocate(generator.micros.getNeededByteBufferCapacity());
-      var length = generator.micros.encodeIntoCompressedByteBuffer(micros);
+      var earlier = usage;
+      usage = ThreadUsage.now();
       System.out.println(
           json.writeValueAsString(
               new Outcome(
-                  Arrays.copyOf(micros.array(), length),
-                  generator.inTime.sum(),
-                  generator.failures,
-                  generator.unknown.sum(),
-                  generator.cents.sum(),
-                  allocated,
-                  elections.get(),
-                  ManagementFactory.getMemoryMXBean().getHeapMemoryUsage().getUsed())));
+                  sent,
+                  answer,
+                  usage.since(earlier),
+                  elections.getAndSet(0),
+                  memory.getHeapMemoryUsage().getUsed())));
     }
-    Runtime.getRuntime().halt(0);
+  }
+
+  private static Sent send(LoadGenerator generator) throws InterruptedException {
+    generator.run();
+    var micros = ByteBuffer.allocate(generator.micros.getNeededByteBufferCapacity());
+    var length = generator.micros.encodeIntoCompressedByteBuffer(micros);
+    return new Sent(
+        Arrays.copyOf(micros.array(), length),
+        generator.inTime.sum(),
+        generator.failures,
+        generator.unknown.sum(),
+        generator.cents.sum());
   }
 
   private static LoadGenerator.Bank start(ActorSystem<?> system, Backend backend, int number) {
@@ -117,7 +150,7 @@ public final class Node {
           .join();
       return (id, command) -> sharding.entityRefFor(key, id).ask(command::apply, TIMEOUT);
     }
-    if (backend == Backend.POSTGRES && number == 0) {
+    if (backend.isPostgres() && number == 0) {
       SchemaUtils.createIfNotExists(system).toCompletableFuture().join();
     }
     var key =
@@ -167,15 +200,5 @@ public final class Node {
             Props.empty());
     system.eventStream().tell(new EventStream.Subscribe<>(RoleChanged.class, listener));
     return elections;
-  }
-
-  private static Map<Long, Long> allocatedByThread() {
-    var threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
-    var allocated = new HashMap<Long, Long>();
-    for (var id : threads.getAllThreadIds()) {
-      allocated.put(id, threads.getThreadAllocatedBytes(id));
-    }
-    allocated.values().removeIf(bytes -> bytes < 0); // The thread has ended.
-    return allocated;
   }
 }

@@ -1,7 +1,11 @@
 package io.pekkoraft.bench.application;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.pekkoraft.bench.application.Node.Action;
+import io.pekkoraft.bench.application.Node.Outcome;
+import io.pekkoraft.bench.application.Node.Request;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -15,64 +19,63 @@ final class Nodes implements AutoCloseable {
   private final List<Process> processes = new CopyOnWriteArrayList<>();
   private final Path logs;
 
+  /**
+   * @param logs the directory for the logs of these nodes
+   */
   Nodes(Path logs) {
     this.logs = logs;
   }
 
   /** Returns when each node has had its first reply. */
-  void start(Backend backend, Path data, List<String> jvmOptions) throws IOException {
+  void start(Setup setup, List<String> launcher, List<String> jvmOptions) throws IOException {
+    Files.createDirectories(logs);
     for (var number = 1; number <= COUNT; number++) {
+      var command = new ArrayList<>(launcher);
       // A compiler thread that ends would take its processor time out of the results.
-      var command =
-          new ArrayList<>(List.of("java", "-Xmx1g", "-XX:-UseDynamicNumberOfCompilerThreads"));
+      command.addAll(List.of("java", "-Xmx1g", "-XX:-UseDynamicNumberOfCompilerThreads"));
       if (Runtime.getRuntime().availableProcessors() <= 2) {
         // Otherwise Pekko's Java ask starts a thread for each reply, to RaftEntity's advantage.
         command.add("-Djava.util.concurrent.ForkJoinPool.common.parallelism=2");
       }
       command.addAll(jvmOptions);
+      command.addAll(setup.jvmOptions());
       command.addAll(
           List.of(
               "-DNODE=" + number,
-              "-DDATA=" + data,
-              "-Dconfig.resource=application/" + backend + ".conf",
+              "-Dconfig.resource=application/" + setup.backend() + ".conf",
               "-Dorg.slf4j.simpleLogger.showDateTime=true",
               "-cp",
-              System.getProperty("java.class.path"),
+              setup.classPath(),
               Node.class.getName(),
-              backend.name()));
+              setup.backend().name()));
       processes.add(
           new ProcessBuilder(command)
-              .redirectError(logs.resolve(backend + "-" + number + ".log").toFile())
+              .redirectError(logs.resolve("n" + number + ".log").toFile())
               .start());
     }
-    for (var process : processes) {
-      answerOf(process);
-    }
+    askAll(Request.of(Action.NOTHING, 0));
   }
 
-  List<Node.Outcome> run(Load load) throws IOException {
-    for (var process : processes) {
-      process.outputWriter().append(json.writeValueAsString(load)).append('\n').flush();
+  List<Outcome> askAll(Request request) throws IOException {
+    return ask(processes, request);
+  }
+
+  /**
+   * @param node from 0
+   */
+  Outcome ask(int node, Request request) throws IOException {
+    return ask(List.of(processes.get(node)), request).get(0);
+  }
+
+  private List<Outcome> ask(List<Process> chosen, Request request) throws IOException {
+    for (var process : chosen) {
+      process.outputWriter().append(json.writeValueAsString(request)).append('\n').flush();
     }
-    var outcomes = new ArrayList<Node.Outcome>();
-    for (var process : processes) {
-      outcomes.add(json.readValue(answerOf(process), Node.Outcome.class));
+    var outcomes = new ArrayList<Outcome>();
+    for (var process : chosen) {
+      outcomes.add(json.readValue(answerOf(process), Outcome.class));
     }
     return outcomes;
-  }
-
-  void flushStateStores() throws IOException {
-    processes.get(0).outputWriter().append(Node.FLUSH).append('\n').flush();
-    answerOf(processes.get(0));
-  }
-
-  List<Long> liveHeapsMib() throws IOException {
-    var heaps = new ArrayList<Long>();
-    for (var process : processes) {
-      process.outputWriter().append(Node.LIVE_HEAP).append('\n').flush();
-      heaps.add(json.readTree(answerOf(process)).get("bytes").asLong() >> 20);
-    }
-    return heaps;
   }
 
   private String answerOf(Process process) throws IOException {

@@ -2,13 +2,17 @@ package io.pekkoraft.bench.application;
 
 import io.pekkoraft.bench.application.Load.Accounts;
 import io.pekkoraft.bench.application.Load.Kind;
+import io.pekkoraft.bench.application.Node.Action;
 import io.pekkoraft.bench.application.Node.Outcome;
+import io.pekkoraft.bench.application.Node.Request;
+import io.pekkoraft.bench.application.Node.Sent;
 import io.pekkoraft.bench.load.ResourceUsage;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Comparator;
+import java.time.Duration;
+import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
@@ -21,88 +25,232 @@ import org.HdrHistogram.Histogram;
 
 /** One cluster from its start to its end, with the ledger of all deposits that were sent to it. */
 final class Trial implements AutoCloseable {
+  /** The ports of the first system, without their last digit. */
+  private static final int FIRST_PORTS = 2470;
+
+  private final Setup setup;
+  private final int ports;
   private final Path data;
+  private final Preload preload;
   private final Nodes nodes;
   private final Postgres postgres;
   private final Thread closeAtExit = new Thread(this::stop);
   private final Map<Accounts, Long> acknowledged = new EnumMap<>(Accounts.class);
   private final Map<Accounts, Long> unknown = new EnumMap<>(Accounts.class);
-  private boolean isWarm;
-  private String system;
+  private long taggedEvents;
+  private Duration timeUnderLoad = Duration.ZERO;
+
+  /** Empty unless the processes are stopped. */
+  private volatile List<Long> paused = List.of();
+
+  private long pausedAtNanos;
 
   /**
+   * @param number from 0; each system that runs at the same time has its own
    * @param parent the directory in which the data directory is created
    */
-  Trial(Path parent, Path logs) throws IOException {
+  Trial(Setup setup, int number, Path parent, Path logs) throws IOException {
+    this.setup = setup;
+    this.ports = FIRST_PORTS + number;
     this.data = Files.createTempDirectory(parent, "pekko-raft-bench").toAbsolutePath();
-    this.nodes = new Nodes(logs);
-    this.postgres = new Postgres(data);
+    this.preload = new Preload(data);
+    this.nodes = new Nodes(logs.resolve(number + "-" + setup.backend()));
+    this.postgres = new Postgres(data, 10 * ports + 5, preload.launcher());
     Runtime.getRuntime().addShutdownHook(closeAtExit);
   }
 
-  void start(Backend backend, List<String> jvmOptions) throws IOException {
-    system = backend.toString();
-    if (backend == Backend.POSTGRES) {
+  Setup setup() {
+    return setup;
+  }
+
+  @Override
+  public String toString() {
+    return setup.name();
+  }
+
+  /** Returns when each node has had its first reply. */
+  void start(List<String> jvmOptions) throws IOException {
+    if (setup.backend().isPostgres()) {
       postgres.start();
     }
-    nodes.start(backend, data, jvmOptions);
+    if (setup.backend() == Backend.POSTGRES_STANDBY) {
+      postgres.addStandby();
+    }
+    var options = new ArrayList<>(jvmOptions);
+    // A killed node leaves its copy of RocksDB's native library in the temporary directory.
+    options.addAll(List.of("-DPORTS=" + ports, "-DDATA=" + data, "-Djava.io.tmpdir=" + data));
+    nodes.start(setup, preload.launcher(), options);
+  }
+
+  private List<Long> pids() {
+    return Stream.concat(nodes.pids().stream(), postgres.pids().stream()).toList();
+  }
+
+  /** Stops the processes, so that they cost the other systems nothing. */
+  void pause() throws IOException, InterruptedException {
+    paused = pids();
+    Shell.signal("STOP", paused);
+    // If a thread read a clock after the recorded time, that clock would later go back.
+    for (var pid : paused) {
+      while (!isStoppedOrGone(pid)) {
+        TimeUnit.MILLISECONDS.sleep(1);
+      }
+    }
+    TimeUnit.MILLISECONDS.sleep(2);
+    pausedAtNanos = System.nanoTime();
+  }
+
+  private static boolean isStoppedOrGone(long pid) {
+    try {
+      return Files.readString(Path.of("/proc/" + pid + "/stat")).matches("(?s).*\\) [TZ] .*");
+    } catch (IOException gone) {
+      return true;
+    }
+  }
+
+  /** Lets the processes continue at the time at which they were stopped. */
+  synchronized void resume() throws IOException {
+    if (!paused.isEmpty()) {
+      preload.hidePause(System.nanoTime() - pausedAtNanos);
+      Shell.signal("CONT", paused);
+      paused = List.of();
+    }
   }
 
   void addStandby() throws IOException {
     postgres.addStandby();
-    system += "-standby";
   }
 
-  String system() {
-    return system;
+  void removeStandby() throws IOException {
+    postgres.removeStandby();
+  }
+
+  void analyze() throws IOException {
+    if (setup.backend().isPostgres()) {
+      postgres.analyze();
+    }
+  }
+
+  void leastSyncTime(Duration time) {
+    preload.leastSyncTime(time);
+  }
+
+  long taggedEvents() {
+    return taggedEvents;
+  }
+
+  Duration timeUnderLoad() {
+    return timeUnderLoad;
   }
 
   Window measure(Case measured, Load load) throws IOException, DataFormatException {
-    var pids = Stream.concat(nodes.pids().stream(), postgres.pids().stream()).toList();
-    var before = ResourceUsage.of(pids);
-    var busyBefore = busyNanos();
-    var packetsBefore = sentPackets();
+    var hasProjection = measured == Case.PROJECTION_256;
+    if (hasProjection) {
+      nodes.ask(0, Request.of(Action.FOLLOW, 0));
+    }
+    var costs = new Costs();
     var began = System.nanoTime();
-    var outcomes = nodes.run(load);
-    var seconds = (System.nanoTime() - began) / 1e9;
-    var packets = sentPackets() - packetsBefore;
-    var busy = busyNanos() - busyBefore;
-    var used = ResourceUsage.of(pids).minus(before);
+    var sent =
+        costs.add(nodes.askAll(new Request(Action.LOAD, load, 0))).stream()
+            .map(Outcome::sent)
+            .toList();
+    var nanos = System.nanoTime() - began;
+    timeUnderLoad = timeUnderLoad.plusNanos(nanos);
 
     var micros = new Histogram(2);
     var failures = new TreeMap<String, Long>();
-    for (var outcome : outcomes) {
-      micros.add(Histogram.decodeFromCompressedByteBuffer(ByteBuffer.wrap(outcome.micros()), 0));
-      outcome.failures().forEach((name, count) -> failures.merge(name, count, Long::sum));
+    for (var share : sent) {
+      micros.add(Histogram.decodeFromCompressedByteBuffer(ByteBuffer.wrap(share.micros()), 0));
+      share.failures().forEach((name, count) -> failures.merge(name, count, Long::sum));
     }
-    if (load.kind() == Kind.WRITE) {
-      acknowledged.merge(load.accounts(), micros.getTotalCount(), Long::sum);
-      unknown.merge(load.accounts(), sum(outcomes, Outcome::unknown), Long::sum);
+    var count = micros.getTotalCount();
+    if (load.kind() != Kind.READ) {
+      acknowledged.merge(load.accounts(), count, Long::sum);
+      unknown.merge(load.accounts(), sum(sent, Sent::unknown), Long::sum);
+      taggedEvents += load.kind() == Kind.WRITE ? count : 0;
     }
-    double commands = Math.max(1, micros.getTotalCount());
-    return new Window(
-        system,
-        measured,
-        isWarm,
-        load.millis() == 0
-            ? micros.getTotalCount() / seconds
-            : 1e3 * sum(outcomes, Outcome::inTime) / load.millis(),
-        micros.getValueAtPercentile(50) / 1e3,
-        micros.getValueAtPercentile(99) / 1e3,
-        used.cpuNanos() / 1e3 / commands,
-        100.0 * used.compilerNanos() / used.wallNanos(),
-        Math.max(0, 100.0 * (busy - used.cpuNanos()) / used.wallNanos()),
-        packets / commands,
-        used.diskSyncs() / commands,
-        sum(outcomes, Outcome::allocatedBytes) / 1024.0 / commands,
-        failures,
-        sum(outcomes, Outcome::elections),
-        outcomes.stream().mapToLong(Outcome::heapBytes).max().orElseThrow() >> 20);
+    var delay =
+        hasProjection
+            ? costs.add(List.of(nodes.ask(0, Request.of(Action.CATCH_UP, count)))).get(0).answer()
+            : 0;
+    var perSecond =
+        load.millis() == 0 ? 1e9 * count / nanos : 1e3 * sum(sent, Sent::inTime) / load.millis();
+    return costs.window(measured, count, perSecond, micros, delay, failures);
   }
 
-  /** Marks all later windows as warm. */
-  void markWarm() {
-    isWarm = true;
+  /** Each node reads the events in turn, because one of them may be the leader. */
+  Window rebuild(long events) throws IOException {
+    var costs = new Costs();
+    var nanos = 0L;
+    for (var node = 0; node < Nodes.COUNT; node++) {
+      nanos +=
+          costs.add(List.of(nodes.ask(node, Request.of(Action.REBUILD, events)))).get(0).answer();
+    }
+    costs.add(nodes.askAll(Request.of(Action.NOTHING, 0)));
+    var count = Nodes.COUNT * events;
+    return costs.window(Case.REBUILD, count, 1e9 * count / nanos, new Histogram(2), 0, Map.of());
+  }
+
+  /** What the system uses from the creation of this object on. */
+  private final class Costs {
+    private final List<Outcome> outcomes = new ArrayList<>();
+    private final List<Long> servers = postgres.pids();
+    private final ResourceUsage nodesBefore;
+    private final ResourceUsage serversBefore;
+    private final long busyBefore;
+    private final long packetsBefore;
+
+    Costs() throws IOException {
+      nodes.askAll(Request.of(Action.NOTHING, 0)); // Later outcomes count from here.
+      nodesBefore = ResourceUsage.of(nodes.pids());
+      serversBefore = ResourceUsage.of(servers);
+      busyBefore = busyNanos();
+      packetsBefore = sentPackets();
+    }
+
+    List<Outcome> add(List<Outcome> more) {
+      outcomes.addAll(more);
+      return more;
+    }
+
+    Window window(
+        Case measured,
+        long count,
+        double perSecond,
+        Histogram micros,
+        long delayMillis,
+        Map<String, Long> failures)
+        throws IOException {
+      var packets = sentPackets() - packetsBefore;
+      var busy = busyNanos() - busyBefore;
+      var used = ResourceUsage.of(nodes.pids()).minus(nodesBefore);
+      var serverNanos = Math.max(0, ResourceUsage.of(servers).minus(serversBefore).cpuNanos());
+      var cpuNanos = used.cpuNanos() + serverNanos;
+
+      double commands = Math.max(1, count);
+      var threads =
+          outcomes.stream().flatMap(outcome -> outcome.threads().values().stream()).toList();
+      var threadMicros = new TreeMap<>(Map.of("PostgreSQL", serverNanos / 1e3 / commands));
+      threads.forEach(
+          group -> threadMicros.merge(group.group(), group.nanos() / 1e3 / commands, Double::sum));
+      return new Window(
+          setup.name(),
+          measured,
+          perSecond,
+          micros.getValueAtPercentile(50) / 1e3,
+          micros.getValueAtPercentile(99) / 1e3,
+          delayMillis,
+          cpuNanos / 1e3 / commands,
+          threadMicros,
+          100.0 * used.compilerNanos() / used.wallNanos(),
+          Math.max(0, 100.0 * (busy - cpuNanos) / used.wallNanos()),
+          packets / commands,
+          used.diskSyncs() / commands,
+          sum(threads, ThreadUsage.Used::allocatedBytes) / 1024.0 / commands,
+          failures,
+          sum(outcomes, Outcome::elections),
+          outcomes.stream().mapToLong(Outcome::heapBytes).max().orElseThrow() >> 20);
+    }
   }
 
   /**
@@ -110,22 +258,25 @@ final class Trial implements AutoCloseable {
    *
    * @throws IllegalStateException unless the balances add up to the deposits
    */
-  void audit() throws IOException {
+  void audit(Report report) throws IOException {
     for (var accounts : acknowledged.keySet()) {
-      var cents = sum(nodes.run(Load.onceEach(Kind.READ, accounts)), Outcome::cents);
+      var cents =
+          sum(
+              nodes.askAll(new Request(Action.LOAD, Load.onceEach(Kind.READ, accounts), 0)),
+              outcome -> outcome.sent().cents());
       var surplus = cents - acknowledged.get(accounts);
       var addsUp = surplus >= 0 && surplus <= unknown.get(accounts);
-      System.out.printf(
+      report.note(
           "%s: %d accounts hold %d cents after %d acknowledged deposits and %d with an unknown"
-              + " outcome: %s%n",
-          system,
+              + " outcome: %s",
+          this,
           accounts.count,
           cents,
           acknowledged.get(accounts),
           unknown.get(accounts),
           addsUp ? "correct" : "WRONG");
       if (!addsUp) {
-        throw new IllegalStateException(system + " has lost or doubled deposits.");
+        throw new IllegalStateException(this + " has lost or doubled deposits.");
       }
       acknowledged.put(accounts, cents);
       unknown.merge(accounts, -surplus, Long::sum);
@@ -133,12 +284,14 @@ final class Trial implements AutoCloseable {
   }
 
   List<Long> liveHeapsMib() throws IOException {
-    return nodes.liveHeapsMib();
+    return nodes.askAll(Request.of(Action.COLLECT, 0)).stream()
+        .map(outcome -> outcome.heapBytes() >> 20)
+        .toList();
   }
 
   /** The size of one node's event store, divided by the acknowledged deposits. */
   long storedBytesPerEvent() throws IOException {
-    nodes.flushStateStores();
+    nodes.ask(0, Request.of(Action.FLUSH, 0));
     try (var files = Files.list(data.resolve("n1/state"))) {
       return files
               .filter(file -> file.toString().endsWith(".sst"))
@@ -148,8 +301,8 @@ final class Trial implements AutoCloseable {
     }
   }
 
-  private static long sum(List<Outcome> outcomes, ToLongFunction<Outcome> value) {
-    return outcomes.stream().mapToLong(value).sum();
+  private static <T> long sum(List<T> parts, ToLongFunction<T> value) {
+    return parts.stream().mapToLong(value).sum();
   }
 
   /** The time of all cores in the states user, nice, system, irq, softirq and steal. */
@@ -177,9 +330,10 @@ final class Trial implements AutoCloseable {
 
   private void stop() {
     nodes.close();
-    postgres.close();
-    try (var files = Files.walk(data)) {
-      files.sorted(Comparator.reverseOrder()).forEach(file -> file.toFile().delete());
+    try {
+      resume();
+      postgres.close();
+      Shell.run(data.getParent(), List.of("rm", "-rf", data.toString()));
     } catch (IOException e) {
       System.err.println("Can't delete " + data + ": " + e);
     }

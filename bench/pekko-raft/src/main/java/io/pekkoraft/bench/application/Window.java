@@ -3,9 +3,11 @@ package io.pekkoraft.bench.application;
 import java.util.Map;
 
 /**
- * One measurement. Costs are totals of all processes, divided by the successful commands.
+ * One measurement. Costs are totals of all processes, divided by the successful commands, or by the
+ * events of a rebuild.
  *
- * @param warm whether a warm-up came before it
+ * @param delayMillis the median time from an event's write to a running projection; else 0
+ * @param threadMicros the parts of {@code cpuMicros}, by the group of threads
  * @param compilers the processor time of the JIT compilers, in percent of one core
  * @param others the same for all other processes, and the time that a hypervisor took
  * @param packets TCP segments of the whole machine, including pure acknowledgements
@@ -16,11 +18,12 @@ import java.util.Map;
 record Window(
     String system,
     Case measured,
-    boolean warm,
     double perSecond,
     double p50Millis,
     double p99Millis,
+    double delayMillis,
     double cpuMicros,
+    Map<String, Double> threadMicros,
     double compilers,
     double others,
     double packets,

@@ -29,9 +29,9 @@ import org.apache.pekko.stream.javadsl.Source;
 
 /**
  * Measures what readers cost one node with default settings. The argument {@code recoveries} times
- * writes while 10 000 actors recover, in turns with pekko-persistence-jdbc on the database of
- * {@code pg_virtualenv}. The argument {@code idle} measures the processor time of 1 000 idle
- * queries.
+ * writes while 10 000 actors recover; a further argument {@code postgres} does so in turns with
+ * pekko-persistence-jdbc on the database of {@code pg_virtualenv}. The argument {@code idle}
+ * measures the processor time of 1 000 idle queries.
  */
 public final class ReadLoadBenchmark {
   private static final int ACTORS = 10_000;
@@ -84,8 +84,10 @@ public final class ReadLoadBenchmark {
   }
 
   public static void main(String[] args) throws Exception {
-    if (args.length != 1 || !List.of("recoveries", "idle").contains(args[0])) {
-      throw new IllegalArgumentException("The argument must be recoveries or idle.");
+    var mode = String.join(" ", args);
+    if (!List.of("recoveries", "recoveries postgres", "idle").contains(mode)) {
+      throw new IllegalArgumentException(
+          "The arguments must be `recoveries`, `recoveries postgres` or `idle`.");
     }
     var data = Files.createTempDirectory("read-load");
     var raft =
@@ -93,8 +95,13 @@ public final class ReadLoadBenchmark {
             "journal",
             "include \"pekko-raft-persistence\"\npekko-raft.data-dir = \"" + data + "\"");
     try {
-      if (args[0].equals("idle")) {
+      if (mode.equals("idle")) {
         new ReadLoadBenchmark(raft, 200).idleQueries();
+      } else if (mode.equals("recoveries")) {
+        var journal = new ReadLoadBenchmark(raft, ACTORS);
+        for (var round = 0; round < ROUNDS; round++) {
+          journal.recoveries();
+        }
       } else {
         compareRecoveries(new ReadLoadBenchmark(raft, ACTORS));
       }
