@@ -176,22 +176,14 @@ public final class SimulatedEngine {
     }
 
     @Override
-    public Loader load(int range) {
-      return new Loader() {
-        @Override
-        public void put(byte[] key, byte[] value) {
-          // As in RocksDB, a loaded key survives a crash that loses earlier writes.
-          run(() -> false, () -> set(range, key, lastFlushed, Optional.of(value)));
-        }
-
-        @Override
-        public void finish() {
-          run(failsWrite, () -> {});
-        }
-
-        @Override
-        public void close() {}
-      };
+    public long estimateSize(int range) {
+      return call(
+          () -> false,
+          () ->
+              keys(range).values().stream()
+                  .flatMap(versions -> valueAt(versions, lastWrite).stream())
+                  .mapToLong(value -> value.length)
+                  .sum());
     }
 
     @Override

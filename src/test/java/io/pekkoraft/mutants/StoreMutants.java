@@ -12,12 +12,56 @@ final class StoreMutants {
   private static final String EVIDENCE =
       "own: no data is lost silently, or on one piece of evidence";
   private static final String HISTORY = "own: an offset of a discarded history is refused";
+  private static final String COPY = "own: a partial copy is exact up to its position";
+  private static final String RESUME = "own: any leader can continue a copy";
   private static final String CHECKPOINT = "thesis §5.2";
 
   private StoreMutants() {}
 
   static Stream<Mutant> all() {
     return Stream.of(
+        mutant(
+            "a copy misses the deletions of keys that it has",
+            COPY,
+            Story.COPIES,
+            edit("internal/eventstore/replica/ReplicaCopy.java", "changes.delete(key);", "")),
+        mutant(
+            "a copy continues with another history",
+            COPY,
+            Story.COPIES,
+            edit("internal/eventstore/replica/ReplicaCopy.java", "? at.equals(target)", "? true")),
+        mutant(
+            "a part is stored although an earlier one is missing",
+            COPY,
+            Story.COPIES,
+            edit(
+                "internal/eventstore/replica/PartialCopies.java",
+                "copy.position.equals(position)",
+                "true")),
+        mutant(
+            "an erasure does not wait for the batches that are kept for a copy",
+            "own: an erasure reaches all files",
+            Story.COPIES,
+            edit(
+                "internal/eventstore/replica/StoreErasure.java",
+                "forCopies.releaseOfKeptWrites()",
+                "store -> true")),
+        mutant(
+            "batches are released before the receiver has flushed them",
+            RESUME,
+            Story.COPIES,
+            edit(
+                "internal/eventstore/replica/Database.java",
+                "copy.durableBatch()",
+                "copy.position().history().batch()")),
+        mutant(
+            "only the leader keeps the batches for a copy",
+            RESUME,
+            Story.LONG_COPY,
+            edit(
+                "internal/raft/leader/LeaderSnapshots.java",
+                "outbox.sendNow(voter, new KeepChanges(state.id(), state.term(), after));",
+                "")),
         mutant(
             "a copy votes beside its source",
             EVIDENCE,

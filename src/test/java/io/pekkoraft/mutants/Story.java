@@ -67,6 +67,8 @@ enum Story implements LongFunction<String> {
   OUTDATED_WRITERS(5, StoreStories::outdatedWriters),
   CRASHES_AFTER_CHECKPOINTS(20, StoreStories::crashesAfterCheckpoints),
   LOST_STORES(5, StoreStories::lostStores),
+  LONG_COPY(3, StoreStories::longCopy),
+  COPIES(1, new UnitTests("eventstore.replica.ReplicaCopyTest")),
   WRITER(1, new UnitTests("eventstore.writer.EventWriterTest")),
   FENCING(1, new UnitTests("eventstore.writer.FencingTest")),
   EVICTED_NODES(10, FencingStories::chaos),

@@ -69,8 +69,7 @@ record ErasurePass(
 
   /**
    * Ends when the WAL has deleted each event that the peers have written so far. Under load, that
-   * takes several checkpoints, because old entries share events with newer ones. A checkpoint also
-   * deletes the files of incoming copies.
+   * takes several checkpoints, because old entries share events with newer ones.
    */
   private void discardLogs() {
     // After a copy, the log may still have to bring payloads that the data no longer has.

@@ -12,9 +12,9 @@ import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 
 /**
- * The batches that this node keeps until the archive has them. They are written atomically with the
- * data, so they survive what the data survives. The backlog is dropped before it could fill the
- * disk. Guarded by the monitor of its {@link Database}.
+ * The batches that this node keeps until the archive has them, or in a {@link CopyBacklog}. They
+ * are written atomically with the data, so they survive what the data survives. The backlog is
+ * dropped before it could fill the disk. Guarded by the monitor of its {@link Database}.
  *
  * <pre>
  *   group id (8 bytes), batch number (8 bytes)  ->  digest after the batch (8 bytes), mutations
@@ -26,6 +26,7 @@ public final class Backlog {
   /** Bounds the time for which a release delays the writes. */
   private static final int MAX_RELEASED_BYTES = 256 << 10;
 
+  private final int range;
   private final LongSupplier limit;
 
   /** The lowest and highest batch of each group id. Those that came in a copy are missing. */
@@ -45,7 +46,8 @@ public final class Backlog {
   /**
    * @param limit in bytes; nothing is kept unless it is positive
    */
-  Backlog(LongSupplier limit) {
+  Backlog(int range, LongSupplier limit) {
+    this.range = range;
     this.limit = limit;
   }
 
@@ -59,12 +61,17 @@ public final class Backlog {
 
   void load(StorageEngine store) {
     try (var view = store.view()) {
-      view.scan(
-          RANGE,
-          new byte[0],
-          Optional.empty(),
-          (key, value) -> count(ByteBuffer.wrap(key).getLong(), batchOf(key), value.length));
+      view.scan(range, new byte[0], Optional.empty(), this::found);
     }
+  }
+
+  /** Counts a batch that was kept before the store was opened. */
+  boolean found(byte[] key, byte[] value) {
+    return count(ByteBuffer.wrap(key).getLong(), batchOf(key), value.length);
+  }
+
+  int range() {
+    return range;
   }
 
   /** Returns false for a batch that an earlier replica on this node has stored. */
@@ -84,7 +91,7 @@ public final class Backlog {
     if (limit.getAsLong() > 0 && count(group, batch.fence().lastBatch(), size)) {
       var value = ByteBuffer.allocate(size).putLong(batch.fence().digest());
       batch.mutations().bytes().copyTo(value);
-      changes.put(RANGE, key(group, batch.fence().lastBatch()), value.array());
+      changes.put(range, key(group, batch.fence().lastBatch()), value.array());
     }
   }
 
@@ -113,7 +120,7 @@ public final class Backlog {
         var keys = new ArrayList<byte[]>();
         try (var view = store.view()) {
           view.scan(
-              RANGE,
+              range,
               key(group, span.first()),
               Optional.of(key(group, end)),
               (key, value) -> {
@@ -122,7 +129,7 @@ public final class Backlog {
                 return before - bytes < MAX_RELEASED_BYTES;
               });
         }
-        store.write(changes -> keys.forEach(key -> changes.delete(RANGE, key)));
+        store.write(changes -> keys.forEach(key -> changes.delete(range, key)));
         entry.setValue(
             new Span(keys.isEmpty() ? end : batchOf(keys.get(keys.size() - 1)) + 1, span.last()));
       }
@@ -140,11 +147,11 @@ public final class Backlog {
         kept.keySet().stream().noneMatch(group -> hasWrite(store, group, kept.get(group)));
   }
 
-  private static boolean hasWrite(StorageEngine store, long group, Span span) {
+  private boolean hasWrite(StorageEngine store, long group, Span span) {
     var stamps = new ArrayList<Mutations.Stamp>();
     try (var view = store.view()) {
       view.scan(
-          RANGE,
+          range,
           key(group, span.first()),
           Optional.of(key(group, span.last() + 1)),
           (key, value) -> !stamps.addAll(batchIn(value).stamps()));
@@ -156,12 +163,12 @@ public final class Backlog {
     return new Mutations(new Bytes(value, Long.BYTES, value.length - Long.BYTES));
   }
 
-  static Page read(StorageEngine.View view, BatchPosition after, int maxBytes) {
+  static Page read(StorageEngine.View view, int range, BatchPosition after, int maxBytes) {
     var batches = new ArrayList<Mutations>();
     var digest = after.digest();
     for (var size = 0; size < maxBytes; ) {
       var value =
-          view.get(RANGE, key(after.group(), after.batch() + batches.size() + 1)).orElse(null);
+          view.get(range, key(after.group(), after.batch() + batches.size() + 1)).orElse(null);
       if (value == null) {
         break;
       }

@@ -4,7 +4,8 @@ import static io.pekkoraft.internal.eventstore.replica.StoredReplica.CATALOG;
 
 import io.pekkoraft.GroupId;
 import io.pekkoraft.internal.eventstore.rocksdb.StorageEngine;
-import java.io.IOException;
+import io.pekkoraft.internal.raft.persistence.DiskState;
+import io.pekkoraft.internal.raft.rules.snapshot.CopyCursor;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -31,10 +32,10 @@ final class Database {
   private static final long LARGE_RELEASE_BYTES = 64 << 20;
 
   /**
-   * The first key of a range that is being loaded or dropped. That the catalog lacks a range is not
-   * enough to drop it: the catalog may be what is damaged.
+   * The first key of a range that is being dropped, or has one of the {@link PartialCopies}. That
+   * the catalog lacks a range is not enough to drop it: the catalog may be what is damaged.
    */
-  private static final byte[] DISPOSABLE = {0};
+  private static final byte[] DISPOSABLE = {};
 
   private final Supplier<StorageEngine> opener;
   private final Executor writer;
@@ -44,7 +45,8 @@ final class Database {
   private final Backlog backlog;
   private final ErasureMarks marks = new ErasureMarks();
   private final Object flushLock = new Object();
-  private final Object copyLock = new Object();
+  private final CopyBacklog copyBacklog;
+  private final PartialCopies partialCopies = new PartialCopies();
   private final Map<String, StoredReplica> catalog = new TreeMap<>();
   private final List<PinnedView> pinned = new ArrayList<>();
   private int lastRange = StoredReplica.NONE.range();
@@ -64,6 +66,7 @@ final class Database {
       BiConsumer<Database, StoreException> onFailure) {
     this.opener = opener;
     this.backlog = backlog;
+    this.copyBacklog = new CopyBacklog(environment.spareBytes());
     this.writer = environment.writer();
     this.onFailure = onFailure;
     this.queue = new BatchQueue(environment.maxQueuedBytes());
@@ -120,6 +123,9 @@ final class Database {
       if (ranges.remove(ErasureMarks.RANGE)) {
         marks.load(store);
       }
+      if (ranges.remove(CopyBacklog.RANGE)) {
+        copyBacklog.load(store);
+      }
       for (var range : ranges) {
         if (range == Backlog.RANGE) {
           backlog.load(store);
@@ -127,8 +133,12 @@ final class Database {
         }
         lastRange = Math.max(lastRange, range);
         if (!used.contains(range)) {
-          requireDisposable(store, range);
-          discard(store, range, changes -> {}); // A crash has interrupted a copy or a removal.
+          var mark = requireDisposable(store, range);
+          if (mark.length > 0) {
+            partialCopies.load(range, mark);
+          } else {
+            discard(store, range, changes -> {}); // A crash has interrupted a removal.
+          }
         }
       }
       reclaimer.opened(lastRange);
@@ -137,14 +147,16 @@ final class Database {
     return opened;
   }
 
-  private static void requireDisposable(StorageEngine store, int range) {
+  private static byte[] requireDisposable(StorageEngine store, int range) {
+    Optional<byte[]> mark;
     try (var view = store.view()) {
-      if (view.get(range, DISPOSABLE).isPresent()) {
-        return;
-      }
+      mark = view.get(range, DISPOSABLE);
     }
-    throw damaged(
-        store, "the key range " + range + " has data, but the catalog names no replica for it");
+    return mark.orElseThrow(
+        () ->
+            damaged(
+                store,
+                "the key range " + range + " has data, but the catalog names no replica for it"));
   }
 
   private static StorageEngine.Damaged damaged(StorageEngine store, String reason) {
@@ -183,11 +195,18 @@ final class Database {
           if (backlog.clearIfTooLarge()) {
             drop(store, Backlog.RANGE);
           }
+          if (copyBacklog.clearIfTooLarge()) {
+            drop(store, CopyBacklog.RANGE);
+          }
         });
     for (var batch : batches) {
       batch.source().markIfDiverged();
       var replica = batch.source().replica();
-      replica.stored(stored(replica.name()).lastBatch());
+      var lastBatch = stored(replica.name()).lastBatch();
+      replica.stored(lastBatch);
+      if (partialCopies.isOvertaken(replica.name(), lastBatch)) {
+        dropPartialCopy(replica.name());
+      }
     }
   }
 
@@ -198,25 +217,28 @@ final class Database {
       var stored = stored(name);
       if (batch.source().isNext(batch.fence(), stored)) {
         var range = stored.lastBatch() == 0 ? newRange() : stored.range();
-        batch
-            .mutations()
-            .forEach(
-                (key, value) -> changes.put(range, key, value),
-                key -> {
-                  changes.delete(range, key);
-                  reclaimer.deletingIn(range);
-                  marks.mark(range, batch.mutations(), changes);
-                });
+        add(batch.mutations(), range, changes);
         catalog.put(
             name, new StoredReplica(range, batch.source().group(), batch.fence(), stored.isCopy()));
         changed.add(name);
         backlog.add(batch, changes);
+        copyBacklog.add(batch, changes);
         for (var view : pinned) {
           view.record(batch);
         }
       }
     }
     changed.forEach(name -> changes.put(CATALOG, StoredReplica.key(name), stored(name).encode()));
+  }
+
+  private void add(Mutations mutations, int range, StorageEngine.Changes changes) {
+    mutations.forEach(
+        (key, value) -> changes.put(range, key, value),
+        key -> {
+          changes.delete(range, key);
+          reclaimer.deletingIn(range);
+          marks.mark(range, mutations, changes);
+        });
   }
 
   private StoredReplica stored(String name) {
@@ -240,23 +262,122 @@ final class Database {
     }
   }
 
+  // Copies.
+
   /**
-   * Loads a copy into a new range, and then switches the replica to that range. Until then, and
-   * after a crash, the replica keeps its data. Copies are loaded one at a time, to limit the load.
+   * Stores the steps of a part that continue the partial copy of a replica. After the last part,
+   * the replica switches to the copy. Until then, it keeps its data.
+   *
+   * @return empty if the copy is complete
    */
-  void replace(Replica replica, ReplicaCopy.Reader copy) throws IOException {
-    synchronized (copyLock) {
-      var range = call(store -> newRange());
-      try (var loader = call(store -> store.load(range))) {
-        loader.put(DISPOSABLE, new byte[0]);
-        copy.forEach(loader::put);
-        loader.finish();
-      } catch (IOException | RuntimeException e) {
-        run(store -> discard(store, range, changes -> {}));
-        throw e;
-      }
-      switchTo(replica, copy.stored().withRange(range));
+  Optional<CopyCursor> receive(Replica replica, CopyPart part) {
+    var name = replica.name();
+    var at = part.from();
+    for (var step : part.steps()) {
+      store(name, at, step);
+      at = step.to();
     }
+    if (part.isLast() && complete(replica, at, part.source())) {
+      return Optional.empty();
+    }
+    if (!part.steps().isEmpty() && countPart(name)) {
+      flush();
+      flushed(name, at);
+    }
+    return Optional.of(cursor(name, part.totalBytes()));
+  }
+
+  private synchronized void store(String name, CopyPart.Position from, CopyPart.Step step) {
+    if (from.equals(CopyPart.Position.START)) {
+      dropPartialCopy(name);
+      partialCopies.begin(name, newRange());
+    }
+    partialCopies
+        .findAt(name, from)
+        .ifPresent(
+            copy -> {
+              write(
+                  changes -> {
+                    add(step.changes(), copy.range, changes);
+                    changes.put(copy.range, DISPOSABLE, copy.moveTo(step.to()));
+                  });
+              reclaimer.written();
+            });
+  }
+
+  synchronized Optional<CopyPart.Position> partialCopy(String name) {
+    return call(store -> partialCopies.find(name).map(PartialCopies.Copy::position));
+  }
+
+  private synchronized boolean countPart(String name) {
+    return partialCopies.find(name).filter(PartialCopies.Copy::partStored).isPresent();
+  }
+
+  private synchronized void flushed(String name, CopyPart.Position at) {
+    partialCopies.findAt(name, at).ifPresent(copy -> copy.flushed(at));
+  }
+
+  private synchronized CopyCursor cursor(String name, long totalBytes) {
+    return partialCopies
+        .find(name)
+        .map(
+            copy ->
+                new CopyCursor(
+                    copy.position().encode(),
+                    copy.durableBatch(),
+                    totalBytes,
+                    Math.max(0, totalBytes - size(copy.range))))
+        .orElseGet(
+            () -> new CopyCursor(CopyPart.Position.START.encode(), 0, totalBytes, totalBytes));
+  }
+
+  long size(int range) {
+    return call(store -> store.estimateSize(range));
+  }
+
+  private synchronized boolean complete(
+      Replica replica, CopyPart.Position end, StoredReplica source) {
+    if (partialCopies.findAt(replica.name(), end).isEmpty()) {
+      return false;
+    }
+    var copy = partialCopies.remove(replica.name()).orElseThrow();
+    switchTo(replica, source.withRange(copy.range).withCopy(true));
+    return true;
+  }
+
+  private synchronized void dropPartialCopy(String name) {
+    partialCopies
+        .remove(name)
+        .ifPresent(copy -> run(store -> discard(store, copy.range, changes -> {})));
+  }
+
+  /** See {@link DiskState#keepChanges}. */
+  void keepForCopies(long group, long after) {
+    if (setNeed(group, after)) {
+      flush();
+    }
+    release(copyBacklog.batches(), copyBacklog::unneeded);
+  }
+
+  /** Returns whether the store has begun to keep the group's batches. */
+  private synchronized boolean setNeed(long group, long after) {
+    boolean wasKeeping = call(store -> copyBacklog.isKeeping(group));
+    if (after == CopyCursor.KEEP_NONE) {
+      if (wasKeeping) {
+        write(changes -> copyBacklog.end(group, changes));
+      }
+      return false;
+    }
+    if (!wasKeeping) {
+      write(changes -> copyBacklog.begin(group, changes));
+    }
+    copyBacklog.keep(group, after);
+    return !wasKeeping;
+  }
+
+  private synchronized void endIdleCopies(long nowNanos) {
+    partialCopies.expired(nowNanos).forEach(this::dropPartialCopy);
+    copyBacklog.expired(nowNanos).forEach(group -> setNeed(group, CopyCursor.KEEP_NONE));
   }
 
   private synchronized void switchTo(Replica replica, StoredReplica loaded) {
@@ -298,6 +419,7 @@ final class Database {
 
   synchronized void erase(String name) {
     writeQueued();
+    dropPartialCopy(name);
     var key = StoredReplica.key(name);
     run(store -> discard(store, stored(name).range(), it -> it.delete(CATALOG, key)));
     catalog.remove(name);
@@ -332,6 +454,8 @@ final class Database {
 
   void reclaimSpace(LongSupplier nanoTime) {
     if (opened != null && !hasFailed()) {
+      endIdleCopies(nanoTime.getAsLong());
+      release(copyBacklog.batches(), copyBacklog::unneeded);
       run(store -> reclaimer.compactDue(store::compact, nanoTime));
     }
   }
@@ -339,28 +463,34 @@ final class Database {
   // The archive.
 
   void release(Map<Long, Long> archived) {
+    release(backlog, () -> archived);
+  }
+
+  private void release(Backlog from, Supplier<Map<Long, Long>> unneeded) {
     var total = 0L;
-    for (var bytes = releaseSome(archived); bytes > 0; bytes = releaseSome(archived)) {
+    for (var bytes = releaseSome(from, unneeded); bytes > 0; bytes = releaseSome(from, unneeded)) {
       total += bytes;
     }
     if (total > LARGE_RELEASE_BYTES) {
-      reclaimer.dropped(Backlog.RANGE);
+      reclaimer.dropped(from.range());
     }
   }
 
-  private synchronized long releaseSome(Map<Long, Long> archived) {
-    return call(store -> backlog.releaseSome(store, archived));
+  private synchronized long releaseSome(Backlog from, Supplier<Map<Long, Long>> unneeded) {
+    return call(store -> from.releaseSome(store, unneeded.get()));
   }
 
   // Erasure and the scrub.
 
   synchronized Optional<PendingErasure> pendingErasure() {
-    return marks.pending(catalog.values().stream().map(StoredReplica::range).toList());
+    var inUse = new ArrayList<>(partialCopies.ranges());
+    catalog.values().forEach(replica -> inUse.add(replica.range()));
+    return marks.pending(inUse);
   }
 
   synchronized StoreErasure beginErasure() {
     writeQueued();
-    return new StoreErasure(this, marks, backlog);
+    return new StoreErasure(this, marks, backlog, copyBacklog.batches());
   }
 
   /** Only damage fails this database: other errors of such a task lose no write. */

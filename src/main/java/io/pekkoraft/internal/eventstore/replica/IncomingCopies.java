@@ -24,19 +24,19 @@ final class IncomingCopies {
     this.spareBytes = spareBytes;
   }
 
-  /** Admits a replica's copy of so many bytes, or renews its admission. */
+  /** Admits a replica's copy that lacks so many bytes, or renews its admission. */
   synchronized boolean admit(String replica, long bytes, long nowNanos) {
     admitted.values().removeIf(it -> nowNanos - it.renewedNanos() > MAX_SILENCE.toNanos());
     var earlier = admitted.remove(replica);
     var isAdmitted =
-        earlier != null && earlier.bytes() == bytes || admitted.isEmpty() || fits(bytes);
+        earlier != null && earlier.bytes() >= bytes || admitted.isEmpty() || fits(bytes);
     if (isAdmitted) {
       admitted.put(replica, new Admission(bytes, nowNanos));
     }
     return isAdmitted;
   }
 
-  /** A copy is on disk twice for a moment: as the received file, and as data. */
+  /** The sizes are estimates, and compactions need space too. */
   private boolean fits(long bytes) {
     var total = bytes + admitted.values().stream().mapToLong(Admission::bytes).sum();
     return total <= Math.min(MAX_CONCURRENT_BYTES, spareBytes.getAsLong() / 2);

@@ -220,7 +220,7 @@ public final class NodeStore implements Extension, AutoCloseable {
   public Backlog.Page backlog(BatchPosition after, int maxBytes) {
     database().writeQueued();
     try (var view = database().view()) {
-      return Backlog.read(view, after, maxBytes);
+      return Backlog.read(view, Backlog.RANGE, after, maxBytes);
     }
   }
 
@@ -236,6 +236,11 @@ public final class NodeStore implements Extension, AutoCloseable {
 
   private synchronized Replica find(String group, PeerId peer) {
     return replicas.computeIfAbsent(group + "/" + peer, name -> new Replica(name, environment));
+  }
+
+  /** How far the copy that a replica receives has got. Blocks. */
+  Optional<CopyPart.Position> partialCopy(String group, PeerId peer) {
+    return database().partialCopy(find(group, peer).name());
   }
 
   IncomingCopies incomingCopies() {
@@ -255,7 +260,7 @@ public final class NodeStore implements Extension, AutoCloseable {
     current.flush();
   }
 
-  /** Frees the disk space of deleted data if that is due. Blocks. */
+  /** Frees the disk space of deleted data and of abandoned copies, if that is due. Blocks. */
   void reclaimSpace(LongSupplier nanoTime) {
     database().reclaimSpace(nanoTime);
   }
@@ -264,6 +269,7 @@ public final class NodeStore implements Extension, AutoCloseable {
     if (database == null || database.hasFailed()) {
       var backlog =
           new Backlog(
+              Backlog.RANGE,
               () ->
                   maxBacklogBytes == 0
                       ? 0

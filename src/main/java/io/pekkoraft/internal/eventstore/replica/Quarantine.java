@@ -39,8 +39,8 @@ public final class Quarantine {
 
   private static final String GUIDE = "\"The event store is damaged\" in docs/operations/disks.md";
 
-  /** A copy needs twice its uncompressed size. This assumes a compression to a quarter. */
-  private static final int REFILL_SPACE_FACTOR = 8;
+  /** The copies are as large as the files that they replace, and compactions need space too. */
+  private static final int REFILL_SPACE_FACTOR = 2;
 
   private final Path directory;
   private final LongSupplier spareBytes;

@@ -101,6 +101,10 @@ final class Replica implements ReplicaStore {
     waiting.remove(result);
   }
 
+  long lastStored() {
+    return lastStored;
+  }
+
   /** Called when new views include {@code batch}. */
   void stored(long batch) {
     lastStored = batch;

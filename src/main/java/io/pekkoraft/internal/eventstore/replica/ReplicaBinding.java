@@ -4,8 +4,8 @@ import io.pekkoraft.Bytes;
 import io.pekkoraft.GroupId;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.internal.raft.persistence.DiskState;
+import io.pekkoraft.internal.raft.rules.snapshot.CopyCursor;
 import java.io.IOException;
-import java.io.InputStream;
 import java.util.Optional;
 import java.util.Set;
 
@@ -28,6 +28,9 @@ final class ReplicaBinding implements DiskState {
 
   /** Whether the log has reached the stored batch, with the same digest. */
   private volatile boolean matchesLog;
+
+  /** No checkpoint of this run includes a later batch. */
+  private volatile long checkpointBatch;
 
   ReplicaBinding(
       Replica replica,
@@ -199,6 +202,7 @@ final class ReplicaBinding implements DiskState {
   public void flush() {
     database.flush();
     requireWorking();
+    checkpointBatch = Math.max(checkpointBatch, replica.lastStored());
   }
 
   /** Whether this run has found less data than its checkpoint promises. */
@@ -209,6 +213,7 @@ final class ReplicaBinding implements DiskState {
   /** Checks the promise of a checkpoint. */
   void requireStored(Fence checkpoint) throws IOException {
     var stored = stored();
+    checkpointBatch = Math.max(checkpointBatch, checkpoint.lastBatch());
     compareDigests(checkpoint, stored);
     if (stored.lastBatch() < checkpoint.lastBatch()) {
       hasMissedData = true;
@@ -224,13 +229,19 @@ final class ReplicaBinding implements DiskState {
   }
 
   @Override
-  public Copy copy(Bytes checkpoint) {
-    var view = view(true);
-    try {
-      return new ReplicaCopy(checkpoint, view, this::pace);
-    } catch (RuntimeException e) {
-      view.close();
-      throw e;
+  public void keepChanges(long after) {
+    database.keepForCopies(group.value(), after);
+  }
+
+  @Override
+  public Bytes readPart(Bytes checkpoint, Optional<CopyCursor> cursor, int newBytes) {
+    try (var view = view(true)) {
+      var copy = new ReplicaCopy(view);
+      cursor
+          .map(it -> CopyPart.Position.decode(it.position()))
+          .ifPresent(position -> copy.readAfter(replica.name(), position, newBytes, this::pace));
+      var totalBytes = database.size(view.stored().range());
+      return copy.toPart(checkpoint, checkpointBatch, totalBytes).encode();
     }
   }
 
@@ -242,13 +253,16 @@ final class ReplicaBinding implements DiskState {
   }
 
   @Override
-  public Bytes restore(InputStream in) throws IOException {
-    var copy = new ReplicaCopy.Reader(in);
-    if (copy.stored().lastBatch() > stored().lastBatch()) {
-      database.replace(replica, copy);
+  public Copy storePart(Bytes content) {
+    var part = CopyPart.decode(content);
+    if (stored().lastBatch() < part.checkpointBatch()) {
+      var cursor = database.receive(replica, part);
+      if (cursor.isPresent()) {
+        return new Copy.Partial(cursor.get());
+      }
     }
     flush();
-    return copy.checkpoint();
+    return new Copy.Complete(part.checkpoint());
   }
 
   // Disk space.

@@ -1,170 +1,137 @@
 package io.pekkoraft.internal.eventstore.replica;
 
 import io.pekkoraft.Bytes;
-import io.pekkoraft.internal.raft.persistence.DiskState;
-import java.io.DataInputStream;
-import java.io.EOFException;
-import java.io.IOException;
-import java.io.InputStream;
-import java.nio.ByteBuffer;
+import io.pekkoraft.internal.eventstore.replica.CopyPart.Position;
+import io.pekkoraft.internal.eventstore.replica.CopyPart.Step;
+import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.NavigableMap;
-import java.util.TreeMap;
-import java.util.function.BiConsumer;
+import java.util.List;
 import java.util.function.IntConsumer;
-import java.util.zip.CRC32C;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
- * A view of a replica as a sequence of bytes that can be read from any offset. It needs no file, so
- * a node whose disk is nearly full can still hand its replicas over. A first pass finds the length,
- * the checksum and the first key of each page; a page is read again when it is sent.
+ * Reads the steps of one part of a copy from a view of a replica.
  *
- * <pre>
- *   copy  := frame(checkpoint), frame(StoredReplica), frame(Mutations)*, frame(nothing)
- *   frame := length (4 bytes), content
- * </pre>
+ * <p>A partial copy has exactly the keys before some key, as they were after some batch. A part
+ * first brings these keys to the batch of the view, with the batches in the {@link CopyBacklog}.
+ * That is possible because batches are blind puts and deletes. It then adds the next keys of the
+ * view. So each part can come from another view, and from another replica.
  */
-final class ReplicaCopy implements DiskState.Copy {
+final class ReplicaCopy {
+  private static final Logger LOG = LoggerFactory.getLogger(NodeStore.class);
 
-  /** The distance between indexed pages. The index takes about 10 KiB for each GiB. */
-  private static final int INDEX_DISTANCE = 16 << 20;
+  /** A receiver that is further behind gets parts without new keys. */
+  private static final int MAX_BATCH_BYTES = 8 << 20;
 
   private final ReplicaView view;
-  private final IntConsumer throttle;
-  private final Page header;
+  private final BatchPosition target;
+  private final List<Step> steps = new ArrayList<>();
+  private Position from;
+  private boolean isLast;
 
-  /** The smallest key that the page at an offset can have. */
-  private final NavigableMap<Long, byte[]> index = new TreeMap<>();
+  /** The size of the changes to keys that the receiver does not have yet. */
+  private int skippedBytes;
 
-  private final long length;
-  private final int checksum;
-  private Page current;
-
-  /**
-   * @param nextKey the smallest key that the next page can have
-   */
-  private record Page(long offset, byte[] bytes, byte[] nextKey) {
-    long end() {
-      return offset + bytes.length;
-    }
-
-    boolean isLast() {
-      return bytes.length == Integer.BYTES;
-    }
+  /** A part without steps, to which the receiver answers with its position. */
+  ReplicaCopy(ReplicaView view) {
+    this.view = view;
+    this.target = BatchPosition.of(view.stored().group().value(), view.stored().fence());
+    this.from = Position.START;
   }
 
   /**
+   * Reads the steps that follow a position, or those of a new copy if it can't be continued.
+   *
+   * @param newBytes about how many bytes of new keys and values the part has
    * @param throttle gets the size of each page that was read, and may pause or throw
    */
-  ReplicaCopy(Bytes checkpoint, ReplicaView view, IntConsumer throttle) {
-    this.view = view;
-    this.throttle = throttle;
-    // Without the range, equal replicas have equal copies, which another leader can resume.
-    var stored = Bytes.wrap(view.stored().withRange(0).withCopy(true).encode());
-    this.header = new Page(0, frames(checkpoint, stored), new byte[0]);
-    this.current = header;
-    var crc = new CRC32C();
-    var page = header;
-    crc.update(page.bytes());
-    while (!page.isLast()) {
-      if (index.isEmpty() || page.end() - index.lastKey() >= INDEX_DISTANCE) {
-        index.put(page.end(), page.nextKey());
+  void readAfter(String replica, Position position, int newBytes, IntConsumer throttle) {
+    from = position;
+    if (!from.equals(Position.START) && !addBatches()) {
+      LOG.warn(
+          "A copy of {} begins again, because this node lacks the batches after batch {}, at which"
+              + " the receiver has stopped. A node keeps them for {} minutes, while it has space.",
+          replica,
+          from.history().batch(),
+          CopyTimeout.MAX_IDLE.toMinutes());
+      steps.clear();
+      from = Position.START;
+    }
+    if (position().equals(Position.START) || position().history().equals(target)) {
+      addPages(newBytes, throttle);
+    }
+  }
+
+  private Position position() {
+    return steps.isEmpty() ? from : steps.get(steps.size() - 1).to();
+  }
+
+  /**
+   * Returns false if a batch is missing, or the receiver has another history. A receiver that is
+   * ahead gets nothing until this replica has applied as much.
+   */
+  private boolean addBatches() {
+    var at = from.history();
+    for (var bytes = 0; at.batch() < target.batch() && bytes < MAX_BATCH_BYTES; ) {
+      var kept = view.keptForCopies(at);
+      if (kept.isEmpty()) {
+        return false;
       }
-      page = readPage(page.end(), page.nextKey());
-      crc.update(page.bytes());
+      var batches = kept.subList(0, (int) Math.min(kept.size(), target.batch() - at.batch()));
+      at = at.after(batches);
+      steps.add(new Step(changesOfCopiedKeys(batches), new Position(at, from.nextKey())));
+      bytes += batches.stream().mapToInt(Mutations::size).sum();
     }
-    this.length = page.end();
-    this.checksum = (int) crc.getValue();
+    return at.batch() == target.batch() ? at.equals(target) : at.group() == target.group();
   }
 
-  private Page readPage(long offset, byte[] from) {
-    var page = view.page(from);
-    throttle.accept(page.puts().size());
-    return new Page(offset, frames(page.puts().bytes()), page.nextKey());
-  }
-
-  private static byte[] frames(Bytes... contents) {
-    var size = Arrays.stream(contents).mapToInt(content -> Integer.BYTES + content.size()).sum();
-    var buffer = ByteBuffer.allocate(size);
-    for (var content : contents) {
-      content.copyTo(buffer.putInt(content.size()));
+  private Mutations changesOfCopiedKeys(List<Mutations> batches) {
+    var nextKey = CopyPart.array(from.nextKey());
+    var changes = Mutations.builder();
+    for (var batch : batches) {
+      var before = changes.size();
+      batch.forEach(
+          (key, value) -> {
+            if (isBefore(key, nextKey)) {
+              changes.put(key, value);
+            }
+          },
+          key -> {
+            if (isBefore(key, nextKey)) {
+              changes.delete(key);
+            }
+          });
+      skippedBytes += batch.size() - (changes.size() - before);
     }
-    return buffer.array();
+    // The receiver's erasure counts from this time, which is not after any of the deletions.
+    batches.stream().flatMap(it -> it.stamps().stream()).findFirst().ifPresent(changes::stamp);
+    return changes.build();
   }
 
-  @Override
-  public long length() {
-    return length;
+  private static boolean isBefore(byte[] key, byte[] nextKey) {
+    return Arrays.compareUnsigned(key, nextKey) < 0;
   }
 
-  @Override
-  public int checksum() {
-    return checksum;
-  }
-
-  @Override
-  public Bytes read(long offset, int maxBytes) {
-    var result = ByteBuffer.allocate((int) Math.max(0, Math.min(maxBytes, length - offset)));
-    while (result.hasRemaining()) {
-      var position = offset + result.position();
-      moveTo(position);
-      var size = (int) Math.min(result.remaining(), current.end() - position);
-      result.put(current.bytes(), (int) (position - current.offset()), size);
-    }
-    return Bytes.wrap(result.array());
-  }
-
-  private void moveTo(long position) {
-    var indexed = index.floorEntry(position);
-    if (indexed == null) {
-      current = header;
-    } else if (position < current.offset() || indexed.getKey() > current.offset()) {
-      current = readPage(indexed.getKey(), indexed.getValue());
-    }
-    while (position >= current.end()) {
-      current = readPage(current.end(), current.nextKey());
+  /**
+   * What the writes have added ahead of the copy comes on top of {@code newBytes} and of the
+   * throttle. Otherwise a copy would never reach the end of an index that grows faster.
+   */
+  private void addPages(int newBytes, IntConsumer throttle) {
+    var free = skippedBytes;
+    for (var left = newBytes + skippedBytes; left > 0 && !isLast; ) {
+      var page = view.page(CopyPart.array(position().nextKey()), left);
+      var size = page.puts().size();
+      steps.add(new Step(page.puts(), new Position(target, Bytes.wrap(page.nextKey()))));
+      isLast = size == 0;
+      left -= size;
+      throttle.accept(Math.max(0, size - free));
+      free = Math.max(0, free - size);
     }
   }
 
-  @Override
-  public void close() {
-    view.close();
-  }
-
-  /** Reads a copy from its start, one page at a time. */
-  static final class Reader {
-    private final DataInputStream in;
-    private final Bytes checkpoint;
-    private final StoredReplica stored;
-
-    Reader(InputStream in) throws IOException {
-      this.in = new DataInputStream(in);
-      this.checkpoint = Bytes.wrap(frame());
-      this.stored = StoredReplica.decode(frame());
-    }
-
-    Bytes checkpoint() {
-      return checkpoint;
-    }
-
-    StoredReplica stored() {
-      return stored;
-    }
-
-    /** Passes on each key and its value, in ascending order. */
-    void forEach(BiConsumer<byte[], byte[]> put) throws IOException {
-      for (var page = frame(); page.length > 0; page = frame()) {
-        new Mutations(Bytes.wrap(page)).requireWellFormed().forEach(put, key -> {});
-      }
-    }
-
-    private byte[] frame() throws IOException {
-      var size = in.readInt();
-      var content = in.readNBytes(Math.max(0, size));
-      if (content.length != size) {
-        throw new EOFException("The copy ends within a frame of " + size + " bytes.");
-      }
-      return content;
-    }
+  CopyPart toPart(Bytes checkpoint, long checkpointBatch, long totalBytes) {
+    return new CopyPart(
+        checkpoint, checkpointBatch, view.stored(), totalBytes, from, steps, isLast);
   }
 }

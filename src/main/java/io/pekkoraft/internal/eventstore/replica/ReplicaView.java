@@ -91,6 +91,11 @@ final class ReplicaView implements StoreView, AutoCloseable {
 
   /** Reads about 256 KiB of keys and values, without displacing cached data. */
   Page page(byte[] from) {
+    return page(from, PAGE_BYTES);
+  }
+
+  /** The page has at least one key, even if that exceeds {@code maxBytes}. */
+  Page page(byte[] from, int maxBytes) {
     var puts = Mutations.builder();
     var last = new byte[][] {from};
     scan(
@@ -98,9 +103,18 @@ final class ReplicaView implements StoreView, AutoCloseable {
         Optional.empty(),
         (key, value) -> {
           last[0] = key;
-          return puts.put(key, value).size() < PAGE_BYTES;
+          return puts.put(key, value).size() < Math.min(maxBytes, PAGE_BYTES);
         });
     return new Page(puts.build(), Arrays.copyOf(last[0], last[0].length + 1));
+  }
+
+  /** About 256 KiB of the batches in the {@link CopyBacklog}; empty if it lacks the next one. */
+  List<Mutations> keptForCopies(BatchPosition after) {
+    try {
+      return Backlog.read(view, CopyBacklog.RANGE, after, PAGE_BYTES).batches();
+    } catch (StorageEngine.Failure e) {
+      throw report(e);
+    }
   }
 
   private StoreException report(StorageEngine.Failure cause) {

@@ -14,18 +14,21 @@ public final class StoreErasure {
   private final ErasureMarks marks;
   private final Set<Integer> ranges;
   private final Predicate<StorageEngine> isArchived;
+  private final Predicate<StorageEngine> isCopied;
 
-  StoreErasure(Database database, ErasureMarks marks, Backlog backlog) {
+  StoreErasure(Database database, ErasureMarks marks, Backlog backlog, Backlog forCopies) {
     this.database = database;
     this.marks = marks;
     this.ranges = marks.begin();
     this.isArchived = backlog.releaseOfKeptWrites();
-    ranges.add(Backlog.RANGE);
+    this.isCopied = forCopies.releaseOfKeptWrites();
+    ranges.addAll(Set.of(backlog.range(), forCopies.range()));
   }
 
   /** Dropping the backlog instead of waiting would leave a gap in what can be restored. */
   public void rewrite(Waiter waiter) {
     waiter.until("the archive to catch up", () -> database.call(isArchived::test));
+    waiter.until("a copy to another node to go on", () -> database.call(isCopied::test));
     database.maintain(store -> store.eraseDeleted(ranges, waiter));
   }
 

@@ -5,7 +5,6 @@ import io.pekkoraft.internal.common.files.DirectoryLock;
 import io.pekkoraft.internal.common.util.Waiter;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -21,11 +20,13 @@ import java.util.function.Consumer;
 import java.util.function.IntConsumer;
 import java.util.stream.IntStream;
 import org.rocksdb.CompactRangeOptions;
+import org.rocksdb.Range;
 import org.rocksdb.ReadOptions;
 import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
+import org.rocksdb.SizeApproximationFlag;
+import org.rocksdb.Slice;
 import org.rocksdb.Snapshot;
-import org.rocksdb.SstFileWriter;
 import org.rocksdb.WriteBatch;
 
 /**
@@ -34,7 +35,7 @@ import org.rocksdb.WriteBatch;
  */
 public final class RocksEngine implements StorageEngine {
   private static final byte[] FIRST = new byte[0];
-  private static final String LOADING = "loading-";
+
   private static final Path NO_DIRECTORY = Path.of("/in-memory");
 
   private final Path directory;
@@ -46,8 +47,8 @@ public final class RocksEngine implements StorageEngine {
   /** Each call holds the read lock, because a call after {@link #close} would crash the JVM. */
   private final ReadWriteLock usage = new ReentrantReadWriteLock();
 
-  /** The views and loaders that are open. */
-  private final Set<Resource> resources = ConcurrentHashMap.newKeySet();
+  /** The views that are open. */
+  private final Set<RocksView> views = ConcurrentHashMap.newKeySet();
 
   private boolean closed;
 
@@ -67,11 +68,7 @@ public final class RocksEngine implements StorageEngine {
         DataDirectory.create(directory);
         lock = Optional.of(DirectoryLock.take(directory).orElseThrow(this::inUse));
         NativeLibrary.loadThrough(directory);
-        try (var leftovers = Files.newDirectoryStream(directory, LOADING + "*")) {
-          for (var file : leftovers) {
-            Files.delete(file);
-          }
-        }
+
       } else {
         NativeLibrary.load();
       }
@@ -204,8 +201,16 @@ public final class RocksEngine implements StorageEngine {
   }
 
   @Override
-  public Loader load(int range) {
-    return call(() -> new FileLoader(range));
+  public long estimateSize(int range) {
+    try (var from = new Slice(key(range, FIRST));
+        var to = new Slice(key(range + 1, FIRST))) {
+      return call(
+          () ->
+              db.getApproximateSizes(
+                      List.of(new Range(from, to)),
+                      SizeApproximationFlag.INCLUDE_FILES,
+                      SizeApproximationFlag.INCLUDE_MEMTABLES)[0]);
+    }
   }
 
   @Override
@@ -234,8 +239,8 @@ public final class RocksEngine implements StorageEngine {
 
   @Override
   public void eraseDeleted(Set<Integer> ranges, Waiter waiter) {
-    var older = List.copyOf(resources);
-    waiter.until("a backup or a copy to end", () -> Collections.disjoint(resources, older));
+    var older = List.copyOf(views);
+    waiter.until("a backup to end", () -> Collections.disjoint(views, older));
     flush();
     compact(ranges, options.rewrite);
     files.awaitObsoleteTables(() -> call(this::liveFiles), waiter);
@@ -270,7 +275,7 @@ public final class RocksEngine implements StorageEngine {
     usage.writeLock().lock();
     try {
       closed = true;
-      resources.forEach(Resource::close);
+      views.forEach(RocksView::close);
       db.close();
       options.close();
       directoryLock.ifPresent(DirectoryLock::close);
@@ -279,35 +284,20 @@ public final class RocksEngine implements StorageEngine {
     }
   }
 
-  /** Native objects that are freed once: by their user, or before the store closes. */
-  private abstract class Resource {
-    Resource() {
-      resources.add(this);
-    }
-
-    abstract void free();
-
-    final void requireOpen() {
-      if (!resources.contains(this)) {
-        throw new IllegalStateException("A view or loader must not be used after it is closed.");
-      }
-    }
-
-    public final void close() {
-      usage.readLock().lock();
-      try {
-        if (resources.remove(this)) {
-          free();
-        }
-      } finally {
-        usage.readLock().unlock();
-      }
-    }
-  }
-
-  private final class RocksView extends Resource implements View {
+  /** Its native objects are freed once: by its user, or before the store closes. */
+  private final class RocksView implements View {
     private final Snapshot snapshot = db.getSnapshot();
     private final ReadOptions read = new ReadOptions().setSnapshot(snapshot);
+
+    RocksView() {
+      views.add(this);
+    }
+
+    private void requireOpen() {
+      if (!views.contains(this)) {
+        throw new IllegalStateException("A view must not be used after it is closed.");
+      }
+    }
 
     @Override
     public Optional<byte[]> get(int range, byte[] key) {
@@ -353,63 +343,15 @@ public final class RocksEngine implements StorageEngine {
     }
 
     @Override
-    void free() {
-      read.close();
-      db.releaseSnapshot(snapshot);
-    }
-  }
-
-  /** Writes sorted files and adds them to the store, so that the data is written only once. */
-  private final class FileLoader extends Resource implements Loader {
-    private final int range;
-    private final Path file;
-
-    /** Null between two files. */
-    private SstFileWriter writer;
-
-    private long bytes;
-
-    FileLoader(int range) {
-      this.range = range;
-      this.file = directory.resolve(LOADING + range);
-    }
-
-    @Override
-    public void put(byte[] key, byte[] value) {
-      run(
-          () -> {
-            requireOpen();
-            if (writer == null) {
-              writer = new SstFileWriter(options.files, options.database);
-              writer.open(file.toString());
-              bytes = 0;
-            }
-            writer.put(key(range, key), value);
-          });
-      bytes += key.length + value.length;
-      if (bytes >= 2 * RocksOptions.FILE_BYTES) {
-        finish();
-      }
-    }
-
-    @Override
-    public void finish() {
-      run(
-          () -> {
-            if (writer != null) {
-              writer.finish();
-              db.ingestExternalFile(List.of(file.toString()), options.ingest);
-              free();
-            }
-          });
-    }
-
-    @Override
-    void free() {
-      if (writer != null) {
-        writer.close();
-        writer = null;
-        file.toFile().delete();
+    public void close() {
+      usage.readLock().lock();
+      try {
+        if (views.remove(this)) {
+          read.close();
+          db.releaseSnapshot(snapshot);
+        }
+      } finally {
+        usage.readLock().unlock();
       }
     }
   }

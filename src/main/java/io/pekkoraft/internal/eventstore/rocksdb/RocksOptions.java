@@ -12,11 +12,9 @@ import org.rocksdb.CompactRangeOptions;
 import org.rocksdb.CompressionType;
 import org.rocksdb.DBOptions;
 import org.rocksdb.Env;
-import org.rocksdb.EnvOptions;
 import org.rocksdb.FlushOptions;
 import org.rocksdb.IndexType;
 import org.rocksdb.InfoLogLevel;
-import org.rocksdb.IngestExternalFileOptions;
 import org.rocksdb.LRUCache;
 import org.rocksdb.Options;
 import org.rocksdb.RocksMemEnv;
@@ -28,7 +26,7 @@ final class RocksOptions implements AutoCloseable {
   private static final long MIB = 1 << 20;
 
   /** The size that the files of the store aim at. */
-  static final long FILE_BYTES = 32 * MIB;
+  private static final long FILE_BYTES = 32 * MIB;
 
   private final Deque<AbstractNativeReference> owned = new ArrayDeque<>();
   final Options database;
@@ -45,9 +43,6 @@ final class RocksOptions implements AutoCloseable {
           .setExclusiveManualCompaction(false)
           .setCanceled(false)
           .setBottommostLevelCompaction(CompactRangeOptions.BottommostLevelCompaction.kForce);
-
-  final IngestExternalFileOptions ingest = own(new IngestExternalFileOptions()).setMoveFiles(true);
-  final EnvOptions files = own(new EnvOptions()).setBytesPerSync(MIB);
 
   /**
    * @param memoryBytes the limit for write buffers, indexes, filters and cached data together

@@ -32,8 +32,8 @@ public interface StorageEngine extends AutoCloseable {
   /** Makes all earlier writes durable. */
   void flush();
 
-  /** Fills an empty range without delaying writes. A crash may keep any part of the range. */
-  Loader load(int range);
+  /** About how many bytes of the disk a range takes. Reads none of its data. */
+  long estimateSize(int range);
 
   /** Deletes all keys of a range. */
   void drop(int range);
@@ -96,17 +96,6 @@ public interface StorageEngine extends AutoCloseable {
       scan(range, from, Optional.of(to), visitor);
       return true;
     }
-
-    @Override
-    void close();
-  }
-
-  /** Takes keys in ascending order. For one thread at a time. */
-  interface Loader extends AutoCloseable {
-    void put(byte[] key, byte[] value);
-
-    /** Makes all keys visible and durable. */
-    void finish();
 
     @Override
     void close();

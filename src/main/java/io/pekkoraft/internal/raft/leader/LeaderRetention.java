@@ -35,9 +35,6 @@ final class LeaderRetention {
 
   private LogIndex released = LogIndex.ZERO;
 
-  /** How far the pinned entries may exceed {@code keep-size}. */
-  private long pinBytes;
-
   /**
    * @param followers a view of the followers' current progress
    */
@@ -63,22 +60,10 @@ final class LeaderRetention {
    */
   void pin(PeerId follower) {
     if (snapshots.mayTakeLong()) {
-      pinBytes = nextPinBytes(follower);
+
       pins.put(follower, state.log().compacted());
       update();
     }
-  }
-
-  /**
-   * A follower that still has a pin needs another copy because the writes have exceeded the limit.
-   * The limit then doubles, up to half of the disk's spare space, so that the copies end.
-   */
-  private long nextPinBytes(PeerId follower) {
-    if (pins.isEmpty()) {
-      return context.settings().limits().pinBytes();
-    }
-    var room = context.diskState().map(disk -> disk.spareBytes() / 2).orElse(0L);
-    return pins.containsKey(follower) ? Math.max(pinBytes, Math.min(2 * pinBytes, room)) : pinBytes;
   }
 
   void unpin(PeerId follower) {
@@ -88,7 +73,10 @@ final class LeaderRetention {
   /** Releases the entries that the followers have received since the last call. */
   void update() {
     var base = state.log().base().index();
-    pins.replaceAll((follower, index) -> index.max(followers.get(follower).match()));
+    // Each part of a copy comes with the latest checkpoint.
+    pins.replaceAll(
+        (follower, index) ->
+            index.max(followers.get(follower).match()).max(snapshots.indexSentTo(follower)));
     pins.keySet()
         .removeIf(
             follower ->
@@ -108,7 +96,7 @@ final class LeaderRetention {
         new PeerPersistence.Retain(
             released,
             pins.isEmpty() ? Optional.empty() : Optional.of(Collections.min(pins.values())),
-            pinBytes));
+            context.settings().limits().pinBytes()));
   }
 
   void leave() {

@@ -8,12 +8,15 @@ import io.pekkoraft.internal.raft.peer.PeerContext;
 import io.pekkoraft.internal.raft.peer.PeerSnapshots;
 import io.pekkoraft.internal.raft.peer.PeerState;
 import io.pekkoraft.internal.raft.persistence.SnapshotReader;
+import io.pekkoraft.internal.raft.protocol.PeerMessage.ContinueCopy;
 import io.pekkoraft.internal.raft.protocol.PeerMessage.InstallSnapshot;
 import io.pekkoraft.internal.raft.protocol.PeerMessage.InstallSnapshotReply;
+import io.pekkoraft.internal.raft.protocol.PeerMessage.KeepChanges;
 import io.pekkoraft.internal.raft.protocol.SnapshotProgress.ChunkNotRead;
 import io.pekkoraft.internal.raft.protocol.SnapshotProgress.ChunkRead;
-import io.pekkoraft.internal.raft.protocol.SnapshotProgress.CopyPrepared;
+import io.pekkoraft.internal.raft.protocol.SnapshotProgress.PartRead;
 import io.pekkoraft.internal.raft.protocol.SnapshotProgress.ReadResult;
+import io.pekkoraft.internal.raft.rules.snapshot.CopyCursor;
 import io.pekkoraft.internal.raft.rules.snapshot.SnapshotChunk;
 import io.pekkoraft.internal.raft.rules.snapshot.SnapshotMeta;
 import io.pekkoraft.internal.raft.rules.snapshot.SnapshotSender;
@@ -34,8 +37,14 @@ import org.slf4j.event.Level;
 /**
  * Sends snapshots to followers whose next entries the leader has discarded (§7). Each follower
  * receives one snapshot at a time, in chunks that the {@code SnapshotReader} actor reads from disk.
+ *
+ * <p>Data on disk is sent as a copy, whose parts are transferred like snapshots, one after the
+ * other. Each part comes with the checkpoint that is in effect then, so the log need not be kept
+ * for the whole copy.
  */
 public final class LeaderSnapshots {
+  /** A part has so many windows of new data: 4 MiB. */
+  private static final int WINDOWS_PER_PART = 4;
 
   private final PeerContext context;
   private final PeerState state;
@@ -53,7 +62,19 @@ public final class LeaderSnapshots {
    */
   private final SortedSet<PeerId> toRestart = new TreeSet<>();
 
+  private final SortedMap<PeerId, Copy> copies = new TreeMap<>();
+
   private long lastTransferNumber;
+
+  private static final class Copy {
+    /** Empty until the follower has answered the first part. */
+    Optional<CopyCursor> cursor = Optional.empty();
+
+    Bytes part = Bytes.EMPTY;
+
+    /** The highest estimate so far. A lower one would look like a transfer that begins again. */
+    double progress;
+  }
 
   LeaderSnapshots(PeerContext context, PeerState state, Outbox outbox, PeerSnapshots snapshots) {
     this.context = context;
@@ -67,21 +88,23 @@ public final class LeaderSnapshots {
       return;
     }
 
-    snapshots
-        .inEffect()
-        .ifPresent(
-            meta -> {
-              var transfer = new SnapshotTransfer(state.term(), ++lastTransferNumber);
-              var sender =
-                  new SnapshotSender(
-                      transfer, meta, context.settings().limits().snapshotTransfer());
-              senders.put(follower, sender);
-              if (sendsCopies()) {
-                prepareCopy(sender);
-              } else {
-                sendNextChunks(follower, sender);
-              }
-            });
+    snapshots.inEffect().ifPresent(meta -> beginTransfer(follower, meta));
+  }
+
+  private void beginTransfer(PeerId follower, SnapshotMeta meta) {
+    var sender =
+        newSender(follower, new SnapshotTransfer(state.term(), ++lastTransferNumber), meta);
+    if (sendsCopies()) {
+      readPart(copies.computeIfAbsent(follower, absent -> new Copy()), sender);
+    } else {
+      sendNextChunks(follower, sender);
+    }
+  }
+
+  private SnapshotSender newSender(PeerId follower, SnapshotTransfer transfer, SnapshotMeta meta) {
+    var sender = new SnapshotSender(transfer, meta, context.settings().limits().snapshotTransfer());
+    senders.put(follower, sender);
+    return sender;
   }
 
   /**
@@ -109,22 +132,57 @@ public final class LeaderSnapshots {
 
   /**
    * The sender of the checkpoint sends nothing. It keeps the checkpoint until the sender of the
-   * copy replaces it.
+   * part replaces it.
    */
-  private void prepareCopy(SnapshotSender sender) {
+  private void readPart(Copy copy, SnapshotSender sender) {
+    var newBytes = WINDOWS_PER_PART * context.settings().limits().snapshotTransfer().windowBytes();
+    copy.part = Bytes.EMPTY;
     pendingReads.put(sender.transfer(), 1);
     snapshots
         .workers()
         .reader()
-        .tell(new SnapshotReader.PrepareCopy(sender.meta(), sender.next().orElseThrow()));
+        .tell(
+            new SnapshotReader.ReadPart(
+                sender.meta(),
+                copy.cursor,
+                Math.toIntExact(newBytes),
+                sender.next().orElseThrow()));
   }
 
-  private void sendCopy(PeerId follower, CopyPrepared copy) {
-    var sender =
-        new SnapshotSender(
-            copy.range().transfer(), copy.meta(), context.settings().limits().snapshotTransfer());
-    senders.put(follower, sender);
-    sendNextChunks(follower, sender);
+  private void sendPart(PeerId follower, PartRead part) {
+    copies.get(follower).part = part.content();
+    sendNextChunks(follower, newSender(follower, part.range().transfer(), part.meta()));
+  }
+
+  /** Reads the part that follows the one which a follower has stored. */
+  public void onContinueCopy(ContinueCopy request) {
+    var copy = copies.get(request.from());
+    if (copy != null && senders.get(request.from()).transfer().equals(request.transfer())) {
+      copy.cursor = Optional.of(request.cursor());
+      copy.progress = Math.max(copy.progress, request.cursor().progress());
+      pendingReads.remove(request.transfer());
+      keepChanges();
+      beginTransfer(request.from(), snapshots.inEffect().orElseThrow());
+    }
+  }
+
+  /** Tells this peer, and each one that could succeed it, which changes the copies still need. */
+  private void keepChanges() {
+    var after =
+        copies.values().stream()
+            .flatMap(copy -> copy.cursor.stream())
+            .mapToLong(CopyCursor::keepAfter)
+            .min()
+            .orElse(CopyCursor.KEEP_NONE);
+    snapshots.workers().reader().tell(new SnapshotReader.KeepChanges(after));
+    for (var voter : state.otherVoters()) {
+      outbox.sendNow(voter, new KeepChanges(state.id(), state.term(), after));
+    }
+  }
+
+  /** The last index of the snapshot that is being sent; zero if there is none. */
+  LogIndex indexSentTo(PeerId follower) {
+    return isSendingTo(follower) ? senders.get(follower).meta().position().index() : LogIndex.ZERO;
   }
 
   boolean isSendingTo(PeerId follower) {
@@ -135,6 +193,10 @@ public final class LeaderSnapshots {
     for (var range = sender.next(); range.isPresent(); range = sender.next()) {
       if (range.get().size() == 0) {
         send(follower, sender, range.get(), Bytes.EMPTY);
+      } else if (sendsCopies()) {
+        var part = copies.get(follower).part;
+        var offset = part.offset() + (int) range.get().offset();
+        send(follower, sender, range.get(), new Bytes(part.array(), offset, range.get().size()));
       } else {
         pendingReads.merge(sender.transfer(), 1, Integer::sum);
         snapshots.workers().reader().tell(new SnapshotReader.Read(sender.meta().id(), range.get()));
@@ -159,8 +221,8 @@ public final class LeaderSnapshots {
                     followerAndSender.getValue(),
                     read.range(),
                     read.content());
-              } else if (result instanceof CopyPrepared copy) {
-                sendCopy(followerAndSender.getKey(), copy);
+              } else if (result instanceof PartRead part) {
+                sendPart(followerAndSender.getKey(), part);
               } else if (result instanceof ChunkNotRead failed) {
                 replaceUnreadable(
                     followerAndSender.getKey(),
@@ -206,6 +268,9 @@ public final class LeaderSnapshots {
     sender.onAck(reply.ack());
     if (sender.isInstalled()) {
       end(reply.from());
+      if (sendsCopies()) {
+        keepChanges();
+      }
       return Optional.of(sender.meta().position().index());
     }
     sendNextChunks(reply.from(), sender);
@@ -216,22 +281,32 @@ public final class LeaderSnapshots {
    * The fraction of a snapshot that a follower has written, from 0 to 1; 0 if none is being sent.
    */
   double progress(PeerId follower) {
+    if (copies.containsKey(follower)) {
+      return copies.get(follower).progress;
+    }
     return senders.containsKey(follower) ? senders.get(follower).progress() : 0;
   }
 
   /**
    * Whether a transfer waits for work that shows no progress, and takes long for a large state:
-   * this leader prepares or reads the snapshot, or the follower loads it.
+   * this leader reads the snapshot, or the follower loads it. The progress of a copy is only an
+   * estimate, so any part counts that the follower accepts.
    */
   boolean isWaitingForDisk(PeerId follower) {
     var sender = senders.get(follower);
-    return sender != null
-        && (pendingReads.getOrDefault(sender.transfer(), 0) > 0 || sender.progress() == 1);
+    if (sender == null) {
+      return false;
+    }
+    var resendAfter = context.settings().limits().snapshotTransfer().resendAfterHeartbeats();
+    return pendingReads.getOrDefault(sender.transfer(), 0) > 0
+        || (sendsCopies()
+            ? sender.progress() > 0 && sender.ticksWithoutReply() <= 2 * resendAfter
+            : sender.progress() == 1);
   }
 
   /**
-   * How long a follower has not answered its transfer, for example for lack of disk space. An open
-   * copy keeps the deleted data of all groups on this node's disk, so it must not wait forever.
+   * How long a follower has not answered its transfer, for example for lack of disk space. The
+   * leader keeps its log for the transfer, so it must not wait forever.
    */
   Duration unansweredFor(PeerId follower) {
     var sender = senders.get(follower);
@@ -261,6 +336,7 @@ public final class LeaderSnapshots {
 
   void end(PeerId follower) {
     toRestart.remove(follower);
+    copies.remove(follower);
     var sender = senders.remove(follower);
     if (sender != null) {
       pendingReads.remove(sender.transfer());

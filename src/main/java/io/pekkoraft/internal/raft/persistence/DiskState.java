@@ -3,9 +3,8 @@ package io.pekkoraft.internal.raft.persistence;
 import io.pekkoraft.Bytes;
 import io.pekkoraft.GroupId;
 import io.pekkoraft.PeerId;
-import io.pekkoraft.internal.raft.rules.snapshot.SnapshotStorage;
-import java.io.IOException;
-import java.io.InputStream;
+import io.pekkoraft.internal.raft.rules.snapshot.CopyCursor;
+import java.util.Optional;
 import java.util.Set;
 
 /**
@@ -13,8 +12,9 @@ import java.util.Set;
  *
  * <p>A snapshot of such a state machine is a <em>checkpoint</em>: it holds only the state object,
  * and promises that the data on disk is at least as new. A follower gets a <em>copy</em>: a
- * checkpoint and the data. The data may always be newer than the state object, because it results
- * from committed entries only; the state machine then ignores the changes that it already has.
+ * checkpoint and the data, in parts that may come from different leaders. The data may always be
+ * newer than the state object, because it results from committed entries only; the state machine
+ * then ignores the changes that it already has.
  */
 public interface DiskState {
   /**
@@ -41,12 +41,13 @@ public interface DiskState {
     }
   }
 
-  /** The bytes of a copy, which stay the same until it is closed. */
-  interface Copy extends SnapshotStorage.OpenSnapshot {
-    long length();
+  /** What a follower has after a part of a copy. */
+  sealed interface Copy {
+    /** The follower needs the part that follows {@code cursor}. */
+    record Partial(CopyCursor cursor) implements Copy {}
 
-    /** The CRC-32C of all bytes. */
-    int checksum();
+    /** The data is durable, and at least as new as the checkpoint with this content. */
+    record Complete(Bytes checkpoint) implements Copy {}
   }
 
   // Methods that do not block.
@@ -67,7 +68,8 @@ public interface DiskState {
   void refuseWrites(Set<PeerId> fullVoters);
 
   /**
-   * Whether the node may receive a copy of this size beside its other ones. Called for each chunk.
+   * Whether the node may receive a copy that lacks so many bytes beside its other ones. Called for
+   * each chunk.
    */
   boolean admitCopy(long bytes, long nowNanos);
 
@@ -79,13 +81,26 @@ public interface DiskState {
   /** Makes the changes of all entries that have been applied durable. */
   void flush();
 
-  /** Prepares a copy of the current data and of the content of a checkpoint. */
-  Copy copy(Bytes checkpoint);
+  /**
+   * Keeps the changes after this one, so that this peer can continue a copy when it leads. They are
+   * given up if the calls stop for long, or if they would fill the disk.
+   *
+   * @param after the lowest {@link CopyCursor#keepAfter} of the group's copies
+   */
+  void keepChanges(long after);
 
   /**
-   * Durably replaces the data by that of a copy, unless it is already as new.
+   * Reads the next part of a copy from the current data. Nothing stays open afterwards.
    *
-   * @return the content of the copy's checkpoint
+   * @param checkpoint the content of a checkpoint of this run
+   * @param cursor empty for a part without data, which asks for the follower's cursor
+   * @param newBytes about how much data the part adds, beside the changes since the last part
    */
-  Bytes restore(InputStream copy) throws IOException;
+  Bytes readPart(Bytes checkpoint, Optional<CopyCursor> cursor, int newBytes);
+
+  /**
+   * Stores a part of a copy, unless it does not follow the last one. The last part replaces the
+   * data. Data that is already as new as the part's checkpoint needs no copy.
+   */
+  Copy storePart(Bytes part);
 }

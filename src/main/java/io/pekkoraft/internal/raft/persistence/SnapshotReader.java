@@ -3,7 +3,9 @@ package io.pekkoraft.internal.raft.persistence;
 import io.pekkoraft.internal.raft.protocol.SelfMessage;
 import io.pekkoraft.internal.raft.protocol.SnapshotProgress.ChunkNotRead;
 import io.pekkoraft.internal.raft.protocol.SnapshotProgress.ChunkRead;
-import io.pekkoraft.internal.raft.protocol.SnapshotProgress.CopyPrepared;
+import io.pekkoraft.internal.raft.protocol.SnapshotProgress.PartRead;
+import io.pekkoraft.internal.raft.rules.snapshot.Checksum;
+import io.pekkoraft.internal.raft.rules.snapshot.CopyCursor;
 import io.pekkoraft.internal.raft.rules.snapshot.SnapshotException;
 import io.pekkoraft.internal.raft.rules.snapshot.SnapshotId;
 import io.pekkoraft.internal.raft.rules.snapshot.SnapshotMeta;
@@ -40,14 +42,17 @@ public final class SnapshotReader extends AbstractBehavior<SnapshotReader.Comman
   public record Read(SnapshotId id, ChunkRange range) implements Command {}
 
   /**
-   * Opens a copy of a {@link DiskState}. The reply is {@link CopyPrepared} or {@link ChunkNotRead}.
+   * Reads a part of a copy; see {@link DiskState#readPart}. The reply is {@link PartRead} or {@link
+   * ChunkNotRead}.
    */
-  public record PrepareCopy(SnapshotMeta checkpoint, ChunkRange range) implements Command {}
+  public record ReadPart(
+      SnapshotMeta checkpoint, Optional<CopyCursor> cursor, int newBytes, ChunkRange range)
+      implements Command {}
 
-  /**
-   * Closes all open snapshots except those at the positions of {@code ids}. A checkpoint thus keeps
-   * a copy open whose id the peer does not know yet.
-   */
+  /** See {@link DiskState#keepChanges}. There is no reply. */
+  public record KeepChanges(long after) implements Command {}
+
+  /** Closes all open snapshots except {@code ids}. */
   public record KeepOpen(Collection<SnapshotId> ids) implements Command {}
 
   private SnapshotReader(
@@ -72,7 +77,8 @@ public final class SnapshotReader extends AbstractBehavior<SnapshotReader.Comman
   public Receive<Command> createReceive() {
     return newReceiveBuilder()
         .onMessage(Read.class, this::onRead)
-        .onMessage(PrepareCopy.class, this::onPrepareCopy)
+        .onMessage(ReadPart.class, this::onReadPart)
+        .onMessage(KeepChanges.class, this::onKeepChanges)
         .onMessage(KeepOpen.class, this::onKeepOpen)
         .onSignal(PostStop.class, stop -> onStop())
         .build();
@@ -89,30 +95,36 @@ public final class SnapshotReader extends AbstractBehavior<SnapshotReader.Comman
     return this;
   }
 
-  private Behavior<Command> onPrepareCopy(PrepareCopy request) {
+  private Behavior<Command> onReadPart(ReadPart request) {
     var checkpoint = request.checkpoint();
     try (var file = storage.get().read(checkpoint.id())) {
-      var copy = diskState.orElseThrow().copy(file.read(0, Math.toIntExact(checkpoint.length())));
+      var content = file.read(0, Math.toIntExact(checkpoint.length()));
+      var part = diskState.orElseThrow().readPart(content, request.cursor(), request.newBytes());
       var meta =
           new SnapshotMeta(
-              checkpoint.position(), checkpoint.configuration(), copy.length(), copy.checksum());
-      if (openSnapshots.putIfAbsent(meta.id(), copy) != null) {
-        copy.close();
-      }
-      peer.tell(new CopyPrepared(request.range(), meta));
+              checkpoint.position(), checkpoint.configuration(), part.size(), Checksum.of(part));
+      peer.tell(new PartRead(request.range(), meta, part));
     } catch (RuntimeException e) {
       peer.tell(new ChunkNotRead(request.range(), SnapshotException.reason(e)));
     }
     return this;
   }
 
+  private Behavior<Command> onKeepChanges(KeepChanges request) {
+    try {
+      diskState.ifPresent(disk -> disk.keepChanges(request.after()));
+    } catch (DiskState.Unavailable e) {
+      // The peer learns of the failure through its listener, and stops.
+    }
+    return this;
+  }
+
   private Behavior<Command> onKeepOpen(KeepOpen request) {
-    var positions = request.ids().stream().map(SnapshotId::position).toList();
     openSnapshots
         .entrySet()
         .removeIf(
             reading -> {
-              var unwanted = !positions.contains(reading.getKey().position());
+              var unwanted = !request.ids().contains(reading.getKey());
               if (unwanted) {
                 reading.getValue().close();
               }

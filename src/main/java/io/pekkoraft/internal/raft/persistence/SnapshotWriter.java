@@ -13,6 +13,7 @@ import io.pekkoraft.internal.raft.protocol.SnapshotProgress.NotLoaded;
 import io.pekkoraft.internal.raft.protocol.SnapshotProgress.NotReceived;
 import io.pekkoraft.internal.raft.protocol.SnapshotProgress.NotTaken;
 import io.pekkoraft.internal.raft.protocol.SnapshotProgress.Opened;
+import io.pekkoraft.internal.raft.protocol.SnapshotProgress.PartStored;
 import io.pekkoraft.internal.raft.protocol.SnapshotProgress.Received;
 import io.pekkoraft.internal.raft.protocol.SnapshotProgress.State;
 import io.pekkoraft.internal.raft.protocol.SnapshotProgress.Taken;
@@ -28,6 +29,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.SortedSet;
@@ -55,6 +57,9 @@ public final class SnapshotWriter extends AbstractBehavior<SnapshotWriter.Comman
   private final ActorRef<SelfMessage> peer;
   private Optional<SnapshotStorage> openedStorage = Optional.empty();
   private Optional<SnapshotStorage.IncomingSnapshot> receiving = Optional.empty();
+
+  /** The last part of a copy that was stored; at most one entry, with the bytes still missing. */
+  private Map<SnapshotMeta, Long> lastPart = Map.of();
 
   /** The snapshots that the peer needed when it last sent {@link Load} or {@link Retain}. */
   private Collection<SnapshotId> retained = List.of();
@@ -268,9 +273,11 @@ public final class SnapshotWriter extends AbstractBehavior<SnapshotWriter.Comman
   private Behavior<Command> onOpen(Open open) {
     closeReceiving();
     try {
-      var file = storage().receive(open.meta());
+      // A part after which the space was lacking gets no reply, so that its leader gives up.
+      diskState.ifPresent(disk -> requireSpace(disk, lastPart.getOrDefault(open.meta(), 0L)));
+      var file =
+          diskState.isPresent() ? new IncomingPart(open.meta()) : storage().receive(open.meta());
       receiving = Optional.of(file);
-      diskState.ifPresent(disk -> requireSpace(disk, 2 * open.meta().length() - file.nextOffset()));
       peer.tell(new Opened(open.attempt(), file.nextOffset()));
     } catch (RuntimeException e) {
       closeReceiving();
@@ -279,7 +286,6 @@ public final class SnapshotWriter extends AbstractBehavior<SnapshotWriter.Comman
     return this;
   }
 
-  /** A copy is on disk twice for a moment: as the received file, and as data. */
   private static void requireSpace(DiskState disk, long bytes) {
     var missing = bytes - disk.spareBytes();
     if (missing > 0) {
@@ -296,8 +302,7 @@ public final class SnapshotWriter extends AbstractBehavior<SnapshotWriter.Comman
       return this; // Receiving has failed before, and the peer was notified.
     }
     try {
-      // Other copies and writes may have taken the space that loading this copy needs.
-      diskState.ifPresent(disk -> requireSpace(disk, append.offset()));
+
       receiving.get().append(append.offset(), append.content());
       peer.tell(new Appended(append.attempt(), receiving.get().nextOffset()));
     } catch (RuntimeException e) {
@@ -312,10 +317,19 @@ public final class SnapshotWriter extends AbstractBehavior<SnapshotWriter.Comman
       return this;
     }
     try {
-      var meta = receiving.get().commit();
+      var incoming = receiving.get();
+      var meta = incoming.commit();
       closeReceiving();
-      if (diskState.isPresent()) {
-        meta = restore(diskState.get(), meta);
+      if (incoming instanceof IncomingPart part) {
+        var disk = diskState.orElseThrow();
+        var copy = disk.storePart(part.content());
+        if (copy instanceof DiskState.Copy.Partial partial) {
+          lastPart = Map.of(meta, partial.cursor().missingBytes());
+          requireSpace(disk, partial.cursor().missingBytes());
+          peer.tell(new PartStored(finish.attempt(), partial.cursor()));
+          return this;
+        }
+        meta = writeCheckpoint(meta, ((DiskState.Copy.Complete) copy).checkpoint());
       }
       // Throws if the snapshot cannot be read, so the peer never uses it.
       var state = read(meta.id());
@@ -327,15 +341,8 @@ public final class SnapshotWriter extends AbstractBehavior<SnapshotWriter.Comman
     return this;
   }
 
-  /** Loads the data of a received copy, and replaces the copy's file by its checkpoint. */
-  private SnapshotMeta restore(DiskState disk, SnapshotMeta copy) throws IOException {
-    Bytes checkpoint;
-    try (var reading = storage().read(copy.id())) {
-      checkpoint = disk.restore(cancellationFlag.wrap(new SnapshotInputStream(reading)));
-    } finally {
-      deleteUnneeded();
-    }
-    try (var writing = storage().write(copy.position(), copy.configuration())) {
+  private SnapshotMeta writeCheckpoint(SnapshotMeta lastOfCopy, Bytes checkpoint) {
+    try (var writing = storage().write(lastOfCopy.position(), lastOfCopy.configuration())) {
       writing.write(checkpoint.array(), checkpoint.offset(), checkpoint.size());
       return writing.commit();
     }

@@ -9,12 +9,14 @@ import io.pekkoraft.RaftStatus;
 import io.pekkoraft.ReadConsistency;
 import io.pekkoraft.internal.raft.peer.Peer;
 import io.pekkoraft.internal.raft.persistence.PeerPersistence;
+import io.pekkoraft.internal.raft.persistence.SnapshotReader;
 import io.pekkoraft.internal.raft.protocol.PeerMessage.AppendAccepted;
 import io.pekkoraft.internal.raft.protocol.PeerMessage.AppendEntries;
 import io.pekkoraft.internal.raft.protocol.PeerMessage.AppendRejected;
 import io.pekkoraft.internal.raft.protocol.PeerMessage.DiskNearlyFull;
 import io.pekkoraft.internal.raft.protocol.PeerMessage.EntryMissing;
 import io.pekkoraft.internal.raft.protocol.PeerMessage.InstallSnapshot;
+import io.pekkoraft.internal.raft.protocol.PeerMessage.KeepChanges;
 import io.pekkoraft.internal.raft.protocol.PeerMessage.PreVote;
 import io.pekkoraft.internal.raft.protocol.PeerMessage.Quiesce;
 import io.pekkoraft.internal.raft.protocol.PeerMessage.ReadIndexReply;
@@ -66,6 +68,7 @@ final class Follower extends Role {
             .onMessage(InstallSnapshot.class, this::onInstallSnapshot)
             .onMessage(SnapshotProgress.ReceiveResult.class, this::onSnapshotReceiveResult)
             .onMessage(ReleaseLog.class, this::onReleaseLog)
+            .onMessage(KeepChanges.class, this::onKeepChanges)
             .onMessage(ReadIndexReply.class, this::onReadIndexReply)
             .onMessage(Quiesce.class, this::onQuiesce)
             // Get lost data back from the leader.
@@ -220,6 +223,11 @@ final class Follower extends Role {
     if (installer.onReceiveResult(result, leader)) {
       onEntriesApplied();
     }
+    return this;
+  }
+
+  private Role onKeepChanges(KeepChanges request) {
+    peer.snapshots().workers().reader().tell(new SnapshotReader.KeepChanges(request.after()));
     return this;
   }
 

@@ -30,6 +30,7 @@ import io.pekkoraft.internal.raft.leader.Replicator;
 import io.pekkoraft.internal.raft.peer.Peer;
 import io.pekkoraft.internal.raft.protocol.PeerMessage.AppendAccepted;
 import io.pekkoraft.internal.raft.protocol.PeerMessage.AppendRejected;
+import io.pekkoraft.internal.raft.protocol.PeerMessage.ContinueCopy;
 import io.pekkoraft.internal.raft.protocol.PeerMessage.DiscoverGroup;
 import io.pekkoraft.internal.raft.protocol.PeerMessage.DiskNearlyFull;
 import io.pekkoraft.internal.raft.protocol.PeerMessage.FromLeader;
@@ -131,6 +132,7 @@ final class Leader extends Role {
             .onMessage(AppendRejected.class, this::onAppendRejected)
             .onMessage(JournalRead.class, this::onJournalRead)
             .onMessage(InstallSnapshotReply.class, this::onInstallSnapshotReply)
+            .onMessage(ContinueCopy.class, this::onContinueCopy)
             .onMessage(SnapshotProgress.ReadResult.class, this::onSnapshotReadResult)
             // Keep in touch with the followers.
             .onMessage(HeartbeatTick.class, tick -> onHeartbeatTick())
@@ -569,6 +571,11 @@ final class Leader extends Role {
 
   private Role onInstallSnapshotReply(InstallSnapshotReply reply) {
     replicator.snapshotAnswered(reply);
+    return this;
+  }
+
+  private Role onContinueCopy(ContinueCopy request) {
+    replicator.snapshots().onContinueCopy(request);
     return this;
   }
 

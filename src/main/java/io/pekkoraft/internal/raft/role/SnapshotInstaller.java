@@ -9,13 +9,16 @@ import io.pekkoraft.internal.raft.peer.PeerSnapshots;
 import io.pekkoraft.internal.raft.peer.PeerState;
 import io.pekkoraft.internal.raft.persistence.DiskState;
 import io.pekkoraft.internal.raft.persistence.SnapshotWriter;
+import io.pekkoraft.internal.raft.protocol.PeerMessage.ContinueCopy;
 import io.pekkoraft.internal.raft.protocol.PeerMessage.InstallSnapshot;
 import io.pekkoraft.internal.raft.protocol.PeerMessage.InstallSnapshotReply;
 import io.pekkoraft.internal.raft.protocol.SnapshotProgress.Appended;
 import io.pekkoraft.internal.raft.protocol.SnapshotProgress.NotReceived;
 import io.pekkoraft.internal.raft.protocol.SnapshotProgress.Opened;
+import io.pekkoraft.internal.raft.protocol.SnapshotProgress.PartStored;
 import io.pekkoraft.internal.raft.protocol.SnapshotProgress.ReceiveResult;
 import io.pekkoraft.internal.raft.protocol.SnapshotProgress.Received;
+import io.pekkoraft.internal.raft.rules.snapshot.CopyCursor;
 import io.pekkoraft.internal.raft.rules.snapshot.SnapshotAck;
 import io.pekkoraft.internal.raft.rules.snapshot.SnapshotMeta;
 import io.pekkoraft.internal.raft.rules.snapshot.SnapshotReceiver;
@@ -23,7 +26,10 @@ import io.pekkoraft.internal.raft.rules.snapshot.SnapshotReceiver.Step;
 import java.util.List;
 import java.util.Optional;
 
-/** Receives a leader's snapshot chunk by chunk into a file and installs it in one step (§7). */
+/**
+ * Receives a leader's snapshot chunk by chunk into a file and installs it in one step (§7). Each
+ * part of a copy arrives like a snapshot, and only the last one is installed.
+ */
 final class SnapshotInstaller {
   private final PeerContext context;
   private final PeerState state;
@@ -33,6 +39,11 @@ final class SnapshotInstaller {
 
   /** The progress that was last published, in tenths of the snapshot. */
   private int publishedTenths;
+
+  /** The last part of an unfinished copy that this follower has stored. */
+  private Optional<StoredPart> lastPart = Optional.empty();
+
+  private record StoredPart(SnapshotMeta meta, CopyCursor cursor) {}
 
   SnapshotInstaller(PeerContext context, PeerState state, Outbox outbox, PeerSnapshots snapshots) {
     this.context = context;
@@ -47,7 +58,11 @@ final class SnapshotInstaller {
    * has already committed all entries that the snapshot includes.
    */
   Optional<LogPosition> receiving() {
-    return receiver.receiving().map(SnapshotMeta::position).filter(this::isNeeded);
+    return receiver
+        .receiving()
+        .or(() -> lastPart.map(StoredPart::meta))
+        .map(SnapshotMeta::position)
+        .filter(this::isNeeded);
   }
 
   private boolean isNeeded(LogPosition snapshot) {
@@ -62,7 +77,7 @@ final class SnapshotInstaller {
       outbox.sendWhenDurable(request.from(), reply(SnapshotReceiver.replyInstalled(chunk)));
       return;
     }
-    if (!isAdmitted(chunk.meta())) {
+    if (!isAdmitted()) {
       outbox.sendNow(request.from(), reply(SnapshotReceiver.replyBusy(chunk)));
       return;
     }
@@ -76,10 +91,12 @@ final class SnapshotInstaller {
     }
   }
 
-  private boolean isAdmitted(SnapshotMeta meta) {
+  /** The size of a copy is known after its first part, which has no data. */
+  private boolean isAdmitted() {
+    long missingBytes = lastPart.map(part -> part.cursor().missingBytes()).orElse(0L);
     return context
         .diskState()
-        .map(disk -> disk.admitCopy(meta.length(), context.nanoTime()))
+        .map(disk -> disk.admitCopy(missingBytes, context.nanoTime()))
         .orElse(true);
   }
 
@@ -102,12 +119,33 @@ final class SnapshotInstaller {
     }
     if (result instanceof NotReceived failed) {
       onNotReceived(failed);
+    } else if (result instanceof PartStored stored) {
+      onPartStored(stored, leader);
     } else if (result instanceof Opened opened) {
       acknowledge(result, receiver.opened(opened.attempt(), opened.next()), leader);
     } else if (result instanceof Appended appended) {
       acknowledge(result, receiver.written(appended.attempt(), appended.writtenBytes()), leader);
     }
     return false;
+  }
+
+  private void onPartStored(PartStored stored, Optional<PeerId> leader) {
+    var meta = receiver.receiving();
+    var ack = receiver.installed(stored.attempt());
+    if (ack.isEmpty()) {
+      return; // The attempt was cancelled.
+    }
+    var cursor = stored.cursor();
+    lastPart = Optional.of(new StoredPart(meta.orElseThrow(), cursor));
+    // The estimate may go down a little.
+    var tenths = Math.max(publishedTenths, (int) (cursor.progress() * 10));
+    publishProgress(meta.get().position(), cursor.totalBytes(), tenths);
+    if (isAdmitted()) {
+      var request =
+          new ContinueCopy(
+              state.id(), state.term(), ack.get().transfer(), cursor, state.incarnation());
+      leader.ifPresent(to -> outbox.sendNow(to, request));
+    }
   }
 
   private void onNotReceived(NotReceived failed) {
@@ -125,23 +163,23 @@ final class SnapshotInstaller {
       return; // The attempt was cancelled.
     }
     leader.ifPresent(to -> outbox.sendNow(to, reply(ack.get())));
-    publishProgress();
+    if (context.diskState().isEmpty()) {
+      var tenths = (int) (receiver.progress() * 10);
+      receiver
+          .receiving()
+          .ifPresent(meta -> publishProgress(meta.position(), meta.length(), tenths));
+    }
     if (receiver.isComplete()) {
       tellWriter(new SnapshotWriter.Finish(result.attempt()));
     }
   }
 
-  private void publishProgress() {
-    var tenths = (int) (receiver.progress() * 10);
+  private void publishProgress(LogPosition position, long length, int tenths) {
     if (tenths != publishedTenths) {
       publishedTenths = tenths;
-      receiver
-          .receiving()
-          .ifPresent(
-              meta ->
-                  context.publish(
-                      new RaftEvent.ReceivingSnapshot(
-                          state.group(), state.id(), meta.position(), meta.length(), 10 * tenths)));
+      context.publish(
+          new RaftEvent.ReceivingSnapshot(
+              state.group(), state.id(), position, length, 10 * tenths));
     }
   }
 
@@ -151,6 +189,8 @@ final class SnapshotInstaller {
       return false; // The attempt was cancelled.
     }
     context.diskState().ifPresent(DiskState::copyEnded);
+    lastPart = Optional.empty();
+    publishedTenths = 0;
     // The follower may have received the same entries through the log meanwhile.
     var isNew = isNeeded(received.meta().position());
     if (isNew) {

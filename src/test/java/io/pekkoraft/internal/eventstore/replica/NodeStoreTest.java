@@ -14,10 +14,8 @@ import io.pekkoraft.internal.eventstore.replica.ReplicaCommand.Batch;
 import io.pekkoraft.internal.eventstore.rocksdb.RocksEngine;
 import io.pekkoraft.internal.eventstore.rocksdb.RocksFiles;
 import io.pekkoraft.internal.raft.persistence.DiskState;
-import io.pekkoraft.internal.raft.rules.snapshot.Checksum;
+import io.pekkoraft.internal.raft.rules.snapshot.CopyCursor;
 import io.pekkoraft.testkit.SimulatedEngine;
-import java.io.ByteArrayInputStream;
-import java.io.EOFException;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -27,7 +25,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Queue;
 import java.util.function.LongSupplier;
-import java.util.stream.IntStream;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -115,12 +112,6 @@ class NodeStoreTest {
               })
           .toCompletableFuture()
           .join();
-    }
-
-    byte[] copy() {
-      try (var copy = disk.copy(Bytes.wrap(fence.encode()))) {
-        return copy.read(0, Integer.MAX_VALUE).array();
-      }
     }
 
     @Override
@@ -258,62 +249,6 @@ class NodeStoreTest {
   }
 
   @Test
-  @DisplayName("a copy durably replaces older data, but not newer data")
-  void restore() throws IOException {
-    var p1 = new Run("p1").put("a", 1);
-    var older = p1.copy();
-    var newer = p1.put("b", 2).copy();
-    var p2 = new Run("p2").put("x", 1);
-
-    assertThat(p2.disk.restore(new ByteArrayInputStream(newer)).array())
-        .isEqualTo(p1.fence.encode());
-    p2.disk.restore(new ByteArrayInputStream(older));
-    store = restart();
-
-    assertThat(new Run("p2").content()).containsExactly("a=1", "b=2");
-    assertThat(new Run("p2").disk.view(true).lastBatch()).isEqualTo(2);
-    assertThat(files.open().ranges())
-        .as("the catalog, two replicas and the erasure marks")
-        .hasSize(4);
-  }
-
-  @Test
-  @DisplayName("an interrupted copy changes nothing, and its range is dropped at the next start")
-  void interruptedRestore() {
-    var copy = new Run("p1").put("a", 1).put("b", 2).copy();
-    var p2 = new Run("p2").put("a", 1);
-    p2.disk.flush();
-
-    assertThatThrownBy(() -> p2.disk.restore(new ByteArrayInputStream(copy, 0, copy.length - 1)))
-        .isInstanceOf(EOFException.class);
-    assertThat(files.open().ranges()).hasSize(4);
-    store = restart();
-    store.open();
-    store.reclaimSpace(() -> 0);
-
-    assertThat(new Run("p2").content()).containsExactly("a=1");
-    assertThat(files.open().ranges()).hasSize(4).contains(ErasureMarks.RANGE);
-  }
-
-  @Test
-  @DisplayName("a copy can be resumed at any offset while the replica changes")
-  void resume() {
-    var p1 = new Run("p1");
-    IntStream.range(0, 200).forEach(key -> p1.put("key" + key, 100_000 + key));
-    var expected = p1.copy();
-    try (var copy = p1.disk.copy(Bytes.wrap(p1.fence.encode()))) {
-      p1.put("a", 1).disk.flush();
-
-      assertThat(copy.checksum()).isEqualTo(Checksum.of(Bytes.wrap(expected)));
-      for (var offset :
-          List.of(18_000_000, 3, 16_600_000, 300_000, expected.length - 2, expected.length)) {
-        assertThat(copy.read(offset, 500_000))
-            .isEqualTo(new Bytes(expected, offset, Math.min(500_000, expected.length - offset)));
-      }
-    }
-  }
-
-  @Test
   @DisplayName("views that are pinned at different batches have equal digests at the same batch")
   void pinnedViews() {
     var run = new Run("p1").put("b", 1).put("c", 1).put("d", 1);
@@ -404,7 +339,7 @@ class NodeStoreTest {
   @Test
   @DisplayName(
       "a copy stays one across batches and restarts, until a comparison of that copy confirms it")
-  void copyHasNoVote() throws IOException {
+  void copyHasNoVote() {
     var source = new Run("p1").put("a", 1);
     copy(source, new Run("p2"));
     var compared = closedView("p2");
@@ -436,9 +371,12 @@ class NodeStoreTest {
     assertThat(files.open().ranges()).contains(range);
   }
 
-  private static void copy(Run source, Run target) throws IOException {
-    try (var copy = source.disk.copy(Bytes.EMPTY)) {
-      target.disk.restore(new ByteArrayInputStream(copy.read(0, Integer.MAX_VALUE).array()));
+  private static void copy(Run source, Run target) {
+    source.disk.flush();
+    var cursor = Optional.<CopyCursor>empty();
+    while (target.disk.storePart(source.disk.readPart(Bytes.EMPTY, cursor, 1000))
+        instanceof DiskState.Copy.Partial partial) {
+      cursor = Optional.of(partial.cursor());
     }
   }
 
@@ -539,7 +477,7 @@ class NodeStoreTest {
 
     erasure.rewrite(
         (subject, isArchived) -> {
-          for (var batch = 1; batch <= 2; batch++) {
+          for (var batch = 1; batch <= 2 && subject.contains("archive"); batch++) {
             store.release(List.of(new BatchPosition(GROUP.value(), batch, 0)));
             answers.add(isArchived.getAsBoolean());
           }

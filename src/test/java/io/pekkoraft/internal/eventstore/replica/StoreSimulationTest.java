@@ -2,7 +2,6 @@ package io.pekkoraft.internal.eventstore.replica;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.pekkoraft.RaftStatus.FollowerStatus;
 import io.pekkoraft.Seeds;
 import io.pekkoraft.WithoutLogging;
 import io.pekkoraft.internal.eventstore.writer.FencingStories;
@@ -10,6 +9,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -181,28 +181,11 @@ class StoreSimulationTest {
   }
 
   @Test
-  @DisplayName("a follower catches up although the writes during a copy exceed the pinned log")
-  void writesOutrunPin() {
-    StoreStories.run(
-        1,
-        StoreStories.SHORT_LOG
-            + ", snapshots { pin-size = 16 KiB, chunk-size = 256, window-size = 256 }",
-        (cluster, story) -> {
-          var leader = cluster.awaitLeader();
-          var follower = cluster.others(leader).get(0);
-          cluster.isolate(follower);
-          story.write(100);
-          cluster.heal();
-          cluster.network().slow(leader, follower, Duration.ofMillis(20));
-
-          for (var i = 0; i < 200; i++) {
-            story.write(4);
-            cluster.runFor(Duration.ofMillis(20));
-          }
-
-          assertThat(cluster.status(leader).orElseThrow().followers().get(follower).state())
-              .isEqualTo(FollowerStatus.State.REPLICATE);
-        });
+  @DisplayName(
+      "a copy ends under writes that far exceed the kept log, and sends no key twice after its"
+          + " leader, its connection and its receiver have failed")
+  void longCopy() {
+    LongStream.rangeClosed(1, Seeds.count(3)).forEach(StoreStories::longCopy);
   }
 
   @Test

@@ -134,6 +134,95 @@ public final class StoreStories {
         });
   }
 
+  /**
+   * A follower needs a copy of many parts, while writes go on and faults interrupt it. The
+   * follower's position must never go back, except to its last flush when it crashes.
+   */
+  public static void longCopy(long seed) {
+    run(
+        seed,
+        SHORT_LOG + ", snapshots { pin-size = 64 KiB, chunk-size = 2 KiB, window-size = 2 KiB }",
+        (cluster, story) -> {
+          var follower = cluster.others(cluster.awaitLeader()).get(0);
+          cluster.crash(follower);
+          story.fill();
+          cluster.runFor(Duration.ofSeconds(3));
+          cluster.start(follower);
+          story.slowLinksTo(follower);
+          story.writeUntilCopied(follower, 0, 30);
+
+          var leader = cluster.awaitLeader();
+          cluster.crash(leader);
+          // Without the follower there is no quorum for writes, but one for an election.
+          cluster.await("the next leader continues", () -> story.hasCopied(follower, 30, 35));
+          cluster.start(leader);
+          story.writeUntilCopied(follower, 35, 45);
+
+          cluster.others(follower).forEach(cluster::crash);
+          cluster.others(follower).forEach(cluster::start);
+          story.writeUntilCopied(follower, 45, 60);
+
+          cluster.isolate(follower);
+          story.writeRandomKeys(100);
+          cluster.heal();
+          story.slowLinksTo(follower);
+          story.writeUntilCopied(follower, 60, 80);
+
+          cluster.crash(follower);
+          story.writeRandomKeys(20);
+          cluster.start(follower);
+          story.writeUntilCopied(follower, 40, Integer.MAX_VALUE);
+        });
+  }
+
+  /** Stores keys of 8 KiB, each of which fills a part. */
+  private void fill() {
+    var fence = commit(new Claim());
+    for (var key = 0; key < 100; key++) {
+      var put = Mutations.builder().put(new byte[] {(byte) key}, new byte[8 << 10]).build();
+      fence = commit(new Batch(fence.epoch(), fence.lastBatch() + 1, put));
+    }
+  }
+
+  /** Changes a tenth of the keys, all over their range, so that the others stay large. */
+  private void writeRandomKeys(int batches) {
+    var fence = commit(new Claim());
+    for (var i = 0; i < batches; i++) {
+      var changes =
+          Mutations.builder()
+              .delete(new byte[] {(byte) (10 * random.nextInt(10))})
+              .put(
+                  new byte[] {(byte) (10 * random.nextInt(10))},
+                  ByteBuffer.allocate(8).putLong(random.nextLong()).array());
+      fence = commit(new Batch(fence.epoch(), fence.lastBatch() + 1, changes.build()));
+    }
+  }
+
+  private void slowLinksTo(PeerId peer) {
+    cluster.others(peer).forEach(it -> cluster.network().slow(it, peer, Duration.ofMillis(10)));
+  }
+
+  private void writeUntilCopied(PeerId peer, int atLeast, int key) {
+    var deadline = cluster.time().plusSeconds(30);
+    while (!hasCopied(peer, atLeast, key)) {
+      assertThat(cluster.time()).as("the time of the copy").isLessThan(deadline);
+      writeRandomKeys(1);
+      cluster.runFor(Duration.ofMillis(10));
+    }
+  }
+
+  /** Whether a peer's copy has reached a key. It must not have gone back before {@code atLeast}. */
+  private boolean hasCopied(PeerId peer, int atLeast, int key) {
+    if (replica(peer).whenStored(100).isDone()) {
+      assertThat(key).as("the end of the copy").isEqualTo(Integer.MAX_VALUE);
+      return true;
+    }
+    var position = store(peer).partialCopy(processes.get(peer).group(), peer);
+    int reached = position.map(it -> (int) it.nextKey().array()[0]).orElse(0);
+    assertThat(reached).as("the last copied key").isGreaterThanOrEqualTo(atLeast);
+    return reached >= key;
+  }
+
   private Command<?> randomCommand(int number) {
     cluster.running().forEach(this::observe);
     updateModel();

@@ -118,12 +118,10 @@ class RocksEngineTest extends StorageEngineContract {
 
   @ParameterizedTest
   @ValueSource(strings = {".sst", "MANIFEST", "CURRENT"})
-  @DisplayName("the scrub finds a bit near the end of any file, also of a cached table from a copy")
+  @DisplayName("the scrub finds a bit near the end of any file, also of a cached table")
   void scrub(String name) throws IOException {
-    try (var loader = store.load(3)) {
-      loader.put(hex("03"), hex(""));
-      loader.finish();
-    }
+    put(3, "03");
+    store.flush();
     assertThat(keys(3)).containsExactly("03");
     store.verify(size -> {});
     var file = Collections.max(files(directory, name));
@@ -176,14 +174,12 @@ class RocksEngineTest extends StorageEngineContract {
   }
 
   @Test
-  @DisplayName("a store in memory can load a range")
+  @DisplayName("a store in memory can flush")
   void inMemory() {
     store.close();
     store = RocksEngine.inMemory(16 * MIB);
-    try (var loader = store.load(3)) {
-      loader.put(hex("03"), hex(""));
-      loader.finish();
-    }
+    put(3, "03");
+    store.flush();
     assertThat(keys(3)).containsExactly("03");
   }
 

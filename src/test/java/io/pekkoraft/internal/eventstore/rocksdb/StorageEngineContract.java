@@ -8,6 +8,7 @@ import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
+import java.util.Random;
 import java.util.Set;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -117,42 +118,37 @@ abstract class StorageEngineContract {
   }
 
   @Test
-  @DisplayName(
-      "a crash keeps flushed and loaded keys, and may lose other writes, even earlier ones")
+  @DisplayName("a crash keeps flushed writes, and may lose later ones")
   void crash() throws IOException {
     put(2, "01");
     store.flush();
     put(2, "02");
-    try (var loader = store.load(3)) {
-      loader.put(hex("03"), hex(""));
-      loader.finish();
-    }
 
     store = crashAndOpen();
 
     assertThat(keys(2)).containsExactly("01");
-    assertThat(keys(3)).containsExactly("03");
   }
 
   @Test
-  @DisplayName("a load may be empty")
-  void emptyLoad() {
-    try (var loader = store.load(3)) {
-      loader.finish();
-    }
-    assertThat(store.ranges()).isEmpty();
+  @DisplayName("the size of a range is estimated from its own data")
+  void size() {
+    var value = new byte[100_000];
+    new Random(1).nextBytes(value);
+    store.write(changes -> changes.put(2, hex("01"), value));
+    store.flush();
+
+    assertThat(store.estimateSize(2)).isBetween(90_000L, 110_000L);
+    assertThat(store.estimateSize(3)).isLessThan(10_000);
   }
 
   @Test
-  @DisplayName("after the store is closed, its views and loaders fail instead of crashing the JVM")
+  @DisplayName("after the store is closed, its views fail instead of crashing the JVM")
   void closed() {
-    try (var view = store.view();
-        var loader = store.load(3)) {
-      loader.put(hex("01"), hex(""));
+    try (var view = store.view()) {
       store.close();
 
       assertThatThrownBy(() -> keys(view, 2)).isInstanceOf(StorageEngine.Failure.class);
-      assertThatThrownBy(() -> loader.put(hex("02"), hex(""))).hasMessageContaining("closed");
+
       assertThatThrownBy(() -> put(2, "01")).hasMessageContaining("closed");
     }
   }

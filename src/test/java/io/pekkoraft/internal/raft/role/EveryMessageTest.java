@@ -36,6 +36,7 @@ import io.pekkoraft.internal.raft.protocol.SelfMessage;
 import io.pekkoraft.internal.raft.protocol.SnapshotProgress;
 import io.pekkoraft.internal.raft.rules.apply.TextCodec.Text;
 import io.pekkoraft.internal.raft.rules.log.EntryList;
+import io.pekkoraft.internal.raft.rules.snapshot.CopyCursor;
 import io.pekkoraft.internal.raft.rules.snapshot.SampleSnapshots;
 import io.pekkoraft.internal.raft.rules.snapshot.SnapshotChunk;
 import io.pekkoraft.internal.raft.rules.snapshot.SnapshotMeta;
@@ -134,7 +135,11 @@ class EveryMessageTest {
         new SnapshotProgress.Appended(ATTEMPT, 0),
         new SnapshotProgress.NotReceived(ATTEMPT, "on purpose"),
         new SnapshotProgress.Received(ATTEMPT, META, new SnapshotProgress.State("", Bytes.EMPTY)),
-        new SnapshotProgress.CopyPrepared(CHUNK_RANGE, META),
+        new SnapshotProgress.PartRead(CHUNK_RANGE, META, Bytes.EMPTY),
+        new SnapshotProgress.PartStored(ATTEMPT, new CopyCursor(Bytes.EMPTY, 0, 0, 0)),
+        new PeerMessage.ContinueCopy(
+            P2, TERM, CHUNK.transfer(), new CopyCursor(Bytes.EMPTY, 0, 0, 0), incarnationOf(P2)),
+        new PeerMessage.KeepChanges(P2, TERM, 1),
         new SnapshotProgress.ChunkRead(CHUNK_RANGE, Bytes.EMPTY),
         new SnapshotProgress.ChunkNotRead(CHUNK_RANGE, "on purpose"),
         new ClientMessage.Explain(TestInbox.<Explanation>create().getRef()),
