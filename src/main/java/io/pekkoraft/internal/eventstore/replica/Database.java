@@ -202,11 +202,8 @@ final class Database {
     for (var batch : batches) {
       batch.source().markIfDiverged();
       var replica = batch.source().replica();
-      var lastBatch = stored(replica.name()).lastBatch();
-      replica.stored(lastBatch);
-      if (partialCopies.isOvertaken(replica.name(), lastBatch)) {
-        dropPartialCopy(replica.name());
-      }
+      replica.stored(stored(replica.name()).lastBatch());
+      dropPartialCopyIfOvertaken(replica.name());
     }
   }
 
@@ -303,6 +300,14 @@ final class Database {
                   });
               reclaimer.written();
             });
+    dropPartialCopyIfOvertaken(name);
+  }
+
+  /** It may have data that the replica has deleted, and that an erasure would not find. */
+  private void dropPartialCopyIfOvertaken(String name) {
+    if (partialCopies.isOvertaken(name, stored(name).lastBatch())) {
+      dropPartialCopy(name);
+    }
   }
 
   synchronized Optional<CopyPart.Position> partialCopy(String name) {

@@ -32,6 +32,9 @@ final class ReplicaBinding implements DiskState {
   /** No checkpoint of this run includes a later batch. */
   private volatile long checkpointBatch;
 
+  /** How much the copies may read without a pause, because the writes have added as much. */
+  private long copyCredit;
+
   ReplicaBinding(
       Replica replica,
       Database database,
@@ -235,21 +238,21 @@ final class ReplicaBinding implements DiskState {
 
   @Override
   public Bytes readPart(Bytes checkpoint, Optional<CopyCursor> cursor, int newBytes) {
+    ReplicaCopy copy;
+    Bytes part;
     try (var view = view(true)) {
-      var copy = new ReplicaCopy(view);
-      cursor
-          .map(it -> CopyPart.Position.decode(it.position()))
-          .ifPresent(position -> copy.readAfter(replica.name(), position, newBytes, this::pace));
-      var totalBytes = database.size(view.stored().range());
-      return copy.toPart(checkpoint, checkpointBatch, totalBytes).encode();
+      copy = new ReplicaCopy(view);
+      cursor.ifPresent(
+          it -> copy.readAfter(replica.name(), CopyPart.Position.decode(it.position()), newBytes));
+      part =
+          copy.toPart(checkpoint, checkpointBatch, database.size(view.stored().range())).encode();
     }
-  }
-
-  private void pace(int bytes) {
-    if (stopped) {
-      throw new StoreException("The peer " + replica.name() + " has stopped.");
+    copyCredit = cursor.isEmpty() ? 0 : copyCredit - copy.gainedBytes();
+    if (copyCredit < 0) {
+      environment.copyThrottle().accept((int) -copyCredit);
+      copyCredit = 0;
     }
-    environment.copyThrottle().accept(bytes);
+    return part;
   }
 
   @Override

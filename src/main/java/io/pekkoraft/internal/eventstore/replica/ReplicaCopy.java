@@ -6,7 +6,6 @@ import io.pekkoraft.internal.eventstore.replica.CopyPart.Step;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
-import java.util.function.IntConsumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -33,6 +32,8 @@ final class ReplicaCopy {
   /** The size of the changes to keys that the receiver does not have yet. */
   private int skippedBytes;
 
+  private int pageBytes;
+
   /** A part without steps, to which the receiver answers with its position. */
   ReplicaCopy(ReplicaView view) {
     this.view = view;
@@ -44,9 +45,8 @@ final class ReplicaCopy {
    * Reads the steps that follow a position, or those of a new copy if it can't be continued.
    *
    * @param newBytes about how many bytes of new keys and values the part has
-   * @param throttle gets the size of each page that was read, and may pause or throw
    */
-  void readAfter(String replica, Position position, int newBytes, IntConsumer throttle) {
+  void readAfter(String replica, Position position, int newBytes) {
     from = position;
     if (!from.equals(Position.START) && !addBatches()) {
       LOG.warn(
@@ -59,7 +59,7 @@ final class ReplicaCopy {
       from = Position.START;
     }
     if (position().equals(Position.START) || position().history().equals(target)) {
-      addPages(newBytes, throttle);
+      addPages(newBytes);
     }
   }
 
@@ -109,24 +109,28 @@ final class ReplicaCopy {
     return changes.build();
   }
 
+  /** By how many bytes this part gains on the writes; negative if it only catches up with them. */
+  int gainedBytes() {
+    return pageBytes - skippedBytes;
+  }
+
   private static boolean isBefore(byte[] key, byte[] nextKey) {
     return Arrays.compareUnsigned(key, nextKey) < 0;
   }
 
   /**
-   * What the writes have added ahead of the copy comes on top of {@code newBytes} and of the
-   * throttle. Otherwise a copy would never reach the end of an index that grows faster.
+   * What the writes have added ahead of the copy comes on top of {@code newBytes}. Otherwise a copy
+   * would never reach the end of an index that grows faster.
    */
-  private void addPages(int newBytes, IntConsumer throttle) {
-    var free = skippedBytes;
+  private void addPages(int newBytes) {
+
     for (var left = newBytes + skippedBytes; left > 0 && !isLast; ) {
       var page = view.page(CopyPart.array(position().nextKey()), left);
       var size = page.puts().size();
       steps.add(new Step(page.puts(), new Position(target, Bytes.wrap(page.nextKey()))));
       isLast = size == 0;
       left -= size;
-      throttle.accept(Math.max(0, size - free));
-      free = Math.max(0, free - size);
+      pageBytes += size;
     }
   }
 

@@ -55,7 +55,7 @@ public interface DiskState {
   /** Called before the peer applies its first entry. */
   void start(GroupId group, Listener listener);
 
-  /** Called when the peer stops. Aborts the preparation of copies. */
+  /** Called when the peer stops. */
   void stop();
 
   /** Whether so many changes wait for the disk that the peer must not apply more entries. */

@@ -186,6 +186,7 @@ class ReplicaCopyTest {
     send(first, 20);
     commit(delete(1));
     send(first, 5);
+    first.disk.flush();
     commit(delete(2));
     List.of(first, second, receiver).forEach(Node::restart);
     first.disk.flush();
@@ -255,6 +256,18 @@ class ReplicaCopyTest {
 
     assertThat(receiver.content()).isEqualTo(first.content());
     assertThat(first.throttledBytes).isLessThan(2 * KEYS * PART_BYTES);
+  }
+
+  @Test
+  @DisplayName("the rate does not count what was written while the parts only caught up")
+  void rateAfterCatchingUp() {
+    send(first, 1);
+    for (var key = KEYS; key < KEYS + 5; key++) {
+      first.apply(put(key, 4 << 20));
+    }
+    while (!store(read(first))) {
+      assertThat(first.throttledBytes).isLessThan(2 * KEYS * PART_BYTES);
+    }
   }
 
   @Test

@@ -182,8 +182,8 @@ class StoreSimulationTest {
 
   @Test
   @DisplayName(
-      "a copy ends under writes that far exceed the kept log, and sends no key twice after its"
-          + " leader, its connection and its receiver have failed")
+      "a copy ends under writes that far exceed the kept log, and resumes after its leader, its"
+          + " connection and its receiver have failed")
   void longCopy() {
     LongStream.rangeClosed(1, Seeds.count(3)).forEach(StoreStories::longCopy);
   }
