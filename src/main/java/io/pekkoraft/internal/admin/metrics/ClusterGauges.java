@@ -1,11 +1,10 @@
 package io.pekkoraft.internal.admin.metrics;
 
 import io.micrometer.core.instrument.MeterRegistry;
-import io.micrometer.core.instrument.MultiGauge;
-import io.micrometer.core.instrument.MultiGauge.Row;
 import io.micrometer.core.instrument.Tags;
 import io.pekkoraft.backup.ArchiveStatus;
 import io.pekkoraft.internal.admin.erasure.Erasure;
+import io.pekkoraft.internal.admin.metrics.Gauges.Row;
 import io.pekkoraft.internal.admin.status.ClockStatus;
 import io.pekkoraft.internal.downing.Downing;
 import io.pekkoraft.sharding.PlacementStatus.State;
@@ -27,7 +26,7 @@ final class ClusterGauges {
   private static final String ANY_QUERY = "(any)";
 
   private final MeterRegistry registry;
-  private final Map<RaftMeter, MultiGauge> gauges = new EnumMap<>(RaftMeter.class);
+  private final Map<RaftMeter, Gauges> gauges = new EnumMap<>(RaftMeter.class);
 
   ClusterGauges(MeterRegistry registry) {
     this.registry = registry;
@@ -86,7 +85,7 @@ final class ClusterGauges {
     set(RaftMeter.MEMBER_LEASE, downing.remainingLease().map(time -> time.toMillis() / 1e3));
   }
 
-  private static List<Row<Number>> lagOfOwnReaders(ClusterStatus status) {
+  private static List<Row> lagOfOwnReaders(ClusterStatus status) {
     var millis = new TreeMap<>(Map.of(ANY_QUERY, 0L));
     for (var reader : status.readers()) {
       if (reader.node().equals(status.self())) {
@@ -95,20 +94,24 @@ final class ClusterGauges {
       }
     }
     return millis.entrySet().stream()
-        .map(lag -> Row.of(Tags.of("query", lag.getKey()), lag.getValue() / 1e3))
+        .map(lag -> new Row(Tags.of("query", lag.getKey()), lag.getValue() / 1e3))
         .toList();
   }
 
-  private static Row<Number> inState(String state, long count) {
-    return Row.of(Tags.of("state", state), count);
+  private static Row inState(String state, long count) {
+    return new Row(Tags.of("state", state), count);
   }
 
   /** An unknown value is exported as NaN. */
   private void set(RaftMeter meter, Optional<Number> value) {
-    setRows(meter, List.of(Row.of(Tags.empty(), value.orElse(Double.NaN))));
+    gaugesOf(meter).set(value.orElse(Double.NaN));
   }
 
-  private void setRows(RaftMeter meter, List<Row<Number>> rows) {
-    gauges.computeIfAbsent(meter, it -> it.gauges(registry)).register(rows, true);
+  private void setRows(RaftMeter meter, List<Row> rows) {
+    gaugesOf(meter).set(rows);
+  }
+
+  private Gauges gaugesOf(RaftMeter meter) {
+    return gauges.computeIfAbsent(meter, it -> it.gauges(registry));
   }
 }

@@ -1,8 +1,6 @@
 package io.pekkoraft.internal.admin.metrics;
 
 import io.micrometer.core.instrument.MeterRegistry;
-import io.micrometer.core.instrument.MultiGauge;
-import io.micrometer.core.instrument.MultiGauge.Row;
 import io.micrometer.core.instrument.Tags;
 import io.pekkoraft.RaftEvent;
 import io.pekkoraft.RaftEvent.RoleChanged;
@@ -11,6 +9,7 @@ import io.pekkoraft.RaftEvent.SnapshotTaken;
 import io.pekkoraft.RaftStatus;
 import io.pekkoraft.RaftStatus.Role;
 import io.pekkoraft.internal.admin.erasure.Erasure;
+import io.pekkoraft.internal.admin.metrics.Gauges.Row;
 import io.pekkoraft.internal.admin.status.ClusterMonitor;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
 import io.pekkoraft.internal.downing.Downing;
@@ -46,9 +45,9 @@ final class MetricsCollector {
   private final PeerStatusGauges gauges;
   private final ClusterGauges clusterGauges;
   private final LeaderChanges leaderChanges = new LeaderChanges();
-  private final MultiGauge maxLeaderChanges;
+  private final Gauges maxLeaderChanges;
   private final CertificateExpiry certificateExpiry;
-  private final MultiGauge expiryGauge;
+  private final Gauges expiryGauge;
 
   sealed interface Message {}
 
@@ -153,8 +152,7 @@ final class MetricsCollector {
     gauges.update(reports);
     clusterGauges.update(Downing.get(context.getSystem()));
     clusterGauges.update(Erasure.get(context.getSystem()));
-    maxLeaderChanges.register(
-        List.of(Row.of(Tags.empty(), leaderChanges.max(System.nanoTime()))), true);
+    maxLeaderChanges.set(leaderChanges.max(System.nanoTime()));
     timers.startSingleTimer(new Poll(), interval);
     return Behaviors.same();
   }
@@ -188,7 +186,7 @@ final class MetricsCollector {
   }
 
   private Behavior<Message> updateExpiry(double epochSeconds) {
-    expiryGauge.register(List.of(Row.of(Tags.empty(), epochSeconds)), true);
+    expiryGauge.set(epochSeconds);
     timers.startSingleTimer(new PollExpiry(), interval);
     return Behaviors.same();
   }
@@ -209,11 +207,11 @@ final class MetricsCollector {
                     status -> status.lastIndex().value() - status.firstIndex().value() + 1));
 
     private final Predicate<String> isAdmitted;
-    private final MultiGauge peers;
-    private final MultiGauge damaged;
-    private final MultiGauge lag;
-    private final MultiGauge maxLag;
-    private final Map<RaftMeter, MultiGauge> gauges = new EnumMap<>(RaftMeter.class);
+    private final Gauges peers;
+    private final Gauges damaged;
+    private final Gauges lag;
+    private final Gauges maxLag;
+    private final Map<RaftMeter, Gauges> gauges = new EnumMap<>(RaftMeter.class);
 
     /**
      * @param isAdmitted tests whether a group has gauges of its own
@@ -229,10 +227,9 @@ final class MetricsCollector {
 
     void update(List<LocalPeerStatus.PeerReport> reports) {
       var statuses = reports.stream().flatMap(report -> report.status().stream()).toList();
-      peers.register(
-          Arrays.stream(Role.values()).map(role -> peersInRole(role, statuses)).toList(), true);
+      peers.set(Arrays.stream(Role.values()).map(role -> peersInRole(role, statuses)).toList());
       var damagedCount = statuses.stream().filter(status -> status.dataLoss().isPresent()).count();
-      damaged.register(List.of(Row.of(Tags.empty(), damagedCount)), true);
+      damaged.set(damagedCount);
       var lags =
           statuses.stream()
               .flatMap(
@@ -241,31 +238,29 @@ final class MetricsCollector {
                           .map(
                               follower ->
                                   leader.lastIndex().value() - follower.matchIndex().value()));
-      maxLag.register(List.of(Row.of(Tags.empty(), lags.reduce(0L, Math::max))), true);
+      maxLag.set(lags.reduce(0L, Math::max));
       var admittedStatuses =
           statuses.stream().filter(status -> isAdmitted.test(status.group())).toList();
       gauges.forEach(
           (meter, gauge) ->
-              gauge.register(
+              gauge.set(
                   admittedStatuses.stream()
-                      .map(status -> Row.of(tags(status), VALUES.get(meter).applyAsLong(status)))
-                      .toList(),
-                  true));
-      lag.register(
-          admittedStatuses.stream().flatMap(PeerStatusGauges::followerLags).toList(), true);
+                      .map(status -> new Row(tags(status), VALUES.get(meter).applyAsLong(status)))
+                      .toList()));
+      lag.set(admittedStatuses.stream().flatMap(PeerStatusGauges::followerLags).toList());
     }
 
-    private static Row<Number> peersInRole(Role role, List<RaftStatus> statuses) {
-      return Row.of(
+    private static Row peersInRole(Role role, List<RaftStatus> statuses) {
+      return new Row(
           Tags.of("role", role.name().toLowerCase(Locale.ROOT)),
           statuses.stream().filter(status -> status.role() == role).count());
     }
 
-    private static Stream<Row<?>> followerLags(RaftStatus leader) {
+    private static Stream<Row> followerLags(RaftStatus leader) {
       return leader.followers().entrySet().stream()
           .map(
               follower ->
-                  Row.of(
+                  new Row(
                       tags(leader).and("follower", follower.getKey().value()),
                       leader.lastIndex().value() - follower.getValue().matchIndex().value()));
     }

@@ -5,7 +5,6 @@ import io.micrometer.core.instrument.FunctionCounter;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.Meter;
 import io.micrometer.core.instrument.MeterRegistry;
-import io.micrometer.core.instrument.MultiGauge;
 import io.micrometer.core.instrument.Tags;
 import io.micrometer.core.instrument.Timer;
 import java.time.Duration;
@@ -330,17 +329,19 @@ public enum RaftMeter {
   }
 
   Gauge gauge(MeterRegistry registry, DoubleSupplier value) {
-    removeEarlier(registry, registry.find(meterName).gauge());
+    return gauge(registry, Tags.empty(), value);
+  }
+
+  Gauge gauge(MeterRegistry registry, Tags tags, DoubleSupplier value) {
+    removeEarlier(registry, registry.find(meterName).tags(tags).gauge());
     return Gauge.builder(meterName, value::getAsDouble)
         .description(description)
         .baseUnit(unit.baseUnit)
+        .tags(tags)
         .register(registry);
   }
 
-  MultiGauge gauges(MeterRegistry registry) {
-    return MultiGauge.builder(meterName)
-        .description(description)
-        .baseUnit(unit.baseUnit)
-        .register(registry);
+  Gauges gauges(MeterRegistry registry) {
+    return new Gauges(this, registry);
   }
 }
