@@ -50,7 +50,7 @@ final class Disaster {
   }
 
   /** The restorable instant in the console of any node. */
-  private Instant shown() throws Exception {
+  Instant shown() throws Exception {
     var newest = admin("/raft/cluster").json().at("/archive/newest");
     return newest.isTextual() ? Instant.parse(newest.asText()) : Instant.EPOCH;
   }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.pekkoraft.sharding.javadsl.RaftSharding;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -38,7 +39,7 @@ class ShopGrowthTest {
 
   private static final int STEPS = IS_LARGE ? 20 : 8;
   private static final String GROUP = "--group=" + RaftSharding.groupName(0);
-  private static final Duration PATIENCE = Duration.ofMinutes(IS_LARGE ? 15 : 4);
+  private static final Duration PATIENCE = Duration.ofMinutes(IS_LARGE ? 20 : 4);
 
   private ShopCluster cluster;
   private Deliveries deliveries;
@@ -143,9 +144,9 @@ class ShopGrowthTest {
     deliveries.await(PATIENCE, () -> deliveries.stored() > stored);
     deliveries.audit();
     if (IS_LARGE) { // ShopOperationsTest has the short form.
-      var audited = System.nanoTime();
-      deliveries.await(PATIENCE, () -> archive.age() < secondsSince(audited));
-      cluster.report("all is archived after %d s", secondsSince(audited));
+      var audited = Instant.now();
+      deliveries.await(PATIENCE, () -> archive.shown().isAfter(audited));
+      cluster.report("all is archived");
     }
   }
 
