@@ -2,7 +2,7 @@ package io.pekkoraft.internal.eventstore;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.pekkoraft.internal.eventstore.writer.WriterHost;
+import io.pekkoraft.internal.eventstore.reader.ReaderHost;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -18,7 +18,7 @@ import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.Behavior;
 
 /** Runs tasks when the test says so, on a virtual clock. */
-public final class ManualHost implements WriterHost {
+public final class ManualHost implements ReaderHost {
   private final Deque<Runnable> tasks = new ArrayDeque<>();
   private final NavigableMap<Long, List<Runnable>> timers = new TreeMap<>();
   private final List<Actor<?>> actors = new ArrayList<>();

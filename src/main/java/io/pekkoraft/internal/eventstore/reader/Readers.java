@@ -6,7 +6,6 @@ import io.pekkoraft.internal.eventstore.EventRequest.Watch;
 import io.pekkoraft.internal.eventstore.Feed;
 import io.pekkoraft.internal.eventstore.GroupProgress;
 import io.pekkoraft.internal.eventstore.client.EventClient;
-import io.pekkoraft.internal.eventstore.writer.WriterHost;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
@@ -29,7 +28,7 @@ public final class Readers {
 
   static final int MIN_FETCHES_PER_GROUP = 4;
 
-  final WriterHost host;
+  final ReaderHost host;
   final ReadBudget budget;
 
   /** For entries above {@link io.pekkoraft.internal.eventstore.FeedPage#MAX_BYTES}. */
@@ -44,7 +43,7 @@ public final class Readers {
    * @param timeout for each request
    * @param maxBytes of the pages that all readers together have requested or read ahead
    */
-  public Readers(EventClient client, WriterHost host, Duration timeout, long maxBytes) {
+  public Readers(EventClient client, ReaderHost host, Duration timeout, long maxBytes) {
     this.client = client;
     this.host = host;
     this.timeout = timeout;

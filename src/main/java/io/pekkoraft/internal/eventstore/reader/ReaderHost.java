@@ -1,12 +1,12 @@
-package io.pekkoraft.internal.eventstore.writer;
+package io.pekkoraft.internal.eventstore.reader;
 
 import io.pekkoraft.internal.common.util.Causes;
 import java.time.Duration;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
-/** Runs the tasks of one writer, one at a time. */
-public interface WriterHost {
+/** Runs the tasks of the {@link Readers} of a node, one at a time. */
+public interface ReaderHost {
   /** Runs the task after those that were passed before it. Thread-safe. */
   void execute(Runnable task);
 

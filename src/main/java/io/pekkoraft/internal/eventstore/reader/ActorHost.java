@@ -1,4 +1,4 @@
-package io.pekkoraft.internal.eventstore.writer;
+package io.pekkoraft.internal.eventstore.reader;
 
 import io.pekkoraft.internal.common.util.MessageBatcher;
 import io.pekkoraft.internal.common.util.MessageBatcher.Batch;
@@ -13,7 +13,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Runs tasks in an actor on the peers' dispatcher. Tasks must not block. */
-public final class ActorHost implements WriterHost {
+public final class ActorHost implements ReaderHost {
   private static final Logger LOG = LoggerFactory.getLogger(ActorHost.class);
 
   private final ActorSystem<?> system;
