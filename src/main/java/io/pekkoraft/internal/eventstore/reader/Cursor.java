@@ -142,7 +142,8 @@ final class Cursor {
         new Fetch(
             group.slice,
             reader.query().feed(),
-            numbers,
+            // A feed of one id is read by its numbers, and not by its offsets.
+            hasEntry() ? numbers.after(buffer.getLast().number()) : numbers,
             lastDelivered,
             readTo,
             fetchableTo(),

@@ -21,9 +21,11 @@ import java.util.List;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class ReadersTest {
@@ -152,6 +154,19 @@ class ReadersTest {
     read.addAll(rest(reader));
 
     assertThat(read).hasSize(1000).isEqualTo(rest(open(TAG, false)));
+  }
+
+  @ParameterizedTest
+  @CsvSource({"EVENTS_BY_ID, A|1", "EVENTS_BY_TAG, a", "EVENTS_BY_TYPE, A"})
+  @DisplayName("a reader that fetches before it has delivered its last page repeats nothing")
+  void readsAheadOfItsBuffer(Kind kind, String name) {
+    useGroups(1);
+    store.write(append("A|1", 1, 3000));
+    // With many readers, a chunk is smaller than a page.
+    IntStream.range(0, 10).forEach(i -> next(open(new Feed(Kind.EVENTS_BY_TAG, "idle"), true)));
+
+    assertThat(rest(open(new Feed(kind, name), false)).stream().map(Entry::number))
+        .containsExactlyElementsOf(LongStream.rangeClosed(1, 3000).boxed().toList());
   }
 
   @Test
