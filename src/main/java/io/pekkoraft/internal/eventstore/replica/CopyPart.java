@@ -45,7 +45,7 @@ record CopyPart(
     }
 
     static Position decode(Bytes bytes) {
-      return read(new RecordInput(array(bytes)));
+      return bytes.size() == 0 ? START : read(new RecordInput(array(bytes)));
     }
 
     /** A position outlives its part, so it must not share the part's array. */

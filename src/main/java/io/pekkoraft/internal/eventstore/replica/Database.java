@@ -10,6 +10,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.Executor;
@@ -314,6 +315,13 @@ final class Database {
     return call(store -> partialCopies.find(name).map(PartialCopies.Copy::position));
   }
 
+  /** The replicas that have data or a partial copy. */
+  synchronized Set<String> replicaNames() {
+    var names = new TreeSet<>(call(StoredReplica::listAll).keySet());
+    names.addAll(partialCopies.names());
+    return names;
+  }
+
   private synchronized boolean countPart(String name) {
     return partialCopies.find(name).filter(PartialCopies.Copy::partStored).isPresent();
   }
@@ -410,6 +418,7 @@ final class Database {
 
   synchronized Fence reassign(String name, GroupId group) {
     writeQueued();
+    dropPartialCopy(name); // It has another history, in which an erasure would not look.
     var before = stored(name);
     if (before.lastBatch() > 0) {
       record(name, new StoredReplica(before.range(), group, before.fence(), before.isCopy()));

@@ -142,9 +142,9 @@ public final class NodeStore implements Extension, AutoCloseable {
     database().maintain(store -> store.verify(throttle));
   }
 
-  /** The names of the replicas that have data, as {@code group/peer}. Blocks. */
+  /** The names of the replicas that have data or a partial copy, as {@code group/peer}. Blocks. */
   public Set<String> replicaNames() {
-    return database().call(StoredReplica::listAll).keySet();
+    return database().replicaNames();
   }
 
   /** Empty if all deletions that the peers have applied are erased. Blocks. */

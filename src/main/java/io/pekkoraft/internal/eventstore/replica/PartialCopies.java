@@ -6,6 +6,7 @@ import io.pekkoraft.internal.eventstore.replica.CopyPart.Position;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 
 /**
@@ -94,6 +95,10 @@ final class PartialCopies {
         .filter(copy -> copy.timeout.hasExpired(nowNanos))
         .map(copy -> copy.name)
         .toList();
+  }
+
+  Set<String> names() {
+    return copies.keySet();
   }
 
   List<Integer> ranges() {

@@ -46,6 +46,12 @@ public final class LeaderSnapshots {
   /** A part has so many windows of new data: 4 MiB. */
   private static final int WINDOWS_PER_PART = 4;
 
+  /**
+   * How long a copy waits for this leader to apply as much as its predecessor has sent. If the
+   * quorum needs the follower, only the return of another voter lets the leader commit that much.
+   */
+  private static final Duration MAX_STANDSTILL = Duration.ofMinutes(1);
+
   private final PeerContext context;
   private final PeerState state;
   private final Outbox outbox;
@@ -74,6 +80,12 @@ public final class LeaderSnapshots {
 
     /** The highest estimate so far. A lower one would look like a transfer that begins again. */
     double progress;
+
+    /** When the cursor last moved, in nanoseconds. */
+    long movedAt;
+
+    /** Whether the last part has not moved the cursor. The next one then waits for a heartbeat. */
+    boolean standsStill;
   }
 
   LeaderSnapshots(PeerContext context, PeerState state, Outbox outbox, PeerSnapshots snapshots) {
@@ -158,20 +170,44 @@ public final class LeaderSnapshots {
   public void onContinueCopy(ContinueCopy request) {
     var copy = copies.get(request.from());
     if (copy != null && senders.get(request.from()).transfer().equals(request.transfer())) {
+      copy.standsStill =
+          copy.cursor.map(CopyCursor::position).equals(Optional.of(request.cursor().position()));
       copy.cursor = Optional.of(request.cursor());
       copy.progress = Math.max(copy.progress, request.cursor().progress());
       pendingReads.remove(request.transfer());
       keepChanges();
-      beginTransfer(request.from(), snapshots.inEffect().orElseThrow());
+      if (!copy.standsStill) {
+        copy.movedAt = context.nanoTime();
+        beginTransfer(request.from(), snapshots.inEffect().orElseThrow());
+      }
     }
+  }
+
+  private void retryIfStandingStill(PeerId follower, Copy copy) {
+    if (!copy.standsStill) {
+      return;
+    }
+    copy.standsStill = false;
+    if (context.nanoTime() - copy.movedAt > MAX_STANDSTILL.toNanos()) {
+      context
+          .peerEventLog()
+          .log(
+              Level.WARN,
+              "begins the copy to {} again, because it has stood still for {} s. An earlier leader"
+                  + " has sent changes that this one can't commit without that follower.",
+              follower,
+              MAX_STANDSTILL.toSeconds());
+      copy.cursor = copy.cursor.map(CopyCursor::rewound);
+    }
+    beginTransfer(follower, snapshots.inEffect().orElseThrow());
   }
 
   /** Tells this peer, and each one that could succeed it, which changes the copies still need. */
   private void keepChanges() {
     var after =
         copies.values().stream()
-            .flatMap(copy -> copy.cursor.stream())
-            .mapToLong(CopyCursor::keepAfter)
+            // A follower that has not answered yet may be at any position.
+            .mapToLong(copy -> copy.cursor.map(CopyCursor::keepAfter).orElse(0L))
             .min()
             .orElse(CopyCursor.KEEP_NONE);
     snapshots.workers().reader().tell(new SnapshotReader.KeepChanges(after));
@@ -323,6 +359,7 @@ public final class LeaderSnapshots {
     var followers = List.copyOf(toRestart);
     toRestart.clear();
     followers.forEach(this::begin);
+    copies.forEach(this::retryIfStandingStill);
     senders.forEach(
         (follower, sender) -> {
           // Resend nothing while chunks of this transfer are still being read from disk, because

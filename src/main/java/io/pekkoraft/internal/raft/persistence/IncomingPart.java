@@ -5,26 +5,36 @@ import io.pekkoraft.internal.raft.rules.snapshot.Checksum;
 import io.pekkoraft.internal.raft.rules.snapshot.SnapshotException;
 import io.pekkoraft.internal.raft.rules.snapshot.SnapshotMeta;
 import io.pekkoraft.internal.raft.rules.snapshot.SnapshotStorage;
-import java.nio.ByteBuffer;
+import java.io.ByteArrayOutputStream;
 
 /** Collects the chunks of one part of a copy. A part is small enough to need no file. */
 final class IncomingPart implements SnapshotStorage.IncomingSnapshot {
   private final SnapshotMeta meta;
-  private final ByteBuffer content;
+
+  /** Grows with the chunks, because the announced length may be wrong. */
+  private final ByteArrayOutputStream content = new ByteArrayOutputStream();
 
   IncomingPart(SnapshotMeta meta) {
     this.meta = meta;
-    this.content = ByteBuffer.allocate(Math.toIntExact(meta.length()));
   }
 
   @Override
   public long nextOffset() {
-    return content.position();
+    return content.size();
   }
 
   @Override
   public void append(long offset, Bytes chunk) {
-    chunk.copyTo(content.position(Math.toIntExact(offset)));
+    if (offset != content.size()) {
+      throw new SnapshotException(
+          "the part "
+              + meta
+              + " of the copy has a chunk at "
+              + offset
+              + " instead of "
+              + content.size());
+    }
+    content.write(chunk.array(), chunk.offset(), chunk.size());
   }
 
   @Override
@@ -36,7 +46,7 @@ final class IncomingPart implements SnapshotStorage.IncomingSnapshot {
   }
 
   Bytes content() {
-    return Bytes.wrap(content.array());
+    return Bytes.wrap(content.toByteArray());
   }
 
   @Override

@@ -320,6 +320,18 @@ class ReplicaCopyTest {
   }
 
   @Test
+  @DisplayName("an erasure finds a partial copy, and a rewritten history drops it")
+  void notForgotten() {
+    send(first, 10);
+    assertThat(receiver.store.replicaNames()).containsExactly("g/p");
+
+    receiver.disk.database().reassign("g/p", GroupId.of(8));
+
+    assertThat(receiver.hasPartialCopy()).isFalse();
+    assertThat(receiver.store.pendingErasure()).isPresent();
+  }
+
+  @Test
   @DisplayName(
       "an erasure waits for the batches that a copy needs, not for its end, and the receiver"
           + " learns of the deletion")

@@ -189,6 +189,12 @@ class StoreSimulationTest {
   }
 
   @Test
+  @DisplayName("a copy that is ahead of the only possible leader waits, and then begins again")
+  void copyAheadOfLeader() {
+    StoreStories.copyAheadOfLeader(1);
+  }
+
+  @Test
   @DisplayName("a replica whose store is behind its checkpoint gets a copy")
   void lostStores() {
     StoreStories.lostStores(1);

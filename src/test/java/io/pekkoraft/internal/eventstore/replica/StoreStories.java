@@ -175,6 +175,37 @@ public final class StoreStories {
         });
   }
 
+  /** The next leader has applied less than the copy has, and can't commit without the follower. */
+  public static void copyAheadOfLeader(long seed) {
+    run(
+        seed,
+        SHORT_LOG + ", snapshots { pin-size = 64 KiB, chunk-size = 2 KiB, window-size = 2 KiB }",
+        (cluster, story) -> {
+          var leader = cluster.awaitLeader();
+          var follower = cluster.others(leader).get(0);
+          var successor = cluster.others(leader).get(1);
+          cluster.crash(follower);
+          story.fill();
+          cluster.runFor(Duration.ofSeconds(3));
+          cluster.start(follower);
+          story.slowLinksTo(follower);
+          story.writeUntilCopied(follower, 0, 30);
+          story.writeRandomKeys(1);
+          cluster.await("the copy has that batch", () -> story.hasCopied(follower, 30, 33));
+
+          cluster.crash(leader);
+          cluster.crash(successor);
+          cluster.start(successor);
+          cluster.runFor(Duration.ofSeconds(30));
+          assertThat(story.hasCopied(follower, 33, 40)).as("continued at once").isFalse();
+
+          cluster.runFor(Duration.ofMinutes(1));
+          assertThat(story.hasCopied(follower, 0, Integer.MAX_VALUE)).as("copied").isTrue();
+          story.writeRandomKeys(1);
+          cluster.start(leader);
+        });
+  }
+
   /** Stores keys of 8 KiB, each of which fills a part. */
   private void fill() {
     var fence = commit(new Claim());

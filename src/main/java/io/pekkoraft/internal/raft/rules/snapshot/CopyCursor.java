@@ -14,6 +14,11 @@ public record CopyCursor(Bytes position, long keepAfter, long totalBytes, long m
   /** The value of {@code keepAfter} when no copy needs any change. */
   public static final long KEEP_NONE = Long.MAX_VALUE;
 
+  /** A cursor from which the copy begins again. Its position is empty. */
+  public CopyCursor rewound() {
+    return new CopyCursor(Bytes.EMPTY, 0, totalBytes, totalBytes);
+  }
+
   /** The estimated fraction of the data that the follower has; less than 1. */
   public double progress() {
     return (double) (totalBytes - missingBytes) / (totalBytes + 1);
