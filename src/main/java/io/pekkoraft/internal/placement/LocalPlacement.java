@@ -17,6 +17,7 @@ import io.pekkoraft.internal.placement.plan.PlacementTable;
 import io.pekkoraft.internal.transport.node.RaftNode;
 import io.pekkoraft.javadsl.RaftGroup;
 import io.pekkoraft.sharding.GroupCountMismatchException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -74,14 +75,40 @@ public final class LocalPlacement implements Placement {
   @Override
   public List<RaftGroup> start() {
     placementGroup = new PlacementGroup(spawn(PlacementTable.GROUP, PlacementStateMachine::new));
-    var groups =
-        IntStream.range(0, setup.groups())
-            .mapToObj(number -> spawn(Placement.groupName(number), setup.machine()))
-            .toList();
+    var founded =
+        Math.min(storedGroupCount(system, setup.raft()).orElse(Integer.MAX_VALUE), setup.groups());
+    var groups = new ArrayList<RaftGroup>();
+    for (var number = 0; number < setup.groups(); number++) {
+      var name = Placement.groupName(number);
+      groups.add(
+          number < founded
+              ? spawn(name, setup.machine())
+              : RaftGroup.of(system, name, Set.copyOf(peers), setup.raft()));
+    }
     StartupRequest.untilAnswered(system, this::readOrStoreTable)
         .thenCompose(this::activate)
-        .whenComplete(this::checkGroupCount);
-    return groups;
+        .thenAcceptAsync(table -> spawnRest(table, founded), RaftDispatchers.blocking(system))
+        .whenComplete(
+            (done, failure) -> {
+              if (failure == null) {
+                placed.complete(Done.done());
+              } else {
+                refused.complete(Causes.unwrapped(failure));
+              }
+            });
+    return List.copyOf(groups);
+  }
+
+  /**
+   * Completes a first start that a crash has interrupted. The table must confirm the number first,
+   * or a start with too many groups would leave them in the WAL, where the next start counts them.
+   */
+  private void spawnRest(PlacementTable table, int founded) {
+    if (table.entityGroupCount() != setup.groups()) {
+      throw new GroupCountMismatchException(table.entityGroupCount(), setup.groups());
+    }
+    IntStream.range(founded, setup.groups())
+        .forEach(number -> spawn(Placement.groupName(number), setup.machine()));
   }
 
   /** Reads first: even a rejected table stays in the log, where it would prevent a rollback. */
@@ -111,16 +138,6 @@ public final class LocalPlacement implements Placement {
 
   public static PlacementTable firstTable(int groups) {
     return PlacementRules.firstTable("local", List.of(), groups, 0).withVersion(1);
-  }
-
-  private void checkGroupCount(PlacementTable stored, Throwable failure) {
-    if (failure != null) {
-      refused.complete(Causes.unwrapped(failure));
-    } else if (stored.entityGroupCount() != setup.groups()) {
-      refused.complete(new GroupCountMismatchException(stored.entityGroupCount(), setup.groups()));
-    } else {
-      placed.complete(Done.done());
-    }
   }
 
   @Override

@@ -11,7 +11,6 @@ import io.pekkoraft.internal.common.files.FormatMarker;
 import io.pekkoraft.internal.node.Node;
 import io.pekkoraft.internal.placement.Placement;
 import io.pekkoraft.internal.placement.plan.PlacementTable;
-import io.pekkoraft.sharding.GroupCountMismatchException;
 import io.pekkoraft.tool.migration.MigrationNode;
 import java.io.File;
 import java.nio.file.Path;
@@ -95,7 +94,7 @@ final class ToClusterCommand extends JournalCommand.DirectoryCommand {
   private RestoreResult convert(Consumer<BackupProgress> listener) {
     var backup = directory.resolve("to-cluster-" + UUID.randomUUID());
     try {
-      backUp(backup, groups, listener);
+      backUp(backup, listener);
       return Backups.restore(backup, RestoreTarget.of(targets).withCluster(true), listener);
     } finally {
       Stream.ofNullable(backup.toFile().listFiles()).flatMap(Stream::of).forEach(File::delete);
@@ -103,7 +102,7 @@ final class ToClusterCommand extends JournalCommand.DirectoryCommand {
     }
   }
 
-  private void backUp(Path backup, int groupCount, Consumer<BackupProgress> listener) {
+  private void backUp(Path backup, Consumer<BackupProgress> listener) {
     var settings =
         Map.of(
             "data-dir",
@@ -111,17 +110,13 @@ final class ToClusterCommand extends JournalCommand.DirectoryCommand {
             "snapshots.dir",
             DataVerifier.snapshotsDirectory(directory, snapshots).toString(),
             "event-store.groups",
-            groupCount);
+            groups);
     try (var node = MigrationNode.start(ConfigFactory.parseMap(settings).atKey("pekko-raft"))) {
       Node.get(node.system()).ready().toCompletableFuture().join();
       new BackupWriter(backup, Long.MAX_VALUE, listener, () -> false)
           .write(BackupNode.get(node.system())::stream);
     } catch (CompletionException e) {
-      if (!(e.getCause() instanceof GroupCountMismatchException mismatch)) {
-        throw new CommandException(ExitCode.FAILED, e.getCause().getMessage());
-      }
-      // A refused start with more groups has left empty ones in the directory.
-      backUp(backup, mismatch.existing(), listener);
+      throw new CommandException(ExitCode.FAILED, e.getCause().getMessage());
     }
   }
 }

@@ -11,6 +11,7 @@ import io.pekkoraft.health.Health;
 import io.pekkoraft.internal.common.files.FormatMarker;
 import io.pekkoraft.internal.eventstore.TestEvents;
 import io.pekkoraft.internal.node.Node;
+import io.pekkoraft.sharding.GroupCountMismatchException;
 import io.pekkoraft.tool.cli.Shell;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -96,7 +97,12 @@ class StartChecksTest {
         .hasMessageContaining("journal to-cluster");
     assertThat(directory.resolve("one/sharding")).doesNotExist();
     var moreGroups = systems.start("one", "pekko-raft.event-store.groups = 4");
-    await(Node.get(moreGroups).groups().get(3).admin().members());
+    assertThatThrownBy(() -> await(Node.get(moreGroups).ready()))
+        .hasCauseInstanceOf(GroupCountMismatchException.class);
+    systems.close();
+    var unnamed = Node.get(systems.start("one", "pekko-raft.event-store.groups = auto"));
+    await(unnamed.ready());
+    assertThat(unnamed.groups()).as("after a refused start with more groups").hasSize(3);
     systems.close();
 
     assertThat(journal("to-cluster", "one", "n1", "n2", "n3").exits(0).out())
