@@ -112,6 +112,7 @@ public final class SimulatedEntities {
             cluster.settings(),
             new ClusterClock(
                 () -> 1000 * (1 + cluster.time().toMillis()), () -> cluster.time().toNanos()),
+            /* cores= */ 2,
             FormatVersions.SUPPORTED::newest,
             List::of)) {
       var environment =

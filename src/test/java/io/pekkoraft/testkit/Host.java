@@ -162,6 +162,7 @@ final class Host {
             new ClusterClock(
                 () -> TestEvents.START_MICROS + hosts.time().plus(clockSkew).toNanos() / 1000,
                 () -> hosts.time().plus(clockSkew).toNanos()),
+            /* cores= */ 2,
             placement::formatVersion,
             placement::evictions);
     client = new EventRouter(system, placement, raft, writers);

@@ -56,6 +56,11 @@ public enum Workload {
     return request instanceof IdRequest ? WRITE : QUERY;
   }
 
+  /** The threads that read the store. Each workload but the small writes gets half of the cores. */
+  public int readerThreads(int cores) {
+    return Math.min(16, this == WRITE ? 2 * cores : Math.max(2, cores / 2));
+  }
+
   /** Creates a value for each workload. */
   public static <T> Map<Workload, T> each(Function<Workload, T> create) {
     var all = new EnumMap<Workload, T>(Workload.class);

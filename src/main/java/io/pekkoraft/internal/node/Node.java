@@ -130,6 +130,7 @@ public final class Node implements Extension {
             names,
             raft,
             ClusterClock.get(system),
+            Runtime.getRuntime().availableProcessors(),
             placement::formatVersion,
             placement::evictions);
     this.client = new EventRouter(system, placement, raft, writers);

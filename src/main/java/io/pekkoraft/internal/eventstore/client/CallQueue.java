@@ -23,6 +23,9 @@ final class CallQueue {
   private static final int NODE_LISTS = 1024;
   private static final int NODE_BYTES = 16 << 20;
 
+  /** Small writes queue behind these bytes on the connection. A larger write travels alone. */
+  private static final int NODE_LARGE_WRITE_BYTES = 2 << 20;
+
   private final String group;
   private final int maxListCalls;
   private final int maxLists;
@@ -37,11 +40,9 @@ final class CallQueue {
   CallQueue(Workload workload, String group, int groups) {
     this.group = group;
     this.maxListCalls = workload == Workload.WRITE ? MAX_LIST_CALLS : 1;
-    this.maxLists =
-        workload == Workload.WRITE
-            ? Integer.getInteger("W", 1024)
-            : Math.max(1, NODE_LISTS / groups);
-    this.maxBytes = NODE_BYTES / groups;
+    this.maxLists = Math.max(1, NODE_LISTS / groups);
+    this.maxBytes =
+        (workload == Workload.LARGE_WRITE ? NODE_LARGE_WRITE_BYTES : NODE_BYTES) / groups;
   }
 
   void add(Call<?> call) {

@@ -52,9 +52,9 @@ final class ReplicaView implements StoreView, AutoCloseable {
   }
 
   @Override
-  public List<Optional<byte[]>> getAll(List<byte[]> keys) {
+  public List<Optional<byte[]>> multiGet(List<byte[]> keys) {
     try {
-      return view.getAll(stored.range(), keys);
+      return view.multiGet(stored.range(), keys);
     } catch (StorageEngine.Failure e) {
       throw report(e);
     }

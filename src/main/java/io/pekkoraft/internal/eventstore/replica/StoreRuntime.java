@@ -112,11 +112,9 @@ final class StoreRuntime {
     return store;
   }
 
-  /** Each workload but the small writes gets about half of the cores. */
   private Executor readerPool(Workload workload) {
-    var cores = Runtime.getRuntime().availableProcessors();
-    var size = workload == Workload.WRITE ? 2 * cores : Math.max(2, cores / 2);
-    return pool("reader-" + workload.name().toLowerCase(Locale.ROOT), Math.min(16, size));
+    var size = workload.readerThreads(Runtime.getRuntime().availableProcessors());
+    return pool("reader-" + workload.name().toLowerCase(Locale.ROOT), size);
   }
 
   private Executor pool(String name, int size) {

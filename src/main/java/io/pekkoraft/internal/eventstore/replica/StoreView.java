@@ -15,7 +15,7 @@ public interface StoreView {
   Optional<byte[]> get(byte[] key);
 
   /** The values in the order of their keys. It is cheaper than a {@link #get} for each. */
-  default List<Optional<byte[]>> getAll(List<byte[]> keys) {
+  default List<Optional<byte[]>> multiGet(List<byte[]> keys) {
     return keys.stream().map(this::get).toList();
   }
 

@@ -309,7 +309,7 @@ public final class RocksEngine implements StorageEngine {
     }
 
     @Override
-    public List<Optional<byte[]>> getAll(int range, List<byte[]> keys) {
+    public List<Optional<byte[]>> multiGet(int range, List<byte[]> keys) {
       return call(
           () -> {
             requireOpen();

@@ -73,7 +73,7 @@ public interface StorageEngine extends AutoCloseable {
     Optional<byte[]> get(int range, byte[] key);
 
     /** The values in the order of their keys. */
-    default List<Optional<byte[]>> getAll(int range, List<byte[]> keys) {
+    default List<Optional<byte[]>> multiGet(int range, List<byte[]> keys) {
       return keys.stream().map(key -> get(range, key)).toList();
     }
 

@@ -12,7 +12,7 @@ import io.pekkoraft.internal.eventstore.SequenceConflict;
 import io.pekkoraft.internal.eventstore.replica.StoreView;
 import java.util.ArrayList;
 import java.util.Collections;
-import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -43,7 +43,7 @@ final class FeedScan {
   private final Fetch request;
   private final StoreView view;
   private final long end;
-  private final Map<String, Head> heads = new HashMap<>();
+  private final Map<String, Head> heads = new LinkedHashMap<>();
   private final TreeMap<Long, Reference> references = new TreeMap<>();
   private final List<Entry> entries = new ArrayList<>();
   private boolean mayHideEvents;
@@ -207,7 +207,7 @@ final class FeedScan {
   private List<Optional<byte[]>> lookUp(List<Reference> some) {
     return request.feed().kind() == Feed.Kind.IDS
         ? Collections.nCopies(some.size(), Optional.empty())
-        : view.getAll(some.stream().map(this::keyOf).toList());
+        : view.multiGet(some.stream().map(this::keyOf).toList());
   }
 
   private byte[] keyOf(Reference reference) {

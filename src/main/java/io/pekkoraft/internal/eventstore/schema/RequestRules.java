@@ -123,8 +123,8 @@ public final class RequestRules {
     }
 
     @Override
-    public List<Optional<byte[]>> getAll(List<byte[]> keys) {
-      return view.getAll(keys).stream().map(this::metered).toList();
+    public List<Optional<byte[]>> multiGet(List<byte[]> keys) {
+      return view.multiGet(keys).stream().map(this::metered).toList();
     }
 
     private Optional<byte[]> metered(Optional<byte[]> value) {

@@ -29,6 +29,7 @@ public final class EventWriters {
    * once.
    *
    * @param groups the names of the groups, which run a {@link ReplicaStateMachine}
+   * @param cores of this machine; a simulation passes a constant
    * @return the writers, in the order of {@code groups}
    */
   public static List<EventWriter> start(
@@ -36,6 +37,7 @@ public final class EventWriters {
       List<String> groups,
       RaftSettings raft,
       ClusterClock time,
+      int cores,
       IntSupplier activeFormat,
       Supplier<List<Eviction>> evictions) {
     var timeout = raft.client().timeout();
@@ -49,6 +51,7 @@ public final class EventWriters {
         new WriterSetup(
             new HybridClock(LogicalClock.get(system), time),
             groups.size(),
+            cores,
             budget,
             memory.bytesFor(MemoryBudget.Share.HEADS),
             ReplicaStateMachine.maxBatchBytes(raft),

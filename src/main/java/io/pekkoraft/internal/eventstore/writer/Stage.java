@@ -8,13 +8,19 @@ import java.util.function.Consumer;
 
 /** Items that are served together, by few operations at a time. */
 final class Stage<T> {
-  private static final int MAX_IN_FLIGHT = 2;
+  /** One operation is served while the next is on its way. */
+  static final int MIN_IN_FLIGHT = 2;
 
   final Deque<T> waiting = new ArrayDeque<>();
+  private final int maxInFlight;
   private final List<List<T>> inFlight = new ArrayList<>();
 
+  Stage(int maxInFlight) {
+    this.maxInFlight = maxInFlight;
+  }
+
   void start(int maxItems, Consumer<List<T>> operation) {
-    while (!waiting.isEmpty() && inFlight.size() < MAX_IN_FLIGHT) {
+    while (!waiting.isEmpty() && inFlight.size() < maxInFlight) {
       var items = new ArrayList<T>();
       while (!waiting.isEmpty() && items.size() < maxItems) {
         items.add(waiting.remove());

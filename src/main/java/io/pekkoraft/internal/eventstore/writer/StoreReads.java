@@ -17,13 +17,20 @@ final class StoreReads {
   private final LocalReplica replica;
   private final WriterMailbox mailbox;
   private final WriterSession session;
-  private final Map<Workload, Stage<WriterRequest>> stages =
-      Workload.each(workload -> new Stage<>());
+  private final Map<Workload, Stage<WriterRequest>> stages;
 
-  StoreReads(LocalReplica replica, WriterMailbox mailbox, WriterSession session) {
+  StoreReads(
+      WriterSetup setup, LocalReplica replica, WriterMailbox mailbox, WriterSession session) {
     this.replica = replica;
     this.mailbox = mailbox;
     this.session = session;
+    this.stages =
+        Workload.each(
+            workload ->
+                new Stage<>(
+                    Math.max(
+                        Stage.MIN_IN_FLIGHT,
+                        workload.readerThreads(setup.cores()) / setup.groups())));
   }
 
   void add(WriterRequest job) {

@@ -61,7 +61,7 @@ final class WriterSession {
 
   private final StoreReads reads;
   private final LargeSnapshots snapshots;
-  private final Stage<Reply> confirmations = new Stage<>();
+  private final Stage<Reply> confirmations = new Stage<>(Stage.MIN_IN_FLIGHT);
   private final Watermark watermark;
   private final Watches watches;
 
@@ -125,7 +125,7 @@ final class WriterSession {
     this.jobs = jobs;
     this.pipeline = new BatchPipeline<>(claimed, setup.maxBatchBytes());
     this.heads = new HeadCache(setup.headCacheBytes() / setup.groups());
-    this.reads = new StoreReads(replica, mailbox, this);
+    this.reads = new StoreReads(setup, replica, mailbox, this);
     this.snapshots = new LargeSnapshots(pipeline);
     this.watermark = new Watermark(clock, handover);
     this.watches =

@@ -9,7 +9,7 @@ import java.util.function.Supplier;
 /**
  * What the writers of a node share.
  *
- * @param groups the number of writers, among which the node's caches are divided
+ * @param groups the number of writers, among which the node's caches and threads are divided
  * @param headCacheBytes the memory for the cached heads of all writers
  * @param maxBatchBytes the maximum size of the mutations of a batch, at least 63 KiB
  * @param doubtTimeout how long a writer tries to learn the outcome of a batch that has failed
@@ -19,6 +19,7 @@ import java.util.function.Supplier;
 record WriterSetup(
     HybridClock clock,
     int groups,
+    int cores,
     QueueBudget budget,
     long headCacheBytes,
     int maxBatchBytes,

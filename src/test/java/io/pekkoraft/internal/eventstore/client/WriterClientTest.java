@@ -289,6 +289,16 @@ class WriterClientTest implements EventTransport, PeerTransport {
   }
 
   @Test
+  @DisplayName("large writes do not fill the connection on which small ones follow")
+  void largeWrites() {
+    isHolding = true;
+    IntStream.range(0, 50).forEach(id -> ask(new SaveSnapshot("B|" + id, snapshot(0, 512 << 10))));
+    host.runTasks();
+
+    assertThat(lists).hasSize(4);
+  }
+
+  @Test
   @DisplayName("a request behind a full window times out, and has had no effect")
   void expiresInQueue() {
     isHolding = true;

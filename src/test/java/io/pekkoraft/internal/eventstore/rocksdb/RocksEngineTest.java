@@ -112,7 +112,7 @@ class RocksEngineTest extends StorageEngineContract {
     var keys = IntStream.range(0, 256).mapToObj(i -> new byte[] {(byte) i}).toList();
 
     try (var view = store.view()) {
-      assertThatThrownBy(() -> view.getAll(2, keys)).isInstanceOf(StorageEngine.Damaged.class);
+      assertThatThrownBy(() -> view.multiGet(2, keys)).isInstanceOf(StorageEngine.Damaged.class);
     }
   }
 

@@ -96,7 +96,7 @@ abstract class StorageEngineContract {
     try (var view = store.view()) {
       assertThat(view.get(2, hex("01"))).isEmpty();
       assertThat(view.get(2, hex("02")).orElseThrow()).isEmpty();
-      assertThat(view.getAll(2, List.of(hex("02"), hex("01"), hex("02"))))
+      assertThat(view.multiGet(2, List.of(hex("02"), hex("01"), hex("02"))))
           .map(value -> value.map(bytes -> bytes.length))
           .containsExactly(Optional.of(0), Optional.empty(), Optional.of(0));
     }

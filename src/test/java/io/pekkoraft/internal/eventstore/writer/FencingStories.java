@@ -113,6 +113,7 @@ public final class FencingStories {
                   RaftSettings.create(system),
                   new ClusterClock(
                       () -> 1000 * (1 + cluster.time().toMillis()), () -> cluster.time().toNanos()),
+                  /* cores= */ 2,
                   FormatVersions.SUPPORTED::newest,
                   () -> known)
               .get(0);

@@ -82,6 +82,7 @@ final class ScriptedGroup {
                       new WriterSetup(
                           clock,
                           /* groups= */ 1,
+                          /* cores= */ 2,
                           new QueueBudget(QUEUE_BYTES, QUEUE_BYTES, 1),
                           /* headCacheBytes= */ 1 << 20,
                           TestEvents.MAX_BATCH_BYTES,
