@@ -22,6 +22,9 @@ final class BatchPipeline<W> {
   /** Bounds the bytes in flight. */
   static final int MAX_IN_FLIGHT = 4;
 
+  /** With fewer writes in flight, the group is not busy, and the latency of each matters more. */
+  static final int BUSY_WRITES = 3;
+
   private final long epoch;
   private final int maxStepBytes;
   private final Deque<Unsent<W>> unsent = new ArrayDeque<>();
@@ -104,14 +107,22 @@ final class BatchPipeline<W> {
   }
 
   /**
-   * A batch leaves when the last one has committed, and grows until then: a round costs the
-   * replicas many times as much as a write in it. Only large batches do not wait for each other.
+   * In a busy group, a batch leaves when the last one has committed, and grows until then: a round
+   * costs the replicas many times as much as a write in it. Large batches do not wait.
    */
   private boolean isNextDue() {
     return !unsent.isEmpty()
-        && (sent.isEmpty()
+        && (writesInFlight() < BUSY_WRITES
             || unsent.size() > 1
             || unsent.getFirst().mutations.size() >= maxStepBytes / 2);
+  }
+
+  private int writesInFlight() {
+    var writes = 0;
+    for (var batch : sent) {
+      writes += batch.writes().size();
+    }
+    return writes;
   }
 
   /** Removes and returns the writes that the fence has accepted. */

@@ -81,12 +81,12 @@ class EventWriterTest {
   }
 
   @Test
-  @DisplayName("a write leaves at once, and those that come during its round share the next batch")
+  @DisplayName("a few writes leave at once, and further ones share the next batch")
   void gathering() {
     var writes = IntStream.range(0, 10).mapToObj(id -> propose("A|" + id)).toList();
 
-    for (var committed : List.of(1, 10)) {
-      assertThat(group.uncommitted).hasSize(1);
+    assertThat(group.uncommitted).hasSize(BatchPipeline.BUSY_WRITES);
+    for (var committed : List.of(1, 2, 3, 10)) {
       group.commitOne();
       group.decide();
       assertThat(writes).filteredOn(CompletableFuture::isDone).hasSize(committed);
