@@ -2,6 +2,7 @@ package io.pekkoraft.internal.eventstore.client;
 
 import io.pekkoraft.PeerId;
 import io.pekkoraft.RaftException;
+import io.pekkoraft.internal.common.pekko.ResumeOnFailure;
 import io.pekkoraft.internal.common.util.InternalLimits;
 import io.pekkoraft.internal.eventstore.Workload;
 import io.pekkoraft.internal.group.client.ClientEvent.PeerReply;
@@ -16,7 +17,6 @@ import java.util.function.Consumer;
 import org.apache.pekko.Done;
 import org.apache.pekko.actor.DeadLetterSuppression;
 import org.apache.pekko.actor.typed.Behavior;
-import org.apache.pekko.actor.typed.SupervisorStrategy;
 import org.apache.pekko.actor.typed.javadsl.AbstractBehavior;
 import org.apache.pekko.actor.typed.javadsl.ActorContext;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
@@ -83,8 +83,7 @@ public final class WriterClient extends AbstractBehavior<WriterClient.Message> {
             context ->
                 Behaviors.withTimers(
                     timers -> new WriterClient(context, timers, setup, transport, groups)));
-    return Behaviors.supervise(started)
-        .onFailure(RuntimeException.class, SupervisorStrategy.resume());
+    return ResumeOnFailure.around(Message.class, started);
   }
 
   @Override

@@ -1,6 +1,7 @@
 package io.pekkoraft.internal.eventstore.writer;
 
 import io.pekkoraft.RaftException.NotLeader;
+import io.pekkoraft.internal.common.pekko.ResumeOnFailure;
 import io.pekkoraft.internal.eventstore.Workload;
 import io.pekkoraft.internal.eventstore.replica.Fence;
 import io.pekkoraft.internal.eventstore.replica.ReplicaCommand;
@@ -38,7 +39,6 @@ import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.apache.pekko.actor.typed.Behavior;
-import org.apache.pekko.actor.typed.SupervisorStrategy;
 import org.apache.pekko.actor.typed.javadsl.BehaviorBuilder;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.jspecify.annotations.Nullable;
@@ -95,8 +95,7 @@ final class WriterActor {
                         new WriterActor(setup, new WriterMailbox(context.getSelf(), timers))
                             .idle()));
     // A restart would forget the requests, which would then wait for their timeouts.
-    return Behaviors.supervise(started)
-        .onFailure(RuntimeException.class, SupervisorStrategy.resume());
+    return ResumeOnFailure.around(WriterMessage.class, started);
   }
 
   // The states.

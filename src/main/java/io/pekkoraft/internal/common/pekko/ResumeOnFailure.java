@@ -1,0 +1,33 @@
+package io.pekkoraft.internal.common.pekko;
+
+import org.apache.pekko.actor.typed.Behavior;
+import org.apache.pekko.actor.typed.BehaviorInterceptor;
+import org.apache.pekko.actor.typed.TypedActorContext;
+import org.apache.pekko.actor.typed.javadsl.Behaviors;
+
+/**
+ * Logs an exception of an actor, which then goes on with its next message. Pekko's {@code
+ * Behaviors.supervise} does the same, but code that is compiled against it does not link with Pekko
+ * 1.0.
+ */
+public final class ResumeOnFailure<M> extends BehaviorInterceptor<M, M> {
+  private ResumeOnFailure(Class<M> messages) {
+    super(messages);
+  }
+
+  public static <M> Behavior<M> around(Class<M> messages, Behavior<M> behavior) {
+    return Behaviors.intercept(() -> new ResumeOnFailure<>(messages), behavior);
+  }
+
+  @Override
+  public Behavior<M> aroundReceive(
+      TypedActorContext<M> context, M message, ReceiveTarget<M> target) {
+    try {
+      return target.apply(context, message);
+    } catch (RuntimeException e) {
+      var actor = context.asJava();
+      actor.getLog().error("{} has failed. Please report this error.", actor.getSelf(), e);
+      return Behaviors.same();
+    }
+  }
+}
