@@ -30,6 +30,7 @@ public final class FormerSettings {
           renamed(ROOT, "sharding.capacity", "event-store.capacity"),
           renamed(ROOT, "sharding.lost-after", "event-store.lost-after"),
           renamed(ROOT, "sharding.moves-per-store", "event-store.moves-per-node"),
+          new Former(ROOT + ".event-store.max-linger", "remove it. No timer delays a write now"),
           new Former(
               ROOT + ".persistence.query.max-offset-length",
               "remove it. An offset is now one number"));
