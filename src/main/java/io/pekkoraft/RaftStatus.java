@@ -37,6 +37,8 @@ import org.apache.pekko.annotation.InternalApi;
  * @param incomplete whether {@code dataLoss} concerns the journal, so that the peer does not vote
  * @param diskFull whether the peer stores events on a disk with less free space than {@code
  *     pekko-raft.event-store.min-free-space}. It gets no entries while a quorum has room
+ * @param snapshotProgress how much the peer has received of the snapshot or copy that its leader is
+ *     sending, from 0 to 1; 0 if there is none. For a copy, this is an estimate
  */
 public record RaftStatus(
     PeerId id,
@@ -60,7 +62,8 @@ public record RaftStatus(
     Optional<String> dataLoss,
     Term lastTerm,
     boolean incomplete,
-    boolean diskFull) {
+    boolean diskFull,
+    double snapshotProgress) {
   @InternalApi
   public RaftStatus {}
 
@@ -130,7 +133,8 @@ public record RaftStatus(
         Optional.empty(),
         Term.ZERO,
         false,
-        false);
+        false,
+        0);
   }
 
   public boolean isVoter() {
@@ -233,5 +237,9 @@ public record RaftStatus(
 
   public RaftStatus withDiskFull(boolean diskFull) {
     return with(this, "diskFull", diskFull);
+  }
+
+  public RaftStatus withSnapshotProgress(double snapshotProgress) {
+    return with(this, "snapshotProgress", snapshotProgress);
   }
 }

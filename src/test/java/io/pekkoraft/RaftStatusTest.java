@@ -44,6 +44,7 @@ class RaftStatusTest {
                 .withLastTerm(Term.of(8))
                 .withIncomplete(true)
                 .withDiskFull(true)
+                .withSnapshotProgress(0.5)
                 .withDataLoss(Optional.of("a snapshot")))
         .isEqualTo(
             new RaftStatus(
@@ -68,7 +69,8 @@ class RaftStatusTest {
                 Optional.of("a snapshot"),
                 Term.of(8),
                 true,
-                true))
+                true,
+                0.5))
         .satisfies(status -> assertThat(status.withQuiescent(true).quiescent()).isTrue());
   }
 }

@@ -69,7 +69,8 @@ public record PlacementStatus(
    * @param from the name of the node that the replica leaves; empty if the group gets one more
    *     replica
    * @param to the name of the node that receives it; empty if the group gives the replica up
-   * @param progress the fraction of the group's log that the new replica has applied, from 0 to 1
+   * @param progress how much the new replica has received of its copy, or else has applied of the
+   *     group's log, from 0 to 1
    */
   public record Move(String group, Optional<String> from, Optional<String> to, double progress) {}
 }

@@ -101,7 +101,11 @@ public final class PlacementOperations {
                     peer.map(PlacementOperations::catchUpProgress).orElse(0.0)));
   }
 
+  /** A replica applies nothing until its copy is complete, which may take hours. */
   private static double catchUpProgress(RaftStatus peer) {
+    if (peer.snapshotProgress() > 0) {
+      return peer.snapshotProgress();
+    }
     var target = peer.catchUpTarget().value();
     return target == 0 ? 0 : Math.min(1, (double) peer.lastApplied().value() / target);
   }

@@ -60,7 +60,17 @@ final class PlacementCommands {
   static void print(CtlCommand ctl, PlacementStatus placement) {
     var table = new Table("NODE", "STATE", "ZONE", "REPLICAS", "LEADERS");
     for (var dir : placement.dataDirs()) {
-      table.row(dir.node(), AdminJson.word(dir.state()), dir.zone(), dir.replicas(), dir.leaders());
+      var isReplaced =
+          dir.state() == State.LOST
+              && placement.dataDirs().stream()
+                  .anyMatch(
+                      other -> other.node().equals(dir.node()) && other.state() != State.LOST);
+      table.row(
+          isReplaced ? oldDisk(dir.node()) : dir.node(),
+          AdminJson.word(dir.state()),
+          dir.zone(),
+          dir.replicas(),
+          dir.leaders());
     }
     table.print(ctl.out());
     if (!placement.moves().isEmpty()) {
@@ -81,9 +91,16 @@ final class PlacementCommands {
   static Table moves(List<PlacementStatus.Move> moves) {
     var table = new Table("GROUP", "FROM", "TO", "PROGRESS");
     for (var move : moves) {
-      table.row(move.group(), move.from(), move.to(), Math.round(100 * move.progress()) + " %");
+      var from =
+          move.from().equals(move.to()) ? move.from().map(PlacementCommands::oldDisk) : move.from();
+      table.row(move.group(), from, move.to(), Math.round(100 * move.progress()) + " %");
     }
     return table;
+  }
+
+  /** A node that has returned with an empty data directory has two under one name. */
+  private static String oldDisk(String node) {
+    return node + " (old disk)";
   }
 
   private static String summary(PlacementStatus placement) {

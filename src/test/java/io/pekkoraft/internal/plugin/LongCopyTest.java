@@ -68,6 +68,9 @@ class LongCopyTest {
       start("n3");
       var percent = progressOf(nodes.get("n3"));
       writeUntil(percent, 30);
+      assertThat(await(RaftSharding.get(nodes.get("n3")).placement().status()).moves())
+          .filteredOn(move -> move.group().equals("entities-0"))
+          .allMatch(move -> move.progress() > 0, "shows the progress of the copy");
       PersistenceSystems.stop(nodes.get("n1"));
       start("n1");
       writeUntil(percent, 100);

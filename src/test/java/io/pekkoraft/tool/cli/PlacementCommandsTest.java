@@ -69,6 +69,26 @@ class PlacementCommandsTest {
         .contains("ctl recover");
   }
 
+  @Test
+  @DisplayName("placement tells the old disk of a refilled node from its new one")
+  void refill() throws IOException {
+    var content =
+        """
+        {"withoutQuorum": [],
+         "moves": [{"group": "entities-0", "from": "n1", "to": "n1", "progress": 0.4}],
+         "dataDirs": [{"peer": "s1", "node": "n1", "state": "lost"},
+                      {"peer": "s5", "node": "n1", "state": "up"},
+                      {"peer": "s2", "node": "n2", "state": "lost"}]}
+        """;
+    try (var server = StubServer.start(() -> 200, content)) {
+      assertThat(Shell.run("ctl", "-e", server.endpoint(), "placement").exits(ExitCode.OK).out())
+          .containsPattern("n1 \\(old disk\\) +lost")
+          .containsPattern("n1 +up")
+          .containsPattern("n2 +lost")
+          .containsPattern("entities-0 +n1 \\(old disk\\) +n1 +40 %");
+    }
+  }
+
   private static Shell.Outcome declareLostWithout(String group, Integer... statuses)
       throws IOException {
     var content =

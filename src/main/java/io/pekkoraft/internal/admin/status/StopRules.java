@@ -108,7 +108,8 @@ public final class StopRules {
     if (cluster.paused()) {
       return " Moves are paused: run `pekko-raft ctl placement resume`.";
     }
-    return cluster.downNodes().isEmpty()
+    var replaced = cluster.moves().stream().flatMap(move -> move.from().stream()).toList();
+    return cluster.downNodes().stream().allMatch(down -> replaced.contains(down.name()))
         ? " `pekko-raft ctl placement` shows the progress."
         : " Start the nodes that are down, or give them up with `pekko-raft ctl declare-lost`.";
   }

@@ -14,6 +14,7 @@ import io.pekkoraft.internal.placement.plan.PlacementTable.Move;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -209,7 +210,7 @@ public final class PlacementDriver extends AbstractBehavior<PlacementDriver.Mess
 
     if (!table.equals(result.table())) {
       logDataDirChanges(next);
-
+      logMoves(next);
       table = result.table();
       endedMoves.keySet().retainAll(next.moves());
       firstVersions.keySet().retainAll(next.moves());
@@ -270,6 +271,34 @@ public final class PlacementDriver extends AbstractBehavior<PlacementDriver.Mess
     if (!changes.isEmpty()) {
       getContext().getLog().info("In the placement table, {}.", String.join(", ", changes));
     }
+  }
+
+  private void logMoves(PlacementTable next) {
+    var before = table.map(PlacementTable::moves).orElse(List.of());
+    var log = getContext().getLog();
+    for (var move : before) {
+      if (!next.moves().contains(move)) {
+        var isComplete = endedMoves.get(move) == ReplicaMove.StepResult.COMPLETED;
+        log.info("{} is {}.", describe(move, table.get()), isComplete ? "complete" : "cancelled");
+      }
+    }
+    for (var move : next.moves()) {
+      if (!before.contains(move)) {
+        log.info("{} is under way.", describe(move, next));
+      }
+    }
+  }
+
+  private static String describe(Move move, PlacementTable table) {
+    return "The move of a replica of "
+        + move.group()
+        + (move.hasSource() ? " from " + describe(move.from(), table) : "")
+        + (move.hasTarget() ? " to " + describe(move.to(), table) : "");
+  }
+
+  private static String describe(int number, PlacementTable table) {
+    var dataDir = table.dataDirs().get(number);
+    return "data directory " + number + (dataDir == null ? "" : " on node " + dataDir.node());
   }
 
   // Moves.

@@ -107,6 +107,11 @@ final class Follower extends Role {
     return installer.receiving();
   }
 
+  @Override
+  double incomingSnapshotProgress() {
+    return installer.progress();
+  }
+
   /** Appends the leader's entries if this peer's log contains the position before them (§5.3). */
   private Role onAppendEntries(AppendEntries request) {
     peer.leasePromise().give(request.leaseNanos());

@@ -42,7 +42,8 @@ record PeerInspector(Peer peer, PeerState state, RoleTransitions transitions, Ro
         state.dataLoss().description(),
         log.last().term(),
         state.dataLoss().isIncomplete(),
-        peer.context().isDiskFull());
+        peer.context().isDiskFull(),
+        role.incomingSnapshotProgress());
   }
 
   /** The peer's details, with at most {@code maxEntries} entries from the end of its log. */

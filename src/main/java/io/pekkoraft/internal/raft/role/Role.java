@@ -392,6 +392,11 @@ public abstract class Role extends AbstractBehavior<RaftMessage> {
     return Optional.empty();
   }
 
+  /** How much of {@link #incomingSnapshot} has arrived, from 0 to 1. */
+  double incomingSnapshotProgress() {
+    return 0;
+  }
+
   /** The facts that only a leader knows. */
   Optional<PeerFacts.LeaderFacts> leaderFacts() {
     return Optional.empty();

@@ -65,6 +65,17 @@ final class SnapshotInstaller {
         .filter(this::isNeeded);
   }
 
+  /** How much has arrived of what {@link #receiving} names, from 0 to 1. */
+  double progress() {
+    if (receiving().isEmpty()) {
+      return 0;
+    }
+    // In a copy, the receiver knows only one part.
+    return context.diskState().isEmpty()
+        ? receiver.progress()
+        : lastPart.map(part -> part.cursor().progress()).orElse(0.0);
+  }
+
   private boolean isNeeded(LogPosition snapshot) {
     var committed = state.log().committed();
     return snapshot.index().isAfter(committed)

@@ -21,10 +21,15 @@ class StopRulesTest {
    * @param groups separated by spaces. Each letter is a voter's node; a capital one is healthy
    */
   private static ClusterStatus seenBy(String self, String groups, PlacementStatus.Move... moves) {
+    return seenBy(self, List.of(), groups, moves);
+  }
+
+  private static ClusterStatus seenBy(
+      String self, List<ClusterStatus.Node> nodes, String groups, PlacementStatus.Move... moves) {
     return new ClusterStatus(
         Instant.EPOCH,
         self,
-        List.of(),
+        nodes,
         Stream.of(groups.split(" ")).map(StopRulesTest::group).toList(),
         List.of(moves),
         false,
@@ -90,5 +95,25 @@ class StopRulesTest {
   void jointConfiguration() {
     var move = new PlacementStatus.Move("ABN", Optional.of("N"), Optional.of("N"), 1);
     assertThat(StopRules.whyHoldRollout(seenBy("N", "ABN", move))).isPresent();
+  }
+
+  @Test
+  @DisplayName("nobody is told to start a node whose replica is being replaced")
+  void remedy() {
+    var lost =
+        List.of(
+            new ClusterStatus.Node(
+                "N",
+                PlacementStatus.State.LOST,
+                Optional.empty(),
+                1,
+                0,
+                Optional.empty(),
+                Optional.empty()));
+    var move = new PlacementStatus.Move("ABn", Optional.of("N"), Optional.of("N"), 0.5);
+    assertThat(StopRules.whyHoldRollout(seenBy("N", lost, "ABn")).orElseThrow())
+        .contains("Start the nodes that are down");
+    assertThat(StopRules.whyHoldRollout(seenBy("N", lost, "ABn", move)).orElseThrow())
+        .endsWith("shows the progress.");
   }
 }
