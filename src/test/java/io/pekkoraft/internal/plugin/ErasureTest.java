@@ -237,6 +237,8 @@ class ErasureTest {
     PersistenceSystems.stop(first);
 
     var node = systems.start("one", SETTINGS + SHORT_DEADLINE);
+    // No erasure is pending until the peer has replayed the deletion from its log.
+    awaitValue(() -> secret.filesIn(data), List::isEmpty);
     awaitErasure(node);
     assertErased(data);
 
