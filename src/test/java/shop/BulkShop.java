@@ -1,8 +1,8 @@
 package shop;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
-import io.pekkoraft.RaftEvent.ReceivingSnapshot;
-import io.pekkoraft.sharding.javadsl.RaftSharding;
+import io.pekkoraft.admin.RaftEvent.ReceivingSnapshot;
+import io.pekkoraft.store.javadsl.RaftStore;
 import java.lang.management.ManagementFactory;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -132,7 +132,7 @@ public final class BulkShop extends AllDirectives {
     var listener =
         Behaviors.<ReceivingSnapshot>receiveMessage(
             event -> {
-              if (event.group().equals(RaftSharding.groupName(0))) {
+              if (event.group().equals(RaftStore.groupName(0))) {
                 system.log().info("This node {}.", event.description());
                 copiedPercent = event.percent();
               }

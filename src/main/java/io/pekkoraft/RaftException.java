@@ -94,7 +94,7 @@ public abstract sealed class RaftException extends RuntimeException {
       NO_QUORUM,
       /** The change would leave no voters. */
       NO_VOTER_LEFT,
-      /** More than {@link Configuration#MAX_PEERS} peers would receive the log. */
+      /** More than {@code Configuration.MAX_PEERS} peers would receive the log. */
       TOO_MANY_PEERS
     }
 

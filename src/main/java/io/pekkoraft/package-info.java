@@ -1,11 +1,9 @@
 /**
- * Value types, settings, events and errors of the library, and the types that an application
- * implements, such as {@code StateMachine}.
+ * For the author of a state machine: {@code StateMachine}, its commands, queries and effects, and
+ * the errors of a request.
  *
- * <p>The entry points are in {@code io.pekkoraft.javadsl}.
- *
- * <p>May depend on the JDK, Typesafe Config, Pekko's actors and serialization, {@code
- * internal.common.util} and {@code internal.common.digest}.
+ * <p>{@code io.pekkoraft.javadsl} spawns a group that runs the state machine. An application of
+ * Pekko Persistence needs neither package, and begins at {@code io.pekkoraft.store.javadsl}.
  */
 @NullMarked
 package io.pekkoraft;

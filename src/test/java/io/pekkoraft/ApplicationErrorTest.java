@@ -10,6 +10,8 @@ import io.pekkoraft.RaftException.ChangeRefused;
 import io.pekkoraft.RaftException.OutcomeUnknown;
 import io.pekkoraft.RaftException.Overloaded;
 import io.pekkoraft.SumMachine.Add;
+import io.pekkoraft.admin.Diagnostic;
+import io.pekkoraft.admin.Explanation;
 import io.pekkoraft.javadsl.RaftGroup;
 import java.io.IOException;
 import java.io.InputStream;

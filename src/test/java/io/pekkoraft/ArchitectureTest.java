@@ -100,7 +100,7 @@ class ArchitectureTest {
           "org.apache.pekko.cluster..",
           List.of("..placement.cluster", "..internal.downing"),
           "org.apache.pekko.http..",
-          List.of("..admin.http", "..admin.console", "..management"),
+          List.of("..internal.http..", "..management"),
           "org.pcollections..",
           List.of(),
           "java.sql..",
@@ -237,6 +237,9 @@ class ArchitectureTest {
                       "java..",
                       "com.fasterxml.jackson.annotation",
                       "io.pekkoraft",
+                      "io.pekkoraft.admin",
+                      "io.pekkoraft.protocol",
+                      "io.pekkoraft.settings",
                       "io.pekkoraft.internal.common.util")
                   .or(resideInAnyPackage(PURE_PACKAGES)));
 
@@ -328,14 +331,14 @@ class ArchitectureTest {
   static final ArchRule THE_WAL_DOES_NOT_DEPEND_ON_RAFT =
       noClasses()
           .that()
-          .resideInAnyPackage("io.pekkoraft.journal", "io.pekkoraft.internal.raft.wal")
+          .resideInAnyPackage("io.pekkoraft.internal.raft.wal")
           .should()
           .dependOnClassesThat(
               resideInAnyPackage("io.pekkoraft..")
+                  .and(not(nameMatching(".*[.]admin[.]Wal.*")))
                   .and(
                       not(
                           resideInAnyPackage(
-                              "io.pekkoraft.journal",
                               "io.pekkoraft.internal.raft.wal",
                               "io.pekkoraft.internal.common.files",
                               "io.pekkoraft.internal.common.pekko"))));
@@ -353,9 +356,10 @@ class ArchitectureTest {
       noClasses()
           .that()
           .resideOutsideOfPackages(
-              "io.pekkoraft.backup..",
+              "io.pekkoraft.admin.backup",
+              "io.pekkoraft.store..",
               "io.pekkoraft.tool..",
-              "io.pekkoraft.internal.admin.http",
+              "io.pekkoraft.internal.http",
               "io.pekkoraft.internal.admin.backup",
               "io.pekkoraft.internal.admin.objectstore",
               "io.pekkoraft.internal.common.files",
@@ -455,7 +459,7 @@ class ArchitectureTest {
   static final ArchRule MUTATING_ADMIN_ROUTES_REQUIRE_THE_ADMIN_TOKEN =
       noClasses()
           .that()
-          .doNotHaveFullyQualifiedName("io.pekkoraft.internal.admin.http.AdminDirectives")
+          .doNotHaveFullyQualifiedName("io.pekkoraft.internal.http.AdminDirectives")
           .and()
           .doNotHaveFullyQualifiedName("io.pekkoraft.tool.demo.KeyValueRoute")
           .and()

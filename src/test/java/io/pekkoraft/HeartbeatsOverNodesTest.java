@@ -14,6 +14,7 @@ import io.pekkoraft.internal.transport.NodeMessage.CoalescedMessages;
 import io.pekkoraft.internal.transport.NodeMessage.PeerDelivery;
 import io.pekkoraft.internal.transport.node.NodeTraffic;
 import io.pekkoraft.javadsl.RaftGroup;
+import io.pekkoraft.settings.RaftSettings;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.ConcurrentHashMap;

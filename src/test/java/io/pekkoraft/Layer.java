@@ -7,20 +7,22 @@ import java.util.List;
  * facade leads upwards. Layers of the same height do not use each other.
  */
 enum Layer {
-  TOOL(10, "tool"),
-  TEST_KIT(10, "testkit"),
-  NODE(9, "internal.node", "management", "sharding.javadsl.RaftSharding"),
-  ADMIN(8, "internal.admin", "backup", "status"),
+  TOOL(12, "tool"),
+  TEST_KIT(12, "testkit"),
+  HTTP(11, "internal.http", "admin.management"),
+  STORE(10, "store"),
+  NODE(9, "internal.node", "sharding.javadsl.RaftSharding"),
+  ADMIN(8, "internal.admin"),
   PLUGIN(7, "internal.plugin", "persistence"),
-  ENTITY(7, "internal.entity", "sharding.javadsl"),
+  ENTITY(7, "internal.entity", "sharding"),
   EVENT_STORE(6, "internal.eventstore"),
   DOWNING(6, "internal.downing"),
-  PLACEMENT(5, "internal.placement", "sharding"),
-  GROUP(4, "internal.group", "javadsl", "health"),
+  PLACEMENT(5, "internal.placement"),
+  GROUP(4, "internal.group", "javadsl", "admin.health"),
   TRANSPORT(3, "internal.transport", "tls"),
-  RAFT(2, "internal.raft", "journal"),
+  RAFT(2, "internal.raft"),
   /** Also has the value types in {@code io.pekkoraft} itself. */
-  COMMON(1, "internal.common");
+  COMMON(1, "internal.common", "admin", "protocol", "settings");
 
   private static final String ROOT = "io.pekkoraft.";
 

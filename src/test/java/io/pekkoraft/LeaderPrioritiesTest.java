@@ -3,6 +3,8 @@ package io.pekkoraft;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.typesafe.config.ConfigFactory;
+import io.pekkoraft.settings.LeaderPriorities;
+import io.pekkoraft.settings.RaftSettings;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Set;

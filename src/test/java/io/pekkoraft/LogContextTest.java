@@ -11,6 +11,7 @@ import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.SumMachine.Add;
 import io.pekkoraft.javadsl.Raft;
 import io.pekkoraft.javadsl.RaftGroup;
+import io.pekkoraft.protocol.ClientMessage;
 import java.util.List;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;

@@ -3,7 +3,8 @@ package io.pekkoraft;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.pekkoraft.SnapshotPolicy.AppliedEntries;
+import io.pekkoraft.settings.SnapshotPolicy;
+import io.pekkoraft.settings.SnapshotPolicy.AppliedEntries;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.SumMachine.Add;
 import io.pekkoraft.SumMachine.Get;
+import io.pekkoraft.admin.RaftEvent;
 import io.pekkoraft.javadsl.RaftGroup;
 import java.nio.file.Path;
 import java.util.ArrayList;

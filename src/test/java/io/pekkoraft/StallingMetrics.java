@@ -1,13 +1,13 @@
 package io.pekkoraft;
 
-import io.pekkoraft.journal.JournalMetrics;
+import io.pekkoraft.admin.WalMetrics;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.apache.pekko.actor.ClassicActorSystemProvider;
 
 /** Simulates a stalled disk: blocks the journal's thread after a sync until the stall ends. */
-public final class StallingMetrics implements JournalMetrics, JournalMetrics.Factory {
+public final class StallingMetrics implements WalMetrics, WalMetrics.Factory {
   private static volatile CompletableFuture<Void> stall = CompletableFuture.completedFuture(null);
 
   public static void beginStall() {
@@ -19,7 +19,7 @@ public final class StallingMetrics implements JournalMetrics, JournalMetrics.Fac
   }
 
   @Override
-  public JournalMetrics of(ClassicActorSystemProvider system) {
+  public WalMetrics of(ClassicActorSystemProvider system) {
     return this;
   }
 

@@ -5,6 +5,8 @@ import static io.pekkoraft.Transfers.transferLeadership;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.typesafe.config.ConfigFactory;
+import io.pekkoraft.admin.Diagnostic;
+import io.pekkoraft.admin.RaftEvent;
 import io.pekkoraft.javadsl.RaftGroup;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicInteger;

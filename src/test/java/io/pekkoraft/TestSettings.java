@@ -1,6 +1,7 @@
 package io.pekkoraft;
 
 import com.typesafe.config.ConfigFactory;
+import io.pekkoraft.settings.RaftSettings;
 import io.pekkoraft.testkit.SettingsWithLimits;
 import org.apache.pekko.actor.typed.ActorSystem;
 

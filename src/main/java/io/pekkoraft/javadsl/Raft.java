@@ -2,12 +2,12 @@ package io.pekkoraft.javadsl;
 
 import static java.util.Objects.requireNonNull;
 
-import io.pekkoraft.ClientMessage;
-import io.pekkoraft.Configuration;
 import io.pekkoraft.PeerId;
-import io.pekkoraft.RaftSettings;
 import io.pekkoraft.StateMachine;
+import io.pekkoraft.admin.Configuration;
 import io.pekkoraft.internal.group.PeerFactory;
+import io.pekkoraft.protocol.ClientMessage;
+import io.pekkoraft.settings.RaftSettings;
 import java.util.Set;
 import java.util.function.Supplier;
 import org.apache.pekko.actor.typed.Behavior;

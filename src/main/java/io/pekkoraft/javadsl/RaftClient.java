@@ -1,18 +1,18 @@
 package io.pekkoraft.javadsl;
 
 import io.pekkoraft.Command;
-import io.pekkoraft.Configuration;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.Query;
-import io.pekkoraft.RaftClientRequest;
 import io.pekkoraft.RaftException;
-import io.pekkoraft.RaftSettings;
 import io.pekkoraft.ReadConsistency;
+import io.pekkoraft.admin.Configuration;
 import io.pekkoraft.internal.common.util.Ask;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
 import io.pekkoraft.internal.group.GroupPeers;
 import io.pekkoraft.internal.group.client.ClientSetup;
 import io.pekkoraft.internal.group.client.RaftClientActor;
+import io.pekkoraft.protocol.RaftClientRequest;
+import io.pekkoraft.settings.RaftSettings;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.Set;

@@ -2,17 +2,14 @@ package io.pekkoraft.javadsl;
 
 import static java.util.Objects.requireNonNull;
 
-import io.pekkoraft.ClientMessage.Propose;
-import io.pekkoraft.ClientMessage.Read;
-import io.pekkoraft.ClientMessage.Request;
 import io.pekkoraft.Command;
-import io.pekkoraft.Configuration;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.Query;
 import io.pekkoraft.RaftException;
-import io.pekkoraft.RaftSettings;
 import io.pekkoraft.ReadConsistency;
 import io.pekkoraft.StateMachine;
+import io.pekkoraft.admin.Configuration;
+import io.pekkoraft.admin.WalException;
 import io.pekkoraft.internal.common.util.Ask;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
 import io.pekkoraft.internal.group.GroupGuardian;
@@ -24,7 +21,10 @@ import io.pekkoraft.internal.group.PeerStorage;
 import io.pekkoraft.internal.group.client.PendingRequest.Retry;
 import io.pekkoraft.internal.transport.PeerLocator;
 import io.pekkoraft.internal.transport.node.RaftNode;
-import io.pekkoraft.journal.JournalException;
+import io.pekkoraft.protocol.ClientMessage.Propose;
+import io.pekkoraft.protocol.ClientMessage.Read;
+import io.pekkoraft.protocol.ClientMessage.Request;
+import io.pekkoraft.settings.RaftSettings;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
@@ -97,7 +97,7 @@ public final class RaftGroup {
    * @throws IllegalArgumentException if a name or a setting is invalid, or the machine's state
    *     cannot be written to a snapshot
    * @throws IllegalStateException if one of the peers is running already
-   * @throws JournalException if the embedded journal cannot be opened
+   * @throws WalException if the embedded journal cannot be opened
    */
   public static RaftGroup spawn(
       ActorSystem<?> system,
@@ -134,7 +134,7 @@ public final class RaftGroup {
    *     directory belongs to another peer of the group, or the machine's state cannot be written to
    *     a snapshot
    * @throws IllegalStateException if the peer is running already
-   * @throws JournalException if the embedded journal cannot be opened
+   * @throws WalException if the embedded journal cannot be opened
    */
   public static RaftGroup spawn(
       ActorSystem<?> system,
@@ -169,7 +169,7 @@ public final class RaftGroup {
    *     directory belongs to another peer of the group, or the machine's state cannot be written to
    *     a snapshot
    * @throws IllegalStateException if the peer is running already
-   * @throws JournalException if the embedded journal cannot be opened
+   * @throws WalException if the embedded journal cannot be opened
    */
   public static RaftGroup join(
       ActorSystem<?> system,

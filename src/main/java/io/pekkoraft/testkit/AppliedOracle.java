@@ -1,13 +1,13 @@
 package io.pekkoraft.testkit;
 
 import io.pekkoraft.Command;
-import io.pekkoraft.LogEntry;
 import io.pekkoraft.LogIndex;
-import io.pekkoraft.LogPosition;
 import io.pekkoraft.PeerId;
-import io.pekkoraft.SessionId;
 import io.pekkoraft.Term;
+import io.pekkoraft.admin.LogEntry;
+import io.pekkoraft.admin.LogPosition;
 import io.pekkoraft.internal.raft.rules.session.SessionEntry;
+import io.pekkoraft.protocol.SessionId;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.TreeMap;

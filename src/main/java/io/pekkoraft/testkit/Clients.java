@@ -1,13 +1,13 @@
 package io.pekkoraft.testkit;
 
-import io.pekkoraft.ClientMessage.Propose;
-import io.pekkoraft.ClientMessage.Read;
 import io.pekkoraft.Command;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.Query;
 import io.pekkoraft.RaftException.NotLeader;
-import io.pekkoraft.RaftMessage;
 import io.pekkoraft.ReadConsistency;
+import io.pekkoraft.protocol.ClientMessage.Propose;
+import io.pekkoraft.protocol.ClientMessage.Read;
+import io.pekkoraft.protocol.RaftMessage;
 import io.pekkoraft.testkit.linearizability.History;
 import java.util.IdentityHashMap;
 import java.util.Map;

@@ -1,7 +1,7 @@
 package io.pekkoraft.testkit;
 
-import io.pekkoraft.Configuration;
 import io.pekkoraft.PeerId;
+import io.pekkoraft.admin.Configuration;
 import io.pekkoraft.internal.raft.persistence.PeerEvent;
 import java.util.List;
 import java.util.Map;

@@ -2,7 +2,6 @@ package io.pekkoraft.testkit;
 
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
-import io.pekkoraft.Bytes;
 import io.pekkoraft.Command;
 import io.pekkoraft.CommandContext;
 import io.pekkoraft.Effect;
@@ -10,6 +9,7 @@ import io.pekkoraft.LogIndex;
 import io.pekkoraft.SnapshotFormat;
 import io.pekkoraft.StateMachine;
 import io.pekkoraft.Term;
+import io.pekkoraft.admin.Bytes;
 import io.pekkoraft.internal.raft.serialization.PekkoCommandCodec;
 import io.pekkoraft.sharding.RaftEntity;
 import java.io.ByteArrayInputStream;

@@ -1,7 +1,7 @@
 package io.pekkoraft.testkit;
 
 import io.pekkoraft.PeerId;
-import io.pekkoraft.RaftStatus;
+import io.pekkoraft.admin.RaftStatus;
 import io.pekkoraft.testkit.Coverage.Kind;
 import io.pekkoraft.testkit.Request.Outcome;
 import java.util.HashMap;

@@ -1,11 +1,11 @@
 package io.pekkoraft.testkit;
 
-import io.pekkoraft.Configuration;
-import io.pekkoraft.MembershipChange;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.RaftException.ChangeRefused;
-import io.pekkoraft.RaftStatus;
-import io.pekkoraft.VersionedConfiguration;
+import io.pekkoraft.admin.Configuration;
+import io.pekkoraft.admin.MembershipChange;
+import io.pekkoraft.admin.RaftStatus;
+import io.pekkoraft.admin.VersionedConfiguration;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;

@@ -1,11 +1,11 @@
 package io.pekkoraft.testkit;
 
-import io.pekkoraft.GroupId;
 import io.pekkoraft.PeerId;
-import io.pekkoraft.RaftMessage;
+import io.pekkoraft.admin.GroupId;
 import io.pekkoraft.internal.raft.protocol.Envelope;
 import io.pekkoraft.internal.raft.protocol.PeerMessage;
 import io.pekkoraft.internal.raft.protocol.PeerNetwork;
+import io.pekkoraft.protocol.RaftMessage;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.Collection;

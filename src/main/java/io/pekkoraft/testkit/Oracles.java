@@ -1,12 +1,12 @@
 package io.pekkoraft.testkit;
 
 import io.pekkoraft.Command;
-import io.pekkoraft.Configuration;
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.PeerId;
-import io.pekkoraft.RaftEvent;
-import io.pekkoraft.RaftStatus;
 import io.pekkoraft.Term;
+import io.pekkoraft.admin.Configuration;
+import io.pekkoraft.admin.RaftEvent;
+import io.pekkoraft.admin.RaftStatus;
 import io.pekkoraft.internal.common.util.ApplicationCode.ApplicationFailure;
 import io.pekkoraft.internal.raft.persistence.PeerEvent;
 import io.pekkoraft.internal.raft.protocol.PeerMessage;

@@ -1,12 +1,12 @@
 package io.pekkoraft.testkit;
 
-import io.pekkoraft.GroupId;
-import io.pekkoraft.Incarnation;
-import io.pekkoraft.LogEntry;
 import io.pekkoraft.LogIndex;
-import io.pekkoraft.LogPosition;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.Term;
+import io.pekkoraft.admin.GroupId;
+import io.pekkoraft.admin.Incarnation;
+import io.pekkoraft.admin.LogEntry;
+import io.pekkoraft.admin.LogPosition;
 import io.pekkoraft.internal.raft.protocol.Envelope;
 import io.pekkoraft.internal.raft.protocol.PeerMessage;
 import io.pekkoraft.internal.raft.rules.log.EntryBatch;

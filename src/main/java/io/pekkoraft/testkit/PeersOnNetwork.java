@@ -1,14 +1,14 @@
 package io.pekkoraft.testkit;
 
-import io.pekkoraft.ClientMessage.GetMembers;
-import io.pekkoraft.ClientMessage.Propose;
-import io.pekkoraft.ClientMessage.Read;
 import io.pekkoraft.PeerId;
-import io.pekkoraft.RaftMessage;
 import io.pekkoraft.internal.common.util.Ask;
 import io.pekkoraft.internal.group.PeerRegistry;
 import io.pekkoraft.internal.raft.protocol.PeerNetwork;
 import io.pekkoraft.internal.raft.protocol.ReadBatch;
+import io.pekkoraft.protocol.ClientMessage.GetMembers;
+import io.pekkoraft.protocol.ClientMessage.Propose;
+import io.pekkoraft.protocol.ClientMessage.Read;
+import io.pekkoraft.protocol.RaftMessage;
 import java.util.Map;
 import java.util.TreeMap;
 import org.apache.pekko.actor.typed.ActorRef;

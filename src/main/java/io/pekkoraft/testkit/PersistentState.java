@@ -1,13 +1,13 @@
 package io.pekkoraft.testkit;
 
-import io.pekkoraft.Configuration;
-import io.pekkoraft.GroupId;
-import io.pekkoraft.Incarnation;
-import io.pekkoraft.LogEntry;
 import io.pekkoraft.LogIndex;
-import io.pekkoraft.LogPosition;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.Term;
+import io.pekkoraft.admin.Configuration;
+import io.pekkoraft.admin.GroupId;
+import io.pekkoraft.admin.Incarnation;
+import io.pekkoraft.admin.LogEntry;
+import io.pekkoraft.admin.LogPosition;
 import io.pekkoraft.internal.raft.persistence.PeerEvent;
 import io.pekkoraft.internal.raft.rules.log.EntryBatch;
 import io.pekkoraft.internal.raft.rules.membership.ConfigurationFormat;

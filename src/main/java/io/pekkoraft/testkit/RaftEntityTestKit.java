@@ -2,7 +2,6 @@ package io.pekkoraft.testkit;
 
 import io.pekkoraft.RaftException;
 import io.pekkoraft.RaftException.CommandRefused;
-import io.pekkoraft.RaftSettings;
 import io.pekkoraft.internal.common.digest.ReadBackComparison;
 import io.pekkoraft.internal.common.util.PersistenceIds;
 import io.pekkoraft.internal.entity.EntityEnvironment;
@@ -15,6 +14,7 @@ import io.pekkoraft.internal.eventstore.Payload;
 import io.pekkoraft.internal.eventstore.client.PayloadCodec;
 import io.pekkoraft.internal.eventstore.replica.ReplicaStateMachine;
 import io.pekkoraft.internal.eventstore.schema.InMemoryEventGroup;
+import io.pekkoraft.settings.RaftSettings;
 import io.pekkoraft.sharding.Entity;
 import io.pekkoraft.sharding.RaftEntity;
 import java.util.ArrayDeque;

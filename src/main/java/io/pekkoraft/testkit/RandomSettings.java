@@ -1,6 +1,6 @@
 package io.pekkoraft.testkit;
 
-import io.pekkoraft.RaftSettings;
+import io.pekkoraft.settings.RaftSettings;
 import java.util.random.RandomGenerator;
 
 /**

@@ -3,9 +3,9 @@ package io.pekkoraft.testkit;
 import static io.pekkoraft.internal.common.util.InternalLimits.DEFAULT;
 
 import com.typesafe.config.Config;
-import io.pekkoraft.RaftSettings;
 import io.pekkoraft.internal.common.util.InternalLimits;
 import io.pekkoraft.internal.common.util.SnapshotTransferLimits;
+import io.pekkoraft.settings.RaftSettings;
 import java.time.Duration;
 import org.apache.pekko.annotation.InternalApi;
 

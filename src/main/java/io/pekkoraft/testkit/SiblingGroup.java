@@ -1,9 +1,8 @@
 package io.pekkoraft.testkit;
 
-import io.pekkoraft.Configuration;
 import io.pekkoraft.PeerId;
-import io.pekkoraft.RaftMessage;
-import io.pekkoraft.RaftMetrics;
+import io.pekkoraft.admin.Configuration;
+import io.pekkoraft.admin.RaftMetrics;
 import io.pekkoraft.internal.eventstore.replica.ReplicaStateMachine;
 import io.pekkoraft.internal.group.PeerFactory;
 import io.pekkoraft.internal.group.PeerRegistry;
@@ -12,6 +11,7 @@ import io.pekkoraft.internal.raft.persistence.MemoryBudget;
 import io.pekkoraft.internal.raft.protocol.Envelope;
 import io.pekkoraft.internal.raft.protocol.PeerFailureDetector;
 import io.pekkoraft.internal.raft.protocol.PeerNetwork;
+import io.pekkoraft.protocol.RaftMessage;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Consumer;

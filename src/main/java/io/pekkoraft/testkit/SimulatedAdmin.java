@@ -1,17 +1,17 @@
 package io.pekkoraft.testkit;
 
-import io.pekkoraft.ClientMessage.ChangeMembership;
-import io.pekkoraft.ClientMessage.GetStatus;
-import io.pekkoraft.ClientMessage.SkipEntry;
-import io.pekkoraft.ClientMessage.TransferLeadership;
 import io.pekkoraft.LogIndex;
-import io.pekkoraft.LogPosition;
-import io.pekkoraft.MembershipChange;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.RaftException.OutcomeUnknown;
-import io.pekkoraft.RaftStatus;
 import io.pekkoraft.Term;
-import io.pekkoraft.VersionedConfiguration;
+import io.pekkoraft.admin.LogPosition;
+import io.pekkoraft.admin.MembershipChange;
+import io.pekkoraft.admin.RaftStatus;
+import io.pekkoraft.admin.VersionedConfiguration;
+import io.pekkoraft.protocol.ClientMessage.ChangeMembership;
+import io.pekkoraft.protocol.ClientMessage.GetStatus;
+import io.pekkoraft.protocol.ClientMessage.SkipEntry;
+import io.pekkoraft.protocol.ClientMessage.TransferLeadership;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Optional;

@@ -1,16 +1,16 @@
 package io.pekkoraft.testkit;
 
-import io.pekkoraft.ClientMessage;
 import io.pekkoraft.Command;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.Query;
-import io.pekkoraft.RaftClientRequest;
-import io.pekkoraft.RaftSettings;
 import io.pekkoraft.ReadConsistency;
-import io.pekkoraft.SerialNumber;
 import io.pekkoraft.internal.group.client.ClientSetup;
 import io.pekkoraft.internal.group.client.PeerTransport;
 import io.pekkoraft.internal.group.client.RaftClientActor;
+import io.pekkoraft.protocol.ClientMessage;
+import io.pekkoraft.protocol.RaftClientRequest;
+import io.pekkoraft.protocol.SerialNumber;
+import io.pekkoraft.settings.RaftSettings;
 import io.pekkoraft.testkit.linearizability.History;
 import java.time.Duration;
 import java.util.ArrayList;

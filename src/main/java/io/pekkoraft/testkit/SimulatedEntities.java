@@ -11,6 +11,7 @@ import io.pekkoraft.internal.common.util.Slices;
 import io.pekkoraft.internal.entity.EntityEnvironment;
 import io.pekkoraft.internal.entity.region.CommandDelivery;
 import io.pekkoraft.internal.entity.region.EntityLimits;
+import io.pekkoraft.internal.entity.region.EntitySettings;
 import io.pekkoraft.internal.entity.region.GroupProcessor;
 import io.pekkoraft.internal.eventstore.replica.Mutations;
 import io.pekkoraft.internal.eventstore.replica.ReplicaCommand;
@@ -18,7 +19,6 @@ import io.pekkoraft.internal.eventstore.replica.ReplicaStateMachine;
 import io.pekkoraft.internal.eventstore.writer.EventWriters;
 import io.pekkoraft.sharding.Entity;
 import io.pekkoraft.sharding.EntityTypeKey;
-import io.pekkoraft.sharding.ShardingSettings;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -80,7 +80,7 @@ public final class SimulatedEntities {
   /**
    * Restarts the processes of a {@link #simulation()} with these entity types.
    *
-   * @param groups the number of entity groups, from 1 to 1024. Faults affect all of them; the
+   * @param groups the number of event groups, from 1 to 1024. Faults affect all of them; the
    *     cluster's methods about leaders and members concern the first
    */
   public static SimulatedEntities start(Cluster cluster, int groups, Entity<?>... types) {
@@ -95,15 +95,10 @@ public final class SimulatedEntities {
 
   private void start(PeerProcess process) {
     var system = process.system();
-    var defaults = ShardingSettings.create(system);
+    var defaults = EntitySettings.of(system);
     var limits =
         new EntityLimits(
-            new ShardingSettings(
-                defaults.groups(),
-                defaults.replicas(),
-                PASSIVATE_IDLE_AFTER,
-                defaults.maxWaiting()),
-            HEAP_BYTES);
+            new EntitySettings(PASSIVATE_IDLE_AFTER, defaults.maxWaiting()), HEAP_BYTES);
     var processors = new ArrayList<ActorRef<GroupProcessor.Message>>();
     for (var writer :
         EventWriters.start(

@@ -1,7 +1,7 @@
 package io.pekkoraft.testkit;
 
-import io.pekkoraft.Bytes;
-import io.pekkoraft.LogPosition;
+import io.pekkoraft.admin.Bytes;
+import io.pekkoraft.admin.LogPosition;
 import io.pekkoraft.internal.raft.rules.snapshot.Checksum;
 import io.pekkoraft.internal.raft.rules.snapshot.SnapshotException;
 import io.pekkoraft.internal.raft.rules.snapshot.SnapshotId;

@@ -3,10 +3,10 @@ package io.pekkoraft.guide;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.typesafe.config.ConfigFactory;
-import io.pekkoraft.ClientMessage;
 import io.pekkoraft.PeerId;
-import io.pekkoraft.RaftStatus;
+import io.pekkoraft.admin.RaftStatus;
 import io.pekkoraft.javadsl.Raft;
+import io.pekkoraft.protocol.ClientMessage;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;

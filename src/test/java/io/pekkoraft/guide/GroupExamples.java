@@ -2,11 +2,11 @@ package io.pekkoraft.guide;
 
 import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.PeerId;
-import io.pekkoraft.RaftEvent;
-import io.pekkoraft.RaftSettings;
-import io.pekkoraft.VersionedConfiguration;
+import io.pekkoraft.admin.RaftEvent;
+import io.pekkoraft.admin.VersionedConfiguration;
 import io.pekkoraft.javadsl.Raft;
 import io.pekkoraft.javadsl.RaftGroup;
+import io.pekkoraft.settings.RaftSettings;
 import java.util.Map;
 import java.util.concurrent.CompletionStage;
 import org.apache.pekko.actor.Address;

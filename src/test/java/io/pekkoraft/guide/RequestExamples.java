@@ -1,6 +1,5 @@
 package io.pekkoraft.guide;
 
-import io.pekkoraft.ClientMessage;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.RaftException;
 import io.pekkoraft.ReadConsistency;
@@ -8,6 +7,7 @@ import io.pekkoraft.guide.Counter.Add;
 import io.pekkoraft.guide.Counter.Get;
 import io.pekkoraft.javadsl.RaftClient;
 import io.pekkoraft.javadsl.RaftGroup;
+import io.pekkoraft.protocol.ClientMessage;
 import java.time.Duration;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;

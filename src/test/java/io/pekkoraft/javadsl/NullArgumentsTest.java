@@ -5,12 +5,12 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.pekkoraft.Command;
 import io.pekkoraft.LogIndex;
-import io.pekkoraft.MembershipChange;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.Query;
-import io.pekkoraft.RaftSettings;
 import io.pekkoraft.ReadConsistency;
 import io.pekkoraft.SumMachine;
+import io.pekkoraft.admin.MembershipChange;
+import io.pekkoraft.settings.RaftSettings;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;

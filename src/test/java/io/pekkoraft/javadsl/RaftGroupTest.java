@@ -7,14 +7,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.typesafe.config.ConfigFactory;
-import io.pekkoraft.Diagnostic;
-import io.pekkoraft.Explanation;
 import io.pekkoraft.FullTier;
-import io.pekkoraft.PeerDetails;
 import io.pekkoraft.PeerId;
-import io.pekkoraft.RaftEvent;
 import io.pekkoraft.RaftException;
-import io.pekkoraft.RaftSettings;
 import io.pekkoraft.ReadConsistency;
 import io.pekkoraft.SumMachine;
 import io.pekkoraft.SumMachine.Add;
@@ -22,7 +17,12 @@ import io.pekkoraft.SumMachine.Get;
 import io.pekkoraft.SumMachine.Unhandled;
 import io.pekkoraft.TestSettings;
 import io.pekkoraft.Transfers;
-import io.pekkoraft.journal.JournalException;
+import io.pekkoraft.admin.Diagnostic;
+import io.pekkoraft.admin.Explanation;
+import io.pekkoraft.admin.PeerDetails;
+import io.pekkoraft.admin.RaftEvent;
+import io.pekkoraft.admin.WalException;
+import io.pekkoraft.settings.RaftSettings;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -588,7 +588,7 @@ class RaftGroupTest {
       assertThat(await(group.propose(new Add(1)))).isEqualTo(1);
       assertThatThrownBy(
               () -> RaftGroup.spawn(second.system(), "g", PeerId.setOf("p1"), SumMachine::new))
-          .isInstanceOf(JournalException.NotOpened.class)
+          .isInstanceOf(WalException.NotOpened.class)
           .hasMessageContaining(directory.toString());
     } finally {
       second.shutdownTestKit();

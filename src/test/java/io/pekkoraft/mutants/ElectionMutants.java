@@ -43,7 +43,7 @@ final class ElectionMutants {
                 "§5.4.1",
                 Story.LONG_LOG,
                 edit(
-                    "LogPosition.java",
+                    "admin/LogPosition.java",
                     "return term.equals(other.term) ?"
                         + " index.isAtLeast(other.index) : term.isNewerThan(other.term);",
                     "return true;"))
@@ -53,7 +53,7 @@ final class ElectionMutants {
             "§5.4.1",
             Story.LONG_LOG,
             edit(
-                "LogPosition.java",
+                "admin/LogPosition.java",
                 "return term.equals(other.term) ?"
                     + " index.isAtLeast(other.index) : term.isNewerThan(other.term);",
                 "return index.isAtLeast(other.index);")),
@@ -62,7 +62,7 @@ final class ElectionMutants {
                 "§5.4.1",
                 Story.CHAOS,
                 edit(
-                    "LogPosition.java",
+                    "admin/LogPosition.java",
                     "return term.equals(other.term) ?"
                         + " index.isAtLeast(other.index) : term.isNewerThan(other.term);",
                     "return !other.term.isNewerThan(term);"))
@@ -100,7 +100,10 @@ final class ElectionMutants {
             "a quorum is one peer too small",
             "§5",
             Story.CHAOS,
-            edit("Configuration.java", "return peers.size() / 2 + 1;", "return peers.size() / 2;")),
+            edit(
+                "admin/Configuration.java",
+                "return peers.size() / 2 + 1;",
+                "return peers.size() / 2;")),
         mutant(
             "a vote is sent before it is durable",
             "§5.2",
@@ -143,7 +146,7 @@ final class ElectionMutants {
                     "internal/raft/role/TermCheck.java",
                     "if (message.term().isNewerThan(state.term())) {",
                     "if (message.term().isNewerThan(state.term())"
-                        + " && role.name() == io.pekkoraft.RaftStatus.Role.FOLLOWER) {"))
+                        + " && role.name() == io.pekkoraft.admin.RaftStatus.Role.FOLLOWER) {"))
             .withFirstSeed(3),
         mutant(
                 "entries of a leader of an older term are accepted",

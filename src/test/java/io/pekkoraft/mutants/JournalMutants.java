@@ -144,7 +144,7 @@ final class JournalMutants {
             CUT,
             Story.BACKUP_CUT,
             edit(
-                "internal/admin/backup/EntityCut.java",
+                "internal/admin/backup/ConsistentCut.java",
                 "!latest.get(group).equals(views.get(group))",
                 "false")),
         mutant(
@@ -152,7 +152,7 @@ final class JournalMutants {
             CUT,
             Story.BACKUP_CUT,
             edit(
-                "internal/admin/backup/EntityCut.java",
+                "internal/admin/backup/ConsistentCut.java",
                 "var views = forAll(count, hold, deadline, \"did not pause\"); var latest ="
                     + " forAll(count, read,",
                 "var views = new ArrayList<Long>(); var latest = forAll(count, g ->"

@@ -6,7 +6,7 @@ import static io.pekkoraft.mutants.StoryDsl.require;
 import static io.pekkoraft.mutants.StoryDsl.runForMillis;
 import static io.pekkoraft.mutants.StoryDsl.simulation;
 
-import io.pekkoraft.RaftStatus.Role;
+import io.pekkoraft.admin.RaftStatus.Role;
 import io.pekkoraft.testkit.CountingStateMachine.Mark;
 import io.pekkoraft.testkit.Request;
 import java.time.Duration;

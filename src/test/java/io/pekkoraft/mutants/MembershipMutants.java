@@ -76,11 +76,11 @@ final class MembershipMutants {
             "§6",
             Story.CHANGE_IN_MINORITY,
             edit(
-                "Configuration.java",
+                "admin/Configuration.java",
                 "&& (!isJoint() || Majority.agrees(outgoing, agreeing));",
                 ";"),
             edit(
-                "Configuration.java",
+                "admin/Configuration.java",
                 "return isJoint() ? match.min(Majority.match(outgoing, matchIndexOf)) : match;",
                 "return match;")));
   }
@@ -92,7 +92,7 @@ final class MembershipMutants {
             "thesis §4.2.1",
             Story.LEARNERS,
             edit(
-                "Configuration.java",
+                "admin/Configuration.java",
                 "var match = Majority.match(voters, matchIndexOf);",
                 "var match = Majority.match(union(voters, learners), matchIndexOf);")),
         mutant(
@@ -124,7 +124,7 @@ final class MembershipMutants {
             LOST_DISK_TOLERATED,
             Story.LOST_DISK,
             edit(
-                "Configuration.java",
+                "admin/Configuration.java",
                 "return incarnationOf(peer).map(incarnation::equals).orElse(true);",
                 "return true;")),
         mutant(

@@ -7,9 +7,9 @@ import static io.pekkoraft.mutants.StoryDsl.runForMillis;
 import static io.pekkoraft.mutants.StoryDsl.simulation;
 
 import io.pekkoraft.PeerId;
-import io.pekkoraft.RaftStatus;
 import io.pekkoraft.Term;
-import io.pekkoraft.VersionedConfiguration;
+import io.pekkoraft.admin.RaftStatus;
+import io.pekkoraft.admin.VersionedConfiguration;
 import io.pekkoraft.testkit.Cluster;
 import io.pekkoraft.testkit.CountingStateMachine.Mark;
 import java.time.Duration;

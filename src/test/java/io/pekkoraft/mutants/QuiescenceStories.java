@@ -8,8 +8,8 @@ import static io.pekkoraft.mutants.StoryDsl.runForMillis;
 import static io.pekkoraft.mutants.StoryDsl.simulation;
 
 import io.pekkoraft.PeerId;
-import io.pekkoraft.RaftStatus;
 import io.pekkoraft.ReadConsistency;
+import io.pekkoraft.admin.RaftStatus;
 import io.pekkoraft.testkit.Cluster;
 import io.pekkoraft.testkit.CountingStateMachine.Mark;
 import io.pekkoraft.testkit.Registers;

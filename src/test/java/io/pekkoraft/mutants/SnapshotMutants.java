@@ -64,7 +64,7 @@ final class SnapshotMutants {
                 "internal/raft/peer/PeerSnapshots.java",
                 "ConfigurationFormat.encode(state.groupId(), state.membership().at(index))",
                 "ConfigurationFormat.encode(state.groupId(), "
-                    + "io.pekkoraft.VersionedConfiguration.initial(io.pekkoraft.Configuration.NONE))")));
+                    + "io.pekkoraft.admin.VersionedConfiguration.initial(io.pekkoraft.admin.Configuration.NONE))")));
   }
 
   private static List<Mutant> installing() {
@@ -145,8 +145,11 @@ final class SnapshotMutants {
             "a log at its size limit does not trigger a snapshot",
             "§7",
             Story.CRASHED_FOLLOWER,
-            edit("SnapshotPolicy.java", "(mustFreeMemory ? 1 : minEntries)", "minEntries"),
-            edit("SnapshotPolicy.java", "return mustFreeMemory || applied", "return applied")),
+            edit("settings/SnapshotPolicy.java", "(mustFreeMemory ? 1 : minEntries)", "minEntries"),
+            edit(
+                "settings/SnapshotPolicy.java",
+                "return mustFreeMemory || applied",
+                "return applied")),
         mutant(
             "a leader's resend timeout runs while the leader still reads the chunks from disk",
             "§7",

@@ -10,7 +10,7 @@ import static io.pekkoraft.mutants.StoryDsl.runForMillis;
 import static io.pekkoraft.mutants.StoryDsl.simulation;
 
 import io.pekkoraft.PeerId;
-import io.pekkoraft.RaftStatus.FollowerStatus.State;
+import io.pekkoraft.admin.RaftStatus.FollowerStatus.State;
 import io.pekkoraft.testkit.Chaos;
 import io.pekkoraft.testkit.Cluster;
 import io.pekkoraft.testkit.CountingStateMachine.Mark;

@@ -82,7 +82,7 @@ enum Story implements LongFunction<String> {
   REGROUPING(1, new UnitTests("eventstore.schema.RegroupingTest")),
   VOTES(1, new UnitTests("eventstore.scrub.ComparisonTest")),
   REQUESTS(1, new UnitTests("eventstore.schema.RequestRulesTest")),
-  BACKUP_CUT(1, new UnitTests("admin.backup.EntityCutTest")),
+  BACKUP_CUT(1, new UnitTests("admin.backup.ConsistentCutTest")),
   ARCHIVE(6, seed -> ArchiveSimulation.run(seed, 3, Duration.ofHours(2))),
   ARCHIVE_LOCATION(1, new UnitTests("admin.archive.ArchiveLocationTest")),
   ARCHIVE_TIMES(1, new UnitTests("admin.archive.ArchiveTimeTest")),

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.pekkoraft.FullTier;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.Programs;
-import io.pekkoraft.RaftEvent.DataLost;
+import io.pekkoraft.admin.RaftEvent.DataLost;
 import io.pekkoraft.internal.admin.metrics.ScrapedNode;
 import io.pekkoraft.internal.admin.metrics.ScrapedNode.Sample;
 import java.io.IOException;

@@ -3,7 +3,7 @@ package io.pekkoraft.ops;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.typesafe.config.ConfigFactory;
-import io.pekkoraft.RaftEvent;
+import io.pekkoraft.admin.RaftEvent;
 import io.pekkoraft.internal.admin.metrics.RaftMeter;
 import java.io.IOException;
 import java.nio.file.Files;

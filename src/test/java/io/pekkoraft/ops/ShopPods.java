@@ -10,9 +10,9 @@ import com.sun.net.httpserver.HttpServer;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.FreePorts;
-import io.pekkoraft.health.Health;
-import io.pekkoraft.sharding.PlacementStatus;
-import io.pekkoraft.sharding.javadsl.RaftSharding;
+import io.pekkoraft.admin.PlacementStatus;
+import io.pekkoraft.admin.health.Health;
+import io.pekkoraft.store.javadsl.RaftStore;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -210,12 +210,12 @@ final class ShopPods implements AutoCloseable {
   }
 
   private PlacementStatus placement() throws Exception {
-    return await(RaftSharding.get(pods.get(0)).placement().status());
+    return await(RaftStore.get(pods.get(0)).placement().status());
   }
 
   /** As the pod itself sees it; the others learn it later. */
   PlacementStatus.State stateOf(int pod) throws Exception {
-    return await(RaftSharding.get(pods.get(pod)).placement().status()).dataDirs().stream()
+    return await(RaftStore.get(pods.get(pod)).placement().status()).dataDirs().stream()
         .filter(store -> store.node().equals("shop-" + pod))
         .findFirst()
         .orElseThrow()

@@ -3,9 +3,9 @@ package io.pekkoraft.process;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.pekkoraft.backup.BackupProgress;
-import io.pekkoraft.backup.RestoreTarget;
-import io.pekkoraft.backup.javadsl.Backups;
+import io.pekkoraft.admin.backup.BackupProgress;
+import io.pekkoraft.admin.backup.RestoreTarget;
+import io.pekkoraft.store.javadsl.Backups;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Collections;

@@ -2,10 +2,10 @@ package io.pekkoraft.process;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.pekkoraft.Bytes;
 import io.pekkoraft.Programs;
 import io.pekkoraft.S3Server;
 import io.pekkoraft.TestMatrix;
+import io.pekkoraft.admin.Bytes;
 import io.pekkoraft.internal.eventstore.RecordInput;
 import io.pekkoraft.internal.eventstore.replica.StoredReplica;
 import io.pekkoraft.internal.eventstore.rocksdb.RocksEngine;

@@ -3,7 +3,7 @@ package io.pekkoraft.process;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.pekkoraft.sharding.javadsl.RaftSharding;
+import io.pekkoraft.store.javadsl.RaftStore;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -38,7 +38,7 @@ class ShopGrowthTest {
   private static final boolean IS_LARGE = EVENTS >= 1_000_000;
 
   private static final int STEPS = IS_LARGE ? 20 : 8;
-  private static final String GROUP = "--group=" + RaftSharding.groupName(0);
+  private static final String GROUP = "--group=" + RaftStore.groupName(0);
   private static final Duration PATIENCE = Duration.ofMinutes(IS_LARGE ? 20 : 4);
 
   private ShopCluster cluster;
@@ -164,7 +164,7 @@ class ShopGrowthTest {
   }
 
   private JsonNode status() throws Exception {
-    return admin("/raft/status?group=" + RaftSharding.groupName(0));
+    return admin("/raft/status?group=" + RaftStore.groupName(0));
   }
 
   /** A node has another peer id after the loss of its disk. Empty while the node is down. */

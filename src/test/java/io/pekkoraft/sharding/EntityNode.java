@@ -17,7 +17,7 @@ import java.util.List;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.actor.typed.ActorSystem;
 
-/** An actor system with one entity group on disk, which a test can restart and look into. */
+/** An actor system with one event group on disk, which a test can restart and look into. */
 final class EntityNode implements AutoCloseable {
   static final Duration TIMEOUT = Duration.ofSeconds(60);
 

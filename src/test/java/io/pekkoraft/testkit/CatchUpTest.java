@@ -2,9 +2,9 @@ package io.pekkoraft.testkit;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.pekkoraft.RaftStatus;
 import io.pekkoraft.Seeds;
 import io.pekkoraft.WithoutLogging;
+import io.pekkoraft.admin.RaftStatus;
 import io.pekkoraft.testkit.CountingStateMachine.Mark;
 import java.time.Duration;
 import org.junit.jupiter.api.DisplayName;

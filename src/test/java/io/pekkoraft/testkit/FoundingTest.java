@@ -2,12 +2,12 @@ package io.pekkoraft.testkit;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.pekkoraft.GroupId;
 import io.pekkoraft.PeerId;
-import io.pekkoraft.RaftStatus;
-import io.pekkoraft.RaftStatus.Role;
 import io.pekkoraft.Seeds;
 import io.pekkoraft.WithoutLogging;
+import io.pekkoraft.admin.GroupId;
+import io.pekkoraft.admin.RaftStatus;
+import io.pekkoraft.admin.RaftStatus.Role;
 import io.pekkoraft.testkit.Registers.Put;
 import java.time.Duration;
 import java.util.List;

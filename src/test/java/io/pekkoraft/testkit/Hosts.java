@@ -4,10 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
-import io.pekkoraft.health.HealthReport;
+import io.pekkoraft.admin.PlacementStatus;
+import io.pekkoraft.admin.health.HealthReport;
 import io.pekkoraft.internal.placement.PlacementOperations;
 import io.pekkoraft.internal.placement.plan.PlacementTable;
-import io.pekkoraft.sharding.PlacementStatus;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

@@ -3,9 +3,9 @@ package io.pekkoraft.testkit;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.PeerId;
-import io.pekkoraft.RaftStatus;
 import io.pekkoraft.ReadConsistency;
 import io.pekkoraft.Seeds;
+import io.pekkoraft.admin.RaftStatus;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;

@@ -1,7 +1,7 @@
 package io.pekkoraft.testkit;
 
 import io.pekkoraft.PeerId;
-import io.pekkoraft.RaftStatus;
+import io.pekkoraft.admin.RaftStatus;
 import io.pekkoraft.testkit.CountingStateMachine.Mark;
 import java.util.ArrayList;
 import java.util.List;

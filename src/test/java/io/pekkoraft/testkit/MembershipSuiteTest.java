@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.PeerId;
 import io.pekkoraft.RaftException.ChangeRefused;
-import io.pekkoraft.RaftStatus;
 import io.pekkoraft.Seeds;
-import io.pekkoraft.VersionedConfiguration;
+import io.pekkoraft.admin.RaftStatus;
+import io.pekkoraft.admin.VersionedConfiguration;
 import io.pekkoraft.testkit.CountingStateMachine.Mark;
 import java.time.Duration;
 import java.util.Optional;

@@ -7,11 +7,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.pekkoraft.ConnectedNodes;
 import io.pekkoraft.FullTier;
 import io.pekkoraft.PeerId;
-import io.pekkoraft.RaftSettings;
 import io.pekkoraft.SumMachine;
+import io.pekkoraft.admin.management.RaftManagement;
 import io.pekkoraft.internal.transport.node.NodeTraffic;
 import io.pekkoraft.javadsl.RaftGroup;
-import io.pekkoraft.management.RaftManagement;
+import io.pekkoraft.settings.RaftSettings;
+import io.pekkoraft.store.javadsl.RaftStore;
 import io.pekkoraft.tool.cli.Shell;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
@@ -48,7 +49,7 @@ class TlsMonitoringTest {
             nodes.addresses(),
             SumMachine::new,
             RaftSettings.create(system));
-        assertThat(await(RaftManagement.status(system)).warnings()).isEmpty();
+        assertThat(await(RaftStore.get(system).status()).warnings()).isEmpty();
       }
       var binding =
           await(RaftManagement.bind(nodes.system("p1"), "127.0.0.1", 0, Directives.reject(), 1024));

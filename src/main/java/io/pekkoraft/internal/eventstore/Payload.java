@@ -1,6 +1,6 @@
 package io.pekkoraft.internal.eventstore;
 
-import io.pekkoraft.Bytes;
+import io.pekkoraft.admin.Bytes;
 
 /** A value as Pekko Serialization has written it. */
 public record Payload(int serializerId, String manifest, Bytes bytes) {}

@@ -2,7 +2,7 @@ package io.pekkoraft.internal.eventstore;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.pekkoraft.Bytes;
+import io.pekkoraft.admin.Bytes;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;

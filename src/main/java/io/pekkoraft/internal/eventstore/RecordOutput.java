@@ -2,8 +2,8 @@ package io.pekkoraft.internal.eventstore;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.pekkoraft.Bytes;
 import io.pekkoraft.RaftException.CommandRefused;
+import io.pekkoraft.admin.Bytes;
 import java.util.Arrays;
 import java.util.Collection;
 import java.util.Optional;

@@ -1,6 +1,6 @@
 package io.pekkoraft.internal.group;
 
-import io.pekkoraft.RaftMetrics;
+import io.pekkoraft.admin.RaftMetrics;
 import io.pekkoraft.internal.common.util.ExtensionKey;
 import java.util.List;
 import java.util.Map;

@@ -1,11 +1,11 @@
 package io.pekkoraft.internal.group;
 
-import io.pekkoraft.ClientMessage.Explain;
-import io.pekkoraft.Diagnostic;
-import io.pekkoraft.Explanation;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.Term;
+import io.pekkoraft.admin.Diagnostic;
+import io.pekkoraft.admin.Explanation;
 import io.pekkoraft.internal.common.util.Ask;
+import io.pekkoraft.protocol.ClientMessage.Explain;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;

@@ -1,15 +1,15 @@
 package io.pekkoraft.internal.group;
 
-import io.pekkoraft.Configuration;
 import io.pekkoraft.PeerId;
-import io.pekkoraft.RaftEvent.PeerFailed;
-import io.pekkoraft.RaftSettings;
 import io.pekkoraft.StateMachine;
+import io.pekkoraft.admin.Configuration;
+import io.pekkoraft.admin.RaftEvent.PeerFailed;
 import io.pekkoraft.internal.common.util.Causes;
 import io.pekkoraft.internal.common.util.PrintableText;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
 import io.pekkoraft.internal.common.util.SafetyViolation;
 import io.pekkoraft.internal.transport.PeerKey;
+import io.pekkoraft.settings.RaftSettings;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;

@@ -1,17 +1,17 @@
 package io.pekkoraft.internal.group;
 
-import io.pekkoraft.ClientMessage.GetStatus;
-import io.pekkoraft.ClientMessage.Inspect;
-import io.pekkoraft.ClientMessage.Request;
-import io.pekkoraft.PeerDetails;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.RaftException.ChangeRefused;
 import io.pekkoraft.RaftException.OutcomeUnknown;
-import io.pekkoraft.RaftMessage;
-import io.pekkoraft.RaftStatus;
+import io.pekkoraft.admin.PeerDetails;
+import io.pekkoraft.admin.RaftStatus;
 import io.pekkoraft.internal.common.util.Ask;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
 import io.pekkoraft.internal.group.client.PeerTransport;
+import io.pekkoraft.protocol.ClientMessage.GetStatus;
+import io.pekkoraft.protocol.ClientMessage.Inspect;
+import io.pekkoraft.protocol.ClientMessage.Request;
+import io.pekkoraft.protocol.RaftMessage;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.Comparator;

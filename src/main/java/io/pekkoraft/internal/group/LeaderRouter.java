@@ -1,11 +1,9 @@
 package io.pekkoraft.internal.group;
 
-import io.pekkoraft.ClientMessage.Request;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.RaftException;
 import io.pekkoraft.RaftException.NotLeader;
 import io.pekkoraft.RaftException.OutcomeUnknown;
-import io.pekkoraft.RaftSettings;
 import io.pekkoraft.internal.common.util.Ask;
 import io.pekkoraft.internal.common.util.Ask.Deadline;
 import io.pekkoraft.internal.common.util.InternalLimits;
@@ -17,6 +15,8 @@ import io.pekkoraft.internal.group.client.PendingRequest;
 import io.pekkoraft.internal.group.client.PendingRequest.Retry;
 import io.pekkoraft.internal.group.client.PendingRequest.Target;
 import io.pekkoraft.internal.group.client.RequestRetrier;
+import io.pekkoraft.protocol.ClientMessage.Request;
+import io.pekkoraft.settings.RaftSettings;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,13 +1,13 @@
 package io.pekkoraft.internal.group;
 
-import io.pekkoraft.ClientMessage.GetStatus;
 import io.pekkoraft.PeerId;
-import io.pekkoraft.RaftMessage;
-import io.pekkoraft.RaftStatus;
+import io.pekkoraft.admin.RaftStatus;
 import io.pekkoraft.internal.common.util.Ask;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
 import io.pekkoraft.internal.transport.PeerKey;
 import io.pekkoraft.internal.transport.node.RaftNode;
+import io.pekkoraft.protocol.ClientMessage.GetStatus;
+import io.pekkoraft.protocol.RaftMessage;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;

@@ -1,9 +1,9 @@
 package io.pekkoraft.internal.group;
 
 import io.pekkoraft.PeerId;
-import io.pekkoraft.RaftEvent.ProposalsRefused;
-import io.pekkoraft.RaftMetrics;
 import io.pekkoraft.ReadConsistency;
+import io.pekkoraft.admin.RaftEvent.ProposalsRefused;
+import io.pekkoraft.admin.RaftMetrics;
 import io.pekkoraft.internal.common.util.ExtensionKey;
 import io.pekkoraft.internal.raft.protocol.PeerMessage;
 import io.pekkoraft.internal.raft.protocol.PeerNetwork;

@@ -1,7 +1,7 @@
 package io.pekkoraft.internal.group;
 
 import io.pekkoraft.PeerId;
-import io.pekkoraft.RaftMetrics;
+import io.pekkoraft.admin.RaftMetrics;
 import io.pekkoraft.internal.common.util.ExtensionKey;
 import io.pekkoraft.internal.raft.wal.FactorySetting;
 import org.apache.pekko.actor.typed.ActorSystem;

@@ -1,8 +1,8 @@
 package io.pekkoraft.internal.group;
 
-import io.pekkoraft.GroupId;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.StateMachine;
+import io.pekkoraft.admin.GroupId;
 import io.pekkoraft.internal.raft.persistence.OnDiskStateMachine;
 import org.apache.pekko.actor.typed.ActorSystem;
 

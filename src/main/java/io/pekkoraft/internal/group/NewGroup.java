@@ -1,13 +1,13 @@
 package io.pekkoraft.internal.group;
 
-import io.pekkoraft.Configuration;
-import io.pekkoraft.GroupId;
-import io.pekkoraft.Incarnation;
-import io.pekkoraft.LogPosition;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.SnapshotFormat;
 import io.pekkoraft.StateMachine;
-import io.pekkoraft.VersionedConfiguration;
+import io.pekkoraft.admin.Configuration;
+import io.pekkoraft.admin.GroupId;
+import io.pekkoraft.admin.Incarnation;
+import io.pekkoraft.admin.LogPosition;
+import io.pekkoraft.admin.VersionedConfiguration;
 import io.pekkoraft.internal.raft.persistence.PeerEvent;
 import io.pekkoraft.internal.raft.persistence.SnapshotContent;
 import io.pekkoraft.internal.raft.rules.apply.Applier.CapturedState;

@@ -1,11 +1,9 @@
 package io.pekkoraft.internal.group;
 
-import io.pekkoraft.ClientMessage;
-import io.pekkoraft.Configuration;
 import io.pekkoraft.PeerId;
-import io.pekkoraft.RaftMessage;
-import io.pekkoraft.RaftSettings;
 import io.pekkoraft.StateMachine;
+import io.pekkoraft.admin.Configuration;
+import io.pekkoraft.admin.WalException;
 import io.pekkoraft.internal.common.util.ApplicationCode;
 import io.pekkoraft.internal.common.util.Ask;
 import io.pekkoraft.internal.common.util.NameRule;
@@ -18,7 +16,9 @@ import io.pekkoraft.internal.raft.persistence.PeerPersistence;
 import io.pekkoraft.internal.raft.role.Recovering;
 import io.pekkoraft.internal.raft.serialization.PekkoCommandCodec;
 import io.pekkoraft.internal.raft.wal.WalExtension;
-import io.pekkoraft.journal.JournalException;
+import io.pekkoraft.protocol.ClientMessage;
+import io.pekkoraft.protocol.RaftMessage;
+import io.pekkoraft.settings.RaftSettings;
 import java.security.SecureRandom;
 import java.util.Set;
 import java.util.SplittableRandom;
@@ -186,7 +186,7 @@ public final class PeerFactory {
    *
    * @throws IllegalArgumentException if the name or a setting is invalid, or the state machine's
    *     state cannot be written to a snapshot
-   * @throws JournalException if the embedded journal cannot be opened
+   * @throws WalException if the embedded journal cannot be opened
    */
   public static void validateAndOpenJournal(
       ActorSystem<?> system, String group, StateMachine<?> machine, RaftSettings settings) {

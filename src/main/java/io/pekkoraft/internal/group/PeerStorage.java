@@ -1,7 +1,6 @@
 package io.pekkoraft.internal.group;
 
 import io.pekkoraft.PeerId;
-import io.pekkoraft.RaftSettings;
 import io.pekkoraft.internal.common.files.DataDirectory;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
 import io.pekkoraft.internal.raft.persistence.JournalEraser;
@@ -12,6 +11,7 @@ import io.pekkoraft.internal.raft.rules.snapshot.SnapshotStorage;
 import io.pekkoraft.internal.raft.snapshotfile.FileSnapshotStorage;
 import io.pekkoraft.internal.raft.snapshotfile.WriteThrottle;
 import io.pekkoraft.internal.raft.wal.WalExtension;
+import io.pekkoraft.settings.RaftSettings;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.SortedSet;

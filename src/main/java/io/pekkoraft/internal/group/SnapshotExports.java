@@ -1,11 +1,9 @@
 package io.pekkoraft.internal.group;
 
-import io.pekkoraft.ClientMessage;
 import io.pekkoraft.LogIndex;
-import io.pekkoraft.LogPosition;
 import io.pekkoraft.PeerId;
-import io.pekkoraft.RaftSettings;
-import io.pekkoraft.RaftStatus;
+import io.pekkoraft.admin.LogPosition;
+import io.pekkoraft.admin.RaftStatus;
 import io.pekkoraft.internal.common.util.ExtensionKey;
 import io.pekkoraft.internal.raft.protocol.SelfMessage;
 import io.pekkoraft.internal.raft.rules.snapshot.SnapshotException;
@@ -14,6 +12,8 @@ import io.pekkoraft.internal.raft.rules.snapshot.SnapshotMeta;
 import io.pekkoraft.internal.raft.rules.snapshot.SnapshotStorage;
 import io.pekkoraft.internal.raft.snapshotfile.SnapshotDirectory;
 import io.pekkoraft.internal.transport.PeerKey;
+import io.pekkoraft.protocol.ClientMessage;
+import io.pekkoraft.settings.RaftSettings;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;

@@ -1,8 +1,8 @@
 package io.pekkoraft.internal.group;
 
-import io.pekkoraft.ClientMessage.Request;
 import io.pekkoraft.RaftException.NotLeader;
 import io.pekkoraft.internal.raft.protocol.ReadBatch;
+import io.pekkoraft.protocol.ClientMessage.Request;
 import java.util.Optional;
 import org.apache.pekko.actor.DeadLetter;
 import org.apache.pekko.actor.typed.ActorSystem;

@@ -1,8 +1,8 @@
 package io.pekkoraft.internal.node;
 
 import io.pekkoraft.PeerId;
-import io.pekkoraft.RaftEvent.RoleChanged;
-import io.pekkoraft.RaftStatus.Role;
+import io.pekkoraft.admin.RaftEvent.RoleChanged;
+import io.pekkoraft.admin.RaftStatus.Role;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
@@ -17,7 +17,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * An actor that logs which entity groups this node has begun or ceased to lead. It writes one line
+ * An actor that logs which event groups this node has begun or ceased to lead. It writes one line
  * for all changes within {@link #INTERVAL}, because the failure of a node changes many groups.
  */
 final class LeadershipLog {
@@ -74,7 +74,7 @@ final class LeadershipLog {
 
   private Behavior<Object> write() {
     LOG.info(
-        "This node leads {} of the {} entity groups. In the last {} s, it was elected in {} and"
+        "This node leads {} of the {} event groups. In the last {} s, it was elected in {} and"
             + " stepped down in {}.",
         leaders.size(),
         groups.size(),

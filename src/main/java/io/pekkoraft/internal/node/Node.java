@@ -1,13 +1,12 @@
 package io.pekkoraft.internal.node;
 
 import com.typesafe.config.ConfigValueFactory;
-import io.pekkoraft.RaftSettings;
-import io.pekkoraft.health.Health;
-import io.pekkoraft.health.ReadinessProblem;
+import io.pekkoraft.admin.health.Health;
+import io.pekkoraft.admin.health.ReadinessProblem;
 import io.pekkoraft.internal.admin.archive.ArchiveNode;
 import io.pekkoraft.internal.admin.archive.ArchiveSettings;
 import io.pekkoraft.internal.admin.backup.BackupNode;
-import io.pekkoraft.internal.admin.backup.EntityData;
+import io.pekkoraft.internal.admin.backup.EventGroups;
 import io.pekkoraft.internal.admin.erasure.ClusterErasure;
 import io.pekkoraft.internal.admin.erasure.Erasure;
 import io.pekkoraft.internal.admin.erasure.OutvotedFiles;
@@ -24,6 +23,7 @@ import io.pekkoraft.internal.common.util.SettingsReader;
 import io.pekkoraft.internal.downing.Downing;
 import io.pekkoraft.internal.downing.DowningConfigCheck;
 import io.pekkoraft.internal.entity.region.EntityRuntime;
+import io.pekkoraft.internal.entity.region.EntitySettings;
 import io.pekkoraft.internal.eventstore.client.EventClient;
 import io.pekkoraft.internal.eventstore.client.EventRouter;
 import io.pekkoraft.internal.eventstore.client.EventServer;
@@ -38,10 +38,11 @@ import io.pekkoraft.internal.placement.LocalPlacement;
 import io.pekkoraft.internal.placement.Placement;
 import io.pekkoraft.internal.placement.PlacementOperations;
 import io.pekkoraft.internal.placement.StartupRequest;
+import io.pekkoraft.internal.placement.StoreSettings;
 import io.pekkoraft.internal.placement.cluster.MembershipView;
 import io.pekkoraft.internal.placement.plan.PlacementTable;
 import io.pekkoraft.javadsl.RaftGroup;
-import io.pekkoraft.sharding.ShardingSettings;
+import io.pekkoraft.settings.RaftSettings;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -89,7 +90,8 @@ public final class Node implements Extension {
 
     // 1. The checks that need no open file.
     var plain = RaftSettings.create(system);
-    var settings = ShardingSettings.create(system);
+    var settings = StoreSettings.of(system);
+    var entitySettings = EntitySettings.of(system);
     var scrubSettings = Scrub.Settings.of(system);
     var archive = ArchiveSettings.of(system);
     var ownErasure = Erasure.get(system);
@@ -135,7 +137,7 @@ public final class Node implements Extension {
             placement::evictions);
     this.client = new EventRouter(system, placement, raft, writers);
     EventServer.start(system, placement, writers);
-    this.entities = new EntityRuntime(system, settings, placement, writers);
+    this.entities = new EntityRuntime(system, entitySettings, placement, writers);
     system.systemActorOf(LeadershipLog.create(names), "raft-leadership-log", RaftDispatchers.PEERS);
 
     // 4. The peers.
@@ -150,7 +152,7 @@ public final class Node implements Extension {
             ? Optional.of(new Scrub(system, scrubSettings, placement, groupCount))
             : Optional.empty();
 
-    var data = new EntityData(placement, groups, writers, scrub);
+    var data = new EventGroups(placement, groups, writers, scrub);
     BackupNode.get(system).include(data);
     archive.ifPresent(it -> ArchiveNode.get(system).start(it, data, client, ready));
     ClusterMonitor.get(system)
@@ -246,7 +248,7 @@ public final class Node implements Extension {
     }
     Health.get(system)
         .require(
-            "entities",
+            "event-store",
             () -> {
               var problems = placement.problems();
               return problems.isEmpty() ? rollout.problems() : problems;
@@ -314,12 +316,12 @@ public final class Node implements Extension {
   /** Keeps the health checks from passing before the node is built. */
   private static void reportStarting(ActorSystem<?> system) {
     var problem = ReadinessProblem.local("The event store is starting.");
-    Health.get(system).require("entities", () -> List.of(problem));
+    Health.get(system).require("event-store", () -> List.of(problem));
   }
 
   private static void reportFailure(ActorSystem<?> system, Throwable reason) {
     var problem = ReadinessProblem.local("The event store can't start: " + reason.getMessage());
-    Health.get(system).require("entities", () -> List.of(problem));
+    Health.get(system).require("event-store", () -> List.of(problem));
   }
 
   /**

@@ -5,9 +5,9 @@ import io.pekkoraft.internal.common.pekko.RefusedStart;
 import io.pekkoraft.internal.common.util.OptionalDependency;
 import io.pekkoraft.internal.common.util.TestPlugins;
 import io.pekkoraft.internal.placement.Placement;
+import io.pekkoraft.internal.placement.StoreSettings;
 import io.pekkoraft.internal.placement.cluster.PekkoCluster;
 import io.pekkoraft.internal.plugin.Plugins;
-import io.pekkoraft.sharding.ShardingSettings;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.apache.pekko.Done;
@@ -50,7 +50,7 @@ public final class PluginExtension extends ExtensionId<Extension> {
   private static void awaitIfAlone(ActorSystem<?> system, Node node) {
     if (Placement.isClusterNode(system)) {
       var cluster = PekkoCluster.of(system, "");
-      if (!cluster.seedNodes().isEmpty() || ShardingSettings.create(system).replicas() > 1) {
+      if (!cluster.seedNodes().isEmpty() || StoreSettings.of(system).replicas() > 1) {
         return;
       }
       cluster.join(List.of(system.address()));

@@ -16,7 +16,7 @@ import org.apache.pekko.actor.typed.javadsl.Adapter;
 
 /**
  * Keeps a restarted first seed node, or Cluster Bootstrap, from forming a second Pekko Cluster
- * before the application has started the entity groups. {@code pekko-raft-cluster.conf} loads this
+ * before the application has started the event groups. {@code pekko-raft-cluster.conf} loads this
  * extension with the actor system. It acts only if the node has saved a placement table or has this
  * library's downing provider, and not with the provider of another library.
  */

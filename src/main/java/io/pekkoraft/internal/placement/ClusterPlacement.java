@@ -2,7 +2,7 @@ package io.pekkoraft.internal.placement;
 
 import com.typesafe.config.Config;
 import io.pekkoraft.PeerId;
-import io.pekkoraft.health.ReadinessProblem;
+import io.pekkoraft.admin.health.ReadinessProblem;
 import io.pekkoraft.internal.common.files.DataDirectory;
 import io.pekkoraft.internal.common.util.FormatVersions;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
@@ -39,7 +39,7 @@ import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.typed.ActorSystem;
 
 /**
- * Distributes the entity groups over the data directories of a Pekko Cluster. Each node runs the
+ * Distributes the event groups over the data directories of a Pekko Cluster. Each node runs the
  * peers that the placement table assigns to its directory.
  */
 public final class ClusterPlacement implements Placement {
@@ -121,7 +121,7 @@ public final class ClusterPlacement implements Placement {
     return placementDirectory(system)
         .filter(PlacementFiles::hasTable)
         .flatMap(directory -> PlacementFiles.in(directory).saved())
-        .map(saved -> saved.table().entityGroupCount());
+        .map(saved -> saved.table().eventGroupCount());
   }
 
   @Override
@@ -271,7 +271,7 @@ public final class ClusterPlacement implements Placement {
         .map(
             founders ->
                 ReadinessProblem.external(
-                    "The entity groups get their peers when these nodes have started for the first"
+                    "The event groups get their peers when these nodes have started for the first"
                         + " time: "
                         + founders
                         + ". If one of them has lost its disk meanwhile, and no entity was ever"

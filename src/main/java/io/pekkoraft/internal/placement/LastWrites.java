@@ -2,9 +2,9 @@ package io.pekkoraft.internal.placement;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.pekkoraft.LogEntry;
-import io.pekkoraft.PeerDetails;
 import io.pekkoraft.PeerId;
+import io.pekkoraft.admin.LogEntry;
+import io.pekkoraft.admin.PeerDetails;
 import io.pekkoraft.internal.placement.driver.GroupClients;
 import io.pekkoraft.internal.transport.node.RaftNode;
 import java.time.Duration;

@@ -1,9 +1,9 @@
 package io.pekkoraft.internal.placement;
 
 import io.pekkoraft.PeerId;
-import io.pekkoraft.RaftSettings;
 import io.pekkoraft.StateMachine;
-import io.pekkoraft.health.ReadinessProblem;
+import io.pekkoraft.admin.GroupCountMismatchException;
+import io.pekkoraft.admin.health.ReadinessProblem;
 import io.pekkoraft.internal.common.files.DataDirectory;
 import io.pekkoraft.internal.common.files.FormatMarker;
 import io.pekkoraft.internal.common.util.Causes;
@@ -16,7 +16,7 @@ import io.pekkoraft.internal.placement.plan.PlacementRules;
 import io.pekkoraft.internal.placement.plan.PlacementTable;
 import io.pekkoraft.internal.transport.node.RaftNode;
 import io.pekkoraft.javadsl.RaftGroup;
-import io.pekkoraft.sharding.GroupCountMismatchException;
+import io.pekkoraft.settings.RaftSettings;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -30,8 +30,8 @@ import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.typed.ActorSystem;
 
 /**
- * Runs one replica of each entity group in this actor system: more would share its disk, and
- * protect nothing. The placement group only stores the number of groups and the format version.
+ * Runs one replica of each event group in this actor system: more would share its disk, and protect
+ * nothing. The placement group only stores the number of groups and the format version.
  */
 public final class LocalPlacement implements Placement {
   public static final PeerId PEER = peer(1);
@@ -104,8 +104,8 @@ public final class LocalPlacement implements Placement {
    * or a start with too many groups would leave them in the WAL, where the next start counts them.
    */
   private void spawnRest(PlacementTable table, int founded) {
-    if (table.entityGroupCount() != setup.groups()) {
-      throw new GroupCountMismatchException(table.entityGroupCount(), setup.groups());
+    if (table.eventGroupCount() != setup.groups()) {
+      throw new GroupCountMismatchException(table.eventGroupCount(), setup.groups());
     }
     IntStream.range(founded, setup.groups())
         .forEach(number -> spawn(Placement.groupName(number), setup.machine()));

@@ -1,9 +1,8 @@
 package io.pekkoraft.internal.placement;
 
-import io.pekkoraft.LogEntry;
 import io.pekkoraft.PeerId;
-import io.pekkoraft.RaftSettings;
-import io.pekkoraft.health.ReadinessProblem;
+import io.pekkoraft.admin.LogEntry;
+import io.pekkoraft.admin.health.ReadinessProblem;
 import io.pekkoraft.internal.group.MovableStateMachine;
 import io.pekkoraft.internal.placement.cluster.MembershipView;
 import io.pekkoraft.internal.placement.cluster.NodeRoster;
@@ -12,6 +11,7 @@ import io.pekkoraft.internal.placement.plan.NodeIncarnation;
 import io.pekkoraft.internal.placement.plan.PlacementTable;
 import io.pekkoraft.internal.transport.node.RaftNode;
 import io.pekkoraft.javadsl.RaftGroup;
+import io.pekkoraft.settings.RaftSettings;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -23,15 +23,15 @@ import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.typed.ActorSystem;
 
 /**
- * Runs the peers of the entity groups, and tells where they are. Thread-safe. Callbacks on the
+ * Runs the peers of the event groups, and tells where they are. Thread-safe. Callbacks on the
  * futures must not block.
  */
 public interface Placement {
-  /** The name of an entity group is this prefix followed by the group's number. */
-  String GROUP_PREFIX = PlacementTable.ENTITY_GROUP_PREFIX;
+  /** The name of an event group is this prefix followed by the group's number. */
+  String GROUP_PREFIX = PlacementTable.EVENT_GROUP_PREFIX;
 
   /**
-   * The entity groups that this node is configured for.
+   * The event groups that this node is configured for.
    *
    * @param groups the number of groups
    * @param replicas the number of peers of each group at the first start of a cluster

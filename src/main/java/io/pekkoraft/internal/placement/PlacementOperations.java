@@ -1,6 +1,8 @@
 package io.pekkoraft.internal.placement;
 
-import io.pekkoraft.RaftStatus;
+import io.pekkoraft.admin.PlacementStatus;
+import io.pekkoraft.admin.PlacementStatus.State;
+import io.pekkoraft.admin.RaftStatus;
 import io.pekkoraft.internal.common.util.Ask;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
 import io.pekkoraft.internal.placement.driver.GroupClients;
@@ -13,8 +15,6 @@ import io.pekkoraft.internal.placement.plan.PlacementTable;
 import io.pekkoraft.internal.placement.plan.PlacementTable.DataDir;
 import io.pekkoraft.internal.placement.plan.PlacementTable.DataDirState;
 import io.pekkoraft.internal.placement.plan.PlacementTable.Move;
-import io.pekkoraft.sharding.PlacementStatus;
-import io.pekkoraft.sharding.PlacementStatus.State;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -163,15 +163,15 @@ public final class PlacementOperations {
         PlacementTable.peerOn(number).value(),
         stateOf(dataDir, groups, leaderCounts),
         Optional.of(dataDir.zone()).filter(zone -> !zone.isEmpty()),
-        entityGroups(groups).size(),
+        eventGroups(groups).size(),
         leaderCounts.getOrDefault(dataDir.id(), 0));
   }
 
   /** The given groups without {@link PlacementTable#GROUP}. */
-  private static SortedSet<String> entityGroups(SortedSet<String> groups) {
-    var entityGroups = new TreeSet<>(groups);
-    entityGroups.remove(PlacementTable.GROUP);
-    return entityGroups;
+  private static SortedSet<String> eventGroups(SortedSet<String> groups) {
+    var eventGroups = new TreeSet<>(groups);
+    eventGroups.remove(PlacementTable.GROUP);
+    return eventGroups;
   }
 
   private static State stateOf(

@@ -1,7 +1,7 @@
 package io.pekkoraft.internal.placement;
 
 import io.pekkoraft.PeerId;
-import io.pekkoraft.health.ReadinessProblem;
+import io.pekkoraft.admin.health.ReadinessProblem;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
@@ -34,7 +34,7 @@ final class QuorumCondition {
                 + unavailable
                 + " of the "
                 + groups.size()
-                + " entity groups. Check the nodes "
+                + " event groups. Check the nodes "
                 + dataDirs.stream().filter(isReachable.negate()).map(nodeName).toList()
                 + ", and the network."));
   }

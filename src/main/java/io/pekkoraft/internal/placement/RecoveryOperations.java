@@ -1,15 +1,15 @@
 package io.pekkoraft.internal.placement;
 
-import io.pekkoraft.LogPosition;
 import io.pekkoraft.PeerId;
-import io.pekkoraft.RaftStatus;
+import io.pekkoraft.admin.LogPosition;
+import io.pekkoraft.admin.RaftStatus;
+import io.pekkoraft.admin.RecoveryPlan;
 import io.pekkoraft.internal.placement.driver.GroupClients;
 import io.pekkoraft.internal.placement.driver.PlacementGroup;
 import io.pekkoraft.internal.placement.node.PlacementView;
 import io.pekkoraft.internal.placement.plan.PlacementRules;
 import io.pekkoraft.internal.placement.plan.PlacementTable;
 import io.pekkoraft.internal.placement.plan.QuorumRecovery;
-import io.pekkoraft.sharding.RecoveryPlan;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.Collection;

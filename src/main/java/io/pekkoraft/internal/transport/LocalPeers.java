@@ -1,9 +1,9 @@
 package io.pekkoraft.internal.transport;
 
-import io.pekkoraft.ClientMessage;
-import io.pekkoraft.GroupId;
 import io.pekkoraft.PeerId;
+import io.pekkoraft.admin.GroupId;
 import io.pekkoraft.internal.raft.protocol.Envelope;
+import io.pekkoraft.protocol.ClientMessage;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;

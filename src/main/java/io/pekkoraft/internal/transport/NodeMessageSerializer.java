@@ -1,7 +1,7 @@
 package io.pekkoraft.internal.transport;
 
-import io.pekkoraft.GroupId;
 import io.pekkoraft.PeerId;
+import io.pekkoraft.admin.GroupId;
 import io.pekkoraft.internal.common.util.PrintableText;
 import io.pekkoraft.internal.raft.protocol.Envelope;
 import io.pekkoraft.internal.raft.protocol.PeerMessage;

@@ -1,7 +1,7 @@
 package io.pekkoraft.internal.transport;
 
-import io.pekkoraft.Configuration;
 import io.pekkoraft.PeerId;
+import io.pekkoraft.admin.Configuration;
 import java.util.Collection;
 import java.util.Map;
 import java.util.Optional;

@@ -1,19 +1,13 @@
 package io.pekkoraft.sharding.javadsl;
 
+import io.pekkoraft.admin.GroupCountMismatchException;
 import io.pekkoraft.internal.common.util.OptionalDependency;
 import io.pekkoraft.internal.common.util.PersistenceIds;
 import io.pekkoraft.internal.common.util.PrintableText;
-import io.pekkoraft.internal.common.util.RaftDispatchers;
-import io.pekkoraft.internal.eventstore.client.IdListing;
 import io.pekkoraft.internal.node.Node;
-import io.pekkoraft.internal.placement.Placement;
-import io.pekkoraft.javadsl.RaftGroup;
 import io.pekkoraft.sharding.Entity;
 import io.pekkoraft.sharding.EntityTypeKey;
-import io.pekkoraft.sharding.GroupCountMismatchException;
-import java.util.List;
 import java.util.Objects;
-import java.util.SortedSet;
 import java.util.concurrent.CompletionStage;
 import org.apache.pekko.Done;
 import org.apache.pekko.actor.typed.ActorSystem;
@@ -87,24 +81,6 @@ public class RaftSharding implements Extension {
     return node.ready();
   }
 
-  /**
-   * Returns the API that shows and controls which nodes hold the replicas.
-   *
-   * @throws IllegalStateException if no entity type was started on a Pekko Cluster in this actor
-   *     system
-   */
-  public PlacementAdmin placement() {
-    return Node.find(system)
-        .flatMap(node -> node.placement().operations())
-        .map(PlacementAdmin::new)
-        .orElseThrow(
-            () ->
-                new IllegalStateException(
-                    "No entity type has been started on a Pekko Cluster in this actor system."
-                        + " Include pekko-raft-cluster in the configuration, and call"
-                        + " RaftSharding.init first."));
-  }
-
   private Entity<?> typeOf(EntityTypeKey<?> typeKey) {
     var type = Node.find(system).flatMap(node -> node.entities().entityType(typeKey.name()));
     if (type.isEmpty()) {
@@ -165,55 +141,5 @@ public class RaftSharding implements Extension {
         entityId,
         PersistenceIds.of(typeKey.name(), entityId),
         false);
-  }
-
-  /**
-   * The entity groups by their numbers, for monitoring and administration. Do not send commands to
-   * them, and do not change their members. Starts the groups if {@link #init} has not done so.
-   */
-  public List<RaftGroup> groups() {
-    return Node.get(system).groups();
-  }
-
-  /**
-   * The stored entities of a type, which need not be started. Starts this node's part of the entity
-   * groups if necessary, like {@link #init}.
-   *
-   * @param typeName the name of an {@link EntityTypeKey}, or the part of Pekko's persistence ids
-   *     before the {@code |}
-   * @throws IllegalArgumentException if the name is empty or contains {@code |}
-   */
-  public StoredEntities storedEntities(String typeName) {
-    if (typeName.isEmpty() || typeName.contains("|")) {
-      throw new IllegalArgumentException(
-          "The name of an entity type must not be empty or contain '|', but was \""
-              + PrintableText.line(typeName)
-              + "\".");
-    }
-    var node = Node.get(system);
-    return new StoredEntities(system, node.client(), node.entities(), typeName);
-  }
-
-  /**
-   * The names of the types that have {@linkplain #storedEntities stored entities}, about 1000 at
-   * most. A type may stay in the list after more than a million of its entities were deleted.
-   * Starts this node's part of the entity groups if necessary.
-   *
-   * @return fails with a {@link io.pekkoraft.RaftException} if a group does not answer within
-   *     {@code pekko-raft.client.timeout}
-   */
-  public CompletionStage<SortedSet<String>> storedTypes() {
-    var timeout = system.settings().config().getDuration("pekko-raft.client.timeout");
-    return IdListing.types(Node.get(system).client(), timeout)
-        .whenCompleteAsync((types, failure) -> {}, RaftDispatchers.clients(system));
-  }
-
-  /**
-   * The name of an entity group, for monitoring and administration.
-   *
-   * @param number the number of the group, from 0
-   */
-  public static String groupName(int number) {
-    return Placement.groupName(number);
   }
 }

@@ -1,8 +1,8 @@
 package io.pekkoraft.tool.cli;
 
-import io.pekkoraft.backup.ArchiveStatus;
-import io.pekkoraft.backup.RestorableRange;
-import io.pekkoraft.backup.RestoreDrill;
+import io.pekkoraft.admin.backup.ArchiveStatus;
+import io.pekkoraft.admin.backup.RestorableRange;
+import io.pekkoraft.admin.backup.RestoreDrill;
 import io.pekkoraft.internal.admin.api.ArchiveApi.EntityRequest;
 import io.pekkoraft.internal.admin.api.ArchiveApi.RangesRequest;
 import io.pekkoraft.internal.admin.api.ArchiveApi.Reply;

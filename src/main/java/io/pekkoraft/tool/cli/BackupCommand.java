@@ -1,16 +1,16 @@
 package io.pekkoraft.tool.cli;
 
 import io.pekkoraft.PeerId;
-import io.pekkoraft.backup.BackupException;
-import io.pekkoraft.backup.BackupInfo;
-import io.pekkoraft.backup.BackupProgress;
-import io.pekkoraft.backup.RestoreResult;
-import io.pekkoraft.backup.RestoreTarget;
-import io.pekkoraft.backup.javadsl.Backups;
+import io.pekkoraft.admin.backup.BackupException;
+import io.pekkoraft.admin.backup.BackupInfo;
+import io.pekkoraft.admin.backup.BackupProgress;
+import io.pekkoraft.admin.backup.RestoreResult;
+import io.pekkoraft.admin.backup.RestoreTarget;
 import io.pekkoraft.internal.admin.archive.Archive;
 import io.pekkoraft.internal.admin.backup.BackupDirectory;
 import io.pekkoraft.internal.admin.backup.BackupNode;
 import io.pekkoraft.internal.admin.backup.BackupWriter;
+import io.pekkoraft.store.javadsl.Backups;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -112,8 +112,8 @@ final class BackupCommand {
 
   private static String describe(BackupInfo backup) {
     var parts = new ArrayList<String>();
-    if (backup.entityGroups() > 0) {
-      parts.add(count(backup.entityGroups(), "entity group"));
+    if (backup.eventGroups() > 0) {
+      parts.add(count(backup.eventGroups(), "event group"));
     }
     backup.plainGroups().forEach(group -> parts.add("group " + group));
     return String.format(
@@ -264,14 +264,14 @@ final class BackupCommand {
         description = "For an archive, instead of a time: the offset of the last event.")
     private Long offset;
 
-    @Option(names = "--groups", paramLabel = "N", description = "Another number of entity groups.")
+    @Option(names = "--groups", paramLabel = "N", description = "Another number of event groups.")
     private Optional<Integer> groups = Optional.empty();
 
     @Option(
         names = "--replicas",
         paramLabel = "N",
         description =
-            "Replicas of each entity group. Default: as before (3 after one JVM), at most one per"
+            "Replicas of each event group. Default: as before (3 after one JVM), at most one per"
                 + " node.")
     private Optional<Integer> replicas = Optional.empty();
 

@@ -1,11 +1,11 @@
 package io.pekkoraft.tool.cli;
 
-import io.pekkoraft.backup.BackupInfo;
+import io.pekkoraft.admin.ClusterStatus;
+import io.pekkoraft.admin.ClusterStatus.Group;
+import io.pekkoraft.admin.ClusterStatus.GroupState;
+import io.pekkoraft.admin.ClusterStatus.Replica;
+import io.pekkoraft.admin.backup.BackupInfo;
 import io.pekkoraft.internal.admin.api.AdminJson;
-import io.pekkoraft.status.ClusterStatus;
-import io.pekkoraft.status.ClusterStatus.Group;
-import io.pekkoraft.status.ClusterStatus.GroupState;
-import io.pekkoraft.status.ClusterStatus.Replica;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Comparator;
@@ -54,7 +54,7 @@ final class ClusterCommands {
     if (atRisk.size() > MAX_GROUPS_AT_RISK) {
       ctl.println("`ctl groups` lists the others.");
     }
-    if (cluster.groups().stream().anyMatch(ClusterCommands::isUnavailableEntityGroup)) {
+    if (cluster.groups().stream().anyMatch(ClusterCommands::isUnavailableEventGroup)) {
       ctl.println(RecoverCommand.ADVICE);
     }
     if (!cluster.moves().isEmpty()) {
@@ -119,7 +119,7 @@ final class ClusterCommands {
         .toList();
   }
 
-  private static boolean isUnavailableEntityGroup(Group group) {
+  private static boolean isUnavailableEventGroup(Group group) {
     return group.state() == GroupState.UNAVAILABLE && group.placed();
   }
 

@@ -1,11 +1,11 @@
 package io.pekkoraft.tool.cli;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.pekkoraft.admin.ClusterStatus;
+import io.pekkoraft.admin.ClusterStatus.Group;
+import io.pekkoraft.admin.ClusterStatus.GroupState;
+import io.pekkoraft.admin.ClusterStatus.Replica;
 import io.pekkoraft.internal.admin.api.GroupApi.GroupExplanation;
-import io.pekkoraft.status.ClusterStatus;
-import io.pekkoraft.status.ClusterStatus.Group;
-import io.pekkoraft.status.ClusterStatus.GroupState;
-import io.pekkoraft.status.ClusterStatus.Replica;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;

@@ -1,10 +1,10 @@
 package io.pekkoraft.tool.cli;
 
+import io.pekkoraft.admin.ClusterStatus;
 import io.pekkoraft.internal.admin.api.AdminJson;
 import io.pekkoraft.internal.admin.api.GroupApi.GroupMembers;
 import io.pekkoraft.internal.common.util.PrintableText;
 import io.pekkoraft.internal.transport.tls.TlsFiles;
-import io.pekkoraft.status.ClusterStatus;
 import java.io.PrintWriter;
 import java.net.URI;
 import java.net.URLEncoder;
@@ -144,7 +144,7 @@ final class CtlCommand implements Runnable {
         names = {"-g", "--group"},
         paramLabel = "GROUP",
         description =
-            "Name of the group, such as entities-7. Without it, status, watch, explain and snapshot"
+            "Name of the group, such as events-7. Without it, status, watch, explain and snapshot"
                 + " cover all groups.")
     private String group;
 

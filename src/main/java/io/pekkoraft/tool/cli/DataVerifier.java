@@ -1,6 +1,7 @@
 package io.pekkoraft.tool.cli;
 
 import io.pekkoraft.PeerId;
+import io.pekkoraft.admin.WalException;
 import io.pekkoraft.internal.common.files.ChecksummedFile;
 import io.pekkoraft.internal.raft.rules.snapshot.SnapshotException;
 import io.pekkoraft.internal.raft.rules.snapshot.SnapshotId;
@@ -8,7 +9,6 @@ import io.pekkoraft.internal.raft.snapshotfile.SnapshotDirectory;
 import io.pekkoraft.internal.raft.snapshotfile.SnapshotDirectory.Item;
 import io.pekkoraft.internal.raft.wal.ReadOnlyWal;
 import io.pekkoraft.internal.raft.wal.ReadOnlyWal.Event;
-import io.pekkoraft.journal.JournalException;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
@@ -74,7 +74,7 @@ final class DataVerifier {
    * @param onReport receives the report while the directory is still locked, so that no node can
    *     start in it
    * @return the result of {@code onReport}
-   * @throws JournalException.NotOpened when {@code directory} is not a data directory, or is in use
+   * @throws WalException.NotOpened when {@code directory} is not a data directory, or is in use
    */
   static int verify(
       Path directory, Path snapshots, ProgressBar progress, ToIntFunction<Report> onReport) {

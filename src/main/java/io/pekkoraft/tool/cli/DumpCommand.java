@@ -4,12 +4,13 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.module.SimpleModule;
 import com.fasterxml.jackson.databind.ser.std.ToStringSerializer;
 import com.fasterxml.jackson.dataformat.cbor.CBORFactory;
-import io.pekkoraft.Bytes;
-import io.pekkoraft.Configuration;
-import io.pekkoraft.Incarnation;
-import io.pekkoraft.LogEntry;
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.Term;
+import io.pekkoraft.admin.Bytes;
+import io.pekkoraft.admin.Configuration;
+import io.pekkoraft.admin.Incarnation;
+import io.pekkoraft.admin.LogEntry;
+import io.pekkoraft.admin.WalException;
 import io.pekkoraft.internal.admin.api.AdminJson;
 import io.pekkoraft.internal.eventstore.replica.ReplicaSerializer;
 import io.pekkoraft.internal.raft.persistence.PeerEvent;
@@ -18,7 +19,6 @@ import io.pekkoraft.internal.raft.rules.session.SessionEntry;
 import io.pekkoraft.internal.raft.rules.snapshot.SnapshotMeta;
 import io.pekkoraft.internal.raft.serialization.PekkoCommandCodec;
 import io.pekkoraft.internal.raft.wal.ReadOnlyWal;
-import io.pekkoraft.journal.JournalException;
 import io.pekkoraft.tool.cli.DataVerifier.PeerName;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -97,7 +97,7 @@ final class DumpCommand implements Callable<Integer> {
           readOnlyJournal.read(id, new Printer(name.get()));
         }
       }
-    } catch (JournalException.NotOpened e) {
+    } catch (WalException.NotOpened e) {
       throw JournalCommand.notOpened(directory, e);
     }
     return isDamaged ? ExitCode.DAMAGED : ExitCode.OK;

@@ -4,7 +4,6 @@ import io.pekkoraft.internal.admin.api.AdminJson;
 import io.pekkoraft.internal.admin.api.ErasureApi.ErasureReport;
 import io.pekkoraft.internal.admin.api.ErasureApi.ErasureRequest;
 import io.pekkoraft.internal.admin.api.ErasureApi.NodeProgress;
-import io.pekkoraft.internal.admin.api.ErasureApi.State;
 import java.time.Duration;
 import java.util.List;
 import java.util.UUID;
@@ -34,11 +33,7 @@ final class EraseCommand extends CtlCommand.Subcommand {
       throw new CommandException(ExitCode.USAGE, "--wait must not be negative.");
     }
     var report = erase();
-    var remaining =
-        report.nodes().stream()
-            .filter(it -> it.progress().state() != State.ERASED)
-            .map(NodeProgress::node)
-            .toList();
+    var remaining = report.remaining().stream().map(NodeProgress::node).toList();
     ctl.show(report, () -> print(report, remaining));
     return remaining.isEmpty() ? ExitCode.OK : ExitCode.FAILED;
   }
@@ -48,19 +43,15 @@ final class EraseCommand extends CtlCommand.Subcommand {
     var end = System.nanoTime() + TimeUnit.SECONDS.toNanos(waitSeconds);
     var nextNote = System.nanoTime() + NOTE_INTERVAL.toNanos();
     var report = PlacementCommands.post(ctl, "erase", request, ErasureReport.class);
-    while (!erasing(report).isEmpty() && System.nanoTime() - end < 0) {
+    while (!report.erasing().isEmpty() && System.nanoTime() - end < 0) {
       if (System.nanoTime() - nextNote > 0) {
         nextNote = System.nanoTime() + NOTE_INTERVAL.toNanos();
-        erasing(report).forEach(it -> ctl.warn(it.node() + ": " + it.progress().detail()));
+        report.erasing().forEach(it -> ctl.warn(it.node() + ": " + it.progress().detail()));
       }
       TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);
       report = PlacementCommands.post(ctl, "erasure", request, ErasureReport.class);
     }
     return report;
-  }
-
-  private static List<NodeProgress> erasing(ErasureReport report) {
-    return report.nodes().stream().filter(it -> it.progress().state() == State.ERASING).toList();
   }
 
   private void print(ErasureReport report, List<String> remaining) {

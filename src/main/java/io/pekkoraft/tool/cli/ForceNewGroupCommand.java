@@ -1,7 +1,7 @@
 package io.pekkoraft.tool.cli;
 
-import io.pekkoraft.Configuration;
-import io.pekkoraft.Incarnation;
+import io.pekkoraft.admin.Configuration;
+import io.pekkoraft.admin.Incarnation;
 import io.pekkoraft.internal.common.files.DataDirectory;
 import io.pekkoraft.internal.group.NewGroup;
 import io.pekkoraft.internal.group.OfflineNode;

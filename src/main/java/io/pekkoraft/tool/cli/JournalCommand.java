@@ -1,8 +1,8 @@
 package io.pekkoraft.tool.cli;
 
+import io.pekkoraft.admin.WalException;
 import io.pekkoraft.internal.common.util.PrintableText;
 import io.pekkoraft.internal.raft.wal.ReadOnlyWal;
-import io.pekkoraft.journal.JournalException;
 import java.io.PrintWriter;
 import java.nio.file.Path;
 import java.util.concurrent.Callable;
@@ -81,13 +81,13 @@ final class JournalCommand implements Runnable {
               progress.clear();
               return onReport.applyAsInt(report);
             });
-      } catch (JournalException.NotOpened e) {
+      } catch (WalException.NotOpened e) {
         throw notOpened(directory, e);
       }
     }
   }
 
-  static CommandException notOpened(Path directory, JournalException.NotOpened e) {
+  static CommandException notOpened(Path directory, WalException.NotOpened e) {
     var subdirectory = directory.resolve("journal");
     var hint = ReadOnlyWal.exists(subdirectory) ? " Did you mean [" + subdirectory + "]?" : "";
     return new CommandException(ExitCode.FAILED, sentence(e.getMessage()) + hint);

@@ -1,10 +1,10 @@
 package io.pekkoraft.tool.cli;
 
-import io.pekkoraft.Bytes;
-import io.pekkoraft.LogEntry;
-import io.pekkoraft.LogPosition;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.Term;
+import io.pekkoraft.admin.Bytes;
+import io.pekkoraft.admin.LogEntry;
+import io.pekkoraft.admin.LogPosition;
 import io.pekkoraft.internal.eventstore.replica.ReplicaSerializer;
 import io.pekkoraft.internal.raft.persistence.PeerEvent;
 import io.pekkoraft.internal.raft.persistence.PeerEvent.EntriesAppended;

@@ -1,14 +1,14 @@
 package io.pekkoraft.tool.cli;
 
 import io.pekkoraft.LogIndex;
-import io.pekkoraft.LogPosition;
 import io.pekkoraft.PeerId;
+import io.pekkoraft.admin.ClusterStatus;
+import io.pekkoraft.admin.LogPosition;
 import io.pekkoraft.internal.admin.api.GroupApi.SkipRequest;
 import io.pekkoraft.internal.admin.api.GroupApi.SnapshotPositions;
 import io.pekkoraft.internal.admin.api.GroupApi.SnapshotRequest;
 import io.pekkoraft.internal.admin.api.GroupApi.TransferRequest;
 import io.pekkoraft.internal.admin.api.GroupApi.Transferred;
-import io.pekkoraft.status.ClusterStatus;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.Map;

@@ -1,10 +1,10 @@
 package io.pekkoraft.tool.cli;
 
+import io.pekkoraft.admin.PlacementStatus;
+import io.pekkoraft.admin.PlacementStatus.State;
 import io.pekkoraft.internal.admin.api.AdminJson;
 import io.pekkoraft.internal.admin.api.ClusterApi.NodeRequest;
 import io.pekkoraft.internal.placement.plan.PlacementTable;
-import io.pekkoraft.sharding.PlacementStatus;
-import io.pekkoraft.sharding.PlacementStatus.State;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;

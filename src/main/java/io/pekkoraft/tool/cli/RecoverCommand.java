@@ -1,10 +1,10 @@
 package io.pekkoraft.tool.cli;
 
+import io.pekkoraft.admin.PlacementStatus;
+import io.pekkoraft.admin.RecoveryPlan;
 import io.pekkoraft.internal.admin.api.ClusterApi.PlanRequest;
 import io.pekkoraft.internal.admin.api.ClusterApi.RecoverRequest;
 import io.pekkoraft.internal.placement.plan.PlacementTable;
-import io.pekkoraft.sharding.PlacementStatus;
-import io.pekkoraft.sharding.RecoveryPlan;
 import java.time.temporal.ChronoUnit;
 import java.util.Comparator;
 import java.util.LinkedHashSet;
@@ -17,7 +17,7 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "recover",
     description = {
-      "Restores the entity groups that have lost their quorum permanently, each from its best"
+      "Restores the event groups that have lost their quorum permanently, each from its best"
           + " remaining replica. Other groups are not changed.",
       "Acknowledged writes that these replicas lack are lost. The command prints its plan, and asks"
           + " before it changes anything."

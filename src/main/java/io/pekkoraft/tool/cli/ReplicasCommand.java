@@ -1,7 +1,7 @@
 package io.pekkoraft.tool.cli;
 
+import io.pekkoraft.admin.PlacementStatus;
 import io.pekkoraft.internal.admin.api.ClusterApi.ReplicasRequest;
-import io.pekkoraft.sharding.PlacementStatus;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;

@@ -1,7 +1,7 @@
 package io.pekkoraft.tool.cli;
 
-import io.pekkoraft.LogPosition;
 import io.pekkoraft.PeerId;
+import io.pekkoraft.admin.LogPosition;
 import io.pekkoraft.internal.raft.persistence.PeerPersistence;
 import io.pekkoraft.internal.raft.rules.snapshot.SnapshotException;
 import io.pekkoraft.internal.raft.rules.snapshot.SnapshotMeta;

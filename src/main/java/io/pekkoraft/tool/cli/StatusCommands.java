@@ -1,8 +1,8 @@
 package io.pekkoraft.tool.cli;
 
 import io.pekkoraft.PeerId;
-import io.pekkoraft.RaftStatus.FollowerStatus;
 import io.pekkoraft.Term;
+import io.pekkoraft.admin.RaftStatus.FollowerStatus;
 import io.pekkoraft.internal.admin.api.AdminJson;
 import io.pekkoraft.internal.admin.api.GroupApi.GroupExplanation;
 import io.pekkoraft.internal.admin.api.GroupApi.GroupMembers;
@@ -153,7 +153,7 @@ final class StatusCommands {
       var group = report.group();
       if (!ctl.isJson()
           && !report.progressing()
-          && (group.startsWith(PlacementTable.ENTITY_GROUP_PREFIX)
+          && (group.startsWith(PlacementTable.EVENT_GROUP_PREFIX)
               || group.equals(PlacementTable.GROUP))) {
         ctl.println(RecoverCommand.ADVICE);
       }

@@ -1,16 +1,16 @@
 package io.pekkoraft.tool.cli;
 
 import com.typesafe.config.ConfigFactory;
-import io.pekkoraft.backup.BackupProgress;
-import io.pekkoraft.backup.RestoreResult;
-import io.pekkoraft.backup.RestoreTarget;
-import io.pekkoraft.backup.javadsl.Backups;
+import io.pekkoraft.admin.backup.BackupProgress;
+import io.pekkoraft.admin.backup.RestoreResult;
+import io.pekkoraft.admin.backup.RestoreTarget;
 import io.pekkoraft.internal.admin.backup.BackupNode;
 import io.pekkoraft.internal.admin.backup.BackupWriter;
 import io.pekkoraft.internal.common.files.FormatMarker;
 import io.pekkoraft.internal.node.Node;
 import io.pekkoraft.internal.placement.Placement;
 import io.pekkoraft.internal.placement.plan.PlacementTable;
+import io.pekkoraft.store.javadsl.Backups;
 import io.pekkoraft.tool.migration.MigrationNode;
 import java.io.File;
 import java.nio.file.Path;

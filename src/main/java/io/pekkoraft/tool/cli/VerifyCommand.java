@@ -1,9 +1,9 @@
 package io.pekkoraft.tool.cli;
 
 import io.pekkoraft.LogIndex;
-import io.pekkoraft.LogPosition;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.Term;
+import io.pekkoraft.admin.LogPosition;
 import io.pekkoraft.internal.admin.api.AdminJson;
 import io.pekkoraft.internal.common.util.PrintableText;
 import io.pekkoraft.internal.raft.rules.snapshot.SnapshotMeta;

@@ -1,9 +1,9 @@
 package io.pekkoraft.tool.dashboard;
 
-import io.pekkoraft.RaftSettings;
-import io.pekkoraft.internal.admin.http.StaticFiles;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
+import io.pekkoraft.internal.http.StaticFiles;
 import io.pekkoraft.javadsl.RaftGroup;
+import io.pekkoraft.settings.RaftSettings;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;

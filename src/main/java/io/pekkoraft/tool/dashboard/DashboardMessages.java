@@ -4,12 +4,12 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.pekkoraft.PeerId;
-import io.pekkoraft.RaftEvent;
-import io.pekkoraft.RaftEvent.ConfigurationChanged;
-import io.pekkoraft.RaftEvent.RoleChanged;
-import io.pekkoraft.RaftSettings;
+import io.pekkoraft.admin.RaftEvent;
+import io.pekkoraft.admin.RaftEvent.ConfigurationChanged;
+import io.pekkoraft.admin.RaftEvent.RoleChanged;
 import io.pekkoraft.internal.admin.api.AdminJson;
 import io.pekkoraft.internal.admin.api.GroupApi.GroupMembers;
+import io.pekkoraft.settings.RaftSettings;
 import java.util.SortedSet;
 import org.apache.pekko.http.javadsl.model.sse.ServerSentEvent;
 

@@ -1,8 +1,8 @@
 package io.pekkoraft.tool.dashboard;
 
-import io.pekkoraft.LogEntry;
 import io.pekkoraft.LogIndex;
-import io.pekkoraft.LogPosition;
+import io.pekkoraft.admin.LogEntry;
+import io.pekkoraft.admin.LogPosition;
 import io.pekkoraft.internal.common.util.PrintableText;
 import io.pekkoraft.internal.raft.serialization.PekkoCommandCodec;
 import java.util.LinkedHashMap;

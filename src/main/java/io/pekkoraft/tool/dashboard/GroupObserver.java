@@ -1,7 +1,7 @@
 package io.pekkoraft.tool.dashboard;
 
 import io.pekkoraft.PeerId;
-import io.pekkoraft.RaftEvent;
+import io.pekkoraft.admin.RaftEvent;
 import io.pekkoraft.internal.group.MessageListeners;
 import io.pekkoraft.javadsl.RaftAdmin;
 import io.pekkoraft.tool.dashboard.GroupStateJson.PeerView;

@@ -2,8 +2,8 @@ package io.pekkoraft.tool.dashboard;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.pekkoraft.PeerId;
-import io.pekkoraft.internal.admin.http.RaftJson;
 import io.pekkoraft.internal.group.MessageListeners;
+import io.pekkoraft.internal.http.RaftJson;
 import io.pekkoraft.internal.raft.protocol.PeerMessage;
 import io.pekkoraft.internal.raft.protocol.PeerMessage.AppendAccepted;
 import io.pekkoraft.internal.raft.protocol.PeerMessage.AppendEntries;

@@ -2,11 +2,11 @@ package io.pekkoraft.tool.demo;
 
 import com.typesafe.config.Config;
 import io.pekkoraft.PeerId;
-import io.pekkoraft.internal.admin.http.RaftHttp;
-import io.pekkoraft.internal.admin.http.RaftRoutes;
+import io.pekkoraft.admin.WalException;
+import io.pekkoraft.admin.management.RaftManagement;
+import io.pekkoraft.internal.http.RaftHttp;
+import io.pekkoraft.internal.http.RaftRoutes;
 import io.pekkoraft.javadsl.RaftGroup;
-import io.pekkoraft.journal.JournalException;
-import io.pekkoraft.management.RaftManagement;
 import io.pekkoraft.tool.dashboard.Dashboard;
 import io.pekkoraft.tool.dashboard.FaultInjection;
 import java.net.Inet6Address;
@@ -75,7 +75,7 @@ public final class Demo {
   private RaftGroup spawn() throws StartupException {
     try {
       return RaftGroup.spawn(system, GROUP, PeerId.setOf("p1", "p2", "p3"), KeyValue::new);
-    } catch (JournalException.NotOpened | JournalException.Damaged e) {
+    } catch (WalException.NotOpened | WalException.Damaged e) {
       throw new StartupException(e.getMessage() + ".", e);
     }
   }

@@ -1,7 +1,7 @@
 package io.pekkoraft.tool.demo;
 
 import io.pekkoraft.PeerId;
-import io.pekkoraft.RaftEvent;
+import io.pekkoraft.admin.RaftEvent;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;

@@ -1,7 +1,7 @@
 package io.pekkoraft.tool.demo;
 
-import io.pekkoraft.internal.admin.http.Problem;
-import io.pekkoraft.internal.admin.http.ProblemException;
+import io.pekkoraft.internal.http.Problem;
+import io.pekkoraft.internal.http.ProblemException;
 import io.pekkoraft.javadsl.RaftGroup;
 import io.pekkoraft.tool.demo.KeyValue.CompareAndSet;
 import io.pekkoraft.tool.demo.KeyValue.Get;

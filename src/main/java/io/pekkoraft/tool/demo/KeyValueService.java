@@ -1,10 +1,10 @@
 package io.pekkoraft.tool.demo;
 
 import io.pekkoraft.PeerId;
-import io.pekkoraft.RaftEvent;
-import io.pekkoraft.RaftSettings;
+import io.pekkoraft.admin.RaftEvent;
+import io.pekkoraft.admin.management.RaftManagement;
 import io.pekkoraft.javadsl.RaftGroup;
-import io.pekkoraft.management.RaftManagement;
+import io.pekkoraft.settings.RaftSettings;
 import io.pekkoraft.tool.dashboard.Dashboard;
 import java.util.Map;
 import java.util.Optional;

@@ -3,10 +3,10 @@ package io.pekkoraft.tool.demo;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.PeerId;
-import io.pekkoraft.internal.admin.http.RaftHttp;
+import io.pekkoraft.admin.WalException;
 import io.pekkoraft.internal.common.util.Causes;
 import io.pekkoraft.internal.common.util.FormerSettings;
-import io.pekkoraft.journal.JournalException;
+import io.pekkoraft.internal.http.RaftHttp;
 import io.pekkoraft.tls.ArteryTls;
 import io.pekkoraft.tool.demo.DemoService.Running;
 import io.pekkoraft.tool.demo.NodeArguments.HostPort;
@@ -60,7 +60,7 @@ public final class NodeProcess {
     HostNameCheck.create().await(bindHost.isEmpty() ? ownAddress.host() : bindHost);
     try {
       return ActorSystem.create(Behaviors.empty(), SYSTEM_NAME, config);
-    } catch (JournalException.NotOpened | JournalException.Damaged e) {
+    } catch (WalException.NotOpened | WalException.Damaged e) {
       throw new StartupException(e.getMessage() + ".", e);
     } catch (RuntimeException e) {
       if (StartupException.isFromExtension(e)) {
@@ -170,7 +170,7 @@ public final class NodeProcess {
             .collect(Collectors.toMap(Map.Entry::getKey, node -> address(node.getValue())));
     try {
       return demoService.start(system, arguments, nodes);
-    } catch (JournalException.NotOpened | JournalException.Damaged e) {
+    } catch (WalException.NotOpened | WalException.Damaged e) {
       throw new StartupException(e.getMessage() + ".", e);
     }
   }

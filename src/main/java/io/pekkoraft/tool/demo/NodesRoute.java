@@ -2,9 +2,9 @@ package io.pekkoraft.tool.demo;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.pekkoraft.internal.admin.http.AdminDirectives;
-import io.pekkoraft.internal.admin.http.RaftJson;
-import io.pekkoraft.sharding.PlacementStatus;
+import io.pekkoraft.admin.PlacementStatus;
+import io.pekkoraft.internal.http.AdminDirectives;
+import io.pekkoraft.internal.http.RaftJson;
 import io.pekkoraft.tool.demo.OutageMeasurements.Measurement;
 import io.pekkoraft.tool.demo.TicketOfficeNodes.NodeSlot;
 import io.pekkoraft.tool.demo.TicketOfficeNodes.NodeSlot.Phase;

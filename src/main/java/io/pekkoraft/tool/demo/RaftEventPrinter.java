@@ -1,7 +1,7 @@
 package io.pekkoraft.tool.demo;
 
-import io.pekkoraft.RaftEvent;
-import io.pekkoraft.RaftEvent.RoleChanged;
+import io.pekkoraft.admin.RaftEvent;
+import io.pekkoraft.admin.RaftEvent.RoleChanged;
 import java.time.LocalTime;
 import java.time.format.DateTimeFormatter;
 import java.util.Locale;

@@ -1,9 +1,9 @@
 package io.pekkoraft.tool.demo;
 
 import io.pekkoraft.RaftException.OutcomeUnknown;
-import io.pekkoraft.internal.admin.http.Problem;
-import io.pekkoraft.internal.admin.http.ProblemException;
 import io.pekkoraft.internal.common.util.Causes;
+import io.pekkoraft.internal.http.Problem;
+import io.pekkoraft.internal.http.ProblemException;
 import io.pekkoraft.tool.demo.Shows.Variant;
 import io.pekkoraft.tool.demo.TicketOffice.Command;
 import java.time.Duration;

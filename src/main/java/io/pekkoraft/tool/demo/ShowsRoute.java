@@ -2,11 +2,11 @@ package io.pekkoraft.tool.demo;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.pekkoraft.RaftException.OutcomeUnknown;
-import io.pekkoraft.internal.admin.http.Problem;
-import io.pekkoraft.internal.admin.http.ProblemException;
-import io.pekkoraft.internal.admin.http.RaftJson;
 import io.pekkoraft.internal.common.util.Causes;
 import io.pekkoraft.internal.common.util.PrintableText;
+import io.pekkoraft.internal.http.Problem;
+import io.pekkoraft.internal.http.ProblemException;
+import io.pekkoraft.internal.http.RaftJson;
 import io.pekkoraft.tool.dashboard.ServerSentEvents;
 import io.pekkoraft.tool.demo.TicketOffice.Buy;
 import io.pekkoraft.tool.demo.TicketOffice.Cancel;

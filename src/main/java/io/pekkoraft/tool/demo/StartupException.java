@@ -1,7 +1,7 @@
 package io.pekkoraft.tool.demo;
 
-import io.pekkoraft.internal.admin.http.RaftHttp.ProbesBindException;
 import io.pekkoraft.internal.common.util.Causes;
+import io.pekkoraft.internal.http.RaftHttp.ProbesBindException;
 import java.util.Objects;
 
 /**

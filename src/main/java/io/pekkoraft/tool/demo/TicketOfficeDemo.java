@@ -1,7 +1,7 @@
 package io.pekkoraft.tool.demo;
 
 import com.typesafe.config.Config;
-import io.pekkoraft.internal.admin.http.RaftHttp;
+import io.pekkoraft.internal.http.RaftHttp;
 import io.pekkoraft.tool.demo.Shows.Variant;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -2,13 +2,14 @@ package io.pekkoraft.tool.demo;
 
 import com.typesafe.config.Config;
 import io.pekkoraft.RaftException.OutcomeUnknown;
-import io.pekkoraft.RaftStatus;
-import io.pekkoraft.internal.admin.http.RaftHttp;
+import io.pekkoraft.admin.RaftStatus;
+import io.pekkoraft.admin.management.RaftManagement;
 import io.pekkoraft.internal.group.LocalPeerStatus;
+import io.pekkoraft.internal.http.RaftHttp;
 import io.pekkoraft.internal.transport.node.RaftNode;
-import io.pekkoraft.management.RaftManagement;
-import io.pekkoraft.sharding.javadsl.PlacementAdmin;
 import io.pekkoraft.sharding.javadsl.RaftSharding;
+import io.pekkoraft.store.javadsl.PlacementAdmin;
+import io.pekkoraft.store.javadsl.RaftStore;
 import io.pekkoraft.tool.demo.Shows.Variant;
 import java.time.Duration;
 import java.util.Map;
@@ -145,7 +146,7 @@ final class TicketOfficeNode {
 
   /** The interface for inspecting and changing the placement of replicas. */
   PlacementAdmin placement() {
-    return RaftSharding.get(system).placement();
+    return RaftStore.get(system).placement();
   }
 
   SalesProjection sales() {

@@ -2,9 +2,9 @@ package io.pekkoraft.tool.demo;
 
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
-import io.pekkoraft.internal.admin.http.ProblemException;
-import io.pekkoraft.sharding.PlacementStatus;
-import io.pekkoraft.sharding.PlacementStatus.State;
+import io.pekkoraft.admin.PlacementStatus;
+import io.pekkoraft.admin.PlacementStatus.State;
+import io.pekkoraft.internal.http.ProblemException;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.BindException;

@@ -1,8 +1,8 @@
 package io.pekkoraft.tool.demo;
 
-import io.pekkoraft.RaftSettings;
-import io.pekkoraft.internal.admin.http.RaftJson;
-import io.pekkoraft.internal.admin.http.StaticFiles;
+import io.pekkoraft.internal.http.RaftJson;
+import io.pekkoraft.internal.http.StaticFiles;
+import io.pekkoraft.settings.RaftSettings;
 import io.pekkoraft.tool.demo.Shows.Variant;
 import java.util.EnumSet;
 import java.util.List;

@@ -1,10 +1,10 @@
 package io.pekkoraft.tool.demo;
 
 import io.pekkoraft.PeerId;
-import io.pekkoraft.RaftEvent;
-import io.pekkoraft.RaftEvent.RoleChanged;
-import io.pekkoraft.RaftStatus;
-import io.pekkoraft.management.RaftManagement;
+import io.pekkoraft.admin.RaftEvent;
+import io.pekkoraft.admin.RaftEvent.RoleChanged;
+import io.pekkoraft.admin.RaftStatus;
+import io.pekkoraft.admin.management.RaftManagement;
 import io.pekkoraft.sharding.javadsl.RaftSharding;
 import io.pekkoraft.tool.demo.DemoService.Running;
 import java.util.Map;

@@ -1,7 +1,7 @@
 package io.pekkoraft.tool.migration;
 
-import io.pekkoraft.Bytes;
 import io.pekkoraft.RaftException.CommandRefused;
+import io.pekkoraft.admin.Bytes;
 import io.pekkoraft.internal.common.files.DataDirectory;
 import io.pekkoraft.internal.common.util.Namespace;
 import io.pekkoraft.internal.common.util.Slices;

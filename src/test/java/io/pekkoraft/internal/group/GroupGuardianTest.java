@@ -3,10 +3,10 @@ package io.pekkoraft.internal.group;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.typesafe.config.ConfigFactory;
-import io.pekkoraft.Configuration;
 import io.pekkoraft.PeerId;
-import io.pekkoraft.RaftSettings;
 import io.pekkoraft.SumMachine;
+import io.pekkoraft.admin.Configuration;
+import io.pekkoraft.settings.RaftSettings;
 import org.apache.pekko.Done;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.junit.jupiter.api.DisplayName;

@@ -3,7 +3,7 @@ package io.pekkoraft.internal.group;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.PeerId;
-import io.pekkoraft.RaftSettings;
+import io.pekkoraft.settings.RaftSettings;
 import java.lang.ref.WeakReference;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.junit.jupiter.api.DisplayName;

@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.PeerId;
-import io.pekkoraft.RaftMetrics;
 import io.pekkoraft.SumMachine;
 import io.pekkoraft.SumMachine.Add;
+import io.pekkoraft.admin.RaftMetrics;
 import io.pekkoraft.internal.group.MessageListeners.ObservedMetrics;
 import io.pekkoraft.internal.raft.protocol.PeerMessage;
 import io.pekkoraft.internal.raft.protocol.PeerMessage.AppendEntries;

@@ -3,10 +3,10 @@ package io.pekkoraft.internal.group;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.typesafe.config.ConfigFactory;
-import io.pekkoraft.GroupId;
 import io.pekkoraft.PeerId;
-import io.pekkoraft.RaftMessage;
+import io.pekkoraft.admin.GroupId;
 import io.pekkoraft.internal.raft.protocol.PeerNetwork;
+import io.pekkoraft.protocol.RaftMessage;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.DisplayName;

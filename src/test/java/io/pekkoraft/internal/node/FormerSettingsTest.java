@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.typesafe.config.ConfigFactory;
-import io.pekkoraft.RaftSettings;
+import io.pekkoraft.settings.RaftSettings;
 import io.pekkoraft.testkit.SimulatedEntities;
 import io.pekkoraft.tool.cli.Shell;
 import java.nio.file.Path;

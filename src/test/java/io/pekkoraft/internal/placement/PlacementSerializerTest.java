@@ -42,10 +42,10 @@ class PlacementSerializerTest {
           1,
           2,
           new TreeMap<>(Map.of(1, SamplePlacement.dataDir(1), 2, SamplePlacement.dataDir(2))),
-          new TreeMap<>(Map.of("entities-0", new TreeSet<>(Set.of(1)))),
-          List.of(new PlacementTable.Move("entities-0", 1, 2)),
+          new TreeMap<>(Map.of("events-0", new TreeSet<>(Set.of(1)))),
+          List.of(new PlacementTable.Move("events-0", 1, 2)),
           new Recoveries(
-              new TreeMap<>(Map.of("entities-0", new Recoveries.Generation(5, 1))),
+              new TreeMap<>(Map.of("events-0", new Recoveries.Generation(5, 1))),
               new TreeSet<>(Set.of("d3"))),
           List.of(),
           List.of());
@@ -59,7 +59,7 @@ class PlacementSerializerTest {
   }
 
   static Stream<Object> messages() {
-    var report = SampleNode.node(1).leading("entities-0").reaching(1, 2).inCluster(1, 2).report();
+    var report = SampleNode.node(1).leading("events-0").reaching(1, 2).inCluster(1, 2).report();
     return Stream.of(
         TABLE,
         new State(Optional.of(TABLE)),

@@ -4,14 +4,14 @@ import static io.pekkoraft.Futures.await;
 import static io.pekkoraft.Futures.awaitUntil;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.pekkoraft.Bytes;
-import io.pekkoraft.backup.javadsl.Backups;
+import io.pekkoraft.admin.Bytes;
 import io.pekkoraft.internal.eventstore.EventRecord;
 import io.pekkoraft.internal.eventstore.EventRequest.Append;
 import io.pekkoraft.internal.eventstore.Payload;
 import io.pekkoraft.internal.eventstore.TestEvents;
 import io.pekkoraft.internal.eventstore.client.EventClient;
 import io.pekkoraft.internal.node.Node;
+import io.pekkoraft.store.javadsl.RaftStore;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -132,7 +132,7 @@ class ArchiveCostTest {
         () ->
             Instant.now().isAfter(end)
                 && nodes.stream()
-                    .map(node -> Backups.get(node).archive())
+                    .map(node -> RaftStore.get(node).backups().archive())
                     .anyMatch(
                         it -> it.isEmpty() || it.get().newest().filter(end::isBefore).isPresent()));
     isOver.set(true);

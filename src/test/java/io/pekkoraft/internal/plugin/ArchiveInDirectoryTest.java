@@ -9,9 +9,8 @@ import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
 import io.pekkoraft.FullTier;
-import io.pekkoraft.backup.ArchiveStatus;
-import io.pekkoraft.backup.RestoreTarget;
-import io.pekkoraft.backup.javadsl.Backups;
+import io.pekkoraft.admin.backup.ArchiveStatus;
+import io.pekkoraft.admin.backup.RestoreTarget;
 import io.pekkoraft.internal.admin.archive.ArchiveNode;
 import io.pekkoraft.internal.common.util.ClusterClock;
 import io.pekkoraft.internal.common.util.EpochMicros;
@@ -19,6 +18,8 @@ import io.pekkoraft.internal.common.util.LogicalClock;
 import io.pekkoraft.internal.eventstore.Offsets;
 import io.pekkoraft.internal.eventstore.replica.NewStore;
 import io.pekkoraft.internal.eventstore.schema.WriterHandover;
+import io.pekkoraft.store.javadsl.Backups;
+import io.pekkoraft.store.javadsl.RaftStore;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -66,7 +67,7 @@ class ArchiveInDirectoryTest {
   }
 
   private static ArchiveStatus status(ActorSystem<?> node) {
-    return Backups.get(node).archive().orElseThrow();
+    return RaftStore.get(node).backups().archive().orElseThrow();
   }
 
   /** Returns an instant after all writes so far, when it can be restored. */
@@ -121,7 +122,7 @@ class ArchiveInDirectoryTest {
     await(Notebook.write(node, ID, "b"));
     awaitProblem(node, "other node names or paths");
 
-    assertThat(await(Backups.get(node).claimArchive()).newest()).isPresent();
+    assertThat(await(RaftStore.get(node).backups().claimArchive()).newest()).isPresent();
     awaitArchived(node);
     assertThat(restored(Optional.empty())).isEqualTo("ab");
   }

@@ -6,21 +6,22 @@ import static io.pekkoraft.Futures.awaitValue;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.pekkoraft.Bytes;
 import io.pekkoraft.FourEventLoops;
 import io.pekkoraft.FullTier;
-import io.pekkoraft.RaftStatus;
 import io.pekkoraft.S3Server;
 import io.pekkoraft.Transfers;
-import io.pekkoraft.backup.ArchiveStatus;
-import io.pekkoraft.backup.RestoreTarget;
-import io.pekkoraft.backup.javadsl.Backups;
+import io.pekkoraft.admin.Bytes;
+import io.pekkoraft.admin.RaftStatus;
+import io.pekkoraft.admin.backup.ArchiveStatus;
+import io.pekkoraft.admin.backup.RestoreTarget;
+import io.pekkoraft.admin.management.RaftManagement;
 import io.pekkoraft.internal.admin.objectstore.ObjectStore;
 import io.pekkoraft.internal.common.util.ClusterClock;
 import io.pekkoraft.internal.eventstore.TestEvents;
 import io.pekkoraft.internal.node.Node;
-import io.pekkoraft.management.RaftManagement;
 import io.pekkoraft.persistence.javadsl.RaftReadJournal;
+import io.pekkoraft.store.javadsl.Backups;
+import io.pekkoraft.store.javadsl.RaftStore;
 import io.pekkoraft.tool.cli.Shell;
 import io.pekkoraft.tool.demo.Browser;
 import java.nio.file.Path;
@@ -93,7 +94,7 @@ class ArchiveOverNodesTest {
   }
 
   private static ArchiveStatus status(ActorSystem<?> node) {
-    return Backups.get(node).archive().orElseThrow();
+    return RaftStore.get(node).backups().archive().orElseThrow();
   }
 
   /** Returns the time of the call, when all nodes show that it can be restored. */

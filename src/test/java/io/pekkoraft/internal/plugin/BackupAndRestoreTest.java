@@ -9,11 +9,12 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.pekkoraft.FullTier;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.SumMachine;
-import io.pekkoraft.backup.BackupException;
-import io.pekkoraft.backup.BackupInfo;
-import io.pekkoraft.backup.BackupProgress;
-import io.pekkoraft.backup.RestoreTarget;
-import io.pekkoraft.backup.javadsl.Backups;
+import io.pekkoraft.admin.GroupCountMismatchException;
+import io.pekkoraft.admin.backup.BackupException;
+import io.pekkoraft.admin.backup.BackupInfo;
+import io.pekkoraft.admin.backup.BackupProgress;
+import io.pekkoraft.admin.backup.RestoreTarget;
+import io.pekkoraft.admin.management.RaftManagement;
 import io.pekkoraft.internal.common.util.EpochMicros;
 import io.pekkoraft.internal.common.util.LogicalClock;
 import io.pekkoraft.internal.common.util.Sha256;
@@ -24,9 +25,9 @@ import io.pekkoraft.internal.eventstore.schema.WriterHandover;
 import io.pekkoraft.internal.node.Node;
 import io.pekkoraft.internal.raft.wal.WalExtension;
 import io.pekkoraft.javadsl.RaftGroup;
-import io.pekkoraft.management.RaftManagement;
 import io.pekkoraft.persistence.javadsl.RaftReadJournal;
-import io.pekkoraft.sharding.GroupCountMismatchException;
+import io.pekkoraft.store.javadsl.Backups;
+import io.pekkoraft.store.javadsl.RaftStore;
 import io.pekkoraft.tool.cli.Shell;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -128,10 +129,10 @@ class BackupAndRestoreTest {
   @DisplayName("ctl backup shows its progress, verify accepts the result, and the node knows of it")
   void madeAndVerified() {
     assertThat(made.err()).contains("100 %");
-    assertThat(made.out()).contains("is complete: 3 entity groups, group sum as of");
+    assertThat(made.out()).contains("is complete: 3 event groups, group sum as of");
     assertThat(Shell.run("backup", "verify", backup.toString()).exits(0).out())
         .contains("is intact");
-    assertThat(Backups.get(source).last()).contains(Backups.verify(backup));
+    assertThat(RaftStore.get(source).backups().last()).contains(Backups.verify(backup));
   }
 
   @Test
@@ -151,7 +152,9 @@ class BackupAndRestoreTest {
     var target = directory.resolve("backup");
     var running = new CompletableFuture<CompletableFuture<BackupInfo>>();
     running.complete(
-        Backups.get(source).create(target, 1 << 20, step -> running.join().cancel(true)));
+        RaftStore.get(source)
+            .backups()
+            .create(target, 1 << 20, step -> running.join().cancel(true)));
 
     awaitUntil(() -> running.join().isCancelled() && Files.notExists(target));
   }
@@ -220,7 +223,7 @@ class BackupAndRestoreTest {
     var first = systems.start("first", SETTINGS);
     await(Notebook.write(first, "Note|1", "d"));
     var kept = last(notesAfter(first, withinBackup));
-    await(Backups.get(first).create(directory));
+    await(RaftStore.get(first).backups().create(directory));
     PersistenceSystems.stop(first);
 
     restore(directory, shared.resolve("second"), "--groups", 5).exits(0);
@@ -257,7 +260,7 @@ class BackupAndRestoreTest {
     await(Node.get(ahead).ready());
     LogicalClock.get(ahead).observe(Offsets.at(EpochMicros.now() + 86_400_000_000L));
     await(Notebook.write(ahead, "Note|1", "a"));
-    await(Backups.get(ahead).create(directory.resolve("backup")));
+    await(RaftStore.get(ahead).backups().create(directory.resolve("backup")));
     await(Notebook.write(ahead, "Note|1", "lost"));
     var discarded = (Sequence) last(notesAfter(ahead, Offset.noOffset()));
     PersistenceSystems.stop(ahead);

@@ -11,13 +11,13 @@ import io.pekkoraft.FourEventLoops;
 import io.pekkoraft.FreePorts;
 import io.pekkoraft.FullTier;
 import io.pekkoraft.TestMatrix;
+import io.pekkoraft.admin.PlacementStatus;
 import io.pekkoraft.internal.eventstore.SequenceConflict;
 import io.pekkoraft.internal.eventstore.TestEvents;
 import io.pekkoraft.internal.node.Node;
 import io.pekkoraft.internal.transport.node.RaftNode;
 import io.pekkoraft.persistence.javadsl.RaftReadJournal;
-import io.pekkoraft.sharding.PlacementStatus;
-import io.pekkoraft.sharding.javadsl.RaftSharding;
+import io.pekkoraft.store.javadsl.RaftStore;
 import io.pekkoraft.tool.cli.Shell;
 import java.nio.file.Path;
 import java.util.Map;
@@ -106,7 +106,7 @@ class ClusterPersistenceTest {
       awaitProgress();
 
       var added = systems.startNode("n4", "store", "");
-      var placement = RaftSharding.get(stores.get(0)).placement();
+      var placement = RaftStore.get(stores.get(0)).placement();
       await(placement.drain("n3"));
       awaitValue(
           () -> await(placement.status()).dataDirs(),
@@ -201,7 +201,7 @@ class ClusterPersistenceTest {
     assertThatThrownBy(() -> await(store.ask(TestEvents.append(id(0), 1, 1))))
         .hasCauseInstanceOf(SequenceConflict.class);
 
-    var notes = RaftSharding.get(node).storedEntities("Note");
+    var notes = RaftStore.get(node).storedEntities("Note");
     var ids = await(notes.ids(Optional.empty(), 100));
     assertThat(ids).hasSize(ENTITIES);
     assertThat(await(notes.events(ids.get(0), 1, 2))).hasSize(2);

@@ -9,11 +9,11 @@ import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
-import io.pekkoraft.Bytes;
 import io.pekkoraft.FourEventLoops;
 import io.pekkoraft.FullTier;
 import io.pekkoraft.Marker;
-import io.pekkoraft.backup.javadsl.Backups;
+import io.pekkoraft.admin.Bytes;
+import io.pekkoraft.admin.management.RaftManagement;
 import io.pekkoraft.internal.admin.erasure.Erasure;
 import io.pekkoraft.internal.eventstore.EventRequest;
 import io.pekkoraft.internal.eventstore.Payload;
@@ -23,7 +23,7 @@ import io.pekkoraft.internal.eventstore.TestEvents;
 import io.pekkoraft.internal.eventstore.replica.NodeStore;
 import io.pekkoraft.internal.node.Node;
 import io.pekkoraft.internal.placement.LocalPlacement;
-import io.pekkoraft.management.RaftManagement;
+import io.pekkoraft.store.javadsl.RaftStore;
 import io.pekkoraft.tool.cli.Shell;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -129,7 +129,9 @@ class ErasureTest {
   private Path nextBase(ActorSystem<?> node) throws Exception {
     var now = Instant.now();
     await(Notebook.write(node, "Note|base", "x"));
-    awaitUntil(() -> Backups.get(node).last().filter(it -> it.time().isAfter(now)).isPresent());
+    awaitUntil(
+        () ->
+            RaftStore.get(node).backups().last().filter(it -> it.time().isAfter(now)).isPresent());
     var archive = directory.resolve("archive");
     return archive.resolve(
         kept.filesIn(archive).stream()
@@ -244,7 +246,7 @@ class ErasureTest {
 
     serve(node);
     store(node, state(1, secret));
-    var backup = NodeStore.get(node).export("entities-0", LocalPlacement.PEER);
+    var backup = NodeStore.get(node).export("events-0", LocalPlacement.PEER);
     store(node, new EventRequest.DeleteState("State|a", 2, 2));
     awaitUntil(() -> !Erasure.get(node).overdue().isZero());
     awaitValue(() -> ctl("erase --wait 0").exits(1).out(), it -> it.contains("waits for a backup"));

@@ -9,13 +9,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.FullTier;
 import io.pekkoraft.PeerId;
-import io.pekkoraft.RaftEvent;
+import io.pekkoraft.admin.RaftEvent;
 import io.pekkoraft.internal.eventstore.replica.StoredReplica;
 import io.pekkoraft.internal.eventstore.rocksdb.RocksEngine;
 import io.pekkoraft.internal.eventstore.rocksdb.StorageEngine;
 import io.pekkoraft.internal.node.Node;
-import io.pekkoraft.management.RaftManagement;
-import io.pekkoraft.sharding.javadsl.RaftSharding;
+import io.pekkoraft.store.javadsl.RaftStore;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Base64;
@@ -68,8 +67,8 @@ class LongCopyTest {
       start("n3");
       var percent = progressOf(nodes.get("n3"));
       writeUntil(percent, 30);
-      assertThat(await(RaftSharding.get(nodes.get("n3")).placement().status()).moves())
-          .filteredOn(move -> move.group().equals("entities-0"))
+      assertThat(await(RaftStore.get(nodes.get("n3")).placement().status()).moves())
+          .filteredOn(move -> move.group().equals("events-0"))
           .allMatch(move -> move.progress() > 0, "shows the progress of the copy");
       PersistenceSystems.stop(nodes.get("n1"));
       start("n1");
@@ -123,10 +122,10 @@ class LongCopyTest {
         Behaviors.<RaftEvent>receiveMessage(
             event -> {
               if (event instanceof RaftEvent.ReceivingSnapshot receiving
-                  && receiving.group().equals("entities-0")) {
+                  && receiving.group().equals("events-0")) {
                 percent.accumulateAndGet(receiving.percent(), Math::max);
               } else if (event instanceof RaftEvent.SnapshotInstalled installed
-                  && installed.group().equals("entities-0")) {
+                  && installed.group().equals("events-0")) {
                 percent.set(100);
               }
               return Behaviors.same();
@@ -138,12 +137,12 @@ class LongCopyTest {
 
   private void awaitReplicated() throws Exception {
     awaitValue(
-        () -> await(RaftManagement.status(nodes.get("n2"))).summary(),
+        () -> await(RaftStore.get(nodes.get("n2")).status()).summary(),
         text -> text.contains("fully replicated"));
   }
 
   private PeerId peerOf(String node) throws Exception {
-    var dataDirs = await(RaftSharding.get(nodes.get("n2")).placement().status()).dataDirs();
+    var dataDirs = await(RaftStore.get(nodes.get("n2")).placement().status()).dataDirs();
     return PeerId.of(
         dataDirs.stream()
             .filter(it -> it.node().equals(node))

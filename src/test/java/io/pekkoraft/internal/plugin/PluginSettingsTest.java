@@ -12,7 +12,7 @@ import io.pekkoraft.internal.plugin.state.ReplicatedDurableStateStore;
 import io.pekkoraft.internal.raft.persistence.PeerPersistence;
 import io.pekkoraft.internal.raft.protocol.SelfMessage;
 import io.pekkoraft.persistence.javadsl.RaftReadJournal;
-import io.pekkoraft.sharding.javadsl.RaftSharding;
+import io.pekkoraft.store.javadsl.RaftStore;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -221,7 +221,7 @@ class PluginSettingsTest {
     assertThat(await(ofB("Cart|1", actor -> actor.deleteSnapshot(2))))
         .as("an unreadable snapshot is optional")
         .startsWith("1:b", "1:c");
-    assertThat(await(RaftSharding.get(system).storedEntities("@b:Cart").delete("1"))).isTrue();
+    assertThat(await(RaftStore.get(system).storedEntities("@b:Cart").delete("1"))).isTrue();
     assertThat(all(b.currentPersistenceIds())).isEmpty();
     assertThat(await(ofA("Cart|1", ScriptedActor::finish))).startsWith("2:of a", "2:recovered");
   }

@@ -9,7 +9,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
-import io.pekkoraft.RaftStatus;
+import io.pekkoraft.admin.RaftStatus;
+import io.pekkoraft.admin.ReaderLag;
 import io.pekkoraft.internal.admin.status.ClusterMonitor;
 import io.pekkoraft.internal.common.util.Slices;
 import io.pekkoraft.internal.eventstore.EventRequest.DeleteEvents;
@@ -17,8 +18,7 @@ import io.pekkoraft.internal.eventstore.TestEvents;
 import io.pekkoraft.internal.placement.LocalPlacement;
 import io.pekkoraft.internal.plugin.state.ScalaDurableStateStore;
 import io.pekkoraft.persistence.javadsl.RaftReadJournal;
-import io.pekkoraft.sharding.javadsl.RaftSharding;
-import io.pekkoraft.status.ReaderLag;
+import io.pekkoraft.store.javadsl.RaftStore;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -91,7 +91,7 @@ class ReadJournalTest {
             .<String>eventsBySlices("Live", 0, 1023, noOffset())
             .map(envelope -> envelope.event())
             .runWith(Sink.queue(), system);
-    var group = RaftSharding.get(system).groups().get(Slices.groupOf(id, 3)).admin();
+    var group = RaftStore.get(system).groups().get(Slices.groupOf(id, 3)).admin();
 
     await(write(system, id, "a"));
     assertThat(next(bySlices)).as("typed adapters are not applied").isEqualTo("A");

@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.pekkoraft.Effect;
 import io.pekkoraft.RaftException.CommandRefused;
+import io.pekkoraft.admin.StoredEvent;
 import io.pekkoraft.internal.eventstore.EventRequest.DeleteEvents;
 import io.pekkoraft.internal.eventstore.EventRequest.Describe;
 import io.pekkoraft.internal.eventstore.EventRequest.SaveState;
@@ -17,9 +18,9 @@ import io.pekkoraft.internal.plugin.state.ReplicatedDurableStateStore;
 import io.pekkoraft.sharding.Entity;
 import io.pekkoraft.sharding.EntityTypeKey;
 import io.pekkoraft.sharding.RaftEntity;
-import io.pekkoraft.sharding.StoredEvent;
 import io.pekkoraft.sharding.javadsl.RaftSharding;
-import io.pekkoraft.sharding.javadsl.StoredEntities;
+import io.pekkoraft.store.javadsl.RaftStore;
+import io.pekkoraft.store.javadsl.StoredEntities;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -75,7 +76,7 @@ class ReplicatedPersistenceTest {
   }
 
   private StoredEntities stored(String type) {
-    return RaftSharding.get(system).storedEntities(type);
+    return RaftStore.get(system).storedEntities(type);
   }
 
   private void assertStopsAtWrite(ActorRef<Notebook.Write> notebook) {

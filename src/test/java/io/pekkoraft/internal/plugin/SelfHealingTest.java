@@ -12,8 +12,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.pekkoraft.FreePorts;
 import io.pekkoraft.FullTier;
 import io.pekkoraft.PeerId;
-import io.pekkoraft.backup.javadsl.Backups;
-import io.pekkoraft.health.Health;
+import io.pekkoraft.admin.health.Health;
 import io.pekkoraft.internal.eventstore.BitFlips;
 import io.pekkoraft.internal.eventstore.EventRequest;
 import io.pekkoraft.internal.eventstore.SnapshotCriteria;
@@ -25,8 +24,8 @@ import io.pekkoraft.internal.eventstore.rocksdb.StorageEngine;
 import io.pekkoraft.internal.eventstore.scrub.ScrubStatus;
 import io.pekkoraft.internal.node.Node;
 import io.pekkoraft.javadsl.RaftGroup;
-import io.pekkoraft.management.RaftManagement;
-import io.pekkoraft.sharding.javadsl.RaftSharding;
+import io.pekkoraft.store.javadsl.Backups;
+import io.pekkoraft.store.javadsl.RaftStore;
 import io.pekkoraft.tool.cli.Shell;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -74,7 +73,7 @@ class SelfHealingTest {
     List.of("n1", "n2", "n3").forEach(this::start);
     recoverAndWrite();
     awaitSound();
-    await(RaftSharding.get(nodes.get("n1")).placement().pause());
+    await(RaftStore.get(nodes.get("n1")).placement().pause());
   }
 
   @AfterAll
@@ -112,7 +111,7 @@ class SelfHealingTest {
     var engines = engines();
     PersistenceSystems.stop(nodes.get("n2"));
     start("n3");
-    awaitValue(this::summary, text -> text.contains("entities-0 differ, and no majority agrees"));
+    awaitValue(this::summary, text -> text.contains("events-0 differ, and no majority agrees"));
     assertThat(explain()).contains("no majority agrees");
     assertThat(engines()).isEqualTo(engines);
 
@@ -154,7 +153,7 @@ class SelfHealingTest {
                   && ScrubStatus.get(nodes.get(node))
                       .damage()
                       .toString()
-                      .contains("entities-0 differ"));
+                      .contains("events-0 differ"));
     }
     assertThat(engineOf("n1")).isEqualTo(engine);
     transferTo("n2");
@@ -243,8 +242,8 @@ class SelfHealingTest {
     recoverAndWrite();
     awaitValue(
         this::summary, text -> text.contains("down: n3. 4 of 4 groups are under-replicated"));
-    awaitValue(() -> ctl("explain --group entities-0", 0), text -> text.contains("no reply from"));
-    assertThat(ctl("status", 0)).containsPattern("n3 +down").doesNotContain("entities-");
+    awaitValue(() -> ctl("explain --group events-0", 0), text -> text.contains("no reply from"));
+    assertThat(ctl("status", 0)).containsPattern("n3 +down").doesNotContain("events-");
     assertThat(ctl("placement", 0)).containsPattern("n3 .*down");
     assertThat(ctl("explain", 0)).containsOnlyOnce("n3").hasLineCount(2);
 
@@ -305,7 +304,8 @@ class SelfHealingTest {
     var reading = new CompletableFuture<Void>();
     var damaged = new CompletableFuture<Void>();
     var backup =
-        Backups.get(nodes.get("n1"))
+        RaftStore.get(nodes.get("n1"))
+            .backups()
             .create(
                 target,
                 Backups.DEFAULT_BYTES_PER_SECOND,
@@ -334,11 +334,11 @@ class SelfHealingTest {
     await(Node.get(nodes.get("n2")).ready());
     transferTo("n2");
     var engine = engineOf("n2");
-    awaitUntil(() -> await(RaftManagement.status(nodes.get("n2"))).problems().isEmpty());
+    awaitUntil(() -> await(RaftStore.get(nodes.get("n2")).status()).problems().isEmpty());
 
-    await(Backups.get(nodes.get("n1")).create(target));
+    await(RaftStore.get(nodes.get("n1")).backups().create(target));
 
-    var file = BitFlips.files(target, "entities-0.*").get(0);
+    var file = BitFlips.files(target, "events-0.*").get(0);
     assertThat(Files.readAllBytes(file)).containsSequence(removed);
     awaitUntil(() -> !engineOf("n2").equals(engine));
     awaitOutvoted("n2");
@@ -355,7 +355,7 @@ class SelfHealingTest {
     PersistenceSystems.stop(nodes.get(node));
     try (var engine = RocksEngine.open(state(node), 16 << 20);
         var view = engine.view()) {
-      var range = StoredReplica.listAll(engine).get("entities-0/" + peerOf(node)).range();
+      var range = StoredReplica.listAll(engine).get("events-0/" + peerOf(node)).range();
       view.scan(
           range,
           new byte[] {'e'},
@@ -437,7 +437,7 @@ class SelfHealingTest {
   }
 
   private PeerId peerOf(String node) throws Exception {
-    var dataDirs = await(RaftSharding.get(nodes.get("n1")).placement().status()).dataDirs();
+    var dataDirs = await(RaftStore.get(nodes.get("n1")).placement().status()).dataDirs();
     return PeerId.of(
         dataDirs.stream().filter(it -> it.node().equals(node)).findFirst().orElseThrow().peer());
   }
@@ -456,7 +456,7 @@ class SelfHealingTest {
   }
 
   private String summary() throws Exception {
-    return await(RaftManagement.status(nodes.get("n1"))).summary();
+    return await(RaftStore.get(nodes.get("n1")).status()).summary();
   }
 
   /** Recovers each entity in a new actor, which must have exactly the acknowledged events. */

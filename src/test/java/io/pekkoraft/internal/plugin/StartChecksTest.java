@@ -7,11 +7,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.pekkoraft.ChildJvm;
 import io.pekkoraft.FullTier;
-import io.pekkoraft.health.Health;
+import io.pekkoraft.admin.GroupCountMismatchException;
+import io.pekkoraft.admin.health.Health;
 import io.pekkoraft.internal.common.files.FormatMarker;
 import io.pekkoraft.internal.eventstore.TestEvents;
 import io.pekkoraft.internal.node.Node;
-import io.pekkoraft.sharding.GroupCountMismatchException;
 import io.pekkoraft.tool.cli.Shell;
 import java.nio.file.Files;
 import java.nio.file.Path;

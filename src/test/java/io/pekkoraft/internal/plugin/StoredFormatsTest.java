@@ -10,8 +10,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.pekkoraft.FreePorts;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.SumMachine;
-import io.pekkoraft.backup.RestoreTarget;
-import io.pekkoraft.backup.javadsl.Backups;
+import io.pekkoraft.admin.backup.RestoreTarget;
 import io.pekkoraft.internal.common.files.FormatMarker;
 import io.pekkoraft.internal.common.util.Sha256;
 import io.pekkoraft.internal.entity.region.Account;
@@ -20,6 +19,8 @@ import io.pekkoraft.javadsl.RaftGroup;
 import io.pekkoraft.persistence.javadsl.RaftReadJournal;
 import io.pekkoraft.sharding.Entity;
 import io.pekkoraft.sharding.javadsl.RaftSharding;
+import io.pekkoraft.store.javadsl.Backups;
+import io.pekkoraft.store.javadsl.RaftStore;
 import io.pekkoraft.tool.cli.Shell;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -90,7 +91,7 @@ class StoredFormatsTest {
     void awaitArchived() throws Exception {
       var now = Instant.now();
       awaitValue(
-          () -> Backups.get(system).archive().orElseThrow(),
+          () -> RaftStore.get(system).backups().archive().orElseThrow(),
           it -> it.newest().filter(now::isBefore).isPresent());
     }
 
@@ -218,7 +219,7 @@ class StoredFormatsTest {
       await(app.states().upsertObject("State|1", 1, LARGE, "states"));
       app.deposit("kept", 5);
       app.deposit("deleted", 9);
-      await(RaftSharding.get(app.system).storedEntities("Account").delete("deleted"));
+      await(RaftStore.get(app.system).storedEntities("Account").delete("deleted"));
       await(app.sum.propose(new SumMachine.Add(40)));
       for (var group : Node.get(app.system).groups()) {
         await(group.admin().takeSnapshot(group.admin().peers().first(), TIMEOUT));
@@ -229,7 +230,7 @@ class StoredFormatsTest {
       await(Notebook.write(app.system, "Note|700", "c"));
       app.deposit("kept", 2);
       await(app.sum.propose(new SumMachine.Add(2)));
-      await(Backups.get(app.system).create(directory.resolve("backup")));
+      await(RaftStore.get(app.system).backups().create(directory.resolve("backup")));
       await(app.sum.propose(new SumMachine.Add(100)));
       app.awaitArchived();
     }

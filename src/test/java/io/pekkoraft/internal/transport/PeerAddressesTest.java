@@ -42,7 +42,7 @@ class PeerAddressesTest {
   @DisplayName(
       "a node without peers is known from its first message until the locator no longer lists it")
   void knowsClientNodeWhileListed() {
-    peerAddresses.useLocator("entities-0", new ClusterLocator());
+    peerAddresses.useLocator("events-0", new ClusterLocator());
     assertThat(peerAddresses.nodes()).containsExactly(PEER_NODE);
     assertThat(peerAddresses.node("pekko://shop@10.0.0.3:7400")).isEmpty();
     assertThat(peerAddresses.node(CLIENT_NODE.toString())).contains(CLIENT_NODE);

@@ -19,6 +19,7 @@ import io.pekkoraft.internal.entity.region.Account.Withdraw;
 import io.pekkoraft.internal.placement.LocalPlacement;
 import io.pekkoraft.sharding.Entity;
 import io.pekkoraft.sharding.EntityTypeKey;
+import io.pekkoraft.store.javadsl.RaftStore;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -93,7 +94,9 @@ class RaftShardingTest {
     var accounts =
         IntStream.range(0, 100_000)
             .mapToObj(Integer::toString)
-            .filter(id -> Slices.groupOf("Busy|" + id, sharding.groups().size()) == 0)
+            .filter(
+                id ->
+                    Slices.groupOf("Busy|" + id, RaftStore.get(kit.system()).groups().size()) == 0)
             .limit(32)
             .map(id -> sharding.entityRefFor(key, id))
             .toList();
@@ -262,7 +265,7 @@ class RaftShardingTest {
       for (var i = 0; i < depositsPerRound; i++) {
         replies.add(depositOne(key, "e" + i % entities, outcomes));
       }
-      for (var group : sharding.groups()) {
+      for (var group : RaftStore.get(kit.system()).groups()) {
         var leader = await(group.admin().leader());
         if (leader.isEmpty()) {
           continue;

@@ -8,7 +8,7 @@ import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.CutJournal;
 import io.pekkoraft.FullTier;
 import io.pekkoraft.PeerId;
-import io.pekkoraft.RaftEvent;
+import io.pekkoraft.admin.RaftEvent;
 import io.pekkoraft.internal.raft.persistence.PeerPersistence;
 import io.pekkoraft.javadsl.Raft;
 import io.pekkoraft.javadsl.RaftGroup;

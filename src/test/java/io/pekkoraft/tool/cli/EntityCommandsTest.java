@@ -4,12 +4,13 @@ import static io.pekkoraft.Futures.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.typesafe.config.ConfigFactory;
+import io.pekkoraft.admin.management.RaftManagement;
 import io.pekkoraft.internal.eventstore.TestEvents;
 import io.pekkoraft.internal.node.Node;
 import io.pekkoraft.internal.placement.LocalPlacement;
-import io.pekkoraft.management.RaftManagement;
 import io.pekkoraft.sharding.Entity;
 import io.pekkoraft.sharding.javadsl.RaftSharding;
+import io.pekkoraft.store.javadsl.RaftStore;
 import io.pekkoraft.tool.cli.Shell.Outcome;
 import io.pekkoraft.tool.demo.TicketOffice;
 import io.pekkoraft.tool.demo.TicketOffice.Buy;
@@ -78,20 +79,20 @@ class EntityCommandsTest {
             Duration.ofSeconds(20),
             () ->
                 assertThat(
-                        RaftManagement.status(kit.system()).toCompletableFuture().join().groups())
+                        RaftStore.get(kit.system()).status().toCompletableFuture().join().groups())
                     .hasSize(3));
     assertThat(Shell.run("ctl", "-e", server, "groups").exits(ExitCode.OK).out())
-        .contains("entities-1");
+        .contains("events-1");
   }
 
   @Test
   @DisplayName("--group selects one group")
   void selectsGroup() {
-    ctl("members", "--group", "entities-1").exits(ExitCode.OK); // Waits for the group's leader.
+    ctl("members", "--group", "events-1").exits(ExitCode.OK); // Waits for the group's leader.
 
-    var selected = ctl("status", "--group", "entities-1", "--json").exits(ExitCode.OK).json();
+    var selected = ctl("status", "--group", "events-1", "--json").exits(ExitCode.OK).json();
 
-    assertThat(selected.findValuesAsText("group")).hasSize(4).containsOnly("entities-1");
+    assertThat(selected.findValuesAsText("group")).hasSize(4).containsOnly("events-1");
   }
 
   @Test
@@ -111,7 +112,7 @@ class EntityCommandsTest {
     assertThat(ctl("explain").exits(ExitCode.OK).out()).contains("All 3 groups make progress.");
     assertThat(ctl("snapshot", "--json").exits(ExitCode.OK).json().fieldNames())
         .toIterable()
-        .containsExactly("entities-0", "entities-1", "raft-placement");
+        .containsExactly("events-0", "events-1", "raft-placement");
   }
 
   @Test
@@ -145,11 +146,11 @@ class EntityCommandsTest {
   @Test
   @DisplayName("a change affects the selected group")
   void changesSelectedGroup() throws Exception {
-    var admin = RaftSharding.get(kit.system()).groups().get(1).admin();
+    var admin = RaftStore.get(kit.system()).groups().get(1).admin();
     await(admin.members());
     var before = await(admin.leader()).orElseThrow();
 
-    Shell.untilSuccess(() -> ctl("transfer", "--group", "entities-1"));
+    Shell.untilSuccess(() -> ctl("transfer", "--group", "events-1"));
 
     assertThat(await(admin.status(before.id())).orElseThrow().term()).isGreaterThan(before.term());
   }
@@ -169,10 +170,10 @@ class EntityCommandsTest {
       })
   @DisplayName("a command for an unknown group fails and names the groups of the node")
   void refusesUnknownGroup(String command) {
-    var outcome = ctl((command + " --group entities-2").split(" ")).exits(ExitCode.FAILED);
+    var outcome = ctl((command + " --group events-2").split(" ")).exits(ExitCode.FAILED);
 
     assertThat(outcome.out() + outcome.err())
-        .contains("This endpoint serves 3 groups, which `ctl groups` lists, not entities-2.");
+        .contains("This endpoint serves 3 groups, which `ctl groups` lists, not events-2.");
   }
 
   @Test

@@ -3,8 +3,8 @@ package io.pekkoraft.tool.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.typesafe.config.ConfigFactory;
-import io.pekkoraft.GroupId;
 import io.pekkoraft.PeerId;
+import io.pekkoraft.admin.GroupId;
 import io.pekkoraft.internal.common.files.ChecksummedFile;
 import io.pekkoraft.javadsl.RaftGroup;
 import io.pekkoraft.tool.cli.Shell.Outcome;

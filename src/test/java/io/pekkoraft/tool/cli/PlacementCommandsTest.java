@@ -32,9 +32,9 @@ class PlacementCommandsTest {
     var plan =
         """
         {"id": "1", "lostNodes": ["n2", "n3"],
-         "groups": [{"name": "entities-0", "node": "n1", "last": {"index": 7, "term": 2},
+         "groups": [{"name": "events-0", "node": "n1", "last": {"index": 7, "term": 2},
                      "lastWrite": "2026-03-02T09:15:42.123Z"},
-                    {"name": "entities-1", "node": "n1"}],
+                    {"name": "events-1", "node": "n1"}],
          "dataDirs": [], "moves": [], "withoutQuorum": []}
         """;
     try (var server =
@@ -62,9 +62,9 @@ class PlacementCommandsTest {
   @Test
   @DisplayName("declare-lost prints the placement, or names recover if the placement has no quorum")
   void declareLost() throws IOException {
-    assertThat(declareLostWithout("entities-0", 200, 200).exits(ExitCode.OK).out())
+    assertThat(declareLostWithout("events-0", 200, 200).exits(ExitCode.OK).out())
         .containsPattern("n1 +lost");
-    declareLostWithout("entities-0", 200, 400).exits(ExitCode.FAILED);
+    declareLostWithout("events-0", 200, 400).exits(ExitCode.FAILED);
     assertThat(declareLostWithout("raft-placement", 200).exits(ExitCode.FAILED).err())
         .contains("ctl recover");
   }
@@ -75,7 +75,7 @@ class PlacementCommandsTest {
     var content =
         """
         {"withoutQuorum": [],
-         "moves": [{"group": "entities-0", "from": "n1", "to": "n1", "progress": 0.4}],
+         "moves": [{"group": "events-0", "from": "n1", "to": "n1", "progress": 0.4}],
          "dataDirs": [{"peer": "s1", "node": "n1", "state": "lost"},
                       {"peer": "s5", "node": "n1", "state": "up"},
                       {"peer": "s2", "node": "n2", "state": "lost"}]}
@@ -85,7 +85,7 @@ class PlacementCommandsTest {
           .containsPattern("n1 \\(old disk\\) +lost")
           .containsPattern("n1 +up")
           .containsPattern("n2 +lost")
-          .containsPattern("entities-0 +n1 \\(old disk\\) +n1 +40 %");
+          .containsPattern("events-0 +n1 \\(old disk\\) +n1 +40 %");
     }
   }
 

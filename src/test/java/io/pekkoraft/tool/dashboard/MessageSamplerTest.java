@@ -2,11 +2,11 @@ package io.pekkoraft.tool.dashboard;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.pekkoraft.LogEntry;
 import io.pekkoraft.LogIndex;
-import io.pekkoraft.LogPosition;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.Term;
+import io.pekkoraft.admin.LogEntry;
+import io.pekkoraft.admin.LogPosition;
 import io.pekkoraft.internal.raft.protocol.PeerMessage;
 import io.pekkoraft.internal.raft.rules.log.EntryBatch;
 import io.pekkoraft.tool.dashboard.MessageSampler.MessageSample;

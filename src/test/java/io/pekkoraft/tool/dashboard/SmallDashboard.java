@@ -1,7 +1,7 @@
 package io.pekkoraft.tool.dashboard;
 
-import io.pekkoraft.RaftSettings;
 import io.pekkoraft.javadsl.RaftGroup;
+import io.pekkoraft.settings.RaftSettings;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.function.Function;

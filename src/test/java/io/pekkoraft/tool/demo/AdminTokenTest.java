@@ -4,10 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.PeerId;
-import io.pekkoraft.internal.admin.http.RaftRoutes;
+import io.pekkoraft.admin.management.RaftManagement;
+import io.pekkoraft.internal.http.RaftRoutes;
 import io.pekkoraft.javadsl.RaftGroup;
-import io.pekkoraft.management.RaftManagement;
-import io.pekkoraft.sharding.javadsl.RaftSharding;
+import io.pekkoraft.store.javadsl.RaftStore;
 import io.pekkoraft.tool.dashboard.FaultInjection;
 import java.net.http.HttpRequest.BodyPublishers;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
@@ -35,7 +35,7 @@ class AdminTokenTest {
   @BeforeAll
   void serve() {
     RaftGroup group = RaftGroup.spawn(kit.system(), "kv", PeerId.setOf("p1"), KeyValue::new);
-    RaftSharding.get(kit.system()).groups();
+    RaftStore.get(kit.system()).groups();
     var routes =
         Directives.concat(
             KeyValueRoute.of(group),

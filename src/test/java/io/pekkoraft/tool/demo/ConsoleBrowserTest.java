@@ -226,13 +226,13 @@ class ConsoleBrowserTest {
   @Order(2)
   @DisplayName("a selected group lists its peers with their nodes and roles")
   void group() {
-    browser.click("[data-group=entities-3]");
+    browser.click("[data-group=events-3]");
 
-    awaitText("#h-peers", "Peers of entities-3");
+    awaitText("#h-peers", "Peers of events-3");
     awaitText("#peers", "leader");
     assertThat(browser.text("#peers")).contains("n1", "n2", "n3", "follower");
-    browser.click("[data-group=entities-4]");
-    awaitText("#h-peers", "Peers of entities-4");
+    browser.click("[data-group=events-4]");
+    awaitText("#h-peers", "Peers of events-4");
   }
 
   @Test
@@ -244,7 +244,7 @@ class ConsoleBrowserTest {
     kill("n3");
 
     awaitText("#subline", "17 of 17 groups are under-replicated. Reads and writes continue.");
-    browser.click("[data-group=entities-3]");
+    browser.click("[data-group=events-3]");
     awaitText("#peers", "leader");
     awaitText("#peers", "does not answer");
     assertSaysFirst("degraded", "1 of 4 nodes is down: n3");
@@ -255,9 +255,9 @@ class ConsoleBrowserTest {
         .startsWith("1 of 4 nodes is down: n3.")
         .containsPattern("n3 +unreachable +127.0.0.1:\\d+ +2.4.1 .* \\d+ (s|min)")
         .containsPattern("n4 +member")
-        .doesNotContain("entities-");
+        .doesNotContain("events-");
     assertThat(Shell.run("ctl", "-e", proxy.url(), "groups").exits(0).out())
-        .containsPattern("entities-15 +under-replicated +2 of 3 .* n3 does not answer");
+        .containsPattern("events-15 +under-replicated +2 of 3 .* n3 does not answer");
     assertThat(Shell.run("ctl", "-e", proxy.url(), "explain").exits(0).out())
         .containsOnlyOnce("n3")
         .contains("All 17 groups make progress.");
@@ -321,6 +321,6 @@ class ConsoleBrowserTest {
     awaitText("#subline", "17 of 17 groups are unavailable.");
     assertSaysFirst("unavailable", "2 of 4 nodes are down: n2, n3");
     assertThat(Shell.run("ctl", "-e", proxy.url(), "explain").exits(1).out())
-        .contains("No progress in entities-0 and 16 other groups.", "`ctl recover`");
+        .contains("No progress in events-0 and 16 other groups.", "`ctl recover`");
   }
 }

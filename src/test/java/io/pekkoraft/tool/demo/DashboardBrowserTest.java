@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.FullTier;
 import io.pekkoraft.PeerId;
-import io.pekkoraft.internal.admin.http.RaftHttp;
+import io.pekkoraft.internal.http.RaftHttp;
 import io.pekkoraft.javadsl.RaftGroup;
 import io.pekkoraft.tool.demo.Demo.DemoRoutes;
 import java.time.Duration;

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import io.pekkoraft.internal.admin.http.RaftHttp;
+import io.pekkoraft.internal.http.RaftHttp;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.URI;

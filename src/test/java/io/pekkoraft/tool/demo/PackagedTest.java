@@ -8,7 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.FullTier;
 import io.pekkoraft.guide.Counter;
-import io.pekkoraft.sharding.javadsl.RaftSharding;
+import io.pekkoraft.store.javadsl.RaftStore;
 import io.pekkoraft.testkit.Chaos;
 import io.pekkoraft.testkit.Evolution;
 import io.pekkoraft.testkit.Simulation;
@@ -168,7 +168,7 @@ class PackagedTest {
     try (var jar = new JarFile(library())) {
       assertThat(jar.stream().map(JarEntry::getName))
           .contains("io/pekkoraft/javadsl/RaftGroup.class", "reference.conf")
-          .contains("io/pekkoraft/internal/admin/console/console.html")
+          .contains("io/pekkoraft/internal/http/console/console.html")
           .doesNotContain("application.conf", "logback.xml")
           .noneMatch(name -> name.matches("(io/pekkoraft/tool|picocli|ticket-office).*"))
           .noneMatch(
@@ -239,7 +239,7 @@ class PackagedTest {
 
   static final class EntityApplication {
     public static void main(String[] arguments) {
-      RaftSharding.get(ActorSystem.create(Behaviors.empty(), "entities")).groups();
+      RaftStore.get(ActorSystem.create(Behaviors.empty(), "entities")).groups();
     }
   }
 

@@ -3,7 +3,7 @@ package io.pekkoraft.tool.demo;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.typesafe.config.ConfigFactory;
-import io.pekkoraft.internal.admin.http.RaftHttp;
+import io.pekkoraft.internal.http.RaftHttp;
 import io.pekkoraft.sharding.javadsl.RaftSharding;
 import java.io.BufferedReader;
 import java.io.InputStreamReader;

@@ -12,7 +12,7 @@ import io.pekkoraft.RaftException.CommandRefused;
 import io.pekkoraft.RaftException.CommandRefused.Reason;
 import io.pekkoraft.RaftException.OutcomeUnknown;
 import io.pekkoraft.TestSettings;
-import io.pekkoraft.internal.admin.http.RaftRoutes;
+import io.pekkoraft.internal.http.RaftRoutes;
 import io.pekkoraft.javadsl.RaftGroup;
 import io.pekkoraft.tool.demo.HttpTestClient.Response;
 import java.util.List;
@@ -74,8 +74,7 @@ class UnavailableGroupHttpTest {
     // Keeps the stack traces of the expected errors off the console.
     var log = new ListAppender<ILoggingEvent>();
     log.start();
-    var logger =
-        (Logger) LoggerFactory.getLogger("io.pekkoraft.internal.admin.http.ProblemHandler");
+    var logger = (Logger) LoggerFactory.getLogger("io.pekkoraft.internal.http.ProblemHandler");
     logger.setAdditive(false);
     logger.addAppender(log);
     try {

@@ -1,8 +1,8 @@
 package io.pekkoraft.internal.admin.api;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
-import io.pekkoraft.backup.BackupProgress;
-import io.pekkoraft.backup.RestorableRange;
+import io.pekkoraft.admin.backup.BackupProgress;
+import io.pekkoraft.admin.backup.RestorableRange;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;

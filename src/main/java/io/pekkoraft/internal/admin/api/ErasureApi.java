@@ -38,5 +38,15 @@ public interface ErasureApi {
   /**
    * @param nodes one for each data directory
    */
-  record ErasureReport(List<NodeProgress> nodes) {}
+  record ErasureReport(List<NodeProgress> nodes) {
+    /** The nodes that are at work. */
+    public List<NodeProgress> erasing() {
+      return nodes.stream().filter(it -> it.progress().state() == State.ERASING).toList();
+    }
+
+    /** The nodes that are at work or absent. */
+    public List<NodeProgress> remaining() {
+      return nodes.stream().filter(it -> it.progress().state() != State.ERASED).toList();
+    }
+  }
 }

@@ -3,8 +3,8 @@ package io.pekkoraft.internal.admin.archive;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.pekkoraft.Bytes;
-import io.pekkoraft.backup.BackupException;
+import io.pekkoraft.admin.Bytes;
+import io.pekkoraft.admin.backup.BackupException;
 import io.pekkoraft.internal.admin.api.AdminJson;
 import io.pekkoraft.internal.admin.backup.BackupDirectory;
 import io.pekkoraft.internal.admin.objectstore.DirectoryStore;

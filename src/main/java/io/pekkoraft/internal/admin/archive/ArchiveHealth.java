@@ -1,6 +1,6 @@
 package io.pekkoraft.internal.admin.archive;
 
-import io.pekkoraft.backup.ArchiveStatus;
+import io.pekkoraft.admin.backup.ArchiveStatus;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;

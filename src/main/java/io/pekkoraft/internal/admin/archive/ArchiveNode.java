@@ -1,9 +1,9 @@
 package io.pekkoraft.internal.admin.archive;
 
-import io.pekkoraft.backup.ArchiveStatus;
-import io.pekkoraft.backup.BackupException;
+import io.pekkoraft.admin.backup.ArchiveStatus;
+import io.pekkoraft.admin.backup.BackupException;
 import io.pekkoraft.internal.admin.backup.BackupNode;
-import io.pekkoraft.internal.admin.backup.EntityData;
+import io.pekkoraft.internal.admin.backup.EventGroups;
 import io.pekkoraft.internal.common.files.DataDirectory;
 import io.pekkoraft.internal.common.util.ClusterClock;
 import io.pekkoraft.internal.common.util.ExtensionKey;
@@ -79,7 +79,7 @@ public final class ArchiveNode implements Extension {
 
   /** Call it once, if the archive is on. The rounds begin when the node is ready. */
   public void start(
-      ArchiveSettings settings, EntityData data, EventClient client, CompletionStage<?> ready) {
+      ArchiveSettings settings, EventGroups data, EventClient client, CompletionStage<?> ready) {
     var archive = Archive.at(settings.location());
     var groups = new ClusterGroups(system, data, client, this::report);
     var reads = new ArchiveReads(archive, client, RaftDispatchers.clients(system));
@@ -104,7 +104,7 @@ public final class ArchiveNode implements Extension {
     segments.ended.runAfterBoth(bases.ended, running.orElseThrow().archive()::close);
   }
 
-  private void rounds(Running own, EntityData data) {
+  private void rounds(Running own, EventGroups data) {
     var current = archiver.orElseGet(() -> open(own, data));
     var wasArchiver = current.written().isPresent();
     while (current.round() && stopped.getCount() > 0) {
@@ -115,7 +115,7 @@ public final class ArchiveNode implements Extension {
     }
   }
 
-  private Archiver open(Running own, EntityData data) {
+  private Archiver open(Running own, EventGroups data) {
     var environment =
         new Archiver.Environment(
             ClusterClock.get(system),
@@ -145,7 +145,7 @@ public final class ArchiveNode implements Extension {
     return opened;
   }
 
-  private Bookmark bookmark(Running own, EntityData data) {
+  private Bookmark bookmark(Running own, EventGroups data) {
     var location = own.archive().store().absoluteLocation();
     if (!Placement.hasDataDir(system)) {
       return new Bookmark(location, new Bookmark.Home(List.of(""), ""), Optional.empty(), it -> {});

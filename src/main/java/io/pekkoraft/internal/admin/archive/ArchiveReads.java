@@ -1,7 +1,7 @@
 package io.pekkoraft.internal.admin.archive;
 
-import io.pekkoraft.backup.BackupProgress;
-import io.pekkoraft.backup.RestorableRange;
+import io.pekkoraft.admin.backup.BackupProgress;
+import io.pekkoraft.admin.backup.RestorableRange;
 import io.pekkoraft.internal.admin.api.ArchiveApi;
 import io.pekkoraft.internal.eventstore.EventRequest.Describe;
 import io.pekkoraft.internal.eventstore.client.EventClient;

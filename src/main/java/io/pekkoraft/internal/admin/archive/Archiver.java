@@ -1,7 +1,7 @@
 package io.pekkoraft.internal.admin.archive;
 
-import io.pekkoraft.backup.BackupException;
-import io.pekkoraft.backup.RestoreDrill;
+import io.pekkoraft.admin.backup.BackupException;
+import io.pekkoraft.admin.backup.RestoreDrill;
 import io.pekkoraft.internal.admin.backup.BackupNode;
 import io.pekkoraft.internal.common.util.ClockReading;
 import io.pekkoraft.internal.common.util.ClusterClock;

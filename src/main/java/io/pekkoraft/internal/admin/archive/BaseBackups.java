@@ -2,9 +2,9 @@ package io.pekkoraft.internal.admin.archive;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.pekkoraft.Bytes;
-import io.pekkoraft.backup.BackupException;
-import io.pekkoraft.backup.BackupInfo;
+import io.pekkoraft.admin.Bytes;
+import io.pekkoraft.admin.backup.BackupException;
+import io.pekkoraft.admin.backup.BackupInfo;
 import io.pekkoraft.internal.admin.api.AdminJson;
 import io.pekkoraft.internal.admin.backup.BackupDirectory;
 import io.pekkoraft.internal.common.util.ClusterClock;

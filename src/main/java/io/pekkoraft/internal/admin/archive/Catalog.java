@@ -1,8 +1,8 @@
 package io.pekkoraft.internal.admin.archive;
 
-import io.pekkoraft.backup.BackupException;
-import io.pekkoraft.backup.BackupProgress;
-import io.pekkoraft.backup.RestorableRange;
+import io.pekkoraft.admin.backup.BackupException;
+import io.pekkoraft.admin.backup.BackupProgress;
+import io.pekkoraft.admin.backup.RestorableRange;
 import io.pekkoraft.internal.admin.backup.BackupDirectory;
 import io.pekkoraft.internal.eventstore.Offsets;
 import java.time.Instant;

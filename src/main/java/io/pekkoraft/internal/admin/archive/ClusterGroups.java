@@ -1,14 +1,14 @@
 package io.pekkoraft.internal.admin.archive;
 
-import io.pekkoraft.Bytes;
 import io.pekkoraft.PeerId;
-import io.pekkoraft.RaftStatus;
-import io.pekkoraft.backup.BackupInfo;
+import io.pekkoraft.admin.Bytes;
+import io.pekkoraft.admin.RaftStatus;
+import io.pekkoraft.admin.backup.BackupInfo;
 import io.pekkoraft.internal.admin.api.AdminJson;
 import io.pekkoraft.internal.admin.backup.BackupNode;
 import io.pekkoraft.internal.admin.backup.BackupSource;
-import io.pekkoraft.internal.admin.backup.EntityCut;
-import io.pekkoraft.internal.admin.backup.EntityData;
+import io.pekkoraft.internal.admin.backup.ConsistentCut;
+import io.pekkoraft.internal.admin.backup.EventGroups;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
 import io.pekkoraft.internal.common.util.Slices;
 import io.pekkoraft.internal.eventstore.EventRequest.Watch;
@@ -54,7 +54,7 @@ final class ClusterGroups implements Groups {
   private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
   private final ActorSystem<?> system;
-  private final EntityData data;
+  private final EventGroups data;
   private final Placement placement;
   private final EventClient client;
 
@@ -89,7 +89,7 @@ final class ClusterGroups implements Groups {
 
   ClusterGroups(
       ActorSystem<?> system,
-      EntityData data,
+      EventGroups data,
       EventClient client,
       Function<Kind, Optional<ArchiveReport>> ownReport) {
     this.ownReport = ownReport;
@@ -357,7 +357,7 @@ final class ClusterGroups implements Groups {
   }
 
   private <T> List<T> ofAll(IntFunction<CompletionStage<T>> request) {
-    return EntityCut.forAll(
+    return ConsistentCut.forAll(
         data.groups().size(), request, System.nanoTime() + TIMEOUT.toNanos(), "did not answer");
   }
 

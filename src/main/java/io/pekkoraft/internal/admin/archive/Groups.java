@@ -1,7 +1,7 @@
 package io.pekkoraft.internal.admin.archive;
 
-import io.pekkoraft.Bytes;
-import io.pekkoraft.backup.BackupInfo;
+import io.pekkoraft.admin.Bytes;
+import io.pekkoraft.admin.backup.BackupInfo;
 import io.pekkoraft.internal.eventstore.replica.Backlog;
 import io.pekkoraft.internal.eventstore.replica.BatchPosition;
 import io.pekkoraft.internal.eventstore.replica.Fence;
@@ -12,7 +12,7 @@ import java.util.Map;
 import java.util.stream.IntStream;
 
 /**
- * The entity groups as the archive needs them. Lists are by the numbers of the groups. The methods
+ * The event groups as the archive needs them. Lists are by the numbers of the groups. The methods
  * block, and throw if a group does not answer.
  */
 interface Groups {

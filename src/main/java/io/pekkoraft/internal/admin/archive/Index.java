@@ -1,6 +1,6 @@
 package io.pekkoraft.internal.admin.archive;
 
-import io.pekkoraft.backup.RestorableRange;
+import io.pekkoraft.admin.backup.RestorableRange;
 import io.pekkoraft.internal.eventstore.replica.BatchPosition;
 import java.time.Instant;
 import java.util.ArrayDeque;

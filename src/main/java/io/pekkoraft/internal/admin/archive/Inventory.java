@@ -1,6 +1,6 @@
 package io.pekkoraft.internal.admin.archive;
 
-import io.pekkoraft.backup.RestoreDrill;
+import io.pekkoraft.admin.backup.RestoreDrill;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;

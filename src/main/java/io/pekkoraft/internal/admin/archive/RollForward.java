@@ -2,8 +2,8 @@ package io.pekkoraft.internal.admin.archive;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.pekkoraft.backup.BackupException;
-import io.pekkoraft.backup.BackupProgress;
+import io.pekkoraft.admin.backup.BackupException;
+import io.pekkoraft.admin.backup.BackupProgress;
 import io.pekkoraft.internal.admin.api.AdminJson;
 import io.pekkoraft.internal.admin.backup.BackupDirectory;
 import io.pekkoraft.internal.admin.backup.Increments;

@@ -1,6 +1,6 @@
 package io.pekkoraft.internal.admin.archive;
 
-import io.pekkoraft.backup.BackupException;
+import io.pekkoraft.admin.backup.BackupException;
 import io.pekkoraft.internal.eventstore.replica.Fence;
 import java.time.Duration;
 import java.util.Comparator;

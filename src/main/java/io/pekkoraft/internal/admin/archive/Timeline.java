@@ -1,6 +1,6 @@
 package io.pekkoraft.internal.admin.archive;
 
-import io.pekkoraft.backup.RestorableRange;
+import io.pekkoraft.admin.backup.RestorableRange;
 import io.pekkoraft.internal.common.util.ClockReading;
 import io.pekkoraft.internal.common.util.ClusterClock;
 import io.pekkoraft.internal.eventstore.replica.Mutations.Stamp;

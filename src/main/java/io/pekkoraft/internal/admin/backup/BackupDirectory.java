@@ -2,10 +2,10 @@ package io.pekkoraft.internal.admin.backup;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
-import io.pekkoraft.Bytes;
-import io.pekkoraft.backup.BackupException;
-import io.pekkoraft.backup.BackupInfo;
-import io.pekkoraft.backup.BackupProgress;
+import io.pekkoraft.admin.Bytes;
+import io.pekkoraft.admin.backup.BackupException;
+import io.pekkoraft.admin.backup.BackupInfo;
+import io.pekkoraft.admin.backup.BackupProgress;
 import io.pekkoraft.internal.admin.objectstore.DirectoryStore;
 import io.pekkoraft.internal.admin.objectstore.ObjectStore;
 import io.pekkoraft.internal.common.util.Sha256;
@@ -164,9 +164,9 @@ public final class BackupDirectory {
     manifest.files().forEach(file -> readChunks(file, chunk -> progress.accept(chunk.length)));
   }
 
-  /** Like {@link #verifyFiles}, for one entity group. */
+  /** Like {@link #verifyFiles}, for one event group. */
   public void verifyGroup(int group) {
-    readChunks(BackupManifest.entityFile(group), chunk -> {});
+    readChunks(BackupManifest.eventGroupFile(group), chunk -> {});
   }
 
   /**
@@ -174,7 +174,7 @@ public final class BackupDirectory {
    */
   public long bytesOfGroups(int from, int to) {
     return IntStream.range(from, to)
-        .mapToLong(group -> sizes.get(folder + BackupManifest.entityFile(group)))
+        .mapToLong(group -> sizes.get(folder + BackupManifest.eventGroupFile(group)))
         .sum();
   }
 
@@ -189,10 +189,10 @@ public final class BackupDirectory {
     read(file, in -> in.readNBytes(BUFFER_BYTES), chunks);
   }
 
-  /** Like {@link #readChunks}, for the pages of an entity group. */
+  /** Like {@link #readChunks}, for the pages of an event group. */
   public void readPages(int group, Consumer<Mutations> pages) {
     read(
-        BackupManifest.entityFile(group),
+        BackupManifest.eventGroupFile(group),
         in -> {
           var length = in.readNBytes(Integer.BYTES);
           return length.length < Integer.BYTES

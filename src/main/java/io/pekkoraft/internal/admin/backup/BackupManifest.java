@@ -2,10 +2,10 @@ package io.pekkoraft.internal.admin.backup;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.pekkoraft.LogIndex;
-import io.pekkoraft.LogPosition;
 import io.pekkoraft.Term;
-import io.pekkoraft.backup.BackupException;
-import io.pekkoraft.backup.BackupInfo;
+import io.pekkoraft.admin.LogPosition;
+import io.pekkoraft.admin.backup.BackupException;
+import io.pekkoraft.admin.backup.BackupInfo;
 import io.pekkoraft.internal.admin.api.AdminJson;
 import io.pekkoraft.internal.common.util.FormatVersions;
 import io.pekkoraft.internal.common.util.NameRule;
@@ -25,14 +25,14 @@ import java.util.stream.Stream;
  *
  * @param format the format version of the data
  * @param time when the backup began, in ISO 8601
- * @param entityGroups 0 without entities
+ * @param eventGroups 0 without entities
  * @param cluster whether the entities ran on Pekko Cluster
  */
 record BackupManifest(
     int format,
     String id,
     String time,
-    int entityGroups,
+    int eventGroups,
     int replicas,
     boolean cluster,
     List<PlainGroup> plainGroups) {
@@ -66,19 +66,19 @@ record BackupManifest(
 
   BackupManifest {
     Instant.parse(time);
-    Objects.checkIndex(entityGroups, Slices.COUNT + 1);
+    Objects.checkIndex(eventGroups, Slices.COUNT + 1);
     plainGroups = List.copyOf(plainGroups);
   }
 
-  /** The file of an entity group: pages of keys and values, each after its length (4 bytes). */
-  static String entityFile(int group) {
+  /** The file of an event group: pages of keys and values, each after its length (4 bytes). */
+  static String eventGroupFile(int group) {
     return Placement.groupName(group) + ".data";
   }
 
   /** The names of the data files, in the order of the stream. */
   List<String> files() {
     return Stream.concat(
-            IntStream.range(0, entityGroups).mapToObj(BackupManifest::entityFile),
+            IntStream.range(0, eventGroups).mapToObj(BackupManifest::eventGroupFile),
             plainGroups.stream().map(PlainGroup::file))
         .toList();
   }
@@ -93,7 +93,7 @@ record BackupManifest(
         Instant.parse(time),
         bytes,
         location,
-        entityGroups,
+        eventGroups,
         plainGroups.stream().map(PlainGroup::name).toList());
   }
 

@@ -1,7 +1,7 @@
 package io.pekkoraft.internal.admin.backup;
 
 import io.pekkoraft.RaftException;
-import io.pekkoraft.backup.BackupInfo;
+import io.pekkoraft.admin.backup.BackupInfo;
 import io.pekkoraft.internal.admin.api.AdminJson;
 import io.pekkoraft.internal.common.files.DataDirectory;
 import io.pekkoraft.internal.common.util.Causes;
@@ -50,7 +50,7 @@ public final class BackupNode implements Extension {
   private final Map<String, HeldViews> cuts = new ConcurrentHashMap<>();
   private final AtomicLong nextExchangeNanos = new AtomicLong(System.nanoTime());
   private final AtomicBoolean isServing = new AtomicBoolean();
-  private volatile Optional<EntityData> entities = Optional.empty();
+  private volatile Optional<EventGroups> entities = Optional.empty();
 
   private BackupNode(ActorSystem<?> system) {
     this.system = system;
@@ -62,8 +62,8 @@ public final class BackupNode implements Extension {
     return ID.apply(system);
   }
 
-  /** Called when the entity groups start on this node. */
-  public void include(EntityData data) {
+  /** Called when the event groups start on this node. */
+  public void include(EventGroups data) {
     entities = Optional.of(data);
     node();
   }
@@ -213,7 +213,7 @@ public final class BackupNode implements Extension {
             request.cut(),
             cut -> {
               releaseWhenExpired(cut);
-              return new HeldViews(system, entities.flatMap(EntityData::scrub));
+              return new HeldViews(system, entities.flatMap(EventGroups::scrub));
             });
     return views
         .hold(request.group(), request.peer().orElseThrow(), writers.get(request.group()))

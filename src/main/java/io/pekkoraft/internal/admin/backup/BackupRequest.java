@@ -1,7 +1,7 @@
 package io.pekkoraft.internal.admin.backup;
 
 import io.pekkoraft.PeerId;
-import io.pekkoraft.backup.BackupInfo;
+import io.pekkoraft.admin.backup.BackupInfo;
 import java.util.Optional;
 
 /**

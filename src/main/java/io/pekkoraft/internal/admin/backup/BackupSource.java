@@ -1,7 +1,7 @@
 package io.pekkoraft.internal.admin.backup;
 
-import io.pekkoraft.Bytes;
 import io.pekkoraft.PeerId;
+import io.pekkoraft.admin.Bytes;
 import io.pekkoraft.internal.admin.api.AdminJson;
 import io.pekkoraft.internal.common.files.DataDirectory;
 import io.pekkoraft.internal.common.util.ClusterClock;
@@ -44,7 +44,7 @@ public final class BackupSource implements AutoCloseable {
   private final BooleanSupplier isCancelled;
   private final List<SnapshotExports.Export> snapshots = new ArrayList<>();
   private final BackupManifest manifest;
-  private Optional<EntityCut> cut = Optional.empty();
+  private Optional<ConsistentCut> cut = Optional.empty();
   private long snapshotOffset;
 
   /**
@@ -53,7 +53,7 @@ public final class BackupSource implements AutoCloseable {
   public BackupSource(
       ActorSystem<?> system,
       BackupNode node,
-      Optional<EntityData> entities,
+      Optional<EventGroups> entities,
       BooleanSupplier isCancelled) {
     this.isCancelled = isCancelled;
     var began = ClusterClock.get(system).read().instant();
@@ -96,11 +96,11 @@ public final class BackupSource implements AutoCloseable {
   }
 
   /** Before it is placed, this node may be configured for fewer groups than the cluster has. */
-  private static EntityCut takeCut(BackupNode node, EntityData data) {
+  private static ConsistentCut takeCut(BackupNode node, EventGroups data) {
     if (!data.placement().placed().toCompletableFuture().isDone()) {
       throw new IllegalStateException("The entities on this node have not started.");
     }
-    return EntityCut.take(node, data);
+    return ConsistentCut.take(node, data);
   }
 
   private BackupManifest.PlainGroup takeSnapshot(SnapshotExports exports, String group) {
@@ -140,7 +140,7 @@ public final class BackupSource implements AutoCloseable {
    * @param file an index into {@link BackupManifest#files}
    */
   Bytes next(int file) {
-    if (file < manifest.entityGroups()) {
+    if (file < manifest.eventGroups()) {
       var page = cut.orElseThrow().nextPage(file);
       return page.length == 0
           ? Bytes.EMPTY
@@ -151,17 +151,17 @@ public final class BackupSource implements AutoCloseable {
                   .array());
     }
     var chunk =
-        snapshots.get(file - manifest.entityGroups()).content().read(snapshotOffset, CHUNK_BYTES);
+        snapshots.get(file - manifest.eventGroups()).content().read(snapshotOffset, CHUNK_BYTES);
     snapshotOffset = chunk.size() == 0 ? 0 : snapshotOffset + chunk.size();
     return chunk;
   }
 
-  /** The next keys of an entity group, instead of its file; none after the last. */
+  /** The next keys of an event group, instead of its file; none after the last. */
   public Mutations nextPage(int group) {
     return new Mutations(Bytes.wrap(cut.orElseThrow().nextPage(group)));
   }
 
-  /** The fence of each entity group at the cut. */
+  /** The fence of each event group at the cut. */
   public List<Fence> fences() {
     return cut.orElseThrow().fences();
   }
@@ -180,7 +180,7 @@ public final class BackupSource implements AutoCloseable {
 
   @Override
   public void close() {
-    cut.ifPresent(EntityCut::close);
+    cut.ifPresent(ConsistentCut::close);
     snapshots.forEach(snapshot -> snapshot.content().close());
   }
 }

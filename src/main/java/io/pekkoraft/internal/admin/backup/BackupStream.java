@@ -1,6 +1,6 @@
 package io.pekkoraft.internal.admin.backup;
 
-import io.pekkoraft.Bytes;
+import io.pekkoraft.admin.Bytes;
 import io.pekkoraft.internal.admin.api.AdminJson;
 import io.pekkoraft.internal.admin.backup.Frame.Kind;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
@@ -39,7 +39,7 @@ final class BackupStream extends InputStream {
   private boolean hasEnded;
   private volatile boolean isClosed;
 
-  BackupStream(ActorSystem<?> system, BackupNode node, Optional<EntityData> entities) {
+  BackupStream(ActorSystem<?> system, BackupNode node, Optional<EventGroups> entities) {
     this.opener =
         () ->
             CompletableFuture.supplyAsync(

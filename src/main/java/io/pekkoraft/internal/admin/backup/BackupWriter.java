@@ -2,9 +2,9 @@ package io.pekkoraft.internal.admin.backup;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.pekkoraft.backup.BackupException;
-import io.pekkoraft.backup.BackupInfo;
-import io.pekkoraft.backup.BackupProgress;
+import io.pekkoraft.admin.backup.BackupException;
+import io.pekkoraft.admin.backup.BackupInfo;
+import io.pekkoraft.admin.backup.BackupProgress;
 import io.pekkoraft.internal.admin.backup.Frame.Kind;
 import io.pekkoraft.internal.common.files.DataDirectory;
 import io.pekkoraft.internal.common.util.Sha256;
@@ -134,10 +134,10 @@ public final class BackupWriter {
     return Optional.of(manifest.describe(directory, bytes));
   }
 
-  /** Assumes that an entity group is as large as the average of those before it. */
+  /** Assumes that an event group is as large as the average of those before it. */
   private DoubleSupplier fractionOf(BackupManifest manifest, int file, int files) {
     var start = bytes;
-    var plain = file - manifest.entityGroups();
+    var plain = file - manifest.eventGroups();
     double expected =
         plain >= 0 ? manifest.plainGroups().get(plain).bytes() : start / Math.max(1, file);
     return () -> (file + (expected == 0 ? 0 : Math.min(0.99, (bytes - start) / expected))) / files;

@@ -1,6 +1,6 @@
 package io.pekkoraft.internal.admin.backup;
 
-import io.pekkoraft.backup.BackupException;
+import io.pekkoraft.admin.backup.BackupException;
 import io.pekkoraft.internal.eventstore.replica.Mutations;
 import java.time.Instant;
 import java.util.function.BiConsumer;

@@ -1,6 +1,6 @@
 package io.pekkoraft.internal.admin.backup;
 
-import io.pekkoraft.backup.BackupInfo;
+import io.pekkoraft.admin.backup.BackupInfo;
 import io.pekkoraft.internal.common.util.ClusterClock;
 import java.io.IOException;
 import java.nio.file.Files;

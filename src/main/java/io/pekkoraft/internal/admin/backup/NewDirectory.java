@@ -1,6 +1,6 @@
 package io.pekkoraft.internal.admin.backup;
 
-import io.pekkoraft.backup.BackupException;
+import io.pekkoraft.admin.backup.BackupException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;

@@ -1,10 +1,10 @@
 package io.pekkoraft.internal.admin.backup;
 
-import io.pekkoraft.backup.BackupException;
-import io.pekkoraft.backup.BackupInfo;
-import io.pekkoraft.backup.BackupProgress;
-import io.pekkoraft.backup.RestoreResult;
-import io.pekkoraft.backup.RestoreTarget;
+import io.pekkoraft.admin.backup.BackupException;
+import io.pekkoraft.admin.backup.BackupInfo;
+import io.pekkoraft.admin.backup.BackupProgress;
+import io.pekkoraft.admin.backup.RestoreResult;
+import io.pekkoraft.admin.backup.RestoreTarget;
 import io.pekkoraft.internal.common.files.DataDirectory;
 import io.pekkoraft.internal.common.files.FormatMarker;
 import io.pekkoraft.internal.common.util.Causes;
@@ -59,7 +59,7 @@ public final class Restore {
         increments.time(),
         base.bytes() + increments.bytes(),
         base.location(),
-        base.entityGroups(),
+        base.eventGroups(),
         base.plainGroups());
   }
 
@@ -72,7 +72,7 @@ public final class Restore {
     this.increments = increments;
     this.plan = RestorePlan.of(backup.manifest(), info, target);
     RestorePlan.require(
-        increments.isEmpty() || plan.groups() == info.entityGroups(),
+        increments.isEmpty() || plan.groups() == info.eventGroups(),
         "An archive keeps its number of groups. Restore it, make a backup, and restore that with"
             + " the new number.");
     var staged =
@@ -167,8 +167,8 @@ public final class Restore {
   private void write(List<Path> directories, LongConsumer progress) throws IOException {
     var entities =
         plan.groups() == 0
-            ? Optional.<RestoredEntities>empty()
-            : Optional.of(new RestoredEntities(plan, backup.manifest().format(), directories));
+            ? Optional.<RestoredStore>empty()
+            : Optional.of(new RestoredStore(plan, backup.manifest().format(), directories));
     if (increments.isPresent()) {
       entities.orElseThrow().fillStores(increments.get(), notes.orElseThrow(), progress);
     } else {

@@ -1,13 +1,13 @@
 package io.pekkoraft.internal.admin.backup;
 
-import io.pekkoraft.Configuration;
 import io.pekkoraft.PeerId;
-import io.pekkoraft.backup.BackupException;
-import io.pekkoraft.backup.BackupInfo;
-import io.pekkoraft.backup.RestoreResult;
-import io.pekkoraft.backup.RestoreTarget;
+import io.pekkoraft.admin.Configuration;
+import io.pekkoraft.admin.backup.BackupException;
+import io.pekkoraft.admin.backup.BackupInfo;
+import io.pekkoraft.admin.backup.RestoreResult;
+import io.pekkoraft.admin.backup.RestoreTarget;
 import io.pekkoraft.internal.common.util.Slices;
-import io.pekkoraft.sharding.ShardingSettings;
+import io.pekkoraft.internal.placement.plan.PlacementRules;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeMap;
@@ -28,7 +28,7 @@ final class RestorePlan {
     require(
         !peers.isEmpty() || target.peers().isEmpty(),
         "The backup has no plain groups, so no peers can be set.");
-    if (manifest.entityGroups() == 0) {
+    if (manifest.eventGroups() == 0) {
       require(
           target.groups().isEmpty() && target.replicas().isEmpty(),
           "The backup has no entities, so no number of groups or replicas can be set.");
@@ -37,11 +37,11 @@ final class RestorePlan {
     var nodes = target.directories().size();
     boolean isCluster = target.cluster().orElse(nodes > 1 || manifest.cluster());
     require(isCluster || nodes == 1, "Without a cluster, there is only one data directory.");
-    int groups = target.groups().orElse(manifest.entityGroups());
+    int groups = target.groups().orElse(manifest.eventGroups());
     require(
         groups >= 1 && groups <= Slices.COUNT,
         "The number of groups must be from 1 to " + Slices.COUNT + ", but was " + groups + ".");
-    var maxReplicas = Math.min(nodes, ShardingSettings.MAX_REPLICAS);
+    var maxReplicas = Math.min(nodes, PlacementRules.MAX_REPLICAS);
     var usual = manifest.cluster() ? manifest.replicas() : REPLICAS_OF_FIRST_CLUSTER;
     int replicas = target.replicas().orElse(Math.min(usual, maxReplicas));
     require(

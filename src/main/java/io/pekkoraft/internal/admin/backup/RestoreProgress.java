@@ -2,8 +2,8 @@ package io.pekkoraft.internal.admin.backup;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.pekkoraft.backup.BackupException;
-import io.pekkoraft.backup.RestoreResult;
+import io.pekkoraft.admin.backup.BackupException;
+import io.pekkoraft.admin.backup.RestoreResult;
 import io.pekkoraft.internal.admin.api.AdminJson;
 import io.pekkoraft.internal.common.files.ChecksummedFile;
 import io.pekkoraft.internal.common.files.DataDirectory;

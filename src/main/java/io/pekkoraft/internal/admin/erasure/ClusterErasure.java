@@ -1,26 +1,34 @@
 package io.pekkoraft.internal.admin.erasure;
 
 import io.pekkoraft.PeerId;
+import io.pekkoraft.admin.PlacementStatus;
 import io.pekkoraft.internal.admin.api.AdminJson;
 import io.pekkoraft.internal.admin.api.ErasureApi.ErasureReport;
 import io.pekkoraft.internal.admin.api.ErasureApi.ErasureRequest;
 import io.pekkoraft.internal.admin.api.ErasureApi.NodeProgress;
 import io.pekkoraft.internal.admin.api.ErasureApi.Progress;
 import io.pekkoraft.internal.admin.backup.BackupNode;
+import io.pekkoraft.internal.common.util.Causes;
 import io.pekkoraft.internal.placement.Placement;
-import io.pekkoraft.sharding.PlacementStatus;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import org.apache.pekko.Done;
 import org.apache.pekko.pattern.StatusReply;
 
 /** Asks all nodes with a data directory to erase, and answers for this one. Thread-safe. */
 public final class ClusterErasure {
   private static final String SERVICE = "raft-erasure/1";
   private static final Duration TIMEOUT = Duration.ofSeconds(5);
+  private static final long POLL_MILLIS = 250;
   private static final Progress SILENT = Progress.absent("It does not answer.");
 
   private final Placement placement;
@@ -45,6 +53,50 @@ public final class ClusterErasure {
 
   public CompletionStage<ErasureReport> progress(ErasureRequest request) {
     return askAll(new Call(request.id().toString(), false));
+  }
+
+  /**
+   * Begins an erasure, and waits until no node works on it any more.
+   *
+   * @return fails with an {@link IllegalStateException} if nodes are left that have not erased
+   */
+  public CompletableFuture<Done> eraseAll(Executor executor) {
+    var request = new ErasureRequest(UUID.randomUUID());
+    var result = new CompletableFuture<Done>();
+    follow(() -> begin(request), request, result, executor);
+    return result;
+  }
+
+  private void follow(
+      Supplier<CompletionStage<ErasureReport>> ask,
+      ErasureRequest request,
+      CompletableFuture<Done> result,
+      Executor executor) {
+    CompletableFuture.supplyAsync(ask, executor)
+        .thenCompose(Function.identity())
+        .whenCompleteAsync(
+            (report, failure) -> {
+              if (failure != null) {
+                result.completeExceptionally(Causes.unwrapped(failure));
+              } else if (report.remaining().isEmpty()) {
+                result.complete(Done.done());
+              } else if (report.erasing().isEmpty()) {
+                result.completeExceptionally(notErased(report));
+              } else if (!result.isDone()) {
+                CompletableFuture.delayedExecutor(POLL_MILLIS, TimeUnit.MILLISECONDS, executor)
+                    .execute(() -> follow(() -> progress(request), request, result, executor));
+              }
+            },
+            executor);
+  }
+
+  private static IllegalStateException notErased(ErasureReport report) {
+    return new IllegalStateException(
+        report.remaining().stream()
+            .map(it -> "Node " + it.node() + " has not erased. " + it.progress().detail())
+            .collect(
+                Collectors.joining(
+                    " ", "", " A running node erases by itself; repeat this call to be sure.")));
   }
 
   private CompletionStage<StatusReply<byte[]>> serve(byte[] content) {

@@ -1,6 +1,5 @@
 package io.pekkoraft.internal.admin.erasure;
 
-import io.pekkoraft.ClientMessage;
 import io.pekkoraft.IndexedResult;
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.PeerId;
@@ -16,6 +15,7 @@ import io.pekkoraft.internal.placement.plan.PlacementTable;
 import io.pekkoraft.internal.raft.persistence.PeerPersistence;
 import io.pekkoraft.internal.raft.protocol.SelfMessage;
 import io.pekkoraft.internal.raft.wal.WalExtension;
+import io.pekkoraft.protocol.ClientMessage;
 import java.time.Duration;
 import java.util.List;
 import java.util.stream.Stream;

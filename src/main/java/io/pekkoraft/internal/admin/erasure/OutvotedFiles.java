@@ -1,13 +1,13 @@
 package io.pekkoraft.internal.admin.erasure;
 
 import io.pekkoraft.PeerId;
+import io.pekkoraft.admin.PlacementStatus;
 import io.pekkoraft.internal.admin.api.AdminJson;
 import io.pekkoraft.internal.admin.api.ErasureApi.Released;
 import io.pekkoraft.internal.admin.backup.BackupNode;
 import io.pekkoraft.internal.common.util.Causes;
 import io.pekkoraft.internal.eventstore.replica.Quarantine;
 import io.pekkoraft.internal.placement.Placement;
-import io.pekkoraft.sharding.PlacementStatus;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;

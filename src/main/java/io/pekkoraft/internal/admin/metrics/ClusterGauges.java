@@ -2,14 +2,14 @@ package io.pekkoraft.internal.admin.metrics;
 
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Tags;
-import io.pekkoraft.backup.ArchiveStatus;
+import io.pekkoraft.admin.ClusterStatus;
+import io.pekkoraft.admin.ClusterStatus.GroupState;
+import io.pekkoraft.admin.PlacementStatus.State;
+import io.pekkoraft.admin.backup.ArchiveStatus;
 import io.pekkoraft.internal.admin.erasure.Erasure;
 import io.pekkoraft.internal.admin.metrics.Gauges.Row;
 import io.pekkoraft.internal.admin.status.ClockStatus;
 import io.pekkoraft.internal.downing.Downing;
-import io.pekkoraft.sharding.PlacementStatus.State;
-import io.pekkoraft.status.ClusterStatus;
-import io.pekkoraft.status.ClusterStatus.GroupState;
 import java.util.Arrays;
 import java.util.EnumMap;
 import java.util.List;

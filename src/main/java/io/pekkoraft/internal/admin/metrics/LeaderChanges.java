@@ -1,8 +1,8 @@
 package io.pekkoraft.internal.admin.metrics;
 
-import io.pekkoraft.RaftEvent.RoleChanged;
-import io.pekkoraft.RaftStatus.Role;
 import io.pekkoraft.Term;
+import io.pekkoraft.admin.RaftEvent.RoleChanged;
+import io.pekkoraft.admin.RaftStatus.Role;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;

@@ -1,6 +1,6 @@
 package io.pekkoraft.internal.admin.objectstore;
 
-import io.pekkoraft.Bytes;
+import io.pekkoraft.admin.Bytes;
 import io.pekkoraft.internal.common.files.DataDirectory;
 import java.io.IOException;
 import java.io.InputStream;

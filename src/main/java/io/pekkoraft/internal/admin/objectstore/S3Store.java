@@ -1,6 +1,6 @@
 package io.pekkoraft.internal.admin.objectstore;
 
-import io.pekkoraft.Bytes;
+import io.pekkoraft.admin.Bytes;
 import java.io.ByteArrayInputStream;
 import java.io.EOFException;
 import java.io.FilterInputStream;

@@ -1,5 +1,8 @@
 package io.pekkoraft.internal.admin.status;
 
+import io.pekkoraft.admin.ClusterStatus;
+import io.pekkoraft.admin.ClusterStatus.Disk;
+import io.pekkoraft.admin.PlacementStatus;
 import io.pekkoraft.internal.common.util.ClusterClock;
 import io.pekkoraft.internal.common.util.ExtensionKey;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
@@ -7,9 +10,6 @@ import io.pekkoraft.internal.group.EntityTraffic;
 import io.pekkoraft.internal.group.LocalPeerStatus;
 import io.pekkoraft.internal.placement.cluster.NodeRoster;
 import io.pekkoraft.internal.transport.node.RaftNode;
-import io.pekkoraft.sharding.PlacementStatus;
-import io.pekkoraft.status.ClusterStatus;
-import io.pekkoraft.status.ClusterStatus.Disk;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -90,7 +90,7 @@ public final class ClusterMonitor implements Extension {
     return names;
   }
 
-  /** The entity groups and the placement group; empty until they have started on this node. */
+  /** The event groups and the placement group; empty until they have started on this node. */
   public List<String> placedGroups() {
     return placed.map(Placed::groups).orElse(List.of());
   }

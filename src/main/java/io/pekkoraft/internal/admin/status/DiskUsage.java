@@ -1,9 +1,9 @@
 package io.pekkoraft.internal.admin.status;
 
+import io.pekkoraft.admin.ClusterStatus.Disk;
 import io.pekkoraft.internal.common.files.DataDirectory;
 import io.pekkoraft.internal.eventstore.replica.NodeStore;
 import io.pekkoraft.internal.eventstore.scrub.ScrubStatus;
-import io.pekkoraft.status.ClusterStatus.Disk;
 import java.io.File;
 import java.util.Arrays;
 import java.util.Optional;

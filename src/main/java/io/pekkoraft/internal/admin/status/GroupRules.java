@@ -1,13 +1,13 @@
 package io.pekkoraft.internal.admin.status;
 
 import io.pekkoraft.PeerId;
-import io.pekkoraft.RaftStatus;
-import io.pekkoraft.RaftStatus.FollowerStatus;
-import io.pekkoraft.RaftStatus.Role;
+import io.pekkoraft.admin.ClusterStatus.Group;
+import io.pekkoraft.admin.ClusterStatus.GroupState;
+import io.pekkoraft.admin.ClusterStatus.Replica;
+import io.pekkoraft.admin.RaftStatus;
+import io.pekkoraft.admin.RaftStatus.FollowerStatus;
+import io.pekkoraft.admin.RaftStatus.Role;
 import io.pekkoraft.internal.group.GroupPeers;
-import io.pekkoraft.status.ClusterStatus.Group;
-import io.pekkoraft.status.ClusterStatus.GroupState;
-import io.pekkoraft.status.ClusterStatus.Replica;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.Map;

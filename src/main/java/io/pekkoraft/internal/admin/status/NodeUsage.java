@@ -1,7 +1,7 @@
 package io.pekkoraft.internal.admin.status;
 
+import io.pekkoraft.admin.ClusterStatus.Disk;
 import io.pekkoraft.internal.admin.api.AdminJson;
-import io.pekkoraft.status.ClusterStatus.Disk;
 import java.util.List;
 import java.util.Optional;
 

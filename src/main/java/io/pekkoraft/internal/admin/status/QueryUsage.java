@@ -1,8 +1,8 @@
 package io.pekkoraft.internal.admin.status;
 
+import io.pekkoraft.admin.ReaderLag;
 import io.pekkoraft.internal.eventstore.Feed;
 import io.pekkoraft.internal.plugin.Plugins;
-import io.pekkoraft.status.ReaderLag;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;

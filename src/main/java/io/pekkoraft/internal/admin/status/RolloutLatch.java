@@ -1,6 +1,6 @@
 package io.pekkoraft.internal.admin.status;
 
-import io.pekkoraft.health.ReadinessProblem;
+import io.pekkoraft.admin.health.ReadinessProblem;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
 import java.time.Duration;
 import java.util.List;

@@ -3,23 +3,24 @@ package io.pekkoraft.internal.admin.status;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.pekkoraft.PeerId;
-import io.pekkoraft.RaftStatus;
-import io.pekkoraft.backup.javadsl.Backups;
+import io.pekkoraft.admin.ClusterStatus;
+import io.pekkoraft.admin.ClusterStatus.Group;
+import io.pekkoraft.admin.ClusterStatus.Node;
+import io.pekkoraft.admin.ClusterStatus.Replica;
+import io.pekkoraft.admin.NodeInfo;
+import io.pekkoraft.admin.PlacementStatus;
+import io.pekkoraft.admin.PlacementStatus.DataDir;
+import io.pekkoraft.admin.PlacementStatus.State;
+import io.pekkoraft.admin.RaftStatus;
+import io.pekkoraft.admin.ReaderLag;
+import io.pekkoraft.internal.admin.archive.ArchiveNode;
+import io.pekkoraft.internal.admin.backup.BackupNode;
 import io.pekkoraft.internal.admin.status.ClusterMonitor.Placed;
 import io.pekkoraft.internal.common.util.ClusterClock;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
 import io.pekkoraft.internal.group.GroupPeers;
 import io.pekkoraft.internal.placement.cluster.NodeRoster;
 import io.pekkoraft.internal.transport.node.RaftNode;
-import io.pekkoraft.sharding.NodeInfo;
-import io.pekkoraft.sharding.PlacementStatus;
-import io.pekkoraft.sharding.PlacementStatus.DataDir;
-import io.pekkoraft.sharding.PlacementStatus.State;
-import io.pekkoraft.status.ClusterStatus;
-import io.pekkoraft.status.ClusterStatus.Group;
-import io.pekkoraft.status.ClusterStatus.Node;
-import io.pekkoraft.status.ClusterStatus.Replica;
-import io.pekkoraft.status.ReaderLag;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -171,8 +172,8 @@ final class StatusCollector {
         placement.filter(PlacementStatus::paused).isPresent(),
         TrafficWindow.sum(usages.values().stream().map(NodeUsage::traffic).toList()),
         readers(ownName),
-        Backups.get(system).last(),
-        Backups.get(system).archive(),
+        BackupNode.get(system).last(),
+        ArchiveNode.get(system).status(),
         Stream.concat(warnings().stream(), clockWarnings(ownName)).toList());
   }
 

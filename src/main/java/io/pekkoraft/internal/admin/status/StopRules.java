@@ -1,9 +1,9 @@
 package io.pekkoraft.internal.admin.status;
 
-import io.pekkoraft.status.ClusterStatus;
-import io.pekkoraft.status.ClusterStatus.Group;
-import io.pekkoraft.status.ClusterStatus.GroupState;
-import io.pekkoraft.status.ClusterStatus.Replica;
+import io.pekkoraft.admin.ClusterStatus;
+import io.pekkoraft.admin.ClusterStatus.Group;
+import io.pekkoraft.admin.ClusterStatus.GroupState;
+import io.pekkoraft.admin.ClusterStatus.Replica;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Collectors;

@@ -1,7 +1,7 @@
 package io.pekkoraft.internal.admin.status;
 
+import io.pekkoraft.admin.ClusterStatus;
 import io.pekkoraft.internal.group.Traffic;
-import io.pekkoraft.status.ClusterStatus;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Collection;

@@ -74,4 +74,14 @@ public final class SettingsReader {
         ? duration.toMillis() + "ms"
         : duration.toNanos() + "ns";
   }
+
+  /** A whole number from 1 to {@code max}; the error names the setting. */
+  public static int count(Config config, String key, int max) {
+    var value = config.getInt(key);
+    if (value < 1 || value > max) {
+      throw new IllegalArgumentException(
+          key + " = " + value + ": it must be from 1 to " + max + ".");
+    }
+    return value;
+  }
 }

@@ -2,10 +2,10 @@ package io.pekkoraft.internal.common.util;
 
 /**
  * Assigns persistence ids to slices, like Pekko's {@code Persistence.sliceForPersistenceId}, and
- * slices to entity groups. Both functions are part of the format on disk.
+ * slices to event groups. Both functions are part of the format on disk.
  */
 public final class Slices {
-  /** The number of slices, which is also the maximum number of entity groups. */
+  /** The number of slices, which is also the maximum number of event groups. */
   public static final int COUNT = 1024;
 
   private Slices() {}

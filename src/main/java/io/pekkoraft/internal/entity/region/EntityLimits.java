@@ -1,7 +1,6 @@
 package io.pekkoraft.internal.entity.region;
 
 import io.pekkoraft.RaftException.Overloaded;
-import io.pekkoraft.sharding.ShardingSettings;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.Set;
@@ -19,7 +18,7 @@ public final class EntityLimits {
 
   private static final int MIN_LOADS_OF_GROUP = 16;
 
-  private final ShardingSettings settings;
+  private final EntitySettings settings;
   private final long heapBytes;
   private final AtomicLong usedBytes = new AtomicLong();
   private final AtomicInteger commands = new AtomicInteger();
@@ -28,7 +27,7 @@ public final class EntityLimits {
   /**
    * @param heapBytes the memory for loaded entities
    */
-  public EntityLimits(ShardingSettings settings, long heapBytes) {
+  public EntityLimits(EntitySettings settings, long heapBytes) {
     this.settings = settings;
     this.heapBytes = heapBytes;
   }

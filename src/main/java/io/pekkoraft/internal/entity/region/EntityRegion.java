@@ -1,11 +1,11 @@
 package io.pekkoraft.internal.entity.region;
 
 import io.pekkoraft.PeerId;
-import io.pekkoraft.RaftEvent.PeerFailed;
-import io.pekkoraft.RaftEvent.RoleChanged;
 import io.pekkoraft.RaftException;
 import io.pekkoraft.RaftException.NotLeader;
 import io.pekkoraft.RaftException.OutcomeUnknown;
+import io.pekkoraft.admin.RaftEvent.PeerFailed;
+import io.pekkoraft.admin.RaftEvent.RoleChanged;
 import io.pekkoraft.internal.common.util.Ask;
 import io.pekkoraft.internal.common.util.MessageBatcher;
 import io.pekkoraft.internal.common.util.MessageBatcher.Batch;

@@ -12,7 +12,6 @@ import io.pekkoraft.internal.placement.Placement;
 import io.pekkoraft.internal.raft.persistence.MemoryBudget;
 import io.pekkoraft.internal.transport.node.RaftNode;
 import io.pekkoraft.sharding.Entity;
-import io.pekkoraft.sharding.ShardingSettings;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -55,7 +54,7 @@ public final class EntityRuntime {
    */
   public EntityRuntime(
       ActorSystem<?> system,
-      ShardingSettings settings,
+      EntitySettings settings,
       Placement placement,
       List<EventWriter> writers) {
     this.system = system;
@@ -75,7 +74,7 @@ public final class EntityRuntime {
   }
 
   private List<ActorRef<GroupProcessor.Message>> spawnProcessors(
-      List<EventWriter> writers, ShardingSettings settings) {
+      List<EventWriter> writers, EntitySettings settings) {
     var limits =
         new EntityLimits(settings, MemoryBudget.get(system).bytesFor(MemoryBudget.Share.ENTITIES));
     // Few executors, so that a thread that wakes up finds several tasks. Each group uses all.

@@ -1,8 +1,8 @@
 package io.pekkoraft.internal.entity.region;
 
-import io.pekkoraft.Bytes;
 import io.pekkoraft.RaftException.CommandRefused;
 import io.pekkoraft.RaftException.ResultLost;
+import io.pekkoraft.admin.Bytes;
 import io.pekkoraft.internal.common.pekko.ReplyProxy;
 import io.pekkoraft.internal.raft.serialization.PekkoCommandCodec;
 import java.nio.ByteBuffer;

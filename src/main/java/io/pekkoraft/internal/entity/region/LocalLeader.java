@@ -1,8 +1,8 @@
 package io.pekkoraft.internal.entity.region;
 
 import io.pekkoraft.PeerId;
-import io.pekkoraft.RaftEvent.RoleChanged;
-import io.pekkoraft.RaftStatus;
+import io.pekkoraft.admin.RaftEvent.RoleChanged;
+import io.pekkoraft.admin.RaftStatus;
 import io.pekkoraft.internal.common.util.MessageBatcher;
 import java.util.HashSet;
 import java.util.LinkedHashSet;

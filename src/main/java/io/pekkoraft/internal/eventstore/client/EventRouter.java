@@ -2,7 +2,6 @@ package io.pekkoraft.internal.eventstore.client;
 
 import io.pekkoraft.PeerId;
 import io.pekkoraft.RaftException.OutcomeUnknown;
-import io.pekkoraft.RaftSettings;
 import io.pekkoraft.internal.common.pekko.Mailboxes;
 import io.pekkoraft.internal.common.util.Ask;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
@@ -13,6 +12,7 @@ import io.pekkoraft.internal.group.GroupPeers;
 import io.pekkoraft.internal.group.client.ClientSetup;
 import io.pekkoraft.internal.placement.Placement;
 import io.pekkoraft.internal.placement.plan.NodeIncarnation;
+import io.pekkoraft.settings.RaftSettings;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

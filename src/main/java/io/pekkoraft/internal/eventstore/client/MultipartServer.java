@@ -3,8 +3,8 @@ package io.pekkoraft.internal.eventstore.client;
 import static io.pekkoraft.internal.eventstore.client.MultipartCall.MARK;
 import static io.pekkoraft.internal.eventstore.client.MultipartCall.PART_BYTES;
 
-import io.pekkoraft.Bytes;
 import io.pekkoraft.RaftException.Overloaded;
+import io.pekkoraft.admin.Bytes;
 import io.pekkoraft.internal.eventstore.RecordInput;
 import io.pekkoraft.internal.eventstore.RecordOutput;
 import io.pekkoraft.internal.eventstore.SizeLimit;

@@ -2,7 +2,7 @@ package io.pekkoraft.internal.eventstore.replica;
 
 import static io.pekkoraft.internal.eventstore.replica.StoredReplica.CATALOG;
 
-import io.pekkoraft.GroupId;
+import io.pekkoraft.admin.GroupId;
 import io.pekkoraft.internal.eventstore.rocksdb.StorageEngine;
 import io.pekkoraft.internal.raft.persistence.DiskState;
 import io.pekkoraft.internal.raft.rules.snapshot.CopyCursor;

@@ -1,7 +1,7 @@
 package io.pekkoraft.internal.eventstore.replica;
 
-import io.pekkoraft.GroupId;
 import io.pekkoraft.PeerId;
+import io.pekkoraft.admin.GroupId;
 import io.pekkoraft.internal.eventstore.rocksdb.RocksEngine;
 import io.pekkoraft.internal.eventstore.rocksdb.StorageEngine;
 import java.nio.file.Path;

@@ -1,7 +1,7 @@
 package io.pekkoraft.internal.eventstore.replica;
 
-import io.pekkoraft.Bytes;
-import io.pekkoraft.GroupId;
+import io.pekkoraft.admin.Bytes;
+import io.pekkoraft.admin.GroupId;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;

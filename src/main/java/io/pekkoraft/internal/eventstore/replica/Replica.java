@@ -1,7 +1,7 @@
 package io.pekkoraft.internal.eventstore.replica;
 
-import io.pekkoraft.Diagnostic;
 import io.pekkoraft.PeerId;
+import io.pekkoraft.admin.Diagnostic;
 import io.pekkoraft.internal.eventstore.Workload;
 import java.util.LinkedHashMap;
 import java.util.List;

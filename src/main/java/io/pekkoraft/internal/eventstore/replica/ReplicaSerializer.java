@@ -1,7 +1,7 @@
 package io.pekkoraft.internal.eventstore.replica;
 
-import io.pekkoraft.Bytes;
-import io.pekkoraft.LogEntry;
+import io.pekkoraft.admin.Bytes;
+import io.pekkoraft.admin.LogEntry;
 import io.pekkoraft.internal.eventstore.replica.ReplicaCommand.Batch;
 import io.pekkoraft.internal.eventstore.replica.ReplicaCommand.Claim;
 import io.pekkoraft.internal.eventstore.replica.ReplicaCommand.ReadFence;

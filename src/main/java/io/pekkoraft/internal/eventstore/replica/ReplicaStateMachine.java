@@ -2,16 +2,16 @@ package io.pekkoraft.internal.eventstore.replica;
 
 import io.pekkoraft.CommandHandler;
 import io.pekkoraft.Effect;
-import io.pekkoraft.GroupId;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.QueryHandler;
-import io.pekkoraft.RaftSettings;
 import io.pekkoraft.SnapshotFormat;
+import io.pekkoraft.admin.GroupId;
 import io.pekkoraft.internal.eventstore.replica.ReplicaCommand.Batch;
 import io.pekkoraft.internal.eventstore.replica.ReplicaCommand.Claim;
 import io.pekkoraft.internal.eventstore.replica.ReplicaCommand.ReadFence;
 import io.pekkoraft.internal.group.MovableStateMachine;
 import io.pekkoraft.internal.raft.persistence.DiskState;
+import io.pekkoraft.settings.RaftSettings;
 import java.util.Optional;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.serialization.Serialization;

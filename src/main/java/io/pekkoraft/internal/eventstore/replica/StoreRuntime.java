@@ -1,6 +1,5 @@
 package io.pekkoraft.internal.eventstore.replica;
 
-import io.pekkoraft.RaftSettings;
 import io.pekkoraft.internal.common.files.DataDirectory;
 import io.pekkoraft.internal.common.files.FormatMarker;
 import io.pekkoraft.internal.common.util.OptionalDependency;
@@ -8,6 +7,7 @@ import io.pekkoraft.internal.eventstore.Workload;
 import io.pekkoraft.internal.eventstore.rocksdb.RocksEngine;
 import io.pekkoraft.internal.eventstore.rocksdb.StorageEngine;
 import io.pekkoraft.internal.raft.persistence.MemoryBudget;
+import io.pekkoraft.settings.RaftSettings;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;

@@ -2,7 +2,7 @@ package io.pekkoraft.internal.eventstore.replica;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.pekkoraft.GroupId;
+import io.pekkoraft.admin.GroupId;
 import io.pekkoraft.internal.eventstore.rocksdb.StorageEngine;
 import java.nio.ByteBuffer;
 import java.util.Optional;

@@ -1,6 +1,6 @@
 package io.pekkoraft.internal.eventstore.schema;
 
-import io.pekkoraft.LogEntry;
+import io.pekkoraft.admin.LogEntry;
 import io.pekkoraft.internal.eventstore.replica.ReplicaSerializer;
 import java.util.ArrayList;
 import java.util.Optional;

@@ -1,7 +1,7 @@
 package io.pekkoraft.internal.eventstore.scrub;
 
 import io.pekkoraft.PeerId;
-import io.pekkoraft.RaftStatus;
+import io.pekkoraft.admin.RaftStatus;
 import io.pekkoraft.internal.eventstore.replica.Quarantine;
 import io.pekkoraft.internal.group.GroupPeers;
 import io.pekkoraft.internal.placement.Placement;

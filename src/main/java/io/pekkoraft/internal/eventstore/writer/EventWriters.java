@@ -1,9 +1,8 @@
 package io.pekkoraft.internal.eventstore.writer;
 
 import io.pekkoraft.PeerId;
-import io.pekkoraft.RaftEvent.RoleChanged;
-import io.pekkoraft.RaftSettings;
-import io.pekkoraft.RaftStatus;
+import io.pekkoraft.admin.RaftEvent.RoleChanged;
+import io.pekkoraft.admin.RaftStatus;
 import io.pekkoraft.internal.common.pekko.Mailboxes;
 import io.pekkoraft.internal.common.util.ClusterClock;
 import io.pekkoraft.internal.common.util.LogicalClock;
@@ -11,6 +10,7 @@ import io.pekkoraft.internal.common.util.RaftDispatchers;
 import io.pekkoraft.internal.eventstore.replica.ReplicaStateMachine;
 import io.pekkoraft.internal.placement.plan.Eviction;
 import io.pekkoraft.internal.raft.persistence.MemoryBudget;
+import io.pekkoraft.settings.RaftSettings;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.function.IntSupplier;

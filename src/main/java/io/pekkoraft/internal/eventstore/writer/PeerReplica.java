@@ -1,8 +1,5 @@
 package io.pekkoraft.internal.eventstore.writer;
 
-import io.pekkoraft.ClientMessage.Propose;
-import io.pekkoraft.ClientMessage.Read;
-import io.pekkoraft.ClientMessage.Request;
 import io.pekkoraft.Command;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.RaftException.NotLeader;
@@ -14,6 +11,9 @@ import io.pekkoraft.internal.eventstore.replica.ReplicaCommand;
 import io.pekkoraft.internal.eventstore.replica.ReplicaStore;
 import io.pekkoraft.internal.eventstore.replica.StoreView;
 import io.pekkoraft.internal.group.PeerRegistry;
+import io.pekkoraft.protocol.ClientMessage.Propose;
+import io.pekkoraft.protocol.ClientMessage.Read;
+import io.pekkoraft.protocol.ClientMessage.Request;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.function.BiConsumer;

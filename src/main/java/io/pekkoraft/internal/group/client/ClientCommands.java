@@ -1,9 +1,9 @@
 package io.pekkoraft.internal.group.client;
 
-import io.pekkoraft.ClientMessage.ProposeOnce;
 import io.pekkoraft.IndexedResult;
-import io.pekkoraft.RaftClientRequest.Propose;
 import io.pekkoraft.RaftException;
+import io.pekkoraft.protocol.ClientMessage.ProposeOnce;
+import io.pekkoraft.protocol.RaftClientRequest.Propose;
 import java.util.List;
 import java.util.Optional;
 import java.util.SortedMap;

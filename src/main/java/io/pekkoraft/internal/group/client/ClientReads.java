@@ -1,11 +1,11 @@
 package io.pekkoraft.internal.group.client;
 
-import io.pekkoraft.ClientMessage.ReadWithIndex;
 import io.pekkoraft.IndexedResult;
 import io.pekkoraft.LogIndex;
-import io.pekkoraft.RaftClientRequest.Read;
 import io.pekkoraft.RaftException;
 import io.pekkoraft.ReadConsistency;
+import io.pekkoraft.protocol.ClientMessage.ReadWithIndex;
+import io.pekkoraft.protocol.RaftClientRequest.Read;
 import java.util.Optional;
 import org.apache.pekko.pattern.StatusReply;
 

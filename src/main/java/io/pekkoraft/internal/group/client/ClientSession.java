@@ -1,11 +1,11 @@
 package io.pekkoraft.internal.group.client;
 
-import io.pekkoraft.ClientMessage.CloseSession;
-import io.pekkoraft.ClientMessage.KeepAlive;
-import io.pekkoraft.ClientMessage.OpenSession;
-import io.pekkoraft.ClientMessage.Request;
 import io.pekkoraft.RaftException;
-import io.pekkoraft.SessionId;
+import io.pekkoraft.protocol.ClientMessage.CloseSession;
+import io.pekkoraft.protocol.ClientMessage.KeepAlive;
+import io.pekkoraft.protocol.ClientMessage.OpenSession;
+import io.pekkoraft.protocol.ClientMessage.Request;
+import io.pekkoraft.protocol.SessionId;
 import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Function;

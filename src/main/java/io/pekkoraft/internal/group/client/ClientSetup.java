@@ -1,7 +1,7 @@
 package io.pekkoraft.internal.group.client;
 
 import io.pekkoraft.PeerId;
-import io.pekkoraft.RaftSettings;
+import io.pekkoraft.settings.RaftSettings;
 import java.util.List;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;

@@ -1,7 +1,7 @@
 package io.pekkoraft.internal.group.client;
 
-import io.pekkoraft.SerialNumber;
-import io.pekkoraft.SessionId;
+import io.pekkoraft.protocol.SerialNumber;
+import io.pekkoraft.protocol.SessionId;
 import java.util.SortedSet;
 import java.util.TreeSet;
 

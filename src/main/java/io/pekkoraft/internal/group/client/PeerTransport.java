@@ -1,8 +1,8 @@
 package io.pekkoraft.internal.group.client;
 
-import io.pekkoraft.ClientMessage.Request;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.RaftException.OutcomeUnknown;
+import io.pekkoraft.protocol.ClientMessage.Request;
 import java.time.Duration;
 import java.util.function.Consumer;
 import java.util.function.Function;

@@ -1,9 +1,9 @@
 package io.pekkoraft.internal.group.client;
 
-import io.pekkoraft.ClientMessage.Request;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.RaftException;
 import io.pekkoraft.RaftException.CommandRefused;
+import io.pekkoraft.protocol.ClientMessage.Request;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.function.Consumer;

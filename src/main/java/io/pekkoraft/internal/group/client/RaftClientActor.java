@@ -1,14 +1,14 @@
 package io.pekkoraft.internal.group.client;
 
-import io.pekkoraft.RaftClientRequest;
-import io.pekkoraft.RaftClientRequest.Close;
-import io.pekkoraft.RaftClientRequest.Propose;
-import io.pekkoraft.RaftClientRequest.Read;
 import io.pekkoraft.RaftException.Overloaded;
-import io.pekkoraft.RaftSettings;
 import io.pekkoraft.internal.common.util.InternalLimits;
 import io.pekkoraft.internal.group.client.ClientEvent.PeerReply;
 import io.pekkoraft.internal.group.client.ClientEvent.TimerKey;
+import io.pekkoraft.protocol.RaftClientRequest;
+import io.pekkoraft.protocol.RaftClientRequest.Close;
+import io.pekkoraft.protocol.RaftClientRequest.Propose;
+import io.pekkoraft.protocol.RaftClientRequest.Read;
+import io.pekkoraft.settings.RaftSettings;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

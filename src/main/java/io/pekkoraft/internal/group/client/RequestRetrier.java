@@ -1,19 +1,19 @@
 package io.pekkoraft.internal.group.client;
 
-import io.pekkoraft.ClientMessage.GetMembers;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.RaftException;
 import io.pekkoraft.RaftException.NotLeader;
 import io.pekkoraft.RaftException.OutcomeUnknown;
 import io.pekkoraft.RaftException.Overloaded;
 import io.pekkoraft.RaftException.SessionExpired;
-import io.pekkoraft.RaftSettings.Client;
-import io.pekkoraft.VersionedConfiguration;
+import io.pekkoraft.admin.VersionedConfiguration;
 import io.pekkoraft.internal.common.util.InternalLimits;
 import io.pekkoraft.internal.common.util.SettingsReader;
 import io.pekkoraft.internal.group.client.ClientEvent.PeerReply;
 import io.pekkoraft.internal.group.client.PendingRequest.Retry;
 import io.pekkoraft.internal.group.client.PendingRequest.Target;
+import io.pekkoraft.protocol.ClientMessage.GetMembers;
+import io.pekkoraft.settings.RaftSettings.Client;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;

@@ -1,5 +1,7 @@
 package io.pekkoraft.internal.placement.cluster;
 
+import io.pekkoraft.admin.NodeInfo;
+import io.pekkoraft.admin.NodeInfo.Membership;
 import io.pekkoraft.internal.placement.cluster.PekkoCluster.ClusterMember;
 import io.pekkoraft.internal.placement.gossip.NodeDirectory;
 import io.pekkoraft.internal.placement.gossip.NodeReport;
@@ -7,8 +9,6 @@ import io.pekkoraft.internal.placement.gossip.NodeReport.Label;
 import io.pekkoraft.internal.placement.plan.NodeIncarnation;
 import io.pekkoraft.internal.placement.plan.PlacementTable;
 import io.pekkoraft.internal.placement.plan.PlacementTable.DataDir;
-import io.pekkoraft.sharding.NodeInfo;
-import io.pekkoraft.sharding.NodeInfo.Membership;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Collections;

@@ -1,15 +1,15 @@
 package io.pekkoraft.internal.placement.driver;
 
 import com.typesafe.config.ConfigFactory;
-import io.pekkoraft.RaftSettings;
-import io.pekkoraft.RaftStatus;
-import io.pekkoraft.VersionedConfiguration;
+import io.pekkoraft.admin.RaftStatus;
+import io.pekkoraft.admin.VersionedConfiguration;
 import io.pekkoraft.internal.common.files.DataDirectory;
 import io.pekkoraft.internal.group.GroupPeers;
 import io.pekkoraft.internal.group.PeerRegistry;
 import io.pekkoraft.internal.placement.plan.PlacementTable;
 import io.pekkoraft.internal.transport.PeerLocator;
 import io.pekkoraft.javadsl.RaftGroup;
+import io.pekkoraft.settings.RaftSettings;
 import java.util.Collection;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
@@ -21,14 +21,14 @@ import org.apache.pekko.actor.typed.ActorSystem;
 public final class GroupClients {
   private final ActorSystem<?> system;
   private final PeerLocator locator;
-  private final RaftSettings entitySettings;
+  private final RaftSettings eventGroupSettings;
   private final RaftSettings placementSettings;
   private final ConcurrentMap<String, RaftGroup> groups = new ConcurrentHashMap<>();
 
-  public GroupClients(ActorSystem<?> system, PeerLocator locator, RaftSettings entitySettings) {
+  public GroupClients(ActorSystem<?> system, PeerLocator locator, RaftSettings eventGroupSettings) {
     this.system = system;
     this.locator = locator;
-    this.entitySettings = entitySettings;
+    this.eventGroupSettings = eventGroupSettings;
     this.placementSettings =
         RaftSettings.create(
             ConfigFactory.parseString("quiescence.after = off")
@@ -41,7 +41,7 @@ public final class GroupClients {
    * group.
    */
   public RaftSettings settingsOf(String group) {
-    return group.equals(PlacementTable.GROUP) ? placementSettings : entitySettings;
+    return group.equals(PlacementTable.GROUP) ? placementSettings : eventGroupSettings;
   }
 
   public RaftGroup of(String group) {

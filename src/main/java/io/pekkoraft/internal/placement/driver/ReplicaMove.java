@@ -1,9 +1,9 @@
 package io.pekkoraft.internal.placement.driver;
 
-import io.pekkoraft.MembershipChange;
 import io.pekkoraft.PeerId;
-import io.pekkoraft.RaftStatus;
-import io.pekkoraft.VersionedConfiguration;
+import io.pekkoraft.admin.MembershipChange;
+import io.pekkoraft.admin.RaftStatus;
+import io.pekkoraft.admin.VersionedConfiguration;
 import io.pekkoraft.internal.group.GroupPeers;
 import io.pekkoraft.internal.placement.plan.PlacementTable;
 import io.pekkoraft.internal.placement.plan.PlacementTable.Move;

@@ -63,7 +63,7 @@ public record NodeDirectory(NodeReport self, List<NodeReport> others) {
   }
 
   /**
-   * The number of the data directory that leads each entity group; groups without a leader are
+   * The number of the data directory that leads each event group; groups without a leader are
    * omitted.
    */
   public SortedMap<String, Integer> leaders(PlacementTable table) {

@@ -1,7 +1,7 @@
 package io.pekkoraft.internal.placement.node;
 
-import io.pekkoraft.GroupId;
 import io.pekkoraft.PeerId;
+import io.pekkoraft.admin.GroupId;
 import io.pekkoraft.internal.common.util.Causes;
 import io.pekkoraft.internal.group.MovableStateMachine;
 import io.pekkoraft.internal.group.PeerStorage;

@@ -1,8 +1,8 @@
 package io.pekkoraft.internal.placement.node;
 
-import io.pekkoraft.Configuration;
 import io.pekkoraft.PeerId;
-import io.pekkoraft.RaftStatus;
+import io.pekkoraft.admin.Configuration;
+import io.pekkoraft.admin.RaftStatus;
 import io.pekkoraft.internal.common.util.Causes;
 import io.pekkoraft.internal.group.MovableStateMachine;
 import io.pekkoraft.internal.group.PeerFactory;
@@ -62,7 +62,7 @@ public final class OwnDataDir {
   private final Map<RemovedPeer, CompletionStage<Boolean>> deletions = new HashMap<>();
 
   /**
-   * @param machine creates the state machine of an entity group
+   * @param machine creates the state machine of an event group
    */
   public OwnDataDir(
       ActorSystem<?> system,

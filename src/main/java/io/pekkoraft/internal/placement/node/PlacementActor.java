@@ -1,9 +1,10 @@
 package io.pekkoraft.internal.placement.node;
 
-import io.pekkoraft.RaftEvent.PeerFailed;
-import io.pekkoraft.RaftEvent.RoleChanged;
-import io.pekkoraft.RaftStatus;
-import io.pekkoraft.health.ReadinessProblem;
+import io.pekkoraft.admin.GroupCountMismatchException;
+import io.pekkoraft.admin.RaftEvent.PeerFailed;
+import io.pekkoraft.admin.RaftEvent.RoleChanged;
+import io.pekkoraft.admin.RaftStatus;
+import io.pekkoraft.admin.health.ReadinessProblem;
 import io.pekkoraft.internal.common.util.Ask;
 import io.pekkoraft.internal.common.util.ClusterClock;
 import io.pekkoraft.internal.common.util.FormatVersions;
@@ -34,7 +35,6 @@ import io.pekkoraft.internal.placement.plan.PlacementTable;
 import io.pekkoraft.internal.placement.plan.PlacementTable.DataDir;
 import io.pekkoraft.internal.placement.plan.PlacementTable.DataDirState;
 import io.pekkoraft.internal.transport.node.RaftNode;
-import io.pekkoraft.sharding.GroupCountMismatchException;
 import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.HashSet;
@@ -99,7 +99,7 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
   private Optional<ActorRef<PlacementDriver.Message>> driver = Optional.empty();
 
   /**
-   * @param groupCount the configured number of entity groups
+   * @param groupCount the configured number of event groups
    * @param replicas the configured number of replicas of each group
    * @param ownDataDir empty on a node that only sends commands
    */
@@ -317,8 +317,8 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
       refuse(new IllegalStateException(refuse.reason()));
     } else if (table.isEmpty()) {
       createFirstTable(new FirstTable(directory, members, setup.replicas()));
-    } else if (summary().version() > 0 && table.get().entityGroupCount() != setup.groupCount()) {
-      refuse(new GroupCountMismatchException(table.get().entityGroupCount(), setup.groupCount()));
+    } else if (summary().version() > 0 && table.get().eventGroupCount() != setup.groupCount()) {
+      refuse(new GroupCountMismatchException(table.get().eventGroupCount(), setup.groupCount()));
     } else if (decision instanceof Decision.Wait wait) {
       reportWaiting(wait.reason());
     } else {

@@ -16,7 +16,7 @@ public interface PlacementStorage {
    *
    * @param removed the peers that no longer belong on this data directory, but whose data may still
    *     exist. Each name consists of the group and the directory's number, such as {@code
-   *     entities-0/3}
+   *     events-0/3}
    */
   record Saved(PlacementTable table, SortedSet<String> removed) {
     public Saved {

@@ -1,7 +1,7 @@
 package io.pekkoraft.internal.placement.node;
 
 import io.pekkoraft.PeerId;
-import io.pekkoraft.health.ReadinessProblem;
+import io.pekkoraft.admin.health.ReadinessProblem;
 import io.pekkoraft.internal.placement.cluster.NodeRoster;
 import io.pekkoraft.internal.placement.gossip.NodeDirectory;
 import io.pekkoraft.internal.placement.gossip.NodeReport;
@@ -33,8 +33,7 @@ public final class PlacementView implements PeerLocator {
   private volatile Map<String, NodeRoster.Entry> roster = Map.of();
   private volatile Optional<Integer> ownDataDir = Optional.empty();
   private volatile Optional<ReadinessProblem> problem =
-      Optional.of(
-          ReadinessProblem.external("The placement of the entity groups is not known yet."));
+      Optional.of(ReadinessProblem.external("The placement of the event groups is not known yet."));
 
   private final CompletableFuture<Done> placed = new CompletableFuture<>();
   private final CompletableFuture<Done> opened = new CompletableFuture<>();

@@ -1,13 +1,12 @@
 package io.pekkoraft.internal.placement.node;
 
-import io.pekkoraft.GroupId;
-import io.pekkoraft.Incarnation;
-import io.pekkoraft.LogPosition;
 import io.pekkoraft.PeerId;
-import io.pekkoraft.RaftSettings;
 import io.pekkoraft.SnapshotFormat;
 import io.pekkoraft.StateMachine;
 import io.pekkoraft.Term;
+import io.pekkoraft.admin.GroupId;
+import io.pekkoraft.admin.Incarnation;
+import io.pekkoraft.admin.LogPosition;
 import io.pekkoraft.internal.group.JournalEditor;
 import io.pekkoraft.internal.group.MovableStateMachine;
 import io.pekkoraft.internal.group.NewGroup;
@@ -25,6 +24,7 @@ import io.pekkoraft.internal.raft.rules.snapshot.SnapshotException;
 import io.pekkoraft.internal.raft.rules.snapshot.SnapshotStorage;
 import io.pekkoraft.internal.raft.serialization.PekkoCommandCodec;
 import io.pekkoraft.internal.raft.snapshotfile.SnapshotInputStream;
+import io.pekkoraft.settings.RaftSettings;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.Optional;

@@ -35,7 +35,7 @@ final class MovePlanner {
   private static final Comparator<DataDirLoad> BY_NUMBER =
       Comparator.comparingInt(dataDir -> dataDir.number);
 
-  private static final String FIRST_GROUP = PlacementTable.ENTITY_GROUP_PREFIX + 0;
+  private static final String FIRST_GROUP = PlacementTable.EVENT_GROUP_PREFIX + 0;
 
   private final boolean hasOneGroup;
   private final int wantedReplicas;
@@ -79,7 +79,7 @@ final class MovePlanner {
         .groups()
         .forEach((group, numbers) -> numbers.forEach(number -> add(group, dataDirs.get(number))));
     this.movesPerNode = movesPerNode;
-    hasOneGroup = table.entityGroupCount() == 1 && members.containsKey(FIRST_GROUP);
+    hasOneGroup = table.eventGroupCount() == 1 && members.containsKey(FIRST_GROUP);
     wantedReplicas = table.replicas();
     movesInProgress = table.moves();
     movesInProgress.forEach(this::apply);

@@ -2,7 +2,6 @@ package io.pekkoraft.internal.placement.plan;
 
 import io.pekkoraft.internal.placement.plan.PlacementTable.DataDir;
 import io.pekkoraft.internal.placement.plan.PlacementTable.DataDirState;
-import io.pekkoraft.sharding.ShardingSettings;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.Comparator;
@@ -24,6 +23,9 @@ import java.util.stream.Stream;
  * @param movesPerNode the maximum number of concurrent moves from or to one directory
  */
 public record PlacementRules(Duration lostAfter, int movesPerNode) {
+  /** The maximum number of replicas of a group. */
+  public static final int MAX_REPLICAS = 9;
+
   /**
    * The state of the cluster, as the placement driver observes it.
    *
@@ -44,7 +46,7 @@ public record PlacementRules(Duration lostAfter, int movesPerNode) {
    * The first table, for the first data directories of a cluster.
    *
    * @param dataDirs at least {@code replicas} directories
-   * @param groups the number of entity groups
+   * @param groups the number of event groups
    * @param replicas the number of replicas of each group
    */
   public static PlacementTable firstTable(
@@ -57,7 +59,7 @@ public record PlacementRules(Duration lostAfter, int movesPerNode) {
     var voters = planner.foundersOf(PlacementTable.GROUP, replicas);
     table = table.withGroup(PlacementTable.GROUP, voters);
     for (var number = 0; number < groups; number++) {
-      var group = PlacementTable.ENTITY_GROUP_PREFIX + number;
+      var group = PlacementTable.EVENT_GROUP_PREFIX + number;
       table = table.withGroup(group, groups == 1 ? voters : planner.foundersOf(group, replicas));
     }
     return table;
@@ -71,10 +73,10 @@ public record PlacementRules(Duration lostAfter, int movesPerNode) {
    */
   public static PlacementTable withReplicas(
       PlacementTable table, int replicas, Set<Integer> present) {
-    if (replicas < 1 || replicas > ShardingSettings.MAX_REPLICAS) {
+    if (replicas < 1 || replicas > MAX_REPLICAS) {
       throw new IllegalArgumentException(
           "The number of replicas must be from 1 to "
-              + ShardingSettings.MAX_REPLICAS
+              + MAX_REPLICAS
               + ", but was "
               + replicas
               + ".");
@@ -167,18 +169,18 @@ public record PlacementRules(Duration lostAfter, int movesPerNode) {
   }
 
   /**
-   * Whether no leadership transfer would spread the leaders of the entity groups more evenly.
+   * Whether no leadership transfer would spread the leaders of the event groups more evenly.
    *
    * @param leaders the number of the data directory that leads each group, if the group has a
    *     leader
    */
   public static boolean areLeadersBalanced(PlacementTable table, Map<String, Integer> leaders) {
-    var entityLeaders = new HashMap<>(leaders);
-    entityLeaders.remove(PlacementTable.GROUP);
-    entityLeaders
+    var eventGroupLeaders = new HashMap<>(leaders);
+    eventGroupLeaders.remove(PlacementTable.GROUP);
+    eventGroupLeaders
         .keySet()
         .retainAll(table.groups().keySet()); // A report may be newer than the table.
-    return new LeaderPlanner(table, table.dataDirs().keySet(), entityLeaders).next(1).isEmpty();
+    return new LeaderPlanner(table, table.dataDirs().keySet(), eventGroupLeaders).next(1).isEmpty();
   }
 
   /** The data directories in the order in which new ones get their numbers. */

@@ -61,8 +61,8 @@ public record PlacementTable(
   /** The name of the placement group, which stores the table. */
   public static final String GROUP = "raft-placement";
 
-  /** The name of an entity group is this prefix followed by the group's number. */
-  public static final String ENTITY_GROUP_PREFIX = "entities-";
+  /** The name of an event group is this prefix followed by the group's number. */
+  public static final String EVENT_GROUP_PREFIX = "events-";
 
   private static final String PEER_PREFIX = "s";
 
@@ -195,7 +195,7 @@ public record PlacementTable(
   }
 
   /** The number of groups besides {@link #GROUP}. It never changes. */
-  public int entityGroupCount() {
+  public int eventGroupCount() {
     return groups.size() - 1;
   }
 

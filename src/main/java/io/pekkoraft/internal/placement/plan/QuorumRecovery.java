@@ -1,9 +1,9 @@
 package io.pekkoraft.internal.placement.plan;
 
-import io.pekkoraft.Configuration;
-import io.pekkoraft.LogPosition;
 import io.pekkoraft.PeerId;
-import io.pekkoraft.RaftStatus;
+import io.pekkoraft.admin.Configuration;
+import io.pekkoraft.admin.LogPosition;
+import io.pekkoraft.admin.RaftStatus;
 import io.pekkoraft.internal.placement.plan.PlacementTable.DataDir;
 import io.pekkoraft.internal.placement.plan.PlacementTable.DataDirState;
 import java.nio.charset.StandardCharsets;

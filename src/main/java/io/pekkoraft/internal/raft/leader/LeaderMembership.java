@@ -1,16 +1,15 @@
 package io.pekkoraft.internal.raft.leader;
 
-import io.pekkoraft.ClientMessage.ChangeMembership;
-import io.pekkoraft.Configuration;
-import io.pekkoraft.Incarnation;
-import io.pekkoraft.LogEntry;
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.RaftException;
 import io.pekkoraft.RaftException.ChangeRefused;
 import io.pekkoraft.RaftException.OutcomeUnknown;
 import io.pekkoraft.Term;
-import io.pekkoraft.VersionedConfiguration;
+import io.pekkoraft.admin.Configuration;
+import io.pekkoraft.admin.Incarnation;
+import io.pekkoraft.admin.LogEntry;
+import io.pekkoraft.admin.VersionedConfiguration;
 import io.pekkoraft.internal.raft.peer.LeaderContact;
 import io.pekkoraft.internal.raft.peer.PeerContext;
 import io.pekkoraft.internal.raft.peer.PeerState;
@@ -21,6 +20,7 @@ import io.pekkoraft.internal.raft.protocol.PeerMessage.Reply;
 import io.pekkoraft.internal.raft.rules.membership.CatchUpMonitor;
 import io.pekkoraft.internal.raft.rules.membership.CatchUpMonitor.Verdict;
 import io.pekkoraft.internal.raft.rules.membership.ConfigurationFormat;
+import io.pekkoraft.protocol.ClientMessage.ChangeMembership;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;

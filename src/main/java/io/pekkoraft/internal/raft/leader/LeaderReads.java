@@ -1,6 +1,5 @@
 package io.pekkoraft.internal.raft.leader;
 
-import io.pekkoraft.ClientMessage.ReadRequest;
 import io.pekkoraft.RaftException;
 import io.pekkoraft.RaftException.NotLeader;
 import io.pekkoraft.ReadConsistency;
@@ -12,6 +11,7 @@ import io.pekkoraft.internal.raft.protocol.PeerMessage.ReadIndexRequest;
 import io.pekkoraft.internal.raft.rules.apply.Applier;
 import io.pekkoraft.internal.raft.rules.read.LeaderLease;
 import io.pekkoraft.internal.raft.rules.read.ReadIndex;
+import io.pekkoraft.protocol.ClientMessage.ReadRequest;
 import java.util.Optional;
 import java.util.function.Consumer;
 import org.apache.pekko.pattern.StatusReply;

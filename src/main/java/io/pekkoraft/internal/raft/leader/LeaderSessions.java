@@ -1,19 +1,19 @@
 package io.pekkoraft.internal.raft.leader;
 
-import io.pekkoraft.ClientMessage.CloseSession;
-import io.pekkoraft.ClientMessage.KeepAlive;
-import io.pekkoraft.ClientMessage.ProposeOnce;
-import io.pekkoraft.ClientMessage.SessionRequest;
 import io.pekkoraft.IndexedResult;
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.PeerId;
-import io.pekkoraft.SessionId;
 import io.pekkoraft.internal.raft.peer.PeerContext;
 import io.pekkoraft.internal.raft.peer.PeerState;
 import io.pekkoraft.internal.raft.rules.apply.Applier;
 import io.pekkoraft.internal.raft.rules.apply.Applier.Outcome;
 import io.pekkoraft.internal.raft.rules.session.LeaderClock;
 import io.pekkoraft.internal.raft.rules.session.SessionEntry;
+import io.pekkoraft.protocol.ClientMessage.CloseSession;
+import io.pekkoraft.protocol.ClientMessage.KeepAlive;
+import io.pekkoraft.protocol.ClientMessage.ProposeOnce;
+import io.pekkoraft.protocol.ClientMessage.SessionRequest;
+import io.pekkoraft.protocol.SessionId;
 import java.util.Optional;
 import org.apache.pekko.pattern.StatusReply;
 

@@ -1,8 +1,8 @@
 package io.pekkoraft.internal.raft.leader;
 
-import io.pekkoraft.Bytes;
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.PeerId;
+import io.pekkoraft.admin.Bytes;
 import io.pekkoraft.internal.raft.peer.Outbox;
 import io.pekkoraft.internal.raft.peer.PeerContext;
 import io.pekkoraft.internal.raft.peer.PeerSnapshots;

@@ -1,15 +1,13 @@
 package io.pekkoraft.internal.raft.leader;
 
-import io.pekkoraft.ClientMessage.PrepareToStop;
-import io.pekkoraft.ClientMessage.TransferLeadership;
 import io.pekkoraft.PeerId;
-import io.pekkoraft.RaftEvent.LeadershipTransferEnded;
-import io.pekkoraft.RaftEvent.LeadershipTransferEnded.Outcome;
-import io.pekkoraft.RaftEvent.LeadershipTransferStarted;
-import io.pekkoraft.RaftEvent.LeadershipTransferStarted.Cause;
 import io.pekkoraft.RaftException;
 import io.pekkoraft.RaftException.ChangeRefused;
 import io.pekkoraft.RaftException.OutcomeUnknown;
+import io.pekkoraft.admin.RaftEvent.LeadershipTransferEnded;
+import io.pekkoraft.admin.RaftEvent.LeadershipTransferEnded.Outcome;
+import io.pekkoraft.admin.RaftEvent.LeadershipTransferStarted;
+import io.pekkoraft.admin.RaftEvent.LeadershipTransferStarted.Cause;
 import io.pekkoraft.internal.raft.peer.ApplyRetry;
 import io.pekkoraft.internal.raft.peer.LeaderContact;
 import io.pekkoraft.internal.raft.peer.Outbox;
@@ -18,6 +16,8 @@ import io.pekkoraft.internal.raft.peer.PeerState;
 import io.pekkoraft.internal.raft.peer.TransferReply;
 import io.pekkoraft.internal.raft.protocol.PeerMessage.TimeoutNow;
 import io.pekkoraft.internal.raft.rules.apply.Applier;
+import io.pekkoraft.protocol.ClientMessage.PrepareToStop;
+import io.pekkoraft.protocol.ClientMessage.TransferLeadership;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,8 +1,8 @@
 package io.pekkoraft.internal.raft.peer;
 
-import io.pekkoraft.Diagnostic;
 import io.pekkoraft.LogIndex;
-import io.pekkoraft.RaftEvent;
+import io.pekkoraft.admin.Diagnostic;
+import io.pekkoraft.admin.RaftEvent;
 import io.pekkoraft.internal.raft.protocol.SelfMessage.RetryApply;
 import io.pekkoraft.internal.raft.rules.apply.Applier;
 import io.pekkoraft.internal.raft.rules.apply.Applier.FailedEntry;

@@ -1,7 +1,7 @@
 package io.pekkoraft.internal.raft.peer;
 
-import io.pekkoraft.LogEntry;
 import io.pekkoraft.LogIndex;
+import io.pekkoraft.admin.LogEntry;
 import io.pekkoraft.internal.raft.persistence.SnapshotWriter;
 import io.pekkoraft.internal.raft.rules.apply.Applier;
 import org.slf4j.event.Level;

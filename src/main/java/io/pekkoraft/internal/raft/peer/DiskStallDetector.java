@@ -1,6 +1,6 @@
 package io.pekkoraft.internal.raft.peer;
 
-import io.pekkoraft.RaftEvent;
+import io.pekkoraft.admin.RaftEvent;
 import io.pekkoraft.internal.raft.persistence.PeerEventWriter;
 import io.pekkoraft.internal.raft.protocol.SelfMessage;
 import io.pekkoraft.internal.raft.rules.election.MailboxClock;

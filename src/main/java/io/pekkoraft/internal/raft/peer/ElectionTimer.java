@@ -1,10 +1,10 @@
 package io.pekkoraft.internal.raft.peer;
 
-import io.pekkoraft.ElectionTimeout;
-import io.pekkoraft.PeerDetails.Countdown;
-import io.pekkoraft.RaftMessage;
+import io.pekkoraft.admin.PeerDetails.Countdown;
 import io.pekkoraft.internal.raft.protocol.SelfMessage;
 import io.pekkoraft.internal.raft.rules.election.MailboxClock;
+import io.pekkoraft.protocol.RaftMessage;
+import io.pekkoraft.settings.ElectionTimeout;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.function.IntSupplier;

@@ -1,7 +1,7 @@
 package io.pekkoraft.internal.raft.peer;
 
 import io.pekkoraft.LogIndex;
-import io.pekkoraft.LogPosition;
+import io.pekkoraft.admin.LogPosition;
 import io.pekkoraft.internal.raft.protocol.PeerMessage.IncarnationMismatch;
 import java.util.Optional;
 

@@ -1,11 +1,11 @@
 package io.pekkoraft.internal.raft.peer;
 
-import io.pekkoraft.ElectionTimeout;
 import io.pekkoraft.PeerId;
-import io.pekkoraft.RaftSettings;
 import io.pekkoraft.Term;
 import io.pekkoraft.internal.raft.rules.election.MailboxClock;
 import io.pekkoraft.internal.raft.rules.election.RecentDelays;
+import io.pekkoraft.settings.ElectionTimeout;
+import io.pekkoraft.settings.RaftSettings;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.function.LongSupplier;

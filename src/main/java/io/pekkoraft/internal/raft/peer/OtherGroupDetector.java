@@ -1,9 +1,9 @@
 package io.pekkoraft.internal.raft.peer;
 
-import io.pekkoraft.Configuration;
-import io.pekkoraft.GroupId;
 import io.pekkoraft.PeerId;
-import io.pekkoraft.RaftEvent;
+import io.pekkoraft.admin.Configuration;
+import io.pekkoraft.admin.GroupId;
+import io.pekkoraft.admin.RaftEvent;
 import io.pekkoraft.internal.raft.protocol.Envelope;
 import io.pekkoraft.internal.raft.protocol.PeerMessage.AppendEntries;
 import io.pekkoraft.internal.raft.protocol.PeerMessage.DiscoverGroup;

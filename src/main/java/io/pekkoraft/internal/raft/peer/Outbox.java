@@ -1,7 +1,7 @@
 package io.pekkoraft.internal.raft.peer;
 
-import io.pekkoraft.GroupId;
 import io.pekkoraft.PeerId;
+import io.pekkoraft.admin.GroupId;
 import io.pekkoraft.internal.raft.persistence.PeerEventWriter;
 import io.pekkoraft.internal.raft.protocol.Envelope;
 import io.pekkoraft.internal.raft.protocol.PeerMessage;

@@ -1,6 +1,5 @@
 package io.pekkoraft.internal.raft.peer;
 
-import io.pekkoraft.RaftMessage;
 import io.pekkoraft.Term;
 import io.pekkoraft.internal.common.util.InternalLimits;
 import io.pekkoraft.internal.raft.persistence.DiskState;
@@ -13,6 +12,7 @@ import io.pekkoraft.internal.raft.protocol.SelfMessage.Recovered;
 import io.pekkoraft.internal.raft.protocol.SnapshotProgress.State;
 import io.pekkoraft.internal.raft.rules.apply.Applier;
 import io.pekkoraft.internal.raft.rules.apply.Applier.CapturedState;
+import io.pekkoraft.protocol.RaftMessage;
 import java.util.Optional;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.javadsl.ActorContext;

@@ -1,17 +1,17 @@
 package io.pekkoraft.internal.raft.peer;
 
-import io.pekkoraft.Configuration;
 import io.pekkoraft.PeerId;
-import io.pekkoraft.RaftEvent;
-import io.pekkoraft.RaftMessage;
-import io.pekkoraft.RaftMetrics;
-import io.pekkoraft.RaftSettings;
 import io.pekkoraft.SnapshotFormat;
+import io.pekkoraft.admin.Configuration;
+import io.pekkoraft.admin.RaftEvent;
+import io.pekkoraft.admin.RaftMetrics;
 import io.pekkoraft.internal.raft.persistence.DiskState;
 import io.pekkoraft.internal.raft.persistence.MemoryBudget;
 import io.pekkoraft.internal.raft.protocol.PeerFailureDetector;
 import io.pekkoraft.internal.raft.protocol.SelfMessage;
 import io.pekkoraft.internal.raft.rules.apply.CommandCodec;
+import io.pekkoraft.protocol.RaftMessage;
+import io.pekkoraft.settings.RaftSettings;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.random.RandomGenerator;

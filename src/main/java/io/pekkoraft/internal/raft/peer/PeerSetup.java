@@ -1,12 +1,11 @@
 package io.pekkoraft.internal.raft.peer;
 
-import io.pekkoraft.Configuration;
 import io.pekkoraft.PeerId;
-import io.pekkoraft.RaftEvent;
-import io.pekkoraft.RaftMetrics;
-import io.pekkoraft.RaftSettings;
 import io.pekkoraft.SnapshotFormat;
 import io.pekkoraft.StateMachine;
+import io.pekkoraft.admin.Configuration;
+import io.pekkoraft.admin.RaftEvent;
+import io.pekkoraft.admin.RaftMetrics;
 import io.pekkoraft.internal.raft.persistence.DiskState;
 import io.pekkoraft.internal.raft.persistence.MemoryBudget;
 import io.pekkoraft.internal.raft.persistence.OnDiskStateMachine;
@@ -15,6 +14,7 @@ import io.pekkoraft.internal.raft.protocol.PeerFailureDetector;
 import io.pekkoraft.internal.raft.protocol.PeerNetwork;
 import io.pekkoraft.internal.raft.rules.apply.CommandCodec;
 import io.pekkoraft.internal.raft.rules.snapshot.SnapshotStorage;
+import io.pekkoraft.settings.RaftSettings;
 import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;

@@ -1,13 +1,11 @@
 package io.pekkoraft.internal.raft.peer;
 
-import io.pekkoraft.ClientMessage.TakeSnapshot;
-import io.pekkoraft.Diagnostic;
-import io.pekkoraft.LogEntry;
 import io.pekkoraft.LogIndex;
-import io.pekkoraft.LogPosition;
-import io.pekkoraft.RaftEvent;
 import io.pekkoraft.RaftException.ChangeRefused;
-import io.pekkoraft.SnapshotPolicy.AppliedEntries;
+import io.pekkoraft.admin.Diagnostic;
+import io.pekkoraft.admin.LogEntry;
+import io.pekkoraft.admin.LogPosition;
+import io.pekkoraft.admin.RaftEvent;
 import io.pekkoraft.internal.raft.persistence.PeerEventWriter;
 import io.pekkoraft.internal.raft.persistence.SnapshotReader;
 import io.pekkoraft.internal.raft.persistence.SnapshotWriter;
@@ -20,6 +18,8 @@ import io.pekkoraft.internal.raft.rules.apply.Applier.CapturedState;
 import io.pekkoraft.internal.raft.rules.membership.ConfigurationFormat;
 import io.pekkoraft.internal.raft.rules.snapshot.SnapshotId;
 import io.pekkoraft.internal.raft.rules.snapshot.SnapshotMeta;
+import io.pekkoraft.protocol.ClientMessage.TakeSnapshot;
+import io.pekkoraft.settings.SnapshotPolicy.AppliedEntries;
 import java.util.Collection;
 import java.util.List;
 import java.util.Optional;

@@ -1,15 +1,15 @@
 package io.pekkoraft.internal.raft.peer;
 
-import io.pekkoraft.Configuration;
-import io.pekkoraft.GroupId;
-import io.pekkoraft.Incarnation;
-import io.pekkoraft.LogEntry;
 import io.pekkoraft.LogIndex;
-import io.pekkoraft.LogPosition;
 import io.pekkoraft.PeerId;
-import io.pekkoraft.RaftEvent;
 import io.pekkoraft.Term;
-import io.pekkoraft.VersionedConfiguration;
+import io.pekkoraft.admin.Configuration;
+import io.pekkoraft.admin.GroupId;
+import io.pekkoraft.admin.Incarnation;
+import io.pekkoraft.admin.LogEntry;
+import io.pekkoraft.admin.LogPosition;
+import io.pekkoraft.admin.RaftEvent;
+import io.pekkoraft.admin.VersionedConfiguration;
 import io.pekkoraft.internal.raft.persistence.MemoryBudget;
 import io.pekkoraft.internal.raft.persistence.PeerEvent;
 import io.pekkoraft.internal.raft.persistence.PeerEvent.Compacted;

@@ -1,8 +1,8 @@
 package io.pekkoraft.internal.raft.peer;
 
 import io.pekkoraft.PeerId;
-import io.pekkoraft.RaftEvent;
-import io.pekkoraft.RaftStatus;
+import io.pekkoraft.admin.RaftEvent;
+import io.pekkoraft.admin.RaftStatus;
 import io.pekkoraft.internal.common.util.LogLevels;
 import io.pekkoraft.internal.common.util.PrintableText;
 import io.pekkoraft.internal.raft.persistence.OnDiskStateMachine;
@@ -73,7 +73,7 @@ public final class RaftEventLog {
   }
 
   /**
-   * The level for ordinary changes, such as a new leader. It is DEBUG in entity groups, the only
+   * The level for ordinary changes, such as a new leader. It is DEBUG in event groups, the only
    * ones with a state on disk: a node has many of them, and logs a summary instead.
    */
   Level levelOfChanges() {

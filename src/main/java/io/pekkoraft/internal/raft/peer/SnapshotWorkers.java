@@ -1,11 +1,11 @@
 package io.pekkoraft.internal.raft.peer;
 
-import io.pekkoraft.RaftMessage;
 import io.pekkoraft.SnapshotFormat;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
 import io.pekkoraft.internal.raft.persistence.CancellationFlag;
 import io.pekkoraft.internal.raft.persistence.SnapshotReader;
 import io.pekkoraft.internal.raft.persistence.SnapshotWriter;
+import io.pekkoraft.protocol.RaftMessage;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.javadsl.ActorContext;
 

@@ -1,12 +1,12 @@
 package io.pekkoraft.internal.raft.persistence;
 
-import io.pekkoraft.Configuration;
-import io.pekkoraft.GroupId;
-import io.pekkoraft.Incarnation;
 import io.pekkoraft.LogIndex;
-import io.pekkoraft.LogPosition;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.Term;
+import io.pekkoraft.admin.Configuration;
+import io.pekkoraft.admin.GroupId;
+import io.pekkoraft.admin.Incarnation;
+import io.pekkoraft.admin.LogPosition;
 import io.pekkoraft.internal.raft.rules.log.EntryBatch;
 import io.pekkoraft.internal.raft.rules.membership.PeerIdentity;
 import io.pekkoraft.internal.raft.rules.snapshot.SnapshotMeta;

@@ -1,11 +1,11 @@
 package io.pekkoraft.internal.raft.persistence;
 
-import io.pekkoraft.LogEntry;
 import io.pekkoraft.LogIndex;
-import io.pekkoraft.LogPosition;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.Term;
-import io.pekkoraft.VersionedConfiguration;
+import io.pekkoraft.admin.LogEntry;
+import io.pekkoraft.admin.LogPosition;
+import io.pekkoraft.admin.VersionedConfiguration;
 import io.pekkoraft.internal.raft.persistence.PeerEvent.Compacted;
 import io.pekkoraft.internal.raft.persistence.PeerEvent.Completeness;
 import io.pekkoraft.internal.raft.persistence.PeerEvent.EntriesAppended;

@@ -1,7 +1,7 @@
 package io.pekkoraft.internal.raft.protocol;
 
-import io.pekkoraft.GroupId;
-import io.pekkoraft.RaftMessage;
+import io.pekkoraft.admin.GroupId;
+import io.pekkoraft.protocol.RaftMessage;
 
 /**
  * A message between two peers, together with the sender's group. The receiver needs the group

@@ -1,19 +1,19 @@
 package io.pekkoraft.internal.raft.protocol;
 
-import io.pekkoraft.Configuration;
-import io.pekkoraft.Incarnation;
-import io.pekkoraft.LogEntry;
 import io.pekkoraft.LogIndex;
-import io.pekkoraft.LogPosition;
 import io.pekkoraft.PeerId;
-import io.pekkoraft.RaftMessage;
 import io.pekkoraft.Term;
+import io.pekkoraft.admin.Configuration;
+import io.pekkoraft.admin.Incarnation;
+import io.pekkoraft.admin.LogEntry;
+import io.pekkoraft.admin.LogPosition;
 import io.pekkoraft.internal.raft.rules.log.EntryBatch;
 import io.pekkoraft.internal.raft.rules.membership.ConfigurationFormat;
 import io.pekkoraft.internal.raft.rules.snapshot.CopyCursor;
 import io.pekkoraft.internal.raft.rules.snapshot.SnapshotAck;
 import io.pekkoraft.internal.raft.rules.snapshot.SnapshotChunk;
 import io.pekkoraft.internal.raft.rules.snapshot.SnapshotTransfer;
+import io.pekkoraft.protocol.RaftMessage;
 import java.util.Optional;
 
 /**

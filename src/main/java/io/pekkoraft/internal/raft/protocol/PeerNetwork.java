@@ -1,8 +1,8 @@
 package io.pekkoraft.internal.raft.protocol;
 
-import io.pekkoraft.GroupId;
 import io.pekkoraft.PeerId;
-import io.pekkoraft.RaftMessage;
+import io.pekkoraft.admin.GroupId;
+import io.pekkoraft.protocol.RaftMessage;
 import java.util.function.BiPredicate;
 import org.apache.pekko.actor.typed.ActorRef;
 

@@ -1,8 +1,8 @@
 package io.pekkoraft.internal.raft.protocol;
 
-import io.pekkoraft.ClientMessage.ReadRequest;
-import io.pekkoraft.RaftMessage;
 import io.pekkoraft.internal.common.util.MessageBatcher.Batch;
+import io.pekkoraft.protocol.ClientMessage.ReadRequest;
+import io.pekkoraft.protocol.RaftMessage;
 
 /**
  * Reads of clients in the peer's actor system. A read costs the peer less than a pass through its

@@ -1,11 +1,11 @@
 package io.pekkoraft.internal.raft.role;
 
-import io.pekkoraft.ClientMessage.PrepareToStop;
 import io.pekkoraft.PeerId;
-import io.pekkoraft.RaftMessage;
 import io.pekkoraft.internal.raft.peer.Peer;
 import io.pekkoraft.internal.raft.protocol.PeerMessage.FromLeader;
 import io.pekkoraft.internal.raft.rules.election.VoteTally;
+import io.pekkoraft.protocol.ClientMessage.PrepareToStop;
+import io.pekkoraft.protocol.RaftMessage;
 import java.util.Optional;
 import java.util.SortedSet;
 import org.apache.pekko.actor.typed.Behavior;

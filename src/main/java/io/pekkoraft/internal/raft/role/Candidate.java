@@ -1,12 +1,12 @@
 package io.pekkoraft.internal.raft.role;
 
-import io.pekkoraft.RaftMessage;
-import io.pekkoraft.RaftStatus;
+import io.pekkoraft.admin.RaftStatus;
 import io.pekkoraft.internal.raft.peer.Peer;
 import io.pekkoraft.internal.raft.protocol.PeerMessage.FromLeader;
 import io.pekkoraft.internal.raft.protocol.PeerMessage.RequestVote;
 import io.pekkoraft.internal.raft.protocol.PeerMessage.VoteReply;
 import io.pekkoraft.internal.raft.protocol.SelfMessage.ElectionTimeout;
+import io.pekkoraft.protocol.RaftMessage;
 import org.apache.pekko.actor.typed.javadsl.Receive;
 
 /**

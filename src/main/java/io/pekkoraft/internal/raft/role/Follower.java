@@ -1,12 +1,10 @@
 package io.pekkoraft.internal.raft.role;
 
-import io.pekkoraft.ClientMessage.ReadRequest;
 import io.pekkoraft.LogIndex;
-import io.pekkoraft.LogPosition;
 import io.pekkoraft.PeerId;
-import io.pekkoraft.RaftMessage;
-import io.pekkoraft.RaftStatus;
 import io.pekkoraft.ReadConsistency;
+import io.pekkoraft.admin.LogPosition;
+import io.pekkoraft.admin.RaftStatus;
 import io.pekkoraft.internal.raft.peer.Peer;
 import io.pekkoraft.internal.raft.persistence.PeerPersistence;
 import io.pekkoraft.internal.raft.persistence.SnapshotReader;
@@ -28,6 +26,8 @@ import io.pekkoraft.internal.raft.protocol.SelfMessage.ElectionTimeout;
 import io.pekkoraft.internal.raft.protocol.SelfMessage.PeerDown;
 import io.pekkoraft.internal.raft.protocol.SnapshotProgress;
 import io.pekkoraft.internal.raft.rules.election.StaggeredElection;
+import io.pekkoraft.protocol.ClientMessage.ReadRequest;
+import io.pekkoraft.protocol.RaftMessage;
 import java.util.Optional;
 import java.util.TreeSet;
 import org.apache.pekko.actor.typed.javadsl.Receive;

@@ -1,6 +1,5 @@
 package io.pekkoraft.internal.raft.role;
 
-import io.pekkoraft.ClientMessage.ReadRequest;
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.RaftException.NotLeader;
@@ -12,6 +11,7 @@ import io.pekkoraft.internal.raft.protocol.PeerMessage.ReadIndexReply;
 import io.pekkoraft.internal.raft.protocol.PeerMessage.ReadIndexRequest;
 import io.pekkoraft.internal.raft.rules.apply.Applier;
 import io.pekkoraft.internal.raft.rules.read.ReadIndex;
+import io.pekkoraft.protocol.ClientMessage.ReadRequest;
 import java.util.Optional;
 import java.util.function.Consumer;
 import org.apache.pekko.pattern.StatusReply;

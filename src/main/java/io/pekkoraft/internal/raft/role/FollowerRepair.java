@@ -1,7 +1,7 @@
 package io.pekkoraft.internal.raft.role;
 
-import io.pekkoraft.LogPosition;
 import io.pekkoraft.PeerId;
+import io.pekkoraft.admin.LogPosition;
 import io.pekkoraft.internal.raft.peer.DataLoss;
 import io.pekkoraft.internal.raft.peer.Outbox;
 import io.pekkoraft.internal.raft.peer.PeerState;

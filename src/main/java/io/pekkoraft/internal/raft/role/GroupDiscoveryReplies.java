@@ -1,7 +1,7 @@
 package io.pekkoraft.internal.raft.role;
 
-import io.pekkoraft.Configuration;
 import io.pekkoraft.LogIndex;
+import io.pekkoraft.admin.Configuration;
 import io.pekkoraft.internal.raft.peer.OtherGroupDetector;
 import io.pekkoraft.internal.raft.peer.Outbox;
 import io.pekkoraft.internal.raft.peer.PeerState;

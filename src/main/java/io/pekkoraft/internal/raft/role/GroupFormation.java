@@ -1,11 +1,10 @@
 package io.pekkoraft.internal.raft.role;
 
-import io.pekkoraft.Configuration;
-import io.pekkoraft.GroupId;
-import io.pekkoraft.Incarnation;
 import io.pekkoraft.PeerId;
-import io.pekkoraft.RaftEvent;
-import io.pekkoraft.RaftMessage;
+import io.pekkoraft.admin.Configuration;
+import io.pekkoraft.admin.GroupId;
+import io.pekkoraft.admin.Incarnation;
+import io.pekkoraft.admin.RaftEvent;
 import io.pekkoraft.internal.raft.peer.PeerSetup;
 import io.pekkoraft.internal.raft.peer.RaftEventLog;
 import io.pekkoraft.internal.raft.persistence.PeerEvent;
@@ -21,6 +20,7 @@ import io.pekkoraft.internal.raft.protocol.PeerNetwork;
 import io.pekkoraft.internal.raft.protocol.SelfMessage;
 import io.pekkoraft.internal.raft.protocol.SelfMessage.Stored;
 import io.pekkoraft.internal.raft.rules.membership.PeerIdentity;
+import io.pekkoraft.protocol.RaftMessage;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,9 +1,8 @@
 package io.pekkoraft.internal.raft.role;
 
 import io.pekkoraft.PeerId;
-import io.pekkoraft.RaftMessage;
-import io.pekkoraft.RaftStatus;
-import io.pekkoraft.RaftStatus.FollowerStatus;
+import io.pekkoraft.admin.RaftStatus;
+import io.pekkoraft.admin.RaftStatus.FollowerStatus;
 import io.pekkoraft.internal.raft.leader.Replicator;
 import io.pekkoraft.internal.raft.peer.Peer;
 import io.pekkoraft.internal.raft.protocol.PeerMessage.AppendAccepted;
@@ -11,6 +10,7 @@ import io.pekkoraft.internal.raft.protocol.PeerMessage.AppendRejected;
 import io.pekkoraft.internal.raft.protocol.PeerMessage.FromLeader;
 import io.pekkoraft.internal.raft.protocol.PeerMessage.TimeoutNow;
 import io.pekkoraft.internal.raft.protocol.SelfMessage.ElectionTimeout;
+import io.pekkoraft.protocol.RaftMessage;
 import java.util.Optional;
 import java.util.SortedMap;
 import org.apache.pekko.actor.typed.javadsl.Receive;

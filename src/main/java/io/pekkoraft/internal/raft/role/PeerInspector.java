@@ -1,9 +1,9 @@
 package io.pekkoraft.internal.raft.role;
 
-import io.pekkoraft.Diagnostic;
 import io.pekkoraft.LogIndex;
-import io.pekkoraft.PeerDetails;
-import io.pekkoraft.RaftStatus;
+import io.pekkoraft.admin.Diagnostic;
+import io.pekkoraft.admin.PeerDetails;
+import io.pekkoraft.admin.RaftStatus;
 import io.pekkoraft.internal.raft.peer.Peer;
 import io.pekkoraft.internal.raft.peer.PeerState;
 import io.pekkoraft.internal.raft.rules.diagnosis.PeerFacts;

@@ -1,8 +1,8 @@
 package io.pekkoraft.internal.raft.role;
 
-import io.pekkoraft.LogPosition;
 import io.pekkoraft.PeerId;
-import io.pekkoraft.RaftEvent;
+import io.pekkoraft.admin.LogPosition;
+import io.pekkoraft.admin.RaftEvent;
 import io.pekkoraft.internal.raft.peer.Outbox;
 import io.pekkoraft.internal.raft.peer.PeerContext;
 import io.pekkoraft.internal.raft.peer.PeerSnapshots;

@@ -1,6 +1,5 @@
 package io.pekkoraft.internal.raft.role;
 
-import io.pekkoraft.RaftMessage;
 import io.pekkoraft.internal.raft.peer.Peer;
 import io.pekkoraft.internal.raft.peer.PeerState;
 import io.pekkoraft.internal.raft.protocol.Envelope;
@@ -16,6 +15,7 @@ import io.pekkoraft.internal.raft.protocol.PeerMessage.Reply;
 import io.pekkoraft.internal.raft.protocol.PeerMessage.RequestVote;
 import io.pekkoraft.internal.raft.protocol.PeerMessage.VoteReply;
 import io.pekkoraft.internal.raft.protocol.PeerMessage.Wake;
+import io.pekkoraft.protocol.RaftMessage;
 import org.apache.pekko.actor.typed.Behavior;
 import org.slf4j.event.Level;
 

@@ -1,6 +1,6 @@
 package io.pekkoraft.internal.raft.serialization;
 
-import io.pekkoraft.Bytes;
+import io.pekkoraft.admin.Bytes;
 import io.pekkoraft.internal.common.util.ApplicationCode;
 import io.pekkoraft.internal.raft.rules.apply.CommandCodec;
 import java.nio.ByteBuffer;

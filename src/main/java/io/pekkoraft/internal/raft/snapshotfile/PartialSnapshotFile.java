@@ -1,6 +1,6 @@
 package io.pekkoraft.internal.raft.snapshotfile;
 
-import io.pekkoraft.Bytes;
+import io.pekkoraft.admin.Bytes;
 import io.pekkoraft.internal.raft.rules.snapshot.Checksum;
 import io.pekkoraft.internal.raft.rules.snapshot.SnapshotException;
 import io.pekkoraft.internal.raft.rules.snapshot.SnapshotMeta;

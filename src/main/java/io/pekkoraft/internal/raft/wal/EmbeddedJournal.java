@@ -1,7 +1,7 @@
 package io.pekkoraft.internal.raft.wal;
 
+import io.pekkoraft.admin.WalException;
 import io.pekkoraft.internal.common.pekko.DirectJournal;
-import io.pekkoraft.journal.JournalException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -74,7 +74,7 @@ final class EmbeddedJournal extends DirectJournal {
     return extension.use(
         wal -> {
           if (wal.hasUnacceptedLoss() && !persistenceId.startsWith(REPLICATED_ID_PREFIX)) {
-            throw new JournalException.Damaged(
+            throw new WalException.Damaged(
                 "the journal has lost acknowledged writes, possibly of persistence id ["
                     + persistenceId
                     + "]. To continue with the remaining events, stop the node and run"

@@ -1,6 +1,6 @@
 package io.pekkoraft.internal.raft.wal;
 
-import io.pekkoraft.journal.JournalException;
+import io.pekkoraft.admin.WalException;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
@@ -50,7 +50,7 @@ final class EventIndex {
    * sequence number.
    *
    * @return whether the persistence id is new
-   * @throws JournalException.OutOfSequence if their sequence numbers do not continue from the last
+   * @throws WalException.OutOfSequence if their sequence numbers do not continue from the last
    *     accepted event
    */
   synchronized boolean accept(List<LogRecord> events) {
@@ -60,7 +60,7 @@ final class EventIndex {
     long last = indexedEvents.lastAccepted;
     for (LogRecord event : events) {
       if (last > 0 && event.sequenceNr() != last + 1) {
-        throw new JournalException.OutOfSequence(id, last, event.sequenceNr());
+        throw new WalException.OutOfSequence(id, last, event.sequenceNr());
       }
       last = event.sequenceNr();
     }

@@ -14,7 +14,7 @@ public final class FactorySetting {
       Map.of(
           "pekko-raft.monitoring.metrics",
               "io.pekkoraft.internal.admin.metrics.MicrometerRaftMetrics",
-          "pekko-raft.wal.metrics", "io.pekkoraft.internal.admin.metrics.MicrometerJournalMetrics");
+          "pekko-raft.wal.metrics", "io.pekkoraft.internal.admin.metrics.MicrometerWalMetrics");
 
   private FactorySetting() {}
 

@@ -1,7 +1,7 @@
 package io.pekkoraft.internal.raft.wal;
 
-import io.pekkoraft.journal.JournalException;
-import io.pekkoraft.journal.JournalMetrics;
+import io.pekkoraft.admin.WalException;
+import io.pekkoraft.admin.WalMetrics;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -51,13 +51,13 @@ final class GroupCommit implements AutoCloseable {
 
   private final SegmentedLog log;
   private final WalExecutors executors;
-  private final Consumer<JournalException.Failed> onFailure;
+  private final Consumer<WalException.Failed> onFailure;
   private final AtomicLong syncedBatches = new AtomicLong();
   private final SyncSpeed syncSpeed = new SyncSpeed();
   private volatile boolean canWriterBlock = true;
 
   // The monitor of this object is held during a commit. It guards the next two fields.
-  private JournalMetrics metrics;
+  private WalMetrics metrics;
   private List<PendingWrite> currentBatch = List.of();
 
   private final ReentrantLock lock = new ReentrantLock();
@@ -68,7 +68,7 @@ final class GroupCommit implements AutoCloseable {
   private long queuedBytes;
   private boolean isScheduled;
   private boolean closed;
-  private JournalException.Failed failure;
+  private WalException.Failed failure;
 
   /**
    * @param onFailure called once, when the journal fails
@@ -76,8 +76,8 @@ final class GroupCommit implements AutoCloseable {
   GroupCommit(
       SegmentedLog log,
       WalExecutors executors,
-      JournalMetrics metrics,
-      Consumer<JournalException.Failed> onFailure) {
+      WalMetrics metrics,
+      Consumer<WalException.Failed> onFailure) {
     this.log = log;
     this.executors = executors;
     this.metrics = metrics;
@@ -135,8 +135,7 @@ final class GroupCommit implements AutoCloseable {
         return CompletableFuture.failedFuture(failure);
       }
       if (closed) {
-        return CompletableFuture.failedFuture(
-            new JournalException.Closed(log.directory().toString()));
+        return CompletableFuture.failedFuture(new WalException.Closed(log.directory().toString()));
       }
       queue.add(pendingWrite);
       if (!pendingWrite.isBarrier()) {
@@ -206,7 +205,7 @@ final class GroupCommit implements AutoCloseable {
       }
     } catch (RuntimeException | Error e) { // For example, there is no memory left.
       pending.addAll(currentBatch);
-      failAll(pending, new JournalException.Failed(log.directory().toString(), e));
+      failAll(pending, new WalException.Failed(log.directory().toString(), e));
     }
     if (interrupted) {
       Thread.currentThread().interrupt();
@@ -215,12 +214,12 @@ final class GroupCommit implements AutoCloseable {
 
   /** Fails the journal because of an error outside of a write. */
   void fail(Throwable cause) {
-    failAll(new ArrayDeque<>(), new JournalException.Failed(log.directory().toString(), cause));
+    failAll(new ArrayDeque<>(), new WalException.Failed(log.directory().toString(), cause));
   }
 
   /** Fails {@code pending} and the writes in the queue, so that none waits forever. */
-  private void failAll(Deque<PendingWrite> pending, JournalException.Failed newFailure) {
-    JournalException.Failed earlierFailure;
+  private void failAll(Deque<PendingWrite> pending, WalException.Failed newFailure) {
+    WalException.Failed earlierFailure;
     lock.lock();
     try {
       earlierFailure = failure;
@@ -254,7 +253,7 @@ final class GroupCommit implements AutoCloseable {
     currentBatch = new ArrayList<>();
     // Like Scala's `blocking`: lets the pool start another thread while this one waits for the
     // disk.
-    JournalException.Failed batchFailure =
+    WalException.Failed batchFailure =
         BlockContext.current().blockOn(() -> tryWrite(pending), null);
     if (batchFailure != null) {
       currentBatch.addAll(pending);
@@ -274,15 +273,15 @@ final class GroupCommit implements AutoCloseable {
    * Writes one batch. Returns the failure if this batch or an earlier one has failed; otherwise
    * null.
    */
-  private JournalException.Failed tryWrite(Deque<PendingWrite> pending) {
-    JournalException.Failed batchFailure = failure();
+  private WalException.Failed tryWrite(Deque<PendingWrite> pending) {
+    WalException.Failed batchFailure = failure();
     if (batchFailure == null) {
       try {
         write(pending);
       } catch (IOException | RuntimeException | Error e) {
-        batchFailure = new JournalException.Failed(log.directory().toString(), e);
+        batchFailure = new WalException.Failed(log.directory().toString(), e);
         recordFailure(batchFailure);
-        measure(JournalMetrics::failed);
+        measure(WalMetrics::failed);
       }
     }
     return batchFailure;
@@ -300,7 +299,7 @@ final class GroupCommit implements AutoCloseable {
         records.addAll(recordsOfWrite);
         size += next.bytes();
         count += recordsOfWrite.isEmpty() ? 0 : 1;
-      } catch (JournalException refused) {
+      } catch (WalException refused) {
         next.done().completeExceptionally(refused);
       }
     }
@@ -320,7 +319,7 @@ final class GroupCommit implements AutoCloseable {
    * Records a measurement. If the application's metrics throw, they are turned off and the write
    * continues.
    */
-  private void measure(Consumer<JournalMetrics> measurement) {
+  private void measure(Consumer<WalMetrics> measurement) {
     try {
       measurement.accept(metrics);
     } catch (RuntimeException | Error e) {
@@ -330,7 +329,7 @@ final class GroupCommit implements AutoCloseable {
           log.directory(),
           metrics.getClass().getName(),
           e);
-      metrics = JournalMetrics.NONE;
+      metrics = WalMetrics.NONE;
     }
   }
 
@@ -348,7 +347,7 @@ final class GroupCommit implements AutoCloseable {
     }
   }
 
-  private JournalException.Failed failure() {
+  private WalException.Failed failure() {
     lock.lock();
     try {
       return failure;
@@ -357,7 +356,7 @@ final class GroupCommit implements AutoCloseable {
     }
   }
 
-  private void recordFailure(JournalException.Failed newFailure) {
+  private void recordFailure(WalException.Failed newFailure) {
     lock.lock();
     try {
       if (failure != null) {
@@ -377,7 +376,7 @@ final class GroupCommit implements AutoCloseable {
      * Returns the records; none if there is nothing to write. Called on the thread that commits,
      * after all earlier writes were accepted.
      *
-     * @throws JournalException if the write is refused. Other writes are not affected
+     * @throws WalException if the write is refused. Other writes are not affected
      */
     List<LogRecord> records();
   }

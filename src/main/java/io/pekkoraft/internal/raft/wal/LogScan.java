@@ -1,8 +1,8 @@
 package io.pekkoraft.internal.raft.wal;
 
+import io.pekkoraft.admin.WalException;
 import io.pekkoraft.internal.common.files.ChecksummedFile;
 import io.pekkoraft.internal.common.files.FormatMarker;
-import io.pekkoraft.journal.JournalException;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
@@ -61,13 +61,13 @@ final class LogScan {
   /**
    * Reads a log that is intact, except that it may have {@linkplain #lostEnd lost its end}.
    *
-   * @throws JournalException.Damaged otherwise
+   * @throws WalException.Damaged otherwise
    */
   static LogScan requireIntact(Path directory) throws IOException {
     return run(
         directory,
         damage -> {
-          throw new JournalException.Damaged(damage, null);
+          throw new WalException.Damaged(damage, null);
         });
   }
 
@@ -98,7 +98,7 @@ final class LogScan {
           && (Files.exists(directory.resolve(Manifest.FILE))
               || !SegmentFiles.list(directory).isEmpty());
     } catch (IOException e) {
-      throw new JournalException.NotOpened(
+      throw new WalException.NotOpened(
           "the directory ["
               + directory
               + "] cannot be read: "
@@ -112,7 +112,7 @@ final class LogScan {
     try {
       FormatMarker.check(directory);
     } catch (IllegalStateException | UncheckedIOException e) {
-      throw new JournalException.NotOpened(e.getMessage(), e.getCause());
+      throw new WalException.NotOpened(e.getMessage(), e.getCause());
     }
   }
 

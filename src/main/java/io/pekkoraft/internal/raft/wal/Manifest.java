@@ -1,8 +1,8 @@
 package io.pekkoraft.internal.raft.wal;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.pekkoraft.admin.WalException;
 import io.pekkoraft.internal.common.files.ChecksummedFile;
-import io.pekkoraft.journal.JournalException;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.security.SecureRandom;
@@ -45,7 +45,7 @@ record Manifest(
    * Reads the manifest of a directory; empty if there is none.
    *
    * @throws ChecksummedFile.Damaged if its checksum is wrong
-   * @throws JournalException.NotOpened if the journal has another format
+   * @throws WalException.NotOpened if the journal has another format
    */
   static Optional<Manifest> read(Path directory) throws IOException {
 
@@ -61,8 +61,8 @@ record Manifest(
     return Optional.of(JSON.treeToValue(json, Manifest.class));
   }
 
-  private static JournalException otherFormat(Path directory, int format) {
-    return new JournalException.NotOpened(
+  private static WalException otherFormat(Path directory, int format) {
+    return new WalException.NotOpened(
         "the journal in ["
             + directory
             + "] has the format version "

@@ -1,7 +1,7 @@
 package io.pekkoraft.internal.raft.wal;
 
+import io.pekkoraft.admin.WalException;
 import io.pekkoraft.internal.common.files.DirectoryLock;
-import io.pekkoraft.journal.JournalException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -47,13 +47,13 @@ public final class ReadOnlyWal implements AutoCloseable {
   /**
    * Opens a directory, and reads all its files.
    *
-   * @throws JournalException.NotOpened if the directory has no journal or is in use, or if a file
+   * @throws WalException.NotOpened if the directory has no journal or is in use, or if a file
    *     cannot be read
    */
   public static ReadOnlyWal open(Path directory) {
     LogScan.requireSupportedFormat(directory);
     if (!exists(directory)) {
-      throw new JournalException.NotOpened(
+      throw new WalException.NotOpened(
           "there is no journal in ["
               + directory
               + "]: it has no segments. Specify the directory that the node uses as"
@@ -64,12 +64,12 @@ public final class ReadOnlyWal implements AutoCloseable {
     List<String> damages = new ArrayList<>();
     try {
       return new ReadOnlyWal(LogScan.run(directory, damages::add), damages, lock);
-    } catch (JournalException.NotOpened e) {
+    } catch (WalException.NotOpened e) {
       lock.ifPresent(DirectoryLock::close);
       throw e;
     } catch (IOException | RuntimeException e) {
       lock.ifPresent(DirectoryLock::close);
-      throw new JournalException.NotOpened(
+      throw new WalException.NotOpened(
           "the journal in ["
               + directory
               + "] cannot be read: "
@@ -82,7 +82,7 @@ public final class ReadOnlyWal implements AutoCloseable {
   /**
    * Whether the directory has a journal.
    *
-   * @throws JournalException.NotOpened if the directory cannot be read
+   * @throws WalException.NotOpened if the directory cannot be read
    */
   public static boolean exists(Path directory) {
     return LogScan.isJournal(directory);
@@ -95,7 +95,7 @@ public final class ReadOnlyWal implements AutoCloseable {
     try {
       Optional<DirectoryLock> lock = DirectoryLock.takeExisting(directory);
       if (lock.isEmpty()) {
-        throw new JournalException.NotOpened(
+        throw new WalException.NotOpened(
             "the directory ["
                 + directory
                 + "] is in use"
@@ -106,7 +106,7 @@ public final class ReadOnlyWal implements AutoCloseable {
       }
       return lock;
     } catch (IOException e) {
-      throw new JournalException.NotOpened(
+      throw new WalException.NotOpened(
           "the directory ["
               + directory
               + "] cannot be locked, and might change while it is read: "
@@ -146,10 +146,10 @@ public final class ReadOnlyWal implements AutoCloseable {
       while (replay.hasNext()) {
         try {
           replay.next().map(ReadOnlyWal::toEvent).ifPresent(listener::event);
-        } catch (JournalException.Missing e) {
+        } catch (WalException.Missing e) {
           listener.damage(
               "the events " + e.fromSequenceNr() + " to " + e.toSequenceNr() + " are lost");
-        } catch (JournalException.Damaged e) {
+        } catch (WalException.Damaged e) {
           listener.damage(e.getMessage());
         }
       }

@@ -1,8 +1,8 @@
 package io.pekkoraft.internal.raft.wal;
 
+import io.pekkoraft.admin.WalException;
 import io.pekkoraft.internal.raft.wal.LogRecord.Kind;
 import io.pekkoraft.internal.raft.wal.PayloadSerializer.SerializedPayload;
-import io.pekkoraft.journal.JournalException;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -97,12 +97,12 @@ final class RecordFormat {
   /**
    * Reads the next record from {@code in}, verifies its checksum, and advances the buffer.
    *
-   * @throws JournalException.Damaged if there is no valid record
+   * @throws WalException.Damaged if there is no valid record
    */
   static LogRecord read(ByteBuffer in) {
     ByteBuffer record = readRecordBytes(in);
     if (record.getInt(Integer.BYTES) != checksum(record)) {
-      throw new JournalException.Damaged("a record has a wrong checksum", null);
+      throw new WalException.Damaged("a record has a wrong checksum", null);
     }
     return decode(record);
   }
@@ -117,12 +117,12 @@ final class RecordFormat {
 
   private static ByteBuffer readRecordBytes(ByteBuffer in) {
     if (in.remaining() < PREFIX_BYTES) {
-      throw new JournalException.Damaged(
+      throw new WalException.Damaged(
           "a record is truncated after " + in.remaining() + " bytes", null);
     }
     int size = in.getInt(in.position());
     if (size <= 0 || size > in.remaining() - PREFIX_BYTES) {
-      throw new JournalException.Damaged("a record has the invalid size " + size, null);
+      throw new WalException.Damaged("a record has the invalid size " + size, null);
     }
     ByteBuffer record = in.slice(in.position(), PREFIX_BYTES + size);
     in.position(in.position() + record.remaining());
@@ -133,7 +133,7 @@ final class RecordFormat {
     ByteBuffer fields = record.slice(PREFIX_BYTES, record.limit() - PREFIX_BYTES);
     int kind = fields.get();
     if (kind < 0 || kind >= KINDS.length) {
-      throw new JournalException.Damaged("a record has the unknown kind " + kind, null);
+      throw new WalException.Damaged("a record has the unknown kind " + kind, null);
     }
     return new LogRecord(KINDS[kind], readText(fields), fields.getLong(), record);
   }
@@ -141,7 +141,7 @@ final class RecordFormat {
   /**
    * Decodes a record of the kind {@link Kind#EVENT}.
    *
-   * @throws JournalException.Damaged if the body of the record is malformed
+   * @throws WalException.Damaged if the body of the record is malformed
    */
   static WalEvent decodeEvent(LogRecord record) {
     ByteBuffer in = record.bytes().slice();
@@ -159,7 +159,7 @@ final class RecordFormat {
           readSerialized(in),
           in.get() == 0 ? Optional.empty() : Optional.of(readSerialized(in)));
     } catch (BufferUnderflowException | IllegalArgumentException e) {
-      throw new JournalException.Damaged("the body of the event's record is malformed", e);
+      throw new WalException.Damaged("the body of the event's record is malformed", e);
     }
   }
 

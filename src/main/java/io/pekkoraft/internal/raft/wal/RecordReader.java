@@ -1,6 +1,6 @@
 package io.pekkoraft.internal.raft.wal;
 
-import io.pekkoraft.journal.JournalException;
+import io.pekkoraft.admin.WalException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -27,7 +27,7 @@ final class RecordReader implements AutoCloseable {
    * Reads the record at {@code locations.get(index)}.
    *
    * @param locations after {@code index}, the records that the caller will read next
-   * @throws JournalException.Damaged if the file does not have that record
+   * @throws WalException.Damaged if the file does not have that record
    */
   LogRecord read(List<RecordLocation> locations, int index) throws IOException {
     RecordLocation location = locations.get(index);
@@ -41,11 +41,11 @@ final class RecordReader implements AutoCloseable {
       if (record.sequenceNr() != location.sequenceNr()
           || record.size() != location.size()
           || !record.persistenceId().equals(location.persistenceId())) {
-        throw new JournalException.Damaged("another record is in its place", null);
+        throw new WalException.Damaged("another record is in its place", null);
       }
       return record;
-    } catch (JournalException.Damaged e) {
-      throw new JournalException.Damaged(
+    } catch (WalException.Damaged e) {
+      throw new WalException.Damaged(
           "the file ["
               + segment
               + "] is damaged at byte offset "

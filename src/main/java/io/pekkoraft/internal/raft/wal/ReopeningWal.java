@@ -1,6 +1,6 @@
 package io.pekkoraft.internal.raft.wal;
 
-import io.pekkoraft.journal.JournalException;
+import io.pekkoraft.admin.WalException;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -24,16 +24,16 @@ final class ReopeningWal implements AutoCloseable {
      * @param failed the WAL that has failed; empty for the first opening
      * @param onFailure called by the WAL when a write fails
      */
-    Wal open(Optional<Wal> failed, Consumer<JournalException.Failed> onFailure);
+    Wal open(Optional<Wal> failed, Consumer<WalException.Failed> onFailure);
   }
 
   private final Opener opener;
   private final Executor readers;
   private final Duration backoff;
-  private final Consumer<JournalException> onError;
+  private final Consumer<WalException> onError;
   private volatile CompletableFuture<Wal> current;
   private volatile Optional<Wal> failedWal = Optional.empty();
-  private volatile JournalException lastError;
+  private volatile WalException lastError;
   // Guarded by the monitor of this object.
   private long lastAttemptNanos;
   private boolean closed;
@@ -46,8 +46,7 @@ final class ReopeningWal implements AutoCloseable {
    *     next attempt
    * @param onError called when a write or an attempt to reopen the WAL fails
    */
-  ReopeningWal(
-      Opener opener, Executor readers, Duration backoff, Consumer<JournalException> onError) {
+  ReopeningWal(Opener opener, Executor readers, Duration backoff, Consumer<WalException> onError) {
     this.opener = opener;
     this.readers = readers;
     this.backoff = backoff;
@@ -109,7 +108,7 @@ final class ReopeningWal implements AutoCloseable {
    * Why the WAL is not open; empty if it is. Like an operation, the call starts an attempt to
    * reopen the WAL if one is due: a node that is not ready may get no requests.
    */
-  Optional<JournalException> problem() {
+  Optional<WalException> problem() {
     if (ifOpen().isPresent()) {
       return Optional.empty();
     }
@@ -128,7 +127,7 @@ final class ReopeningWal implements AutoCloseable {
   }
 
   /** Starts reopening the WAL. Called on the thread whose write has failed. */
-  private synchronized void onWriteFailed(Wal wal, JournalException.Failed failure) {
+  private synchronized void onWriteFailed(Wal wal, WalException.Failed failure) {
     lastError = failure;
     onError.accept(failure);
     if (!closed) {
@@ -146,7 +145,7 @@ final class ReopeningWal implements AutoCloseable {
   private Wal reopen() {
     try {
       return open();
-    } catch (JournalException e) {
+    } catch (WalException e) {
       lastError = e;
       onError.accept(e);
       throw e;

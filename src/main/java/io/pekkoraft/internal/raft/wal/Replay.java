@@ -1,6 +1,6 @@
 package io.pekkoraft.internal.raft.wal;
 
-import io.pekkoraft.journal.JournalException;
+import io.pekkoraft.admin.WalException;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
@@ -47,7 +47,7 @@ final class Replay implements AutoCloseable {
    * Reads the next event. After missing or damaged events, the next call continues behind them.
    *
    * @return empty if the event was rejected
-   * @throws JournalException if the event is missing or damaged, or was deleted during the replay
+   * @throws WalException if the event is missing or damaged, or was deleted during the replay
    */
   Optional<WalEvent> next() throws IOException {
     LogRecord record = read(next++);
@@ -67,13 +67,13 @@ final class Replay implements AutoCloseable {
     if (found != sequenceNr) {
       next = found;
       throw sequenceNr <= index.deletedThrough(persistenceId)
-          ? new JournalException.Deleted(persistenceId, sequenceNr)
-          : new JournalException.Missing(persistenceId, sequenceNr, found - 1);
+          ? new WalException.Deleted(persistenceId, sequenceNr)
+          : new WalException.Missing(persistenceId, sequenceNr, found - 1);
     }
     RecordLocation location = locations.get(used);
     try {
       return reader.read(locations, used++);
-    } catch (IOException | JournalException.Damaged e) {
+    } catch (IOException | WalException.Damaged e) {
       if (index.find(persistenceId, sequenceNr, sequenceNr, 1).contains(location)) {
         throw e;
       }

@@ -1,6 +1,6 @@
 package io.pekkoraft.internal.raft.wal;
 
-import io.pekkoraft.journal.JournalException;
+import io.pekkoraft.admin.WalException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -140,7 +140,7 @@ final class SegmentedLog implements AutoCloseable {
   /**
    * Starts a segment, removes the unneeded ones, and copies the needed records of the emptiest.
    *
-   * @throws JournalException.Damaged if one of these records is damaged
+   * @throws WalException.Damaged if one of these records is damaged
    */
   void startSegment() throws IOException {
     roll(manifest);
@@ -167,7 +167,7 @@ final class SegmentedLog implements AutoCloseable {
     List<LogRecord> copies;
     try {
       copies = readNeeded(List.of(segment));
-    } catch (IOException | JournalException.Damaged e) {
+    } catch (IOException | WalException.Damaged e) {
       return;
     }
     if (!copies.isEmpty()) {

@@ -1,10 +1,10 @@
 package io.pekkoraft.internal.raft.wal;
 
+import io.pekkoraft.admin.WalException;
+import io.pekkoraft.admin.WalMetrics;
 import io.pekkoraft.internal.common.files.DataDirectory;
 import io.pekkoraft.internal.common.files.DirectoryLock;
 import io.pekkoraft.internal.common.files.FormatMarker;
-import io.pekkoraft.journal.JournalException;
-import io.pekkoraft.journal.JournalMetrics;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -59,27 +59,27 @@ final class Wal implements AutoCloseable {
    *     rely on its writes, so the directory must still have all of them
    * @param metrics counts and measures the writes
    * @param onFailure called once, when the journal fails; all writes fail from then on
-   * @throws JournalException.NotOpened if another process or actor system has the directory open,
-   *     or its files cannot be read or written
-   * @throws JournalException.Damaged if acknowledged writes are missing, except for a lost end at
-   *     the first opening: see {@link #lastLoss}
+   * @throws WalException.NotOpened if another process or actor system has the directory open, or
+   *     its files cannot be read or written
+   * @throws WalException.Damaged if acknowledged writes are missing, except for a lost end at the
+   *     first opening: see {@link #lastLoss}
    */
   static Wal open(
       WalSettings settings,
       Optional<Wal> failed,
       WalExecutors executors,
-      JournalMetrics metrics,
-      Consumer<JournalException.Failed> onFailure) {
+      WalMetrics metrics,
+      Consumer<WalException.Failed> onFailure) {
     Path directory = settings.directory();
     if (failed.isPresent() && !LogScan.isJournal(directory)) {
-      throw new JournalException.NotOpened(
+      throw new WalException.NotOpened(
           "the files of the journal in ["
               + directory
               + "] are gone; mount or restore the directory",
           null);
     }
     DataDirectory.requireNoRestore(
-        directory.toString(), problem -> new JournalException.NotOpened(problem, null));
+        directory.toString(), problem -> new WalException.NotOpened(problem, null));
     LogScan.requireSupportedFormat(directory);
     DirectoryLock lock = lock(directory);
     try {
@@ -97,9 +97,9 @@ final class Wal implements AutoCloseable {
                       loss));
       var commits = new GroupCommit(log, executors, metrics, onFailure);
       return new Wal(directory, lock, log, commits, executors.readers());
-    } catch (JournalException.Damaged e) {
+    } catch (WalException.Damaged e) {
       lock.close();
-      throw new JournalException.Damaged(
+      throw new WalException.Damaged(
           "the journal in ["
               + directory
               + "] has lost acknowledged writes: "
@@ -108,7 +108,7 @@ final class Wal implements AutoCloseable {
               + directory
               + "` reads the remaining data and says what to do",
           e.getCause());
-    } catch (JournalException.NotOpened e) {
+    } catch (WalException.NotOpened e) {
       lock.close();
       throw e;
     } catch (IOException | RuntimeException | OutOfMemoryError e) {
@@ -117,7 +117,7 @@ final class Wal implements AutoCloseable {
           e instanceof OutOfMemoryError
               ? "Give the process more memory (-Xmx)"
               : "Check the permissions of its files and the free space of the disk";
-      throw new JournalException.NotOpened(
+      throw new WalException.NotOpened(
           "the journal in [" + directory + "] cannot be opened: " + e + ". " + remedy, e);
     }
   }
@@ -127,7 +127,7 @@ final class Wal implements AutoCloseable {
         || scan.manifest().journalId() != log.manifest().journalId()
         || scan.manifest().lastLoss() != lastLoss()
         || scan.segments().newest().end() < log.end()) {
-      throw new JournalException.Damaged(
+      throw new WalException.Damaged(
           scan.lostEnd().orElse("its files were shortened or replaced while the node was running"),
           null);
     }
@@ -139,7 +139,7 @@ final class Wal implements AutoCloseable {
       return DirectoryLock.take(directory)
           .orElseThrow(
               () ->
-                  new JournalException.NotOpened(
+                  new WalException.NotOpened(
                       "the directory ["
                           + directory
                           + "] is in use by another process, or by another actor system of this"
@@ -148,7 +148,7 @@ final class Wal implements AutoCloseable {
                           + " \"pekko-raft-test\")",
                       null));
     } catch (IOException e) {
-      throw new JournalException.NotOpened(
+      throw new WalException.NotOpened(
           "the directory ["
               + directory
               + "] cannot be used: "
@@ -162,7 +162,7 @@ final class Wal implements AutoCloseable {
    * Appends events of one persistence id, all or none. The future completes when they are on disk.
    * A new persistence id may start with any sequence number, so that events can be migrated from
    * another journal. Later events must have consecutive numbers; otherwise the future fails with
-   * {@link JournalException.OutOfSequence}.
+   * {@link WalException.OutOfSequence}.
    *
    * @param events the encoded events, or the markers for rejected events
    */
@@ -251,7 +251,7 @@ final class Wal implements AutoCloseable {
           try {
             readEvents(persistenceId, from, to, max, onEvent);
           } catch (IOException e) {
-            throw new JournalException.ReadFailed(directory.toString(), persistenceId, e);
+            throw new WalException.ReadFailed(directory.toString(), persistenceId, e);
           } finally {
             readLock.unlock();
           }
@@ -287,7 +287,7 @@ final class Wal implements AutoCloseable {
       log.acceptLoss();
       return CompletableFuture.completedFuture(null);
     } catch (IOException e) {
-      return CompletableFuture.failedFuture(new JournalException.Failed(directory.toString(), e));
+      return CompletableFuture.failedFuture(new WalException.Failed(directory.toString(), e));
     }
   }
 
@@ -311,7 +311,7 @@ final class Wal implements AutoCloseable {
     try {
       log.startSegment();
       return List.of();
-    } catch (IOException | JournalException.Damaged e) {
+    } catch (IOException | WalException.Damaged e) {
       throw new IllegalStateException("disk space could not be freed: " + e, e);
     }
   }
@@ -326,7 +326,7 @@ final class Wal implements AutoCloseable {
 
   private void checkOpen() {
     if (closed) {
-      throw new JournalException.Closed(directory.toString());
+      throw new WalException.Closed(directory.toString());
     }
   }
 
@@ -346,7 +346,7 @@ final class Wal implements AutoCloseable {
     closeAfterReplays();
   }
 
-  /** Makes running and later replays fail with {@link JournalException.Closed}. */
+  /** Makes running and later replays fail with {@link WalException.Closed}. */
   void abortReplays() {
     closed = true;
   }

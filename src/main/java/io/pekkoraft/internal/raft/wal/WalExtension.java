@@ -3,9 +3,9 @@ package io.pekkoraft.internal.raft.wal;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import com.typesafe.config.Config;
+import io.pekkoraft.admin.WalException;
+import io.pekkoraft.admin.WalMetrics;
 import io.pekkoraft.internal.common.files.DataDirectory;
-import io.pekkoraft.journal.JournalException;
-import io.pekkoraft.journal.JournalMetrics;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Map;
@@ -141,18 +141,18 @@ public final class WalExtension implements Extension {
         });
   }
 
-  private static JournalMetrics metrics(ExtendedActorSystem system) {
-    return FactorySetting.create(system, "pekko-raft.wal.metrics", JournalMetrics.Factory.class)
+  private static WalMetrics metrics(ExtendedActorSystem system) {
+    return FactorySetting.create(system, "pekko-raft.wal.metrics", WalMetrics.Factory.class)
         .map(factory -> factory.of(system))
-        .orElse(JournalMetrics.NONE);
+        .orElse(WalMetrics.NONE);
   }
 
   /**
    * Opens the WAL now instead of at its first use, for applications that should not start without
    * it.
    *
-   * @throws JournalException.NotOpened if the directory cannot be used
-   * @throws JournalException.Damaged if acknowledged writes cannot be recovered
+   * @throws WalException.NotOpened if the directory cannot be used
+   * @throws WalException.Damaged if acknowledged writes cannot be recovered
    * @throws IllegalArgumentException if a setting is invalid
    */
   public static void open(ClassicActorSystemProvider system) {

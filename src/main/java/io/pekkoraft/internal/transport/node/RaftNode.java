@@ -1,9 +1,7 @@
 package io.pekkoraft.internal.transport.node;
 
-import io.pekkoraft.ClientMessage;
-import io.pekkoraft.GroupId;
 import io.pekkoraft.PeerId;
-import io.pekkoraft.RaftSettings;
+import io.pekkoraft.admin.GroupId;
 import io.pekkoraft.internal.common.util.Ask;
 import io.pekkoraft.internal.common.util.ExtensionKey;
 import io.pekkoraft.internal.common.util.LogicalClock;
@@ -32,6 +30,8 @@ import io.pekkoraft.internal.transport.request.NodeService;
 import io.pekkoraft.internal.transport.request.OutboundRequests;
 import io.pekkoraft.internal.transport.tcp.TcpSettings;
 import io.pekkoraft.internal.transport.tcp.TcpTransport;
+import io.pekkoraft.protocol.ClientMessage;
+import io.pekkoraft.settings.RaftSettings;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Locale;

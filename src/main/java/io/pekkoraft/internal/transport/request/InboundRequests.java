@@ -1,13 +1,12 @@
 package io.pekkoraft.internal.transport.request;
 
-import io.pekkoraft.ClientMessage;
-import io.pekkoraft.GroupId;
 import io.pekkoraft.RaftException;
 import io.pekkoraft.RaftException.CommandRefused;
 import io.pekkoraft.RaftException.NotLeader;
 import io.pekkoraft.RaftException.OutcomeUnknown;
 import io.pekkoraft.RaftException.Overloaded;
 import io.pekkoraft.RaftException.ResultLost;
+import io.pekkoraft.admin.GroupId;
 import io.pekkoraft.internal.common.util.Ask;
 import io.pekkoraft.internal.common.util.Causes;
 import io.pekkoraft.internal.common.util.SettingsReader;
@@ -21,6 +20,7 @@ import io.pekkoraft.internal.transport.NodeMessage.RequestId;
 import io.pekkoraft.internal.transport.NodeMessage.ServiceRequest;
 import io.pekkoraft.internal.transport.NodeTransport;
 import io.pekkoraft.internal.transport.request.OutboundRequests.Scheduler;
+import io.pekkoraft.protocol.ClientMessage;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayDeque;

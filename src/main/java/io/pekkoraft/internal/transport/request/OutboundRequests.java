@@ -1,13 +1,11 @@
 package io.pekkoraft.internal.transport.request;
 
-import io.pekkoraft.ClientMessage;
-import io.pekkoraft.ClientMessage.Request;
-import io.pekkoraft.GroupId;
 import io.pekkoraft.RaftException;
 import io.pekkoraft.RaftException.NotLeader;
 import io.pekkoraft.RaftException.OutcomeUnknown;
 import io.pekkoraft.RaftException.Overloaded;
 import io.pekkoraft.RaftException.ResultLost;
+import io.pekkoraft.admin.GroupId;
 import io.pekkoraft.internal.common.util.SettingsReader;
 import io.pekkoraft.internal.transport.NodeMessage.ClientRequest;
 import io.pekkoraft.internal.transport.NodeMessage.NodeRequest;
@@ -16,6 +14,8 @@ import io.pekkoraft.internal.transport.NodeMessage.RequestId;
 import io.pekkoraft.internal.transport.NodeMessage.ServiceRequest;
 import io.pekkoraft.internal.transport.NodeTransport;
 import io.pekkoraft.internal.transport.PeerKey;
+import io.pekkoraft.protocol.ClientMessage;
+import io.pekkoraft.protocol.ClientMessage.Request;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Optional;

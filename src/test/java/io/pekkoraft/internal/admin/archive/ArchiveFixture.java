@@ -1,8 +1,8 @@
 package io.pekkoraft.internal.admin.archive;
 
-import io.pekkoraft.backup.ArchiveStatus;
-import io.pekkoraft.backup.BackupException;
-import io.pekkoraft.backup.RestorableRange;
+import io.pekkoraft.admin.backup.ArchiveStatus;
+import io.pekkoraft.admin.backup.BackupException;
+import io.pekkoraft.admin.backup.RestorableRange;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;

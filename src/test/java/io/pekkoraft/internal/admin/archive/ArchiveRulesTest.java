@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.PeerId;
-import io.pekkoraft.RaftStatus;
-import io.pekkoraft.backup.BackupException;
+import io.pekkoraft.admin.RaftStatus;
+import io.pekkoraft.admin.backup.BackupException;
 import io.pekkoraft.internal.common.util.EpochMicros;
 import io.pekkoraft.internal.eventstore.EventRequest.Append;
 import io.pekkoraft.internal.eventstore.EventRequest.DeleteEntity;
@@ -264,7 +264,7 @@ class ArchiveRulesTest extends ArchiveFixture {
     assertThat(store.named("SHA256SUMS")).hasSize(4);
     assertThat(eventsAt(cluster.now().minus(Duration.ofHours(3)))).isEqualTo(4);
 
-    store.objects.get(store.named("entities-0").get(1))[5] ^= 1;
+    store.objects.get(store.named("events-0").get(1))[5] ^= 1;
     cluster.runFor(Duration.ofMinutes(60));
     assertThat(eventsAt(times.get(3))).isEqualTo(4);
     assertThat(status().warnings()).singleElement().asString().contains("does not match");

@@ -2,8 +2,8 @@ package io.pekkoraft.internal.admin.archive;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.pekkoraft.backup.BackupException;
-import io.pekkoraft.backup.RestorableRange;
+import io.pekkoraft.admin.backup.BackupException;
+import io.pekkoraft.admin.backup.RestorableRange;
 import io.pekkoraft.internal.common.util.ClusterClock;
 import io.pekkoraft.internal.eventstore.FeedPage;
 import io.pekkoraft.internal.eventstore.TestEvents;

@@ -1,6 +1,6 @@
 package io.pekkoraft.internal.admin.archive;
 
-import io.pekkoraft.Bytes;
+import io.pekkoraft.admin.Bytes;
 import io.pekkoraft.internal.admin.objectstore.ObjectStore;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;

@@ -2,10 +2,10 @@ package io.pekkoraft.internal.admin.archive;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.pekkoraft.Bytes;
-import io.pekkoraft.backup.ArchiveStatus;
-import io.pekkoraft.backup.BackupException;
-import io.pekkoraft.backup.BackupInfo;
+import io.pekkoraft.admin.Bytes;
+import io.pekkoraft.admin.backup.ArchiveStatus;
+import io.pekkoraft.admin.backup.BackupException;
+import io.pekkoraft.admin.backup.BackupInfo;
 import io.pekkoraft.internal.admin.api.AdminJson;
 import io.pekkoraft.internal.admin.objectstore.ObjectStore;
 import io.pekkoraft.internal.common.util.ClusterClock;
@@ -324,7 +324,7 @@ final class ModelCluster {
               "format", FormatVersions.SUPPORTED.newest(),
               "id", "",
               "time", now(),
-              "entityGroups", groupCount,
+              "eventGroups", groupCount,
               "plainGroups", List.of());
       var files = new LinkedHashMap<String, Iterator<Bytes>>();
       files.put("manifest.json", List.of(Bytes.wrap(AdminJson.write(manifest))).iterator());

@@ -3,12 +3,12 @@ package io.pekkoraft.internal.admin.backup;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.pekkoraft.Bytes;
-import io.pekkoraft.backup.BackupInfo;
-import io.pekkoraft.backup.javadsl.Backups;
+import io.pekkoraft.admin.Bytes;
+import io.pekkoraft.admin.backup.BackupInfo;
 import io.pekkoraft.internal.admin.api.AdminJson;
 import io.pekkoraft.internal.admin.backup.Frame.Kind;
 import io.pekkoraft.internal.common.util.FormatVersions;
+import io.pekkoraft.store.javadsl.Backups;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.nio.file.Path;

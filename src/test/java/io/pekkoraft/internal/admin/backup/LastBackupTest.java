@@ -2,7 +2,7 @@ package io.pekkoraft.internal.admin.backup;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.pekkoraft.backup.BackupInfo;
+import io.pekkoraft.admin.backup.BackupInfo;
 import io.pekkoraft.internal.common.util.TestClocks;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -10,14 +10,15 @@ import io.pekkoraft.FourEventLoops;
 import io.pekkoraft.FreePorts;
 import io.pekkoraft.FullTier;
 import io.pekkoraft.PeerId;
-import io.pekkoraft.RaftSettings;
 import io.pekkoraft.SumMachine;
-import io.pekkoraft.backup.RestoreTarget;
-import io.pekkoraft.backup.javadsl.Backups;
+import io.pekkoraft.admin.backup.RestoreTarget;
 import io.pekkoraft.internal.common.util.ClusterClock;
 import io.pekkoraft.internal.common.util.EpochMicros;
 import io.pekkoraft.internal.eventstore.rocksdb.StorageEngine;
 import io.pekkoraft.javadsl.RaftGroup;
+import io.pekkoraft.settings.RaftSettings;
+import io.pekkoraft.store.javadsl.Backups;
+import io.pekkoraft.store.javadsl.RaftStore;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -82,8 +83,10 @@ class PlainGroupBackupTest {
     var follower = leader.id().equals(PeerId.of("a")) ? 1 : 0;
     await(group.propose(new SumMachine.Add(2)));
 
-    var backup = await(Backups.get(systems.get(follower)).create(directory.resolve("backup")));
-    awaitValue(Backups.get(systems.get(1 - follower))::last, Optional.of(backup)::equals);
+    var backup =
+        await(RaftStore.get(systems.get(follower)).backups().create(directory.resolve("backup")));
+    awaitValue(
+        RaftStore.get(systems.get(1 - follower)).backups()::last, Optional.of(backup)::equals);
     stop();
     assertThat(
             new LastBackup(
@@ -109,7 +112,9 @@ class PlainGroupBackupTest {
     await(start("a").get(0).propose(new SumMachine.Add(1)));
     Files.createDirectory(directory.resolve("a").resolve(StorageEngine.DIRECTORY));
 
-    assertThatThrownBy(() -> await(Backups.get(systems.get(0)).create(directory.resolve("backup"))))
+    assertThatThrownBy(
+            () ->
+                await(RaftStore.get(systems.get(0)).backups().create(directory.resolve("backup"))))
         .hasMessageContaining("has entities, but has not started them");
   }
 }

@@ -5,7 +5,7 @@ import static io.pekkoraft.Futures.await;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.PeerId;
-import io.pekkoraft.RaftEvent;
+import io.pekkoraft.admin.RaftEvent;
 import io.pekkoraft.internal.group.EntityTraffic;
 import io.pekkoraft.javadsl.RaftGroup;
 import io.pekkoraft.tool.demo.KeyValue;

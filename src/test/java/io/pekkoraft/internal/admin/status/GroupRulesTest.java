@@ -2,16 +2,16 @@ package io.pekkoraft.internal.admin.status;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.pekkoraft.Configuration;
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.PeerId;
-import io.pekkoraft.RaftStatus;
-import io.pekkoraft.RaftStatus.Role;
-import io.pekkoraft.VersionedConfiguration;
-import io.pekkoraft.sharding.PlacementStatus;
-import io.pekkoraft.status.ClusterStatus;
-import io.pekkoraft.status.ClusterStatus.Group;
-import io.pekkoraft.status.ClusterStatus.GroupState;
+import io.pekkoraft.admin.ClusterStatus;
+import io.pekkoraft.admin.ClusterStatus.Group;
+import io.pekkoraft.admin.ClusterStatus.GroupState;
+import io.pekkoraft.admin.Configuration;
+import io.pekkoraft.admin.PlacementStatus;
+import io.pekkoraft.admin.RaftStatus;
+import io.pekkoraft.admin.RaftStatus.Role;
+import io.pekkoraft.admin.VersionedConfiguration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;

@@ -2,11 +2,11 @@ package io.pekkoraft.internal.admin.status;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.pekkoraft.sharding.PlacementStatus;
-import io.pekkoraft.status.ClusterStatus;
-import io.pekkoraft.status.ClusterStatus.Group;
-import io.pekkoraft.status.ClusterStatus.GroupState;
-import io.pekkoraft.status.ClusterStatus.Replica;
+import io.pekkoraft.admin.ClusterStatus;
+import io.pekkoraft.admin.ClusterStatus.Group;
+import io.pekkoraft.admin.ClusterStatus.GroupState;
+import io.pekkoraft.admin.ClusterStatus.Replica;
+import io.pekkoraft.admin.PlacementStatus;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;

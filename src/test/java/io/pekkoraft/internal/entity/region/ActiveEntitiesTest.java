@@ -18,14 +18,12 @@ import io.pekkoraft.internal.eventstore.schema.InMemoryEventGroup;
 import io.pekkoraft.sharding.Entity;
 import io.pekkoraft.sharding.EntityTypeKey;
 import io.pekkoraft.sharding.RaftEntity;
-import io.pekkoraft.sharding.ShardingSettings;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
-import java.util.OptionalInt;
 import java.util.Queue;
 import java.util.Set;
 import java.util.function.BiConsumer;
@@ -110,10 +108,7 @@ class ActiveEntitiesTest {
     List.of(tasks, submitted, outcomes, loads).forEach(Collection::clear);
     nanosPerEvent = 0;
     store = new InMemoryEventGroup(1 << 20, () -> 1);
-    limits =
-        new EntityLimits(
-            new ShardingSettings(OptionalInt.empty(), 1, Duration.ofMinutes(2), MAX_WAITING),
-            10_000);
+    limits = new EntityLimits(new EntitySettings(Duration.ofMinutes(2), MAX_WAITING), 10_000);
     var group =
         new EventGroup() {
           @Override

@@ -8,16 +8,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.FourEventLoops;
 import io.pekkoraft.FullTier;
-import io.pekkoraft.backup.RestoreTarget;
-import io.pekkoraft.backup.javadsl.Backups;
+import io.pekkoraft.admin.PlacementStatus;
+import io.pekkoraft.admin.backup.RestoreTarget;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
 import io.pekkoraft.internal.common.util.Slices;
 import io.pekkoraft.internal.entity.region.Account.Balance;
 import io.pekkoraft.internal.node.Node;
 import io.pekkoraft.internal.transport.node.RaftNode;
-import io.pekkoraft.management.RaftManagement;
-import io.pekkoraft.sharding.PlacementStatus;
 import io.pekkoraft.sharding.javadsl.RaftSharding;
+import io.pekkoraft.store.javadsl.Backups;
+import io.pekkoraft.store.javadsl.RaftStore;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -121,7 +121,7 @@ class BackupOverNodesTest {
     nodes = new ClusterNodes(directory, "pekko-raft.event-store.groups = " + GROUPS);
     nodes.startThree();
     nodes.initAll();
-    awaitUntil(() -> await(RaftSharding.get(nodes.system("n1")).placement().status()).balanced());
+    awaitUntil(() -> await(RaftStore.get(nodes.system("n1")).placement().status()).balanced());
   }
 
   @AfterAll
@@ -192,7 +192,7 @@ class BackupOverNodesTest {
       acknowledged.add(counts);
       // A short stall is within the pause of the writers, a long one outlasts it.
       stall(NODES.get((number + 1) % 3), number % 2 == 0 ? 300 : 1200);
-      await(Backups.get(nodes.system(NODES.get(number % 3))).create(backup(number)));
+      await(RaftStore.get(nodes.system(NODES.get(number % 3))).backups().create(backup(number)));
     }
     clients.forEach(client -> client.isStopped = true);
     for (var client : clients) {
@@ -211,7 +211,7 @@ class BackupOverNodesTest {
     var last = Backups.verify(backup(BACKUPS - 1));
     for (var node : NODES) {
       awaitValue(
-          () -> await(RaftManagement.status(nodes.system(node))).lastBackup(),
+          () -> await(RaftStore.get(nodes.system(node)).status()).lastBackup(),
           Optional.of(last)::equals);
     }
   }
@@ -226,7 +226,7 @@ class BackupOverNodesTest {
     var address = Node.get(nodes.system("n1")).placement().nodeOf(leader).orElseThrow();
     var victim =
         NODES.stream().filter(id -> nodes.address(id).equals(address)).findAny().orElseThrow();
-    var backups = Backups.get(nodes.system(victim.equals("n1") ? "n2" : "n1"));
+    var backups = RaftStore.get(nodes.system(victim.equals("n1") ? "n2" : "n1")).backups();
     var victimNode = RaftNode.get(nodes.system(victim));
     var target = directory.resolve("backup-with-kill");
 
@@ -256,7 +256,7 @@ class BackupOverNodesTest {
     nodes.configureSeedNodes();
     nodes.startThree();
     nodes.initAll();
-    var placement = RaftSharding.get(nodes.system("n3")).placement();
+    var placement = RaftStore.get(nodes.system("n3")).placement();
     awaitValue(
         () -> await(placement.status()),
         status -> status.balanced() && status.dataDirs().size() == 3);

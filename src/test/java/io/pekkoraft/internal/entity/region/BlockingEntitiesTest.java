@@ -8,6 +8,7 @@ import io.pekkoraft.sharding.Entity;
 import io.pekkoraft.sharding.EntityTypeKey;
 import io.pekkoraft.sharding.javadsl.EntityRef;
 import io.pekkoraft.sharding.javadsl.RaftSharding;
+import io.pekkoraft.store.javadsl.RaftStore;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -33,7 +34,7 @@ class BlockingEntitiesTest {
   }
 
   private static long term(ClusterNodes nodes) throws Exception {
-    return await(RaftSharding.get(nodes.system("n1")).groups().get(0).admin().status())
+    return await(RaftStore.get(nodes.system("n1")).groups().get(0).admin().status())
         .values()
         .stream()
         .mapToLong(status -> status.term().value())

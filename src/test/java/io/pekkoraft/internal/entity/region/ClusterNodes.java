@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.FreePorts;
-import io.pekkoraft.health.Health;
+import io.pekkoraft.admin.health.Health;
 import io.pekkoraft.internal.common.util.Slices;
 import io.pekkoraft.internal.entity.region.Account.Balance;
 import io.pekkoraft.internal.entity.region.Account.Deposit;

@@ -2,8 +2,8 @@ package io.pekkoraft.internal.entity.region;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.pekkoraft.Bytes;
 import io.pekkoraft.GoldenFile;
+import io.pekkoraft.admin.Bytes;
 import java.util.Optional;
 import org.apache.pekko.actor.Address;
 import org.junit.jupiter.api.DisplayName;

@@ -12,6 +12,7 @@ import io.pekkoraft.sharding.EntityTypeKey;
 import io.pekkoraft.sharding.RaftEntity;
 import io.pekkoraft.sharding.javadsl.EntityRef;
 import io.pekkoraft.sharding.javadsl.RaftSharding;
+import io.pekkoraft.store.javadsl.RaftStore;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -130,7 +131,7 @@ class CommandOrderTest {
         await(ready);
       }
       var senders = NODE_IDS.stream().map(id -> new Sender(nodes, id)).toList();
-      var group = RaftSharding.get(nodes.system("n1")).groups().get(0);
+      var group = RaftStore.get(nodes.system("n1")).groups().get(0);
 
       var abandoned = 0;
       for (var transfers = 0; transfers < TRANSFERS; ) {

@@ -4,14 +4,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.PeerId;
-import io.pekkoraft.RaftEvent.PeerFailed;
-import io.pekkoraft.RaftEvent.RoleChanged;
 import io.pekkoraft.RaftException.NotLeader;
 import io.pekkoraft.RaftException.OutcomeUnknown;
 import io.pekkoraft.RaftException.Overloaded;
-import io.pekkoraft.RaftStatus.Role;
 import io.pekkoraft.Term;
-import io.pekkoraft.sharding.GroupCountMismatchException;
+import io.pekkoraft.admin.GroupCountMismatchException;
+import io.pekkoraft.admin.RaftEvent.PeerFailed;
+import io.pekkoraft.admin.RaftEvent.RoleChanged;
+import io.pekkoraft.admin.RaftStatus.Role;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;

@@ -7,15 +7,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.typesafe.config.ConfigFactory;
-import io.pekkoraft.RaftStatus;
-import io.pekkoraft.health.Health;
+import io.pekkoraft.admin.GroupCountMismatchException;
+import io.pekkoraft.admin.RaftStatus;
+import io.pekkoraft.admin.health.Health;
 import io.pekkoraft.internal.common.util.Slices;
 import io.pekkoraft.internal.group.LocalPeerStatus;
 import io.pekkoraft.internal.node.Node;
 import io.pekkoraft.sharding.Entity;
 import io.pekkoraft.sharding.EntityTypeKey;
-import io.pekkoraft.sharding.GroupCountMismatchException;
 import io.pekkoraft.sharding.javadsl.RaftSharding;
+import io.pekkoraft.store.javadsl.RaftStore;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
@@ -27,7 +28,7 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests the start of the entity groups in one actor system. */
+/** Tests the start of the event groups in one actor system. */
 class EntityRuntimeTest {
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
@@ -72,7 +73,7 @@ class EntityRuntimeTest {
     }
 
     assertThat(await(LocalPeerStatus.ask(kit.system(), TIMEOUT)))
-        .as("one peer of the entity group and one of the placement group")
+        .as("one peer of the event group and one of the placement group")
         .hasSize(2);
     awaitUntil(
         () ->
@@ -123,7 +124,7 @@ class EntityRuntimeTest {
     var sharding = start("pekko-raft.event-store.groups = auto");
 
     await(sharding.init(accounts("Account")));
-    assertThat(sharding.groups()).hasSize(16);
+    assertThat(RaftStore.get(kit.system()).groups()).hasSize(16);
   }
 
   @Test

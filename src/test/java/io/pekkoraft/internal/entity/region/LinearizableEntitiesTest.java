@@ -6,11 +6,11 @@ import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.Command;
 import io.pekkoraft.CommandHandler;
 import io.pekkoraft.Effect;
-import io.pekkoraft.RaftEvent.RoleChanged;
 import io.pekkoraft.RaftException;
-import io.pekkoraft.RaftStatus;
 import io.pekkoraft.StateMachine;
 import io.pekkoraft.Term;
+import io.pekkoraft.admin.RaftEvent.RoleChanged;
+import io.pekkoraft.admin.RaftStatus;
 import io.pekkoraft.internal.common.util.Causes;
 import io.pekkoraft.internal.entity.region.Account.Balance;
 import io.pekkoraft.internal.entity.region.Account.Deposit;
@@ -20,6 +20,7 @@ import io.pekkoraft.internal.placement.LocalPlacement;
 import io.pekkoraft.sharding.Entity;
 import io.pekkoraft.sharding.EntityTypeKey;
 import io.pekkoraft.sharding.javadsl.RaftSharding;
+import io.pekkoraft.store.javadsl.RaftStore;
 import io.pekkoraft.testkit.linearizability.History;
 import io.pekkoraft.testkit.linearizability.Linearizability;
 import io.pekkoraft.tool.dashboard.FaultInjection;
@@ -164,7 +165,7 @@ class LinearizableEntitiesTest {
         .init(Entity.of(KEY, context -> new Account(decidedDeposits::incrementAndGet)))
         .toCompletableFuture()
         .get(20, TimeUnit.SECONDS);
-    var group = sharding.groups().get(0);
+    var group = RaftStore.get(kit.system()).groups().get(0);
     var operationsWithResult = 0;
     var leader = awaitLeaderAfter(Term.ZERO);
     for (var round = 0;
@@ -179,12 +180,12 @@ class LinearizableEntitiesTest {
                 OPERATIONS_PER_CLIENT));
       }
       if (round % 2 == 0) {
-        FaultInjection.get(kit.system()).isolate("entities-0", leader.peer());
+        FaultInjection.get(kit.system()).isolate("events-0", leader.peer());
       } else {
         group.admin().restartPeer(leader.peer()).toCompletableFuture().get(40, TimeUnit.SECONDS);
       }
       var newLeader = awaitLeaderAfter(leader.term());
-      FaultInjection.get(kit.system()).heal("entities-0", leader.peer());
+      FaultInjection.get(kit.system()).heal("events-0", leader.peer());
       for (var client : clients) {
         operationsWithResult += client.get(60, TimeUnit.SECONDS);
       }
@@ -210,7 +211,7 @@ class LinearizableEntitiesTest {
   private RoleChanged awaitLeaderAfter(Term before) {
     while (true) {
       var changed = roles.receiveMessage(Duration.ofSeconds(20));
-      if (changed.group().equals("entities-0")
+      if (changed.group().equals("events-0")
           && changed.role() == RaftStatus.Role.LEADER
           && changed.term().isNewerThan(before)) {
         return changed;

@@ -8,7 +8,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.pekkoraft.FourEventLoops;
 import io.pekkoraft.FullTier;
 import io.pekkoraft.TestMatrix;
-import io.pekkoraft.health.Health;
+import io.pekkoraft.admin.health.Health;
 import io.pekkoraft.internal.entity.region.Account.Balance;
 import io.pekkoraft.internal.entity.region.Account.Deposit;
 import java.nio.file.Path;

@@ -8,17 +8,18 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.pekkoraft.FullTier;
 import io.pekkoraft.PeerId;
-import io.pekkoraft.RaftEvent.PeerFailed;
-import io.pekkoraft.health.Health;
+import io.pekkoraft.admin.PlacementStatus;
+import io.pekkoraft.admin.PlacementStatus.State;
+import io.pekkoraft.admin.RaftEvent.PeerFailed;
+import io.pekkoraft.admin.health.Health;
 import io.pekkoraft.internal.common.files.FormatMarker;
 import io.pekkoraft.internal.entity.region.Account.Balance;
 import io.pekkoraft.internal.entity.region.Account.Deposit;
 import io.pekkoraft.internal.group.LocalPeerStatus;
 import io.pekkoraft.sharding.Entity;
 import io.pekkoraft.sharding.EntityTypeKey;
-import io.pekkoraft.sharding.PlacementStatus;
-import io.pekkoraft.sharding.PlacementStatus.State;
 import io.pekkoraft.sharding.javadsl.RaftSharding;
+import io.pekkoraft.store.javadsl.RaftStore;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -49,7 +50,7 @@ class PlacementOverNodesTest {
   @TempDir private Path directory;
 
   private static PlacementStatus placement(ClusterNodes nodes, String node) throws Exception {
-    return await(RaftSharding.get(nodes.system(node)).placement().status());
+    return await(RaftStore.get(nodes.system(node)).placement().status());
   }
 
   private static PlacementStatus awaitPlacement(
@@ -106,7 +107,7 @@ class PlacementOverNodesTest {
       assertThat(replicasByNode(grown).values()).containsOnly(TOTAL_REPLICAS / 6);
 
       for (var id : List.of("n1", "n2", "n3")) {
-        await(RaftSharding.get(nodes.system("n5")).placement().drain(id));
+        await(RaftStore.get(nodes.system("n5")).placement().drain(id));
       }
       awaitPlacement(
           nodes,
@@ -182,10 +183,10 @@ class PlacementOverNodesTest {
               .<Balance>askWithStatus(replyTo -> new Deposit(7, replyTo), TIMEOUT));
       nodes.kill("n1");
 
-      var drained = RaftSharding.get(nodes.start("n1"));
+      var drained = RaftStore.get(nodes.start("n1"));
       var after = RaftSharding.get(nodes.start("n2"));
       nodes.initAll();
-      await(after.placement().drain("n1"));
+      await(RaftStore.get(nodes.system("n2")).placement().drain("n1"));
 
       awaitPlacement(nodes, "n2", status -> status.dataDirs().get(0).state() == State.DRAINED);
       await(after.init(retired));
@@ -204,7 +205,7 @@ class PlacementOverNodesTest {
     try (var nodes = new ClusterNodes(directory, ONE_NODE)) {
       nodes.start("n1");
       nodes.initAll();
-      await(RaftSharding.get(nodes.system("n1")).placement().pause());
+      await(RaftStore.get(nodes.system("n1")).placement().pause());
       assertThat(placement(nodes, "n1").paused()).isTrue();
     }
   }
@@ -227,7 +228,7 @@ class PlacementOverNodesTest {
                           .join());
       assertThat(await(balance)).isEqualTo(new Balance(1, 1));
 
-      var placement = RaftSharding.get(nodes.system("n1")).placement();
+      var placement = RaftStore.get(nodes.system("n1")).placement();
       var paused =
           placement.pause().thenApply(done -> placement.status().toCompletableFuture().join());
       assertThat(await(paused).dataDirs())
@@ -243,7 +244,7 @@ class PlacementOverNodesTest {
       nodes.start("n1");
       nodes.initAll();
       awaitPlacement(nodes, "n1", status -> status.dataDirs().get(0).leaders() == 2);
-      var failed = new PeerFailed("entities-0", PeerId.of("s1"), "test", Optional.empty());
+      var failed = new PeerFailed("events-0", PeerId.of("s1"), "test", Optional.empty());
       nodes.system("n1").eventStream().tell(new EventStream.Publish<>(failed));
       awaitPlacement(nodes, "n1", status -> status.dataDirs().get(0).leaders() == 1);
     }
@@ -342,7 +343,7 @@ class PlacementOverNodesTest {
       assertThat(await(Health.get(nodes.system("n4")).started()).problems()).isEmpty();
       awaitValue(() -> readinessProblems(nodes, "n1"), "[]"::equals);
 
-      await(RaftSharding.get(nodes.system("n1")).placement().declareLost("n3"));
+      await(RaftStore.get(nodes.system("n1")).placement().declareLost("n3"));
       awaitValue(() -> readinessProblems(nodes, "n4"), "[]"::equals);
       nodes.kill("n2");
       nodes.depositInEachAccount("n4", 2);

@@ -10,14 +10,14 @@ import io.pekkoraft.CutJournal;
 import io.pekkoraft.FourEventLoops;
 import io.pekkoraft.FreePorts;
 import io.pekkoraft.FullTier;
-import io.pekkoraft.GroupId;
-import io.pekkoraft.RaftStatus;
-import io.pekkoraft.health.Health;
+import io.pekkoraft.admin.GroupId;
+import io.pekkoraft.admin.RaftStatus;
+import io.pekkoraft.admin.RecoveryPlan;
+import io.pekkoraft.admin.health.Health;
+import io.pekkoraft.admin.management.RaftManagement;
 import io.pekkoraft.internal.placement.plan.PlacementTable;
-import io.pekkoraft.management.RaftManagement;
-import io.pekkoraft.sharding.RecoveryPlan;
-import io.pekkoraft.sharding.javadsl.PlacementAdmin;
-import io.pekkoraft.sharding.javadsl.RaftSharding;
+import io.pekkoraft.store.javadsl.PlacementAdmin;
+import io.pekkoraft.store.javadsl.RaftStore;
 import io.pekkoraft.tool.cli.Shell;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -38,7 +38,7 @@ class RecoveryOverNodesTest {
   @TempDir private Path directory;
 
   private static PlacementAdmin admin(ClusterNodes nodes, String node) {
-    return RaftSharding.get(nodes.system(node)).placement();
+    return RaftStore.get(nodes.system(node)).placement();
   }
 
   private static void awaitDataDirs(PlacementAdmin admin, int count) throws Exception {
@@ -59,11 +59,11 @@ class RecoveryOverNodesTest {
             result -> result instanceof RecoveryPlan plan && condition.test(plan));
   }
 
-  /** Waits until all replicas have the whole log, and returns the id of each entity group. */
+  /** Waits until all replicas have the whole log, and returns the id of each event group. */
   private static Map<String, GroupId> awaitEqualLogs(ClusterNodes nodes, String node)
       throws Exception {
     var ids = new TreeMap<String, GroupId>();
-    for (var group : RaftSharding.get(nodes.system(node)).groups()) {
+    for (var group : RaftStore.get(nodes.system(node)).groups()) {
       awaitValue(
               () -> await(group.admin().status()).values(),
               all ->
@@ -147,7 +147,7 @@ class RecoveryOverNodesTest {
       nodes.deposit("n1", "cut-here");
       nodes.depositInEachAccount("n1", 2);
       awaitEqualLogs(nodes, "n1");
-      for (var group : RaftSharding.get(nodes.system("n1")).groups()) {
+      for (var group : RaftStore.get(nodes.system("n1")).groups()) {
         for (var peer : await(group.admin().status()).keySet()) {
           await(group.admin().takeSnapshot(peer, Duration.ofSeconds(60)));
         }
@@ -165,10 +165,10 @@ class RecoveryOverNodesTest {
       var port = FreePorts.next();
       await(RaftManagement.bind(nodes.system("n1"), "127.0.0.1", port));
       var endpoint = "http://127.0.0.1:" + port;
-      assertThat(Shell.run("ctl", "-e", endpoint, "explain", "--group", "entities-0").out())
+      assertThat(Shell.run("ctl", "-e", endpoint, "explain", "--group", "events-0").out())
           .contains("only `ctl recover`");
       assertThat(Shell.run("ctl", "-e", endpoint, "recover", "--yes").exits(0).out())
-          .contains("entities-1", "this replica has lost data");
+          .contains("events-1", "this replica has lost data");
 
       nodes.depositInEachAccount("n2", 3);
       awaitDataDirs(admin, 3);

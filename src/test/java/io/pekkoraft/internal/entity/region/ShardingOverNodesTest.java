@@ -18,6 +18,7 @@ import io.pekkoraft.internal.entity.region.Account.Unsendable;
 import io.pekkoraft.internal.transport.node.RaftNode;
 import io.pekkoraft.sharding.javadsl.EntityRef;
 import io.pekkoraft.sharding.javadsl.RaftSharding;
+import io.pekkoraft.store.javadsl.RaftStore;
 import io.pekkoraft.tool.demo.NetworkPartition;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -48,7 +49,7 @@ class ShardingOverNodesTest {
     nodes.startThree();
     nodes.initAll();
     if (settings.equals(FOUR_GROUPS)) { // These tests expect that leaders stay in place.
-      await(RaftSharding.get(nodes.system("n1")).placement().pause());
+      await(RaftStore.get(nodes.system("n1")).placement().pause());
     }
     return nodes;
   }
@@ -153,7 +154,7 @@ class ShardingOverNodesTest {
     var sharding = RaftSharding.get(nodes.system("n2"));
     var leaders = new TreeMap<PeerId, Integer>();
     for (var group = 0; group < 6; group++) {
-      await(sharding.groups().get(group).admin().leader())
+      await(RaftStore.get(nodes.system("n2")).groups().get(group).admin().leader())
           .ifPresent(leader -> leaders.merge(leader.id(), 1, Integer::sum));
     }
     return leaders;
@@ -223,7 +224,7 @@ class ShardingOverNodesTest {
       nodes.kill("n3");
       var sharding = RaftSharding.get(nodes.system("n1"));
       for (var number = 0; number < 4; number++) {
-        var group = sharding.groups().get(number);
+        var group = RaftStore.get(nodes.system("n1")).groups().get(number);
         awaitUntil(() -> await(group.admin().leader()).isEmpty());
       }
       var node = RaftNode.get(nodes.system("n1"));

@@ -3,9 +3,9 @@ package io.pekkoraft.internal.eventstore.client;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.pekkoraft.Bytes;
 import io.pekkoraft.GoldenFile;
 import io.pekkoraft.RaftException.CommandRefused;
+import io.pekkoraft.admin.Bytes;
 import io.pekkoraft.internal.common.util.Ask;
 import io.pekkoraft.internal.eventstore.EventPage;
 import io.pekkoraft.internal.eventstore.EventRequest;

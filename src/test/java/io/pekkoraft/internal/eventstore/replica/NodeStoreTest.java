@@ -4,9 +4,9 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.pekkoraft.Bytes;
-import io.pekkoraft.GroupId;
 import io.pekkoraft.PeerId;
+import io.pekkoraft.admin.Bytes;
+import io.pekkoraft.admin.GroupId;
 import io.pekkoraft.internal.common.util.ClockReading;
 import io.pekkoraft.internal.eventstore.BitFlips;
 import io.pekkoraft.internal.eventstore.Offsets;

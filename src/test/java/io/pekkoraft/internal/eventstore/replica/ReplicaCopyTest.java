@@ -2,9 +2,9 @@ package io.pekkoraft.internal.eventstore.replica;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.pekkoraft.Bytes;
-import io.pekkoraft.GroupId;
 import io.pekkoraft.PeerId;
+import io.pekkoraft.admin.Bytes;
+import io.pekkoraft.admin.GroupId;
 import io.pekkoraft.internal.common.util.ClockReading;
 import io.pekkoraft.internal.eventstore.replica.ReplicaCommand.Batch;
 import io.pekkoraft.internal.raft.persistence.DiskState;

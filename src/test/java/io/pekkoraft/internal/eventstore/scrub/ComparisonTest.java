@@ -3,9 +3,9 @@ package io.pekkoraft.internal.eventstore.scrub;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.pekkoraft.Bytes;
 import io.pekkoraft.GoldenFile;
 import io.pekkoraft.PeerId;
+import io.pekkoraft.admin.Bytes;
 import io.pekkoraft.internal.eventstore.replica.PinnedView;
 import java.util.Map;
 import java.util.Optional;

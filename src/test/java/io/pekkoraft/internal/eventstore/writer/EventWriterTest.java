@@ -7,12 +7,12 @@ import static io.pekkoraft.internal.eventstore.TestEvents.keyKinds;
 import static io.pekkoraft.internal.eventstore.TestEvents.snapshot;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.pekkoraft.Bytes;
 import io.pekkoraft.GoldenFile;
 import io.pekkoraft.RaftException.CommandRefused;
 import io.pekkoraft.RaftException.NotLeader;
 import io.pekkoraft.RaftException.OutcomeUnknown;
 import io.pekkoraft.RaftException.Overloaded;
+import io.pekkoraft.admin.Bytes;
 import io.pekkoraft.internal.eventstore.EventRequest;
 import io.pekkoraft.internal.eventstore.EventRequest.Append;
 import io.pekkoraft.internal.eventstore.EventRequest.Confirm;

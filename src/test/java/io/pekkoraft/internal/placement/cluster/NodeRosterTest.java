@@ -4,11 +4,11 @@ import static io.pekkoraft.internal.placement.gossip.SampleNode.node;
 import static io.pekkoraft.internal.placement.plan.SamplePlacement.tableWithDataDirs;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.pekkoraft.admin.NodeInfo;
+import io.pekkoraft.admin.NodeInfo.Membership;
 import io.pekkoraft.internal.placement.gossip.NodeDirectory;
 import io.pekkoraft.internal.placement.plan.Eviction.Reason;
 import io.pekkoraft.internal.placement.plan.PlacementTable;
-import io.pekkoraft.sharding.NodeInfo;
-import io.pekkoraft.sharding.NodeInfo.Membership;
 import java.time.Instant;
 import java.util.Map;
 import java.util.TreeMap;

@@ -3,9 +3,9 @@ package io.pekkoraft.internal.placement.driver;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.typesafe.config.ConfigFactory;
-import io.pekkoraft.RaftSettings;
 import io.pekkoraft.internal.placement.node.PlacementView;
 import io.pekkoraft.internal.placement.plan.PlacementTable;
+import io.pekkoraft.settings.RaftSettings;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.DisplayName;
@@ -21,12 +21,12 @@ class GroupClientsTest {
   }
 
   @Test
-  @DisplayName("quiescence applies to entity groups, but not to the placement group")
+  @DisplayName("quiescence applies to event groups, but not to the placement group")
   void placementGroupStaysAwake() {
     var system = kit.system();
     var groups = new GroupClients(system, new PlacementView(), RaftSettings.create(system));
 
-    assertThat(groups.settingsOf("entities-0").quiescence().isOn()).isTrue();
+    assertThat(groups.settingsOf("events-0").quiescence().isOn()).isTrue();
     assertThat(groups.settingsOf(PlacementTable.GROUP).quiescence().isOn()).isFalse();
   }
 }

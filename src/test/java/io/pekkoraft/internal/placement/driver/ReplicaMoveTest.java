@@ -3,12 +3,12 @@ package io.pekkoraft.internal.placement.driver;
 import static io.pekkoraft.internal.placement.plan.PlacementTable.peerOn;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.pekkoraft.Configuration;
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.PeerId;
-import io.pekkoraft.RaftStatus;
-import io.pekkoraft.RaftStatus.Role;
-import io.pekkoraft.VersionedConfiguration;
+import io.pekkoraft.admin.Configuration;
+import io.pekkoraft.admin.RaftStatus;
+import io.pekkoraft.admin.RaftStatus.Role;
+import io.pekkoraft.admin.VersionedConfiguration;
 import io.pekkoraft.internal.placement.driver.ReplicaMove.Change;
 import io.pekkoraft.internal.placement.driver.ReplicaMove.Report;
 import io.pekkoraft.internal.placement.driver.ReplicaMove.Step;

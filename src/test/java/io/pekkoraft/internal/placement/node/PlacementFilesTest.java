@@ -44,10 +44,10 @@ class PlacementFilesTest {
         PlacementTable.create(TABLE_ID)
             .withNewDataDir(new DataDir("d1", "n1", "zone", 100, "", DataDirState.DRAINING))
             .withNewDataDir(new DataDir("d2", "n2", "", 50, "", DataDirState.UP))
-            .withGroup("entities-0", new TreeSet<>(Set.of(1)))
-            .withMoves(List.of(new Move("entities-0", 1, 2)))
+            .withGroup("events-0", new TreeSet<>(Set.of(1)))
+            .withMoves(List.of(new Move("events-0", 1, 2)))
             .withVersion(7);
-    var saved = new Saved(table, new TreeSet<>(Set.of("entities-1/1")));
+    var saved = new Saved(table, new TreeSet<>(Set.of("events-1/1")));
     files().save(saved);
     assertThat(files().saved()).contains(saved);
   }

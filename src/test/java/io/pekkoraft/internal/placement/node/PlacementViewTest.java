@@ -26,9 +26,9 @@ class PlacementViewTest {
 
   private static PlacementTable table() {
     return tableWithDataDirs(4)
-        .withGroup("entities-0", new TreeSet<>(Set.of(1, 2, 3)))
-        .withGroup("entities-1", new TreeSet<>(Set.of(1, 2, 3)))
-        .withMoves(List.of(new Move("entities-0", 1, 4)));
+        .withGroup("events-0", new TreeSet<>(Set.of(1, 2, 3)))
+        .withGroup("events-1", new TreeSet<>(Set.of(1, 2, 3)))
+        .withMoves(List.of(new Move("events-0", 1, 4)));
   }
 
   @Test
@@ -36,8 +36,8 @@ class PlacementViewTest {
   void locates() {
     view.update(
         Optional.of(table()), Map.of(dataDir(1).id(), node(1).report()), List.of(), Set.of());
-    assertThat(view.of("entities-0", S1)).contains(address(1));
-    assertThat(view.of("entities-0", PeerId.of("s3"))).isEmpty();
+    assertThat(view.of("events-0", S1)).contains(address(1));
+    assertThat(view.of("events-0", PeerId.of("s3"))).isEmpty();
   }
 
   @Test
@@ -45,8 +45,8 @@ class PlacementViewTest {
   void peers() {
     view.update(
         Optional.of(table()), Map.of(dataDir(1).id(), node(1).report()), List.of(), Set.of());
-    assertThat(view.peers("entities-0")).contains(S1, S4).hasSize(4);
-    assertThat(view.peers("entities-1")).doesNotContain(S4).hasSize(3);
+    assertThat(view.peers("events-0")).contains(S1, S4).hasSize(4);
+    assertThat(view.peers("events-1")).doesNotContain(S4).hasSize(3);
   }
 
   @Test
@@ -56,11 +56,11 @@ class PlacementViewTest {
   void moving() {
     view.update(
         Optional.of(table()), Map.of(dataDir(1).id(), node(1).report()), List.of(), Set.of());
-    assertThat(view.isMoving("entities-0", S1)).isTrue();
-    assertThat(view.isMoving("entities-0", S4)).isTrue();
-    assertThat(view.isMoving("entities-0", PeerId.of("s2"))).isFalse();
-    assertThat(view.isMoving("entities-1", S1)).isFalse();
-    assertThat(view.isMoving("entities-1", S4)).as("s4 is not in the group entities-1").isTrue();
+    assertThat(view.isMoving("events-0", S1)).isTrue();
+    assertThat(view.isMoving("events-0", S4)).isTrue();
+    assertThat(view.isMoving("events-0", PeerId.of("s2"))).isFalse();
+    assertThat(view.isMoving("events-1", S1)).isFalse();
+    assertThat(view.isMoving("events-1", S4)).as("s4 is not in the group events-1").isTrue();
   }
 
   @Test

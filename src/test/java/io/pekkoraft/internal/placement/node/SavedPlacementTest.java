@@ -20,7 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
  * The data directory under test has the number 1. At first it has the only replicas of two groups.
  */
 class SavedPlacementTest {
-  private static final RemovedPeer FIRST_PEER = new RemovedPeer("entities-0", 1);
+  private static final RemovedPeer FIRST_PEER = new RemovedPeer("events-0", 1);
 
   @TempDir private Path directory;
   private SavedPlacement placement;
@@ -33,8 +33,8 @@ class SavedPlacementTest {
         PlacementTable.create(TABLE_ID)
             .withNewDataDir(new DataDir(placement.dataDirId(), "n1", "", 100, "", DataDirState.UP))
             .withNewDataDir(dataDir(2))
-            .withGroup("entities-0", new TreeSet<>(Set.of(1)))
-            .withGroup("entities-1", new TreeSet<>(Set.of(1)));
+            .withGroup("events-0", new TreeSet<>(Set.of(1)))
+            .withGroup("events-1", new TreeSet<>(Set.of(1)));
     placement.save(firstTable);
   }
 

@@ -16,14 +16,7 @@ import org.junit.jupiter.api.Test;
 class LeaderPlannerTest {
   private static final int NO_LIMIT = 1000;
   private static final Set<String> SEVEN_GROUPS =
-      Set.of(
-          "entities-0",
-          "entities-1",
-          "entities-2",
-          "entities-3",
-          "entities-4",
-          "entities-5",
-          "entities-6");
+      Set.of("events-0", "events-1", "events-2", "events-3", "events-4", "events-5", "events-6");
 
   private static PlacementTable table(int dataDirs, Map<String, Set<Integer>> groups) {
     var table = tableWithDataDirs(dataDirs);

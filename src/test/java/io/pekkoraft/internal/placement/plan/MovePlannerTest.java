@@ -41,7 +41,7 @@ class MovePlannerTest {
       PlacementTable table, Set<Integer> dataDirs, int groups, int replicas) {
     var planner = new MovePlanner(table, dataDirs, 1);
     for (var number = 0; number < groups; number++) {
-      var group = PlacementTable.ENTITY_GROUP_PREFIX + number;
+      var group = PlacementTable.EVENT_GROUP_PREFIX + number;
       table = table.withGroup(group, planner.foundersOf(group, replicas));
     }
     return table;
@@ -225,12 +225,10 @@ class MovePlannerTest {
 
     var moves =
         new MovePlanner(table, table.dataDirs().keySet(), HIGH_LIMIT)
-            .withLeaders(Map.of("entities-0", 1, "entities-1", 2, "entities-2", 3))
+            .withLeaders(Map.of("events-0", 1, "events-1", 2, "events-2", 3))
             .next();
 
-    assertThat(moves)
-        .extracting(Move::group)
-        .containsExactly("entities-1", "entities-2", "entities-0");
+    assertThat(moves).extracting(Move::group).containsExactly("events-1", "events-2", "events-0");
   }
 
   /** A planner with one move at a time for each data directory, while directory 2 is away. */
@@ -253,7 +251,7 @@ class MovePlannerTest {
       for (var step = 0; step < 8; step++) {
         assertThat(table.groups().get(PlacementTable.GROUP))
             .as("seed %d, step %d", seed, step)
-            .isEqualTo(table.groups().get("entities-0"))
+            .isEqualTo(table.groups().get("events-0"))
             .hasSize(table.replicas());
         table = afterAllMoves(changed(changed(table, random), random));
       }
@@ -283,11 +281,11 @@ class MovePlannerTest {
       "the placement group leaves a draining directory after the only group, a lost one with it")
   void placementGroupWaitsForTheCopy() {
     var table = oneGroupOnFive();
-    int from = table.groups().get("entities-0").first();
+    int from = table.groups().get("events-0").first();
     var draining = table.withDataDir(from, dataDir -> dataDir.withState(DataDirState.DRAINING));
     var lost = table.withDataDir(from, dataDir -> dataDir.withState(DataDirState.LOST));
 
-    assertThat(moves(draining)).extracting(Move::group).containsExactly("entities-0");
+    assertThat(moves(draining)).extracting(Move::group).containsExactly("events-0");
     var copy = moves(draining).get(0);
     var following = new Move(PlacementTable.GROUP, from, copy.to());
     var copying = draining.withMoves(List.of(copy));

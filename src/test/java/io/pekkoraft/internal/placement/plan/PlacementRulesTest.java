@@ -38,10 +38,10 @@ class PlacementRulesTest {
 
   @Test
   @DisplayName(
-      "the first table has the given data directories, the placement group and the entity groups")
+      "the first table has the given data directories, the placement group and the event groups")
   void first() {
     var first = PlacementRules.firstTable(TABLE_ID, dataDirs(3, 2, 1), 4, 3);
-    assertThat(first.groups()).containsKeys(PlacementTable.GROUP, "entities-3").hasSize(5);
+    assertThat(first.groups()).containsKeys(PlacementTable.GROUP, "events-3").hasSize(5);
     assertThat(first.dataDirs().get(2).node()).isEqualTo("n2");
   }
 

@@ -56,7 +56,7 @@ class PlacementSimulationTest {
 
   private int step;
 
-  /** The completed moves of entity groups. */
+  /** The completed moves of event groups. */
   private int completedMoves;
 
   private int dataDirCount;
@@ -104,7 +104,7 @@ class PlacementSimulationTest {
         var target = table.dataDirs().get(move.to());
         if (runningDataDirs.containsKey(target.id())) {
           table = table.withCompleted(move);
-          completedMoves += isEntityGroup(move.group()) ? 1 : 0;
+          completedMoves += isEventGroup(move.group()) ? 1 : 0;
           completionSteps.remove(move);
         } else if (target.state().isLost()) {
           table = table.withCancelled(move);
@@ -154,7 +154,7 @@ class PlacementSimulationTest {
             .map(
                 dataDirs ->
                     dataDirs.stream()
-                        .mapToInt(dataDir -> count(table.groupsOn(dataDir), this::isEntityGroup))
+                        .mapToInt(dataDir -> count(table.groupsOn(dataDir), this::isEventGroup))
                         .summaryStatistics())
             .allMatch(loads -> loads.getMax() - loads.getMin() <= 1)
         && table.dataDirs().keySet().stream()
@@ -183,7 +183,7 @@ class PlacementSimulationTest {
   private int necessaryMoves() {
     var groups =
         table.groups().entrySet().stream()
-            .filter(group -> isEntityGroup(group.getKey()))
+            .filter(group -> isEventGroup(group.getKey()))
             .map(Map.Entry::getValue)
             .toList();
     var staying = 0;
@@ -202,7 +202,7 @@ class PlacementSimulationTest {
   }
 
   /** False for the placement group, whose replicas do not count as load. */
-  private boolean isEntityGroup(String group) {
+  private boolean isEventGroup(String group) {
     return !group.equals(PlacementTable.GROUP);
   }
 

@@ -3,12 +3,12 @@ package io.pekkoraft.internal.placement.plan;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.pekkoraft.Configuration;
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.PeerId;
-import io.pekkoraft.RaftStatus;
 import io.pekkoraft.Term;
-import io.pekkoraft.VersionedConfiguration;
+import io.pekkoraft.admin.Configuration;
+import io.pekkoraft.admin.RaftStatus;
+import io.pekkoraft.admin.VersionedConfiguration;
 import io.pekkoraft.internal.placement.plan.PlacementTable.Move;
 import io.pekkoraft.internal.placement.plan.QuorumRecovery.Choice;
 import java.time.Duration;

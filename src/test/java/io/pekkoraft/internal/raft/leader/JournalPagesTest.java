@@ -11,8 +11,8 @@ import static io.pekkoraft.internal.raft.role.SampleGroup.index;
 import static io.pekkoraft.internal.raft.role.SampleGroup.term;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.pekkoraft.LogEntry;
-import io.pekkoraft.LogPosition;
+import io.pekkoraft.admin.LogEntry;
+import io.pekkoraft.admin.LogPosition;
 import io.pekkoraft.internal.raft.persistence.PeerPersistence;
 import io.pekkoraft.internal.raft.protocol.PeerMessage.AppendEntries;
 import io.pekkoraft.internal.raft.protocol.PeerMessage.InstallSnapshot;

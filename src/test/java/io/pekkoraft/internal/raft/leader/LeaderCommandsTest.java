@@ -10,12 +10,12 @@ import static io.pekkoraft.internal.raft.role.SampleGroup.index;
 import static io.pekkoraft.internal.raft.role.SampleGroup.term;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.pekkoraft.ClientMessage.Propose;
 import io.pekkoraft.Command;
-import io.pekkoraft.RaftEvent.ProposalsRefused;
 import io.pekkoraft.RaftException.CommandRefused;
 import io.pekkoraft.RaftException.Overloaded;
+import io.pekkoraft.admin.RaftEvent.ProposalsRefused;
 import io.pekkoraft.internal.raft.role.PeerUnderTest;
+import io.pekkoraft.protocol.ClientMessage.Propose;
 import java.time.Duration;
 import java.util.List;
 import org.apache.pekko.actor.testkit.typed.javadsl.TestInbox;

@@ -19,7 +19,7 @@ import static io.pekkoraft.internal.raft.role.SnapshotDsl.snapshot;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.RaftException.Overloaded;
-import io.pekkoraft.RaftStatus.FollowerStatus.State;
+import io.pekkoraft.admin.RaftStatus.FollowerStatus.State;
 import io.pekkoraft.internal.raft.persistence.SnapshotReader.KeepOpen;
 import io.pekkoraft.internal.raft.persistence.SnapshotWriter.Retain;
 import io.pekkoraft.internal.raft.persistence.SnapshotWriter.Take;

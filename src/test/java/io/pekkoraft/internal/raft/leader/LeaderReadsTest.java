@@ -10,9 +10,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.RaftException.CommandFailed;
-import io.pekkoraft.RaftStatus.Role;
 import io.pekkoraft.ReadConsistency;
 import io.pekkoraft.Term;
+import io.pekkoraft.admin.RaftStatus.Role;
 import io.pekkoraft.internal.raft.protocol.PeerMessage.AppendEntries;
 import io.pekkoraft.internal.raft.protocol.PeerMessage.ReadIndexReply;
 import io.pekkoraft.internal.raft.protocol.PeerMessage.ReadIndexRequest;

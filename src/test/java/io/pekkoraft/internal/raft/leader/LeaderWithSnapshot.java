@@ -12,9 +12,9 @@ import static io.pekkoraft.internal.raft.role.SnapshotDsl.snapshot;
 import static io.pekkoraft.internal.raft.role.SnapshotDsl.state;
 import static io.pekkoraft.internal.raft.role.SnapshotDsl.transfer;
 
-import io.pekkoraft.LogPosition;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.Term;
+import io.pekkoraft.admin.LogPosition;
 import io.pekkoraft.internal.raft.protocol.PeerMessage.AppendAccepted;
 import io.pekkoraft.internal.raft.protocol.PeerMessage.AppendRejected;
 import io.pekkoraft.internal.raft.protocol.PeerMessage.InstallSnapshotReply;

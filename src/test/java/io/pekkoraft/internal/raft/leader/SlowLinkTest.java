@@ -12,8 +12,8 @@ import static io.pekkoraft.internal.raft.role.SampleGroup.rejected;
 import static io.pekkoraft.internal.raft.role.SampleGroup.term;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.pekkoraft.LogPosition;
-import io.pekkoraft.RaftStatus.FollowerStatus.State;
+import io.pekkoraft.admin.LogPosition;
+import io.pekkoraft.admin.RaftStatus.FollowerStatus.State;
 import io.pekkoraft.internal.raft.protocol.PeerMessage.AppendAccepted;
 import io.pekkoraft.internal.raft.protocol.PeerMessage.AppendEntries;
 import io.pekkoraft.internal.raft.role.PeerUnderTest;

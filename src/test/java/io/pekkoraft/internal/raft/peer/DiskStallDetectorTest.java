@@ -12,10 +12,10 @@ import static io.pekkoraft.internal.raft.role.SampleGroup.requestVoteInTransfer;
 import static io.pekkoraft.internal.raft.role.SampleGroup.term;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.pekkoraft.RaftEvent.DiskRecovered;
-import io.pekkoraft.RaftEvent.DiskStalled;
-import io.pekkoraft.RaftStatus.Role;
 import io.pekkoraft.Term;
+import io.pekkoraft.admin.RaftEvent.DiskRecovered;
+import io.pekkoraft.admin.RaftEvent.DiskStalled;
+import io.pekkoraft.admin.RaftStatus.Role;
 import io.pekkoraft.internal.raft.protocol.PeerMessage.TimeoutNow;
 import io.pekkoraft.internal.raft.protocol.SelfMessage.CheckDisk;
 import io.pekkoraft.internal.raft.role.PeerUnderTest;

@@ -14,8 +14,8 @@ import static io.pekkoraft.internal.raft.role.SampleGroup.vote;
 import static io.pekkoraft.internal.raft.role.SampleGroup.withLease;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.pekkoraft.RaftStatus;
 import io.pekkoraft.Term;
+import io.pekkoraft.admin.RaftStatus;
 import io.pekkoraft.internal.raft.persistence.PeerEvent.LeasePromised;
 import io.pekkoraft.internal.raft.protocol.PeerMessage.AppendAccepted;
 import io.pekkoraft.internal.raft.protocol.PeerMessage.PreVote;

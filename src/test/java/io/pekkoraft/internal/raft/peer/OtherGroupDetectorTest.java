@@ -8,14 +8,14 @@ import static io.pekkoraft.internal.raft.role.SampleGroup.P4;
 import static io.pekkoraft.internal.raft.role.SampleGroup.append;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.pekkoraft.Configuration;
-import io.pekkoraft.GroupId;
 import io.pekkoraft.LogIndex;
-import io.pekkoraft.LogPosition;
 import io.pekkoraft.RaftException.NotLeader;
-import io.pekkoraft.RaftStatus.Role;
 import io.pekkoraft.ReadConsistency;
 import io.pekkoraft.Term;
+import io.pekkoraft.admin.Configuration;
+import io.pekkoraft.admin.GroupId;
+import io.pekkoraft.admin.LogPosition;
+import io.pekkoraft.admin.RaftStatus.Role;
 import io.pekkoraft.internal.raft.protocol.Envelope;
 import io.pekkoraft.internal.raft.protocol.PeerMessage.PreVote;
 import io.pekkoraft.internal.raft.role.PeerUnderTest;

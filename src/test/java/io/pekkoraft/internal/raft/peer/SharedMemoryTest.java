@@ -12,9 +12,9 @@ import static io.pekkoraft.internal.raft.role.SnapshotDsl.snapshot;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.pekkoraft.Bytes;
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.RaftException.Overloaded;
+import io.pekkoraft.admin.Bytes;
 import io.pekkoraft.internal.raft.persistence.MemoryBudget;
 import io.pekkoraft.internal.raft.persistence.SnapshotWriter.Take;
 import io.pekkoraft.internal.raft.protocol.PeerMessage.AppendAccepted;

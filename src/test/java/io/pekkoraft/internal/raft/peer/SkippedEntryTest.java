@@ -11,9 +11,9 @@ import static io.pekkoraft.internal.raft.role.SnapshotDsl.snapshot;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.pekkoraft.LogEntry;
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.Term;
+import io.pekkoraft.admin.LogEntry;
 import io.pekkoraft.internal.common.util.SafetyViolation;
 import io.pekkoraft.internal.raft.protocol.PeerMessage.AppendRejected;
 import io.pekkoraft.internal.raft.protocol.SelfMessage.RetryApply;

@@ -3,11 +3,11 @@ package io.pekkoraft.internal.raft.persistence;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.pekkoraft.Bytes;
 import io.pekkoraft.LogIndex;
-import io.pekkoraft.LogPosition;
 import io.pekkoraft.SnapshotFormat;
 import io.pekkoraft.Term;
+import io.pekkoraft.admin.Bytes;
+import io.pekkoraft.admin.LogPosition;
 import io.pekkoraft.internal.raft.rules.apply.Applier.CapturedState;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;

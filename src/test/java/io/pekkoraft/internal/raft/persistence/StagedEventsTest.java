@@ -2,10 +2,10 @@ package io.pekkoraft.internal.raft.persistence;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.pekkoraft.LogEntry;
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.Term;
+import io.pekkoraft.admin.LogEntry;
 import io.pekkoraft.internal.raft.persistence.PeerEvent.EntriesAppended;
 import io.pekkoraft.internal.raft.persistence.PeerEvent.LogTruncated;
 import io.pekkoraft.internal.raft.persistence.PeerEvent.TermStarted;

@@ -2,11 +2,11 @@ package io.pekkoraft.internal.raft.protocol;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.pekkoraft.GroupId;
 import io.pekkoraft.PeerId;
-import io.pekkoraft.RaftMessage;
 import io.pekkoraft.Term;
+import io.pekkoraft.admin.GroupId;
 import io.pekkoraft.internal.raft.protocol.PeerMessage.TimeoutNow;
+import io.pekkoraft.protocol.RaftMessage;
 import java.util.ArrayList;
 import java.util.List;
 import org.apache.pekko.actor.typed.ActorRef;

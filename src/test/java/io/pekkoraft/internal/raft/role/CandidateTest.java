@@ -19,8 +19,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.PeerId;
 import io.pekkoraft.RaftException.NotLeader;
-import io.pekkoraft.RaftStatus.Role;
 import io.pekkoraft.Term;
+import io.pekkoraft.admin.RaftStatus.Role;
 import io.pekkoraft.internal.raft.persistence.PeerEvent.TermStarted;
 import io.pekkoraft.internal.raft.persistence.PeerEvent.VoteCast;
 import io.pekkoraft.internal.raft.protocol.PeerMessage.PreVote;

@@ -13,12 +13,12 @@ import static io.pekkoraft.internal.raft.role.SnapshotDsl.probe;
 import static io.pekkoraft.internal.raft.role.SnapshotDsl.snapshot;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.pekkoraft.ClientMessage.Explain;
-import io.pekkoraft.Diagnostic;
-import io.pekkoraft.Explanation;
 import io.pekkoraft.PeerId;
+import io.pekkoraft.admin.Diagnostic;
+import io.pekkoraft.admin.Explanation;
 import io.pekkoraft.internal.raft.protocol.SnapshotProgress.NotTaken;
 import io.pekkoraft.internal.raft.protocol.SnapshotProgress.Taken;
+import io.pekkoraft.protocol.ClientMessage.Explain;
 import java.time.Duration;
 import java.util.List;
 import org.apache.pekko.actor.testkit.typed.javadsl.TestInbox;

@@ -11,11 +11,11 @@ import static io.pekkoraft.internal.raft.role.SampleGroup.requestVoteInTransfer;
 import static io.pekkoraft.internal.raft.role.SampleGroup.term;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.pekkoraft.ClientMessage.PrepareToStop;
 import io.pekkoraft.PeerId;
-import io.pekkoraft.RaftStatus.Role;
 import io.pekkoraft.Term;
+import io.pekkoraft.admin.RaftStatus.Role;
 import io.pekkoraft.internal.raft.protocol.PeerMessage.TimeoutNow;
+import io.pekkoraft.protocol.ClientMessage.PrepareToStop;
 import java.time.Duration;
 import org.apache.pekko.Done;
 import org.apache.pekko.actor.testkit.typed.javadsl.TestInbox;

@@ -19,13 +19,13 @@ import static io.pekkoraft.internal.raft.role.SnapshotDsl.state;
 import static io.pekkoraft.internal.raft.role.SnapshotDsl.transfer;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.pekkoraft.Configuration;
-import io.pekkoraft.LogEntry;
-import io.pekkoraft.RaftEvent;
-import io.pekkoraft.RaftStatus.Role;
 import io.pekkoraft.ReadConsistency;
 import io.pekkoraft.Term;
-import io.pekkoraft.VersionedConfiguration;
+import io.pekkoraft.admin.Configuration;
+import io.pekkoraft.admin.LogEntry;
+import io.pekkoraft.admin.RaftEvent;
+import io.pekkoraft.admin.RaftStatus.Role;
+import io.pekkoraft.admin.VersionedConfiguration;
 import io.pekkoraft.internal.raft.persistence.PeerEvent.Compacted;
 import io.pekkoraft.internal.raft.persistence.PeerEvent.LogTruncated;
 import io.pekkoraft.internal.raft.persistence.SnapshotWriter.Append;

@@ -14,8 +14,8 @@ import static io.pekkoraft.internal.raft.role.SampleGroup.term;
 import static io.pekkoraft.internal.raft.role.SampleGroup.vote;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.pekkoraft.LogPosition;
 import io.pekkoraft.Term;
+import io.pekkoraft.admin.LogPosition;
 import io.pekkoraft.internal.raft.persistence.PeerEvent.TermStarted;
 import io.pekkoraft.internal.raft.persistence.PeerEvent.VoteCast;
 import io.pekkoraft.internal.raft.protocol.PeerMessage.PreVote;

@@ -9,10 +9,10 @@ import static io.pekkoraft.internal.raft.snapshotfile.SnapshotFiles.write;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.pekkoraft.Bytes;
 import io.pekkoraft.LogIndex;
-import io.pekkoraft.LogPosition;
 import io.pekkoraft.Term;
+import io.pekkoraft.admin.Bytes;
+import io.pekkoraft.admin.LogPosition;
 import io.pekkoraft.internal.raft.rules.snapshot.SampleSnapshots;
 import io.pekkoraft.internal.raft.rules.snapshot.SnapshotException;
 import io.pekkoraft.internal.raft.rules.snapshot.SnapshotMeta;

@@ -2,8 +2,8 @@ package io.pekkoraft.internal.raft.snapshotfile;
 
 import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.PeerId;
-import io.pekkoraft.RaftEvent;
-import io.pekkoraft.RaftStatus;
+import io.pekkoraft.admin.RaftEvent;
+import io.pekkoraft.admin.RaftStatus;
 import io.pekkoraft.javadsl.RaftGroup;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -3,8 +3,8 @@ package io.pekkoraft.internal.raft.snapshotfile;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.LogIndex;
-import io.pekkoraft.LogPosition;
 import io.pekkoraft.Term;
+import io.pekkoraft.admin.LogPosition;
 import io.pekkoraft.internal.raft.rules.snapshot.SnapshotId;
 import java.nio.file.Path;
 import java.util.Locale;

@@ -2,10 +2,10 @@ package io.pekkoraft.internal.raft.snapshotfile;
 
 import static io.pekkoraft.internal.raft.rules.snapshot.SampleSnapshots.CONFIGURATION;
 
-import io.pekkoraft.Bytes;
 import io.pekkoraft.LogIndex;
-import io.pekkoraft.LogPosition;
 import io.pekkoraft.Term;
+import io.pekkoraft.admin.Bytes;
+import io.pekkoraft.admin.LogPosition;
 import io.pekkoraft.internal.common.files.DirectoryLock;
 import io.pekkoraft.internal.raft.rules.snapshot.SnapshotId;
 import io.pekkoraft.internal.raft.rules.snapshot.SnapshotMeta;

@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
-import io.pekkoraft.journal.JournalException;
-import io.pekkoraft.journal.JournalMetrics;
+import io.pekkoraft.admin.WalException;
+import io.pekkoraft.admin.WalMetrics;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -218,7 +218,7 @@ class EmbeddedJournalTest {
     testKit.shutdownTestKit();
 
     var late = extension.use(wal -> wal.append(List.of(JournalFixture.event("list", 1))));
-    assertThat(late.value().get().failed().get()).isInstanceOf(JournalException.Closed.class);
+    assertThat(late.value().get().failed().get()).isInstanceOf(WalException.Closed.class);
   }
 
   @ParameterizedTest
@@ -267,7 +267,7 @@ class EmbeddedJournalTest {
   /**
    * Simulates a stalled disk: blocks the end of each sync until {@code SYNC_PERMITS} has a permit.
    */
-  public static final class StallingMetrics implements JournalMetrics, JournalMetrics.Factory {
+  public static final class StallingMetrics implements WalMetrics, WalMetrics.Factory {
     /** More permits than the test has syncs, so that no sync blocks. */
     private static final int AMPLE_PERMITS = 1000;
 
@@ -275,7 +275,7 @@ class EmbeddedJournalTest {
     private static final Semaphore SYNC_REACHED = new Semaphore(0);
 
     @Override
-    public JournalMetrics of(ClassicActorSystemProvider system) {
+    public WalMetrics of(ClassicActorSystemProvider system) {
       return this;
     }
 

@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.pekkoraft.FullTier;
+import io.pekkoraft.admin.WalException;
+import io.pekkoraft.admin.WalMetrics;
 import io.pekkoraft.internal.raft.wal.GroupCommit.AtomicWrite;
-import io.pekkoraft.journal.JournalException;
-import io.pekkoraft.journal.JournalMetrics;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -34,12 +34,12 @@ class GroupCommitTest {
 
   @TempDir Path directory;
 
-  private final List<JournalException.Failed> failures = new CopyOnWriteArrayList<>();
+  private final List<WalException.Failed> failures = new CopyOnWriteArrayList<>();
   private final CountingMetrics metrics = new CountingMetrics();
   private SegmentedLog log;
   private GroupCommit commits;
 
-  private static final class CountingMetrics implements JournalMetrics {
+  private static final class CountingMetrics implements WalMetrics {
     private final List<Integer> writesPerSync = new CopyOnWriteArrayList<>();
     private final AtomicInteger failed = new AtomicInteger();
 
@@ -126,15 +126,14 @@ class GroupCommitTest {
     var refused =
         commits.commit(
             () -> {
-              throw new JournalException.OutOfSequence("a", 1, 3);
+              throw new WalException.OutOfSequence("a", 1, 3);
             },
             1);
     var other = commitEvent(1);
     blocking.release();
 
     await(other);
-    assertThatThrownBy(() -> await(refused))
-        .hasCauseInstanceOf(JournalException.OutOfSequence.class);
+    assertThatThrownBy(() -> await(refused)).hasCauseInstanceOf(WalException.OutOfSequence.class);
     assertThat(commits.syncedBatches()).isEqualTo(2);
   }
 
@@ -150,12 +149,12 @@ class GroupCommitTest {
             },
             1);
 
-    assertThatThrownBy(() -> await(failing)).hasCauseInstanceOf(JournalException.Failed.class);
+    assertThatThrownBy(() -> await(failing)).hasCauseInstanceOf(WalException.Failed.class);
     CompletableFuture<Void> later = commitEvent(1);
     assertThat(later).isCompletedExceptionally();
     assertThatThrownBy(() -> await(later)).hasRootCause(diskError).hasMessageContaining("is gone");
     assertThatThrownBy(() -> await(commits.barrier()))
-        .hasCauseInstanceOf(JournalException.Failed.class);
+        .hasCauseInstanceOf(WalException.Failed.class);
     assertThat(failures).hasSize(1);
     assertThat(commits.syncedBatches()).isZero();
   }
@@ -205,7 +204,7 @@ class GroupCommitTest {
   @DisplayName("an exception from the metrics does not affect writes")
   void faultyMetrics() {
     var faulty =
-        new JournalMetrics() {
+        new WalMetrics() {
           @Override
           public void synced(int writes, long bytes, Duration duration) {
             throw new IllegalStateException("on purpose");

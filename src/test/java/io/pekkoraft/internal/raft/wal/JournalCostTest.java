@@ -6,8 +6,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.sun.management.ThreadMXBean;
+import io.pekkoraft.admin.WalException;
 import io.pekkoraft.internal.raft.wal.ModelDisk.Defect;
-import io.pekkoraft.journal.JournalException;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.util.ArrayList;
@@ -92,7 +92,7 @@ class JournalCostTest {
     try (var replay = replay("hot")) {
       replay.next();
       writeAndDeleteSegments(4);
-      assertThatThrownBy(() -> count(replay)).isInstanceOf(JournalException.Deleted.class);
+      assertThatThrownBy(() -> count(replay)).isInstanceOf(WalException.Deleted.class);
     }
   }
 

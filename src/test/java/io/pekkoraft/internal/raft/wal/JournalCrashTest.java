@@ -7,8 +7,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.pekkoraft.Seeds;
+import io.pekkoraft.admin.WalException;
 import io.pekkoraft.internal.raft.wal.ModelDisk.Defect;
-import io.pekkoraft.journal.JournalException;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -59,7 +59,7 @@ class JournalCrashTest {
       var story = new Story(seed, Defect.SHEARS_SECTORS);
       try {
         story.run();
-      } catch (JournalException.Damaged refused) {
+      } catch (WalException.Damaged refused) {
         losses++;
       }
       losses += story.reportedLosses;
@@ -72,7 +72,7 @@ class JournalCrashTest {
   @DisplayName("the model finds a missing sync")
   void missingSyncs(Defect defect) {
     assertThatThrownBy(() -> new Story(1, defect).run())
-        .isInstanceOfAny(AssertionError.class, JournalException.Damaged.class);
+        .isInstanceOfAny(AssertionError.class, WalException.Damaged.class);
   }
 
   /** The payloads of the events of one persistence id that are not deleted. */

@@ -9,8 +9,8 @@ import static io.pekkoraft.internal.raft.wal.JournalFixture.replayed;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.pekkoraft.admin.WalException;
 import io.pekkoraft.internal.common.files.FormatMarker;
-import io.pekkoraft.journal.JournalException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -171,7 +171,7 @@ class JournalDamageTest {
     Path copy = copyWith(directory.resolve(file.getFileName()), bytes -> read(file));
 
     assertThatThrownBy(() -> open(copy))
-        .isInstanceOf(JournalException.Damaged.class)
+        .isInstanceOf(WalException.Damaged.class)
         .hasMessageContaining("belongs to another journal");
   }
 
@@ -226,7 +226,7 @@ class JournalDamageTest {
       Path oldest = writeIdleEventAndDamage(wal, bytes -> flipped(bytes, OFFSET_IN_FIRST_EVENT));
 
       assertThatThrownBy(() -> writeAndDeleteSegments(wal))
-          .hasCauseInstanceOf(JournalException.Failed.class)
+          .hasCauseInstanceOf(WalException.Failed.class)
           .hasMessageContaining(oldest + "] is damaged at byte offset");
     }
   }
@@ -281,7 +281,7 @@ class JournalDamageTest {
 
   private static void assertRefused(Path directory, Path damaged) throws IOException {
     assertThatThrownBy(() -> open(directory))
-        .isInstanceOf(JournalException.Damaged.class)
+        .isInstanceOf(WalException.Damaged.class)
         .hasMessageContaining("has lost acknowledged writes")
         .hasMessageContaining(damaged.getFileName().toString())
         .hasMessageContaining("pekko-raft journal verify " + directory);

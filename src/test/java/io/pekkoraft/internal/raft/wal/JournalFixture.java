@@ -1,7 +1,7 @@
 package io.pekkoraft.internal.raft.wal;
 
+import io.pekkoraft.admin.WalMetrics;
 import io.pekkoraft.internal.raft.wal.PayloadSerializer.SerializedPayload;
-import io.pekkoraft.journal.JournalMetrics;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -31,10 +31,10 @@ final class JournalFixture {
   }
 
   static Wal open(Path directory, int segmentBytes) {
-    return open(directory, segmentBytes, JournalMetrics.NONE);
+    return open(directory, segmentBytes, WalMetrics.NONE);
   }
 
-  static Wal open(Path directory, int segmentBytes, JournalMetrics metrics) {
+  static Wal open(Path directory, int segmentBytes, WalMetrics metrics) {
     return Wal.open(
         new WalSettings(directory, segmentBytes),
         Optional.empty(),

@@ -5,8 +5,8 @@ import static io.pekkoraft.internal.raft.wal.JournalFixture.serialized;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.pekkoraft.admin.WalException;
 import io.pekkoraft.internal.raft.wal.PayloadSerializer.SerializedPayload;
-import io.pekkoraft.journal.JournalException;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.HexFormat;
@@ -94,12 +94,12 @@ class JournalFormatTest {
     for (int bit = 0; bit < good.length * 8; bit++) {
       byte[] bad = flipped(good, bit);
       assertThatThrownBy(() -> RecordFormat.read(ByteBuffer.wrap(bad)))
-          .isInstanceOf(JournalException.Damaged.class);
+          .isInstanceOf(WalException.Damaged.class);
     }
     for (int length = 0; length < good.length; length++) {
       byte[] truncated = Arrays.copyOf(good, length);
       assertThatThrownBy(() -> RecordFormat.read(ByteBuffer.wrap(truncated)))
-          .isInstanceOf(JournalException.Damaged.class);
+          .isInstanceOf(WalException.Damaged.class);
     }
   }
 

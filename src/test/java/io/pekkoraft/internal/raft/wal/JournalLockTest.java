@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.pekkoraft.ChildJvm;
 import io.pekkoraft.FullTier;
-import io.pekkoraft.journal.JournalException;
+import io.pekkoraft.admin.WalException;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -24,7 +24,7 @@ class JournalLockTest {
   void sameProcess() {
     try (Wal first = open(directory)) {
       assertThatThrownBy(() -> open(directory))
-          .isInstanceOf(JournalException.NotOpened.class)
+          .isInstanceOf(WalException.NotOpened.class)
           .hasMessageContaining(directory.toString())
           .hasMessageContaining("is in use by another process")
           .hasMessageContaining("pekko-raft.data-dir");
@@ -52,7 +52,7 @@ class JournalLockTest {
     Path file = Files.createFile(directory.resolve("file"));
 
     assertThatThrownBy(() -> open(file.resolve("below")))
-        .isInstanceOf(JournalException.NotOpened.class)
+        .isInstanceOf(WalException.NotOpened.class)
         .hasMessageContaining(file.resolve("below").toString());
   }
 

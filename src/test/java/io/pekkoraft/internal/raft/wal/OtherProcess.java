@@ -1,6 +1,6 @@
 package io.pekkoraft.internal.raft.wal;
 
-import io.pekkoraft.journal.JournalException;
+import io.pekkoraft.admin.WalException;
 import java.nio.file.Path;
 
 /**
@@ -13,7 +13,7 @@ final class OtherProcess {
   public static void main(String[] arguments) {
     try (Wal wal = JournalFixture.open(Path.of(arguments[0]))) {
       System.out.println("opened, with " + wal.syncedBatches() + " batches");
-    } catch (JournalException.NotOpened e) {
+    } catch (WalException.NotOpened e) {
       System.out.println(e.getMessage());
     }
   }

@@ -6,8 +6,8 @@ import static io.pekkoraft.internal.raft.wal.JournalFixture.replayed;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.pekkoraft.journal.JournalException;
-import io.pekkoraft.journal.JournalMetrics;
+import io.pekkoraft.admin.WalException;
+import io.pekkoraft.admin.WalMetrics;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -33,7 +33,7 @@ class ReopeningWalTest {
 
   @TempDir private Path temporary;
 
-  private final List<JournalException> errors = new CopyOnWriteArrayList<>();
+  private final List<WalException> errors = new CopyOnWriteArrayList<>();
   private Path directory;
   private ReopeningWal reopening;
 
@@ -45,8 +45,7 @@ class ReopeningWalTest {
     reopening =
         new ReopeningWal(
             (failed, onFailure) ->
-                Wal.open(
-                    settings, failed, JournalFixture.EXECUTORS, JournalMetrics.NONE, onFailure),
+                Wal.open(settings, failed, JournalFixture.EXECUTORS, WalMetrics.NONE, onFailure),
             readers,
             Duration.ZERO,
             errors::add);
@@ -98,7 +97,7 @@ class ReopeningWalTest {
     assertThat(stored).hasSizeBetween((int) failed - 1, (int) failed);
     await(append(stored.size() + 1L));
     assertThat(read()).hasSize(stored.size() + 1);
-    assertThat(errors.get(0)).isInstanceOf(JournalException.Failed.class);
+    assertThat(errors.get(0)).isInstanceOf(WalException.Failed.class);
   }
 
   @Test
@@ -126,7 +125,7 @@ class ReopeningWalTest {
   void notReopenedAfterClose() {
     await(append(1));
     reopening.close();
-    assertThatThrownBy(() -> await(append(2))).hasCauseInstanceOf(JournalException.Closed.class);
+    assertThatThrownBy(() -> await(append(2))).hasCauseInstanceOf(WalException.Closed.class);
   }
 
   @Test

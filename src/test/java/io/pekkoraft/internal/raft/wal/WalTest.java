@@ -13,7 +13,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.pekkoraft.Futures;
 import io.pekkoraft.Marker;
 import io.pekkoraft.StallingMetrics;
-import io.pekkoraft.journal.JournalException;
+import io.pekkoraft.admin.WalException;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -107,7 +107,7 @@ class WalTest {
       var other = wal.append(List.of(event("b", 1)));
 
       assertThatThrownBy(() -> await(duplicate))
-          .hasCauseInstanceOf(JournalException.OutOfSequence.class);
+          .hasCauseInstanceOf(WalException.OutOfSequence.class);
       assertThatThrownBy(() -> await(withGap))
           .hasMessageContaining("persistence id [a]")
           .hasMessageContaining("number 5");
@@ -153,11 +153,11 @@ class WalTest {
     wal.close();
 
     assertThatThrownBy(() -> append(wal, "a", 2, 2))
-        .hasCauseInstanceOf(JournalException.Closed.class)
+        .hasCauseInstanceOf(WalException.Closed.class)
         .hasMessageContaining(directory.toString());
-    assertThatThrownBy(() -> replayed(wal, "a")).hasCauseInstanceOf(JournalException.Closed.class);
+    assertThatThrownBy(() -> replayed(wal, "a")).hasCauseInstanceOf(WalException.Closed.class);
     assertThatThrownBy(() -> await(wal.highestSequenceNr("a")))
-        .hasCauseInstanceOf(JournalException.Closed.class);
+        .hasCauseInstanceOf(WalException.Closed.class);
     try (Wal again = open(directory)) {
       assertThat(replayed(again, "a")).hasSize(1);
     }
@@ -167,7 +167,7 @@ class WalTest {
   @DisplayName("closing the WAL aborts a running replay, and waits until the replay has ended")
   void closedDuringReplay() {
     assertThatThrownBy(() -> await(closeDuringReplay(Wal::close)))
-        .hasCauseInstanceOf(JournalException.Closed.class);
+        .hasCauseInstanceOf(WalException.Closed.class);
   }
 
   @Test

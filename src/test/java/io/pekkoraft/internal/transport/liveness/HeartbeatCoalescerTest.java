@@ -2,9 +2,9 @@ package io.pekkoraft.internal.transport.liveness;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.pekkoraft.GroupId;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.Term;
+import io.pekkoraft.admin.GroupId;
 import io.pekkoraft.internal.raft.protocol.Envelope;
 import io.pekkoraft.internal.raft.protocol.PeerMessage.TimeoutNow;
 import io.pekkoraft.internal.transport.NodeMessage;

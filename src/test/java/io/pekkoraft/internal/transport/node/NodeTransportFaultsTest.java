@@ -2,15 +2,14 @@ package io.pekkoraft.internal.transport.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.pekkoraft.ClientMessage;
 import io.pekkoraft.ConnectedNodes;
 import io.pekkoraft.FourEventLoops;
 import io.pekkoraft.FullTier;
-import io.pekkoraft.GroupId;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.RaftException.OutcomeUnknown;
 import io.pekkoraft.SumMachine.Add;
 import io.pekkoraft.Term;
+import io.pekkoraft.admin.GroupId;
 import io.pekkoraft.internal.raft.protocol.Envelope;
 import io.pekkoraft.internal.raft.protocol.PeerMessage.TimeoutNow;
 import io.pekkoraft.internal.transport.LocalPeers;
@@ -25,6 +24,7 @@ import io.pekkoraft.internal.transport.NodeMessage.ServiceRequest;
 import io.pekkoraft.internal.transport.PeerLocator;
 import io.pekkoraft.internal.transport.liveness.NodeEvent;
 import io.pekkoraft.internal.transport.request.ClientMessageFormat;
+import io.pekkoraft.protocol.ClientMessage;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;

@@ -2,8 +2,8 @@ package io.pekkoraft.bench.micro;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.pekkoraft.LogIndex;
-import io.pekkoraft.LogPosition;
 import io.pekkoraft.PeerId;
+import io.pekkoraft.admin.LogPosition;
 import io.pekkoraft.internal.raft.protocol.PeerMessage.AppendEntries;
 import io.pekkoraft.internal.raft.serialization.RaftCbor;
 import java.io.IOException;

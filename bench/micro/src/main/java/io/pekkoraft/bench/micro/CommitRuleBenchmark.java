@@ -1,9 +1,9 @@
 package io.pekkoraft.bench.micro;
 
-import io.pekkoraft.Configuration;
 import io.pekkoraft.LogIndex;
-import io.pekkoraft.LogPosition;
 import io.pekkoraft.PeerId;
+import io.pekkoraft.admin.Configuration;
+import io.pekkoraft.admin.LogPosition;
 import io.pekkoraft.internal.raft.rules.log.EntryList;
 import io.pekkoraft.internal.raft.rules.log.RaftLog;
 import io.pekkoraft.internal.raft.rules.replication.CommitRule;

@@ -1,8 +1,8 @@
 package io.pekkoraft.bench.micro;
 
-import io.pekkoraft.Bytes;
-import io.pekkoraft.LogEntry;
 import io.pekkoraft.Term;
+import io.pekkoraft.admin.Bytes;
+import io.pekkoraft.admin.LogEntry;
 import io.pekkoraft.internal.raft.rules.log.EntryBatch;
 import java.util.Collections;
 

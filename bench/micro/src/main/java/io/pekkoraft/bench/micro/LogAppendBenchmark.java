@@ -1,6 +1,6 @@
 package io.pekkoraft.bench.micro;
 
-import io.pekkoraft.LogPosition;
+import io.pekkoraft.admin.LogPosition;
 import io.pekkoraft.internal.raft.rules.log.EntryBatch;
 import io.pekkoraft.internal.raft.rules.log.EntryList;
 import io.pekkoraft.internal.raft.rules.log.RaftLog;

@@ -1,12 +1,13 @@
 package io.pekkoraft.bench.application;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
-import io.pekkoraft.RaftEvent.RoleChanged;
 import io.pekkoraft.RaftException.Overloaded;
-import io.pekkoraft.RaftStatus;
+import io.pekkoraft.admin.RaftEvent.RoleChanged;
+import io.pekkoraft.admin.RaftStatus;
 import io.pekkoraft.sharding.Entity;
 import io.pekkoraft.sharding.EntityTypeKey;
 import io.pekkoraft.sharding.javadsl.RaftSharding;
+import io.pekkoraft.store.javadsl.RaftStore;
 import java.lang.management.ManagementFactory;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -178,7 +179,7 @@ public final class Node {
 
   /** A snapshot of any group flushes the whole event store of its node. */
   private static void flushStateStores(ActorSystem<?> system) {
-    var admin = RaftSharding.get(system).groups().get(0).admin();
+    var admin = RaftStore.get(system).groups().get(0).admin();
     admin
         .peers()
         .forEach(

@@ -2,8 +2,8 @@ package io.pekkoraft.bench.peers;
 
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
-import io.pekkoraft.RaftEvent;
-import io.pekkoraft.RaftStatus;
+import io.pekkoraft.admin.RaftEvent;
+import io.pekkoraft.admin.RaftStatus;
 import java.io.File;
 import java.util.HashMap;
 import java.util.Map;

@@ -1,9 +1,9 @@
 package io.pekkoraft.bench.peers;
 
 import io.pekkoraft.PeerId;
-import io.pekkoraft.RaftSettings;
-import io.pekkoraft.RaftStatus.Role;
+import io.pekkoraft.admin.RaftStatus.Role;
 import io.pekkoraft.javadsl.RaftGroup;
+import io.pekkoraft.settings.RaftSettings;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;

@@ -2,13 +2,13 @@ package io.pekkoraft.bench.programs;
 
 import com.sun.management.OperatingSystemMXBean;
 import com.typesafe.config.ConfigFactory;
-import io.pekkoraft.ClientMessage;
 import io.pekkoraft.PeerId;
-import io.pekkoraft.RaftEvent;
-import io.pekkoraft.RaftSettings;
-import io.pekkoraft.RaftStatus;
+import io.pekkoraft.admin.RaftEvent;
+import io.pekkoraft.admin.RaftStatus;
 import io.pekkoraft.bench.peers.CommandCounter;
 import io.pekkoraft.javadsl.Raft;
+import io.pekkoraft.protocol.ClientMessage;
+import io.pekkoraft.settings.RaftSettings;
 import java.lang.management.ManagementFactory;
 import java.nio.file.Files;
 import java.nio.file.Path;

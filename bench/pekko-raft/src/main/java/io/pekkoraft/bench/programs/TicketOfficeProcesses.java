@@ -33,7 +33,7 @@ final class TicketOfficeProcesses implements AutoCloseable {
   private static final Map<String, String> PATH_PREFIX_BY_VARIANT =
       Map.of("replicated", "", "plain", "/plain");
   private static final Pattern LEADER_LINE =
-      Pattern.compile("(?<time>[0-9:.]+)  (?<peer>\\S+) leads (?<group>entities-\\d+), term \\d+");
+      Pattern.compile("(?<time>[0-9:.]+)  (?<peer>\\S+) leads (?<group>events-\\d+), term \\d+");
   private static final Path JAR = Path.of("../target/pekko-raft.jar").toAbsolutePath().normalize();
   private static final int CLUSTER_PORTS = 31_000;
   private static final int HTTP_PORTS = 31_100;

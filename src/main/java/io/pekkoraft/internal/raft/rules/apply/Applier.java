@@ -1,18 +1,18 @@
 package io.pekkoraft.internal.raft.rules.apply;
 
-import io.pekkoraft.Bytes;
 import io.pekkoraft.Command;
 import io.pekkoraft.CommandContext;
 import io.pekkoraft.CommandHandler;
 import io.pekkoraft.Effect;
-import io.pekkoraft.LogEntry;
 import io.pekkoraft.LogIndex;
-import io.pekkoraft.LogPosition;
 import io.pekkoraft.Query;
 import io.pekkoraft.QueryHandler;
 import io.pekkoraft.RaftException.CommandFailed;
 import io.pekkoraft.StateMachine;
 import io.pekkoraft.Term;
+import io.pekkoraft.admin.Bytes;
+import io.pekkoraft.admin.LogEntry;
+import io.pekkoraft.admin.LogPosition;
 import io.pekkoraft.internal.common.util.ApplicationCode;
 import io.pekkoraft.internal.common.util.ApplicationCode.ApplicationFailure;
 import io.pekkoraft.internal.raft.rules.log.RaftLog;

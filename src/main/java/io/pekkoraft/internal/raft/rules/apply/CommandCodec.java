@@ -1,6 +1,6 @@
 package io.pekkoraft.internal.raft.rules.apply;
 
-import io.pekkoraft.Bytes;
+import io.pekkoraft.admin.Bytes;
 import io.pekkoraft.internal.common.util.ApplicationCode.ApplicationFailure;
 
 /** Serializes the application's objects, such as commands and results. */

@@ -1,16 +1,16 @@
 package io.pekkoraft.internal.raft.rules.apply;
 
-import io.pekkoraft.Bytes;
-import io.pekkoraft.LogEntry;
 import io.pekkoraft.RaftException;
 import io.pekkoraft.RaftException.OutcomeUnknown;
 import io.pekkoraft.RaftException.Overloaded;
 import io.pekkoraft.RaftException.SessionExpired;
-import io.pekkoraft.SessionId;
+import io.pekkoraft.admin.Bytes;
+import io.pekkoraft.admin.LogEntry;
 import io.pekkoraft.internal.raft.rules.apply.Applier.CannotApplyException;
 import io.pekkoraft.internal.raft.rules.apply.Applier.Outcome;
 import io.pekkoraft.internal.raft.rules.session.SessionEntry;
 import io.pekkoraft.internal.raft.rules.session.SessionTable;
+import io.pekkoraft.protocol.SessionId;
 import java.util.function.Function;
 
 /**

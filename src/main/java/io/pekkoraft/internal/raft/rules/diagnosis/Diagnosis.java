@@ -1,14 +1,14 @@
 package io.pekkoraft.internal.raft.rules.diagnosis;
 
-import io.pekkoraft.Configuration;
-import io.pekkoraft.Diagnostic;
-import io.pekkoraft.Explanation;
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.PeerId;
-import io.pekkoraft.RaftSettings;
-import io.pekkoraft.RaftStatus.FollowerStatus;
-import io.pekkoraft.RaftStatus.FollowerStatus.State;
+import io.pekkoraft.admin.Configuration;
+import io.pekkoraft.admin.Diagnostic;
+import io.pekkoraft.admin.Explanation;
+import io.pekkoraft.admin.RaftStatus.FollowerStatus;
+import io.pekkoraft.admin.RaftStatus.FollowerStatus.State;
 import io.pekkoraft.internal.raft.rules.diagnosis.PeerFacts.LeaderFacts;
+import io.pekkoraft.settings.RaftSettings;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

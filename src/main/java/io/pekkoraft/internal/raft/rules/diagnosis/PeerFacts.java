@@ -1,11 +1,11 @@
 package io.pekkoraft.internal.raft.rules.diagnosis;
 
-import io.pekkoraft.Diagnostic;
-import io.pekkoraft.GroupId;
 import io.pekkoraft.LogIndex;
-import io.pekkoraft.LogPosition;
 import io.pekkoraft.PeerId;
-import io.pekkoraft.RaftStatus;
+import io.pekkoraft.admin.Diagnostic;
+import io.pekkoraft.admin.GroupId;
+import io.pekkoraft.admin.LogPosition;
+import io.pekkoraft.admin.RaftStatus;
 import io.pekkoraft.internal.raft.rules.apply.StateDigestComparison.Difference;
 import java.time.Duration;
 import java.util.List;

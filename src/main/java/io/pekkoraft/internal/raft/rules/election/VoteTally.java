@@ -1,7 +1,7 @@
 package io.pekkoraft.internal.raft.rules.election;
 
-import io.pekkoraft.Configuration;
 import io.pekkoraft.PeerId;
+import io.pekkoraft.admin.Configuration;
 import java.util.SortedSet;
 import java.util.TreeSet;
 

@@ -1,9 +1,9 @@
 package io.pekkoraft.internal.raft.rules.log;
 
-import io.pekkoraft.Bytes;
-import io.pekkoraft.LogEntry;
-import io.pekkoraft.LogEntry.Kind;
 import io.pekkoraft.Term;
+import io.pekkoraft.admin.Bytes;
+import io.pekkoraft.admin.LogEntry;
+import io.pekkoraft.admin.LogEntry.Kind;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.nio.ByteBuffer;

@@ -1,8 +1,8 @@
 package io.pekkoraft.internal.raft.rules.log;
 
-import io.pekkoraft.LogEntry;
-import io.pekkoraft.LogEntry.Kind;
 import io.pekkoraft.Term;
+import io.pekkoraft.admin.LogEntry;
+import io.pekkoraft.admin.LogEntry.Kind;
 import java.util.AbstractList;
 import java.util.ArrayList;
 import java.util.Collection;

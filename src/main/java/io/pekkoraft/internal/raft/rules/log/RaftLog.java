@@ -1,8 +1,8 @@
 package io.pekkoraft.internal.raft.rules.log;
 
-import io.pekkoraft.LogEntry;
 import io.pekkoraft.LogIndex;
-import io.pekkoraft.LogPosition;
+import io.pekkoraft.admin.LogEntry;
+import io.pekkoraft.admin.LogPosition;
 import io.pekkoraft.internal.common.util.SafetyViolation;
 import java.util.Optional;
 import java.util.function.BiConsumer;

@@ -2,13 +2,13 @@ package io.pekkoraft.internal.raft.rules.membership;
 
 import com.fasterxml.jackson.annotation.JsonFormat;
 import com.fasterxml.jackson.annotation.JsonFormat.Shape;
-import io.pekkoraft.Bytes;
-import io.pekkoraft.Configuration;
-import io.pekkoraft.GroupId;
-import io.pekkoraft.Incarnation;
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.PeerId;
-import io.pekkoraft.VersionedConfiguration;
+import io.pekkoraft.admin.Bytes;
+import io.pekkoraft.admin.Configuration;
+import io.pekkoraft.admin.GroupId;
+import io.pekkoraft.admin.Incarnation;
+import io.pekkoraft.admin.VersionedConfiguration;
 import io.pekkoraft.internal.common.util.CborFormat;
 import java.util.List;
 import java.util.SortedMap;

@@ -1,11 +1,11 @@
 package io.pekkoraft.internal.raft.rules.membership;
 
-import io.pekkoraft.Configuration;
 import io.pekkoraft.LogIndex;
-import io.pekkoraft.MembershipChange;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.RaftException.ChangeRefused;
-import io.pekkoraft.VersionedConfiguration;
+import io.pekkoraft.admin.Configuration;
+import io.pekkoraft.admin.MembershipChange;
+import io.pekkoraft.admin.VersionedConfiguration;
 import io.pekkoraft.internal.common.util.SafetyViolation;
 import java.util.Optional;
 import java.util.SortedSet;

@@ -1,9 +1,9 @@
 package io.pekkoraft.internal.raft.rules.membership;
 
-import io.pekkoraft.Configuration;
-import io.pekkoraft.GroupId;
-import io.pekkoraft.Incarnation;
 import io.pekkoraft.PeerId;
+import io.pekkoraft.admin.Configuration;
+import io.pekkoraft.admin.GroupId;
+import io.pekkoraft.admin.Incarnation;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;

@@ -1,9 +1,9 @@
 package io.pekkoraft.internal.raft.rules.replication;
 
-import io.pekkoraft.Configuration;
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.Term;
+import io.pekkoraft.admin.Configuration;
 import io.pekkoraft.internal.raft.rules.log.RaftLog;
 import java.util.function.Function;
 

@@ -1,8 +1,8 @@
 package io.pekkoraft.internal.raft.rules.replication;
 
-import io.pekkoraft.Configuration;
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.PeerId;
+import io.pekkoraft.admin.Configuration;
 import java.util.LinkedHashSet;
 import java.util.Map;
 import java.util.Set;

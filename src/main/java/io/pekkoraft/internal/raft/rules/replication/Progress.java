@@ -1,9 +1,9 @@
 package io.pekkoraft.internal.raft.rules.replication;
 
 import io.pekkoraft.LogIndex;
-import io.pekkoraft.LogPosition;
-import io.pekkoraft.RaftStatus.FollowerStatus;
-import io.pekkoraft.RaftStatus.FollowerStatus.State;
+import io.pekkoraft.admin.LogPosition;
+import io.pekkoraft.admin.RaftStatus.FollowerStatus;
+import io.pekkoraft.admin.RaftStatus.FollowerStatus.State;
 import io.pekkoraft.internal.common.util.InternalLimits;
 import io.pekkoraft.internal.raft.rules.log.EntryBatch;
 import io.pekkoraft.internal.raft.rules.log.RaftLog;

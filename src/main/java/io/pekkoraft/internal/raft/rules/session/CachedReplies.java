@@ -1,6 +1,6 @@
 package io.pekkoraft.internal.raft.rules.session;
 
-import io.pekkoraft.Bytes;
+import io.pekkoraft.admin.Bytes;
 
 /**
  * The cached replies of one session, in a ring buffer that is indexed by sequence number (thesis

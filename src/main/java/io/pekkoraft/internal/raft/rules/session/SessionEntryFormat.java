@@ -1,9 +1,9 @@
 package io.pekkoraft.internal.raft.rules.session;
 
-import io.pekkoraft.Bytes;
-import io.pekkoraft.LogEntry;
-import io.pekkoraft.SerialNumber;
-import io.pekkoraft.SessionId;
+import io.pekkoraft.admin.Bytes;
+import io.pekkoraft.admin.LogEntry;
+import io.pekkoraft.protocol.SerialNumber;
+import io.pekkoraft.protocol.SessionId;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 

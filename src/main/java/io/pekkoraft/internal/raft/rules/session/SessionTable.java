@@ -1,9 +1,9 @@
 package io.pekkoraft.internal.raft.rules.session;
 
-import io.pekkoraft.Bytes;
-import io.pekkoraft.SerialNumber;
-import io.pekkoraft.SessionId;
-import io.pekkoraft.SessionLimits;
+import io.pekkoraft.admin.Bytes;
+import io.pekkoraft.protocol.SerialNumber;
+import io.pekkoraft.protocol.SessionId;
+import io.pekkoraft.settings.SessionLimits;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.LinkedHashMap;

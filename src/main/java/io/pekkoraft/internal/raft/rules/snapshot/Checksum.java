@@ -1,6 +1,6 @@
 package io.pekkoraft.internal.raft.rules.snapshot;
 
-import io.pekkoraft.Bytes;
+import io.pekkoraft.admin.Bytes;
 import java.util.zip.CRC32C;
 
 /**

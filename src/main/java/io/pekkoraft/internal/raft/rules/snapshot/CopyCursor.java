@@ -1,6 +1,6 @@
 package io.pekkoraft.internal.raft.rules.snapshot;
 
-import io.pekkoraft.Bytes;
+import io.pekkoraft.admin.Bytes;
 
 /**
  * How far a follower has got with a copy. Any leader can continue from it.

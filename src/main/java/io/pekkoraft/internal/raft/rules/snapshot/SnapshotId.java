@@ -1,6 +1,6 @@
 package io.pekkoraft.internal.raft.rules.snapshot;
 
-import io.pekkoraft.LogPosition;
+import io.pekkoraft.admin.LogPosition;
 import java.util.Comparator;
 import java.util.Locale;
 

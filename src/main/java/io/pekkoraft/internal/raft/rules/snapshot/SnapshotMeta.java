@@ -1,7 +1,7 @@
 package io.pekkoraft.internal.raft.rules.snapshot;
 
-import io.pekkoraft.Bytes;
-import io.pekkoraft.LogPosition;
+import io.pekkoraft.admin.Bytes;
+import io.pekkoraft.admin.LogPosition;
 
 /**
  * The metadata of a snapshot (§7).

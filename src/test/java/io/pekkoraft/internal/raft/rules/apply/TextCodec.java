@@ -1,8 +1,8 @@
 package io.pekkoraft.internal.raft.rules.apply;
 
-import io.pekkoraft.Bytes;
 import io.pekkoraft.Command;
 import io.pekkoraft.Query;
+import io.pekkoraft.admin.Bytes;
 import io.pekkoraft.internal.common.util.ApplicationCode;
 import java.nio.charset.StandardCharsets;
 

@@ -3,9 +3,9 @@ package io.pekkoraft.internal.raft.rules.log;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.pekkoraft.Bytes;
-import io.pekkoraft.LogEntry;
 import io.pekkoraft.Term;
+import io.pekkoraft.admin.Bytes;
+import io.pekkoraft.admin.LogEntry;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Set;

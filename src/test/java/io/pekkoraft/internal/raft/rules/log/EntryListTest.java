@@ -2,10 +2,10 @@ package io.pekkoraft.internal.raft.rules.log;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.pekkoraft.Bytes;
-import io.pekkoraft.LogEntry;
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.Term;
+import io.pekkoraft.admin.Bytes;
+import io.pekkoraft.admin.LogEntry;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;

@@ -3,13 +3,13 @@ package io.pekkoraft.internal.raft.rules.membership;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.pekkoraft.Bytes;
-import io.pekkoraft.Configuration;
-import io.pekkoraft.GroupId;
-import io.pekkoraft.Incarnation;
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.PeerId;
-import io.pekkoraft.VersionedConfiguration;
+import io.pekkoraft.admin.Bytes;
+import io.pekkoraft.admin.Configuration;
+import io.pekkoraft.admin.GroupId;
+import io.pekkoraft.admin.Incarnation;
+import io.pekkoraft.admin.VersionedConfiguration;
 import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.Map;

@@ -2,11 +2,11 @@ package io.pekkoraft.internal.raft.rules.membership;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.pekkoraft.Configuration;
 import io.pekkoraft.LogIndex;
-import io.pekkoraft.MembershipChange;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.RaftException.ChangeRefused;
+import io.pekkoraft.admin.Configuration;
+import io.pekkoraft.admin.MembershipChange;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SortedSet;

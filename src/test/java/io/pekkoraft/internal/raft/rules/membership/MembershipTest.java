@@ -4,13 +4,13 @@ import static io.pekkoraft.PeerId.setOf;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.pekkoraft.Configuration;
 import io.pekkoraft.LogIndex;
-import io.pekkoraft.MembershipChange;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.RaftException.ChangeRefused;
 import io.pekkoraft.RaftException.ChangeRefused.Reason;
-import io.pekkoraft.VersionedConfiguration;
+import io.pekkoraft.admin.Configuration;
+import io.pekkoraft.admin.MembershipChange;
+import io.pekkoraft.admin.VersionedConfiguration;
 import io.pekkoraft.internal.common.util.SafetyViolation;
 import java.util.Random;
 import java.util.TreeMap;

@@ -2,12 +2,12 @@ package io.pekkoraft.internal.raft.rules.replication;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.pekkoraft.Configuration;
-import io.pekkoraft.LogEntry;
 import io.pekkoraft.LogIndex;
-import io.pekkoraft.LogPosition;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.Term;
+import io.pekkoraft.admin.Configuration;
+import io.pekkoraft.admin.LogEntry;
+import io.pekkoraft.admin.LogPosition;
 import io.pekkoraft.internal.raft.rules.log.EntryList;
 import io.pekkoraft.internal.raft.rules.log.RaftLog;
 import java.util.Arrays;

@@ -2,8 +2,8 @@ package io.pekkoraft.internal.raft.rules.replication;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.pekkoraft.Configuration;
 import io.pekkoraft.PeerId;
+import io.pekkoraft.admin.Configuration;
 import java.util.List;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;

@@ -2,11 +2,11 @@ package io.pekkoraft.internal.raft.rules.replication;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.pekkoraft.LogEntry;
 import io.pekkoraft.LogIndex;
-import io.pekkoraft.LogPosition;
-import io.pekkoraft.RaftStatus.FollowerStatus.State;
 import io.pekkoraft.Term;
+import io.pekkoraft.admin.LogEntry;
+import io.pekkoraft.admin.LogPosition;
+import io.pekkoraft.admin.RaftStatus.FollowerStatus.State;
 import io.pekkoraft.internal.common.util.InternalLimits;
 import io.pekkoraft.internal.raft.rules.log.EntryBatch;
 import io.pekkoraft.internal.raft.rules.log.EntryList;

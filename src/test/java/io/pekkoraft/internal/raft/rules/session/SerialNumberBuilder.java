@@ -1,7 +1,7 @@
 package io.pekkoraft.internal.raft.rules.session;
 
-import io.pekkoraft.SerialNumber;
-import io.pekkoraft.SessionId;
+import io.pekkoraft.protocol.SerialNumber;
+import io.pekkoraft.protocol.SessionId;
 
 /** Builds a {@link SerialNumber}: {@code serial(session, 2).lowestUnanswered(1)}. */
 public record SerialNumberBuilder(SessionId session, long sequence) {

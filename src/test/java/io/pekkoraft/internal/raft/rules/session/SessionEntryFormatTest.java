@@ -3,13 +3,13 @@ package io.pekkoraft.internal.raft.rules.session;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.pekkoraft.Bytes;
-import io.pekkoraft.LogEntry;
-import io.pekkoraft.SerialNumber;
-import io.pekkoraft.SessionId;
-import io.pekkoraft.SessionLimits;
 import io.pekkoraft.Term;
+import io.pekkoraft.admin.Bytes;
+import io.pekkoraft.admin.LogEntry;
 import io.pekkoraft.internal.raft.rules.log.EntryBatch;
+import io.pekkoraft.protocol.SerialNumber;
+import io.pekkoraft.protocol.SessionId;
+import io.pekkoraft.settings.SessionLimits;
 import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.stream.Stream;

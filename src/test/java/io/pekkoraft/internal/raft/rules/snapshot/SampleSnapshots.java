@@ -1,9 +1,9 @@
 package io.pekkoraft.internal.raft.rules.snapshot;
 
-import io.pekkoraft.Bytes;
 import io.pekkoraft.LogIndex;
-import io.pekkoraft.LogPosition;
 import io.pekkoraft.Term;
+import io.pekkoraft.admin.Bytes;
+import io.pekkoraft.admin.LogPosition;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.SplittableRandom;

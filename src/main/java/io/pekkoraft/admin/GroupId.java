@@ -1,0 +1,19 @@
+package io.pekkoraft.admin;
+
+/**
+ * Identifies a group independently of its name: a random number that is drawn when the group is
+ * formed.
+ */
+public record GroupId(long value) {
+  /** Stands for no group, for example in the status of a peer that has not joined a group yet. */
+  public static final GroupId NONE = new GroupId(0);
+
+  public static GroupId of(long value) {
+    return new GroupId(value);
+  }
+
+  @Override
+  public String toString() {
+    return equals(NONE) ? "none" : Long.toHexString(value);
+  }
+}

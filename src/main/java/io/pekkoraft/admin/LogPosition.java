@@ -1,0 +1,27 @@
+package io.pekkoraft.admin;
+
+import io.pekkoraft.LogIndex;
+import io.pekkoraft.Term;
+
+/**
+ * An entry's index together with its term. If two logs contain the same position, they are
+ * identical up to that position (Log Matching Property, §5.3).
+ */
+public record LogPosition(Term term, LogIndex index) {
+  /** The position before the first entry, which every log contains. */
+  public static final LogPosition ORIGIN = new LogPosition(Term.ZERO, LogIndex.ZERO);
+
+  /**
+   * Whether a log that ends here is at least as up-to-date as one that ends at {@code other}. The
+   * log whose last term is later is more up-to-date. If the terms are equal, the longer log is more
+   * up-to-date (§5.4.1).
+   */
+  public boolean isAtLeastAsUpToDateAs(LogPosition other) {
+    return term.equals(other.term) ? index.isAtLeast(other.index) : term.isNewerThan(other.term);
+  }
+
+  @Override
+  public String toString() {
+    return index + "@" + term;
+  }
+}

@@ -1,0 +1,581 @@
+package io.pekkoraft.admin;
+
+import io.pekkoraft.LogIndex;
+import io.pekkoraft.PeerId;
+import io.pekkoraft.Term;
+import io.pekkoraft.javadsl.RaftAdmin;
+import java.time.Duration;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.SortedSet;
+
+/**
+ * An event of a peer, such as a change of its role. These events are published on the actor
+ * system's {@code EventStream}. To subscribe: {@code system.eventStream().tell(new
+ * EventStream.Subscribe<>(RaftEvent.class, subscriber))}.
+ *
+ * <p>New versions may add events and record components: code that distinguishes the event types
+ * needs a default branch.
+ */
+public sealed interface RaftEvent {
+  /** The name of the peer's group. */
+  String group();
+
+  /** The peer that the event is about. */
+  PeerId peer();
+
+  /**
+   * The event as text. It continues a sentence that begins with the peer's name: {@code is LEADER
+   * in term 3}.
+   */
+  String description();
+
+  /** Whether an operator may need to act. Such events are logged at WARN or ERROR. */
+  default boolean isWarning() {
+    return false;
+  }
+
+  /** Whether the event is part of normal operation. Such events are logged at DEBUG. */
+  default boolean isRoutine() {
+    return false;
+  }
+
+  // Leadership.
+
+  /** The role, the term or the known leader of the peer has changed. */
+  record RoleChanged(
+      String group, PeerId peer, RaftStatus.Role role, Term term, Optional<PeerId> leader)
+      implements RaftEvent {
+    @Override
+    public String description() {
+      var roleAndTerm = "is " + role + " in term " + term;
+      return role == RaftStatus.Role.LEADER
+          ? roleAndTerm
+          : roleAndTerm + leader.map(id -> "; the leader is " + id).orElse("; no leader is known");
+    }
+
+    @Override
+    public boolean isRoutine() {
+      return role != RaftStatus.Role.LEADER && leader.isEmpty();
+    }
+  }
+
+  /**
+   * The leader steps down because no quorum has answered it for an election timeout (check-quorum,
+   * thesis §6.2).
+   *
+   * @param silent the voters that did not answer
+   * @param timeWithoutQuorum the time since a quorum last answered
+   */
+  record QuorumLost(
+      String group, PeerId peer, Term term, SortedSet<PeerId> silent, Duration timeWithoutQuorum)
+      implements RaftEvent {
+    public QuorumLost {
+      silent = PeerId.sorted(silent);
+    }
+
+    @Override
+    public String description() {
+      return String.format(
+          Locale.ROOT,
+          "steps down in term %s: it has not heard from a quorum for %d ms. Check that the peers"
+              + " %s, which did not reply, are running and reachable",
+          term,
+          timeWithoutQuorum.toMillis(),
+          silent);
+    }
+
+    @Override
+    public boolean isWarning() {
+      return true;
+    }
+  }
+
+  /**
+   * The peer knows a leader again, after it stepped down with {@link QuorumLost}.
+   *
+   * @param timeWithoutQuorum the time since a quorum last answered this peer while it was the
+   *     leader
+   */
+  record QuorumRegained(
+      String group, PeerId peer, Term term, PeerId leader, Duration timeWithoutQuorum)
+      implements RaftEvent {
+    @Override
+    public String description() {
+      return String.format(
+          Locale.ROOT,
+          "has a leader again, %d ms after it last heard from a quorum: %s leads in term %s",
+          timeWithoutQuorum.toMillis(),
+          leader,
+          term);
+    }
+  }
+
+  /** The leader starts to transfer leadership (thesis §3.10). */
+  record LeadershipTransferStarted(String group, PeerId peer, Term term, PeerId to, Cause cause)
+      implements RaftEvent {
+    /** Why leadership is transferred. */
+    public enum Cause {
+      /** An operator or the application requested it. */
+      REQUESTED,
+      /** The leader is about to be stopped. */
+      STOPPING,
+      /** The successor is preferred as leader ({@code pekko-raft.leadership}). */
+      PREFERRED_LEADER,
+      /** The leader's disk is stalled. */
+      DISK_STALLED,
+      /** The leader's disk is nearly full, and a quorum of other voters has room. */
+      DISK_FULL,
+      /** The leader cannot apply a committed entry that another peer may be able to apply. */
+      APPLY_FAILED
+    }
+
+    @Override
+    public String description() {
+      var why =
+          switch (cause) {
+            case REQUESTED -> "an operator or the application requested it";
+            case STOPPING -> peer + " is about to stop";
+            case PREFERRED_LEADER -> to + " is preferred as leader";
+            case DISK_STALLED -> "the disk of " + peer + " is stalled";
+            case DISK_FULL -> "the disk of " + peer + " is nearly full";
+            case APPLY_FAILED -> peer + " can't apply a committed entry";
+          };
+      return "starts to transfer leadership to " + to + " in term " + term + ", because " + why;
+    }
+  }
+
+  /** A leadership transfer has ended. */
+  record LeadershipTransferEnded(String group, PeerId peer, Term term, PeerId to, Outcome outcome)
+      implements RaftEvent {
+    /** How a leadership transfer ended. */
+    public enum Outcome {
+      /** The successor was told to become a candidate, and the peer no longer leads. */
+      COMPLETED,
+      /** The transfer took too long. */
+      TIMED_OUT,
+      /** The peer stopped leading for another reason. */
+      SUPERSEDED
+    }
+
+    @Override
+    public String description() {
+      return switch (outcome) {
+        case COMPLETED -> "has completed the leadership transfer to " + to;
+        case TIMED_OUT -> aborted("the transfer timed out");
+        case SUPERSEDED -> aborted(peer + " stopped leading for another reason");
+      };
+    }
+
+    private String aborted(String why) {
+      return "has aborted the leadership transfer to "
+          + to
+          + ", because "
+          + why
+          + ". If you requested the transfer, request it again; otherwise no action is needed";
+    }
+
+    @Override
+    public boolean isWarning() {
+      return outcome != Outcome.COMPLETED;
+    }
+  }
+
+  // Membership.
+
+  /**
+   * The peer has formed or joined a group.
+   *
+   * @param groupId identifies the group independently of its name
+   * @param founders the initial peers of the group, if this peer is one of them; empty if a leader
+   *     has added this peer
+   */
+  record GroupJoined(String group, PeerId peer, GroupId groupId, SortedSet<PeerId> founders)
+      implements RaftEvent {
+    public GroupJoined {
+      founders = PeerId.sorted(founders);
+    }
+
+    @Override
+    public String description() {
+      return founders.isEmpty()
+          ? "was added to the group with id " + groupId
+          : "belongs to the group with id " + groupId + ", founded by " + founders;
+    }
+  }
+
+  /**
+   * The peer has not been able to form or join a group after repeated attempts.
+   *
+   * @param problem the reason, and what to do about it
+   * @param isWarning false while other founders of the group may still be starting
+   */
+  record GroupNotJoined(String group, PeerId peer, String problem, boolean isWarning)
+      implements RaftEvent {
+    @Override
+    public String description() {
+      return problem;
+    }
+  }
+
+  /**
+   * The peer has ignored messages of another group. Published at most once a minute for each
+   * sender.
+   *
+   * @param senderGroup the id of the sender's group
+   * @param ownGroup the id of this peer's group
+   */
+  record OtherGroupDetected(
+      String group, PeerId peer, PeerId from, GroupId senderGroup, GroupId ownGroup)
+      implements RaftEvent {
+    @Override
+    public String description() {
+      return "ignores messages from peer "
+          + from
+          + ", which belongs to another group (id "
+          + senderGroup
+          + " instead of "
+          + ownGroup
+          + "). Check the node addresses on all nodes. If they are correct, the group was founded"
+          + " twice: see \"Two groups have the same name\" in docs/operations/failures.md";
+    }
+
+    @Override
+    public boolean isWarning() {
+      return true;
+    }
+  }
+
+  /**
+   * The peer has switched to a new configuration (§6), or has learned that its current
+   * configuration is committed.
+   *
+   * @param committed false if the configuration may still be rolled back
+   */
+  record ConfigurationChanged(
+      String group, PeerId peer, VersionedConfiguration configuration, boolean committed)
+      implements RaftEvent {
+    @Override
+    public String description() {
+      return String.format(
+          Locale.ROOT,
+          committed
+              ? "has learned that configuration version %s is committed: %s"
+              : "uses configuration version %s: %s",
+          configuration.version(),
+          configuration.configuration().description());
+    }
+
+    @Override
+    public boolean isRoutine() {
+      return true;
+    }
+  }
+
+  /**
+   * The group has recorded a different incarnation for this peer, because the peer has lost its
+   * disk or was started with another data directory. The peer neither votes nor leads until it is
+   * started with its former data, or is removed from the group and added again.
+   *
+   * @param reporter the peer that has reported the mismatch
+   */
+  record IncarnationMismatch(String group, PeerId peer, PeerId reporter) implements RaftEvent {
+    @Override
+    public String description() {
+      return "has lost its disk or was started with another data directory: peer "
+          + reporter
+          + " knows it under another incarnation. Until this is corrected, "
+          + peer
+          + " neither votes nor leads. Restart it with its former data directory. If that directory"
+          + " is lost, remove "
+          + peer
+          + " from the group and add it again";
+    }
+
+    @Override
+    public boolean isWarning() {
+      return true;
+    }
+  }
+
+  // Snapshots.
+
+  /**
+   * The peer has written a snapshot of its own state, so that it can discard log entries (§7).
+   *
+   * @param length the size of the snapshot in bytes
+   */
+  record SnapshotTaken(String group, PeerId peer, LogPosition position, long length)
+      implements RaftEvent {
+    @Override
+    public String description() {
+      return "has taken a snapshot of " + length + " bytes at " + describe(position);
+    }
+  }
+
+  /**
+   * The peer is receiving a snapshot from its leader. Published when {@code percent} changes.
+   *
+   * @param length the size of the snapshot in bytes; an estimate for data in the event store
+   * @param percent how much of the snapshot the peer has on disk, rounded down to a multiple of 10
+   */
+  record ReceivingSnapshot(
+      String group, PeerId peer, LogPosition position, long length, int percent)
+      implements RaftEvent {
+    @Override
+    public String description() {
+      return String.format(
+          Locale.ROOT,
+          "has received %d %% of the leader's snapshot at %s, which has %d bytes",
+          percent,
+          describe(position),
+          length);
+    }
+  }
+
+  /**
+   * The peer has restored its state from a snapshot: after a start, or because its leader has sent
+   * one (§7).
+   *
+   * @param length the size of the snapshot in bytes
+   */
+  record SnapshotInstalled(String group, PeerId peer, LogPosition position, long length)
+      implements RaftEvent {
+    @Override
+    public String description() {
+      return "has restored its state from a snapshot of "
+          + length
+          + " bytes at "
+          + describe(position);
+    }
+  }
+
+  /** The peer could not write or receive a snapshot. It tries again later. */
+  record SnapshotFailed(String group, PeerId peer, LogPosition position, String reason)
+      implements RaftEvent {
+    @Override
+    public String description() {
+      return "could not write or receive the snapshot at "
+          + describe(position)
+          + ", and tries again later. If this repeats, check the free disk space and the state's"
+          + " serializer. Cause: "
+          + reason;
+    }
+
+    @Override
+    public boolean isWarning() {
+      return true;
+    }
+  }
+
+  /**
+   * A follower and the leader have different states after the same entries ({@code
+   * pekko-raft.monitoring.state-check}). Published by the leader. While the states differ, the
+   * leader's {@link Explanation} contains a {@link Diagnostic.StateDiverged}, whose description
+   * says what to do.
+   *
+   * @param equalAt the last index at which the states are known to have been equal, or 0
+   * @param differentAt the first index at which the states are known to differ
+   */
+  record StateDiverged(
+      String group, PeerId peer, PeerId follower, LogIndex equalAt, LogIndex differentAt)
+      implements RaftEvent {
+    @Override
+    public String description() {
+      return new Diagnostic.StateDiverged(follower, equalAt, differentAt).description();
+    }
+
+    @Override
+    public boolean isWarning() {
+      return true;
+    }
+  }
+
+  // Problems.
+
+  /**
+   * A write of the peer has been in progress for longer than {@code
+   * pekko-raft.leadership.disk-timeout}.
+   *
+   * @param duration how long the write has been in progress
+   */
+  record DiskStalled(String group, PeerId peer, Duration duration) implements RaftEvent {
+    @Override
+    public String description() {
+      return new Diagnostic.DiskStalled(duration).description()
+          + ". Check the disk for other load and for errors";
+    }
+
+    @Override
+    public boolean isWarning() {
+      return true;
+    }
+  }
+
+  /**
+   * The write that {@link DiskStalled} reported has ended.
+   *
+   * @param duration how long the write took
+   */
+  record DiskRecovered(String group, PeerId peer, Duration duration) implements RaftEvent {
+    @Override
+    public String description() {
+      return String.format(
+          Locale.ROOT,
+          "no longer waits for its disk: the stalled write took %d ms",
+          duration.toMillis());
+    }
+  }
+
+  /**
+   * The peer has lost the end of its journal, or its snapshot. The group's leader repairs it. Until
+   * then the peer does not lead, and does not vote if its journal is affected.
+   *
+   * @param loss which data is lost, and what the repair needs
+   */
+  record DataLost(String group, PeerId peer, String loss) implements RaftEvent {
+    @Override
+    public String description() {
+      return new Diagnostic.DataLost(loss).description();
+    }
+
+    @Override
+    public boolean isWarning() {
+      return true;
+    }
+  }
+
+  /** The peer has everything again that {@link DataLost} reported. */
+  record DataRepaired(String group, PeerId peer) implements RaftEvent {
+    @Override
+    public String description() {
+      return "is repaired: it has received the lost data from its leader";
+    }
+  }
+
+  /**
+   * The leader has refused proposals (commands that it was asked to append to the log). For each
+   * reason, the first refusal is published at once. Further refusals within a second are only
+   * counted. Their number is published with the first refusal or heartbeat after that interval, or
+   * when the leader steps down.
+   *
+   * @param count the number of refused proposals since the last such event
+   */
+  record ProposalsRefused(String group, PeerId peer, Reason reason, long count)
+      implements RaftEvent {
+    /** Why the proposals were refused. */
+    public enum Reason {
+      /** The leader is transferring leadership. */
+      TRANSFERRING_LEADERSHIP,
+      /**
+       * A limit is reached, such as the number of pending commands or the memory budget, or the
+       * leader cannot apply a committed entry.
+       */
+      OVERLOADED,
+      /** The command is larger than {@code pekko-raft.proposals.max-command-size}. */
+      TOO_LARGE,
+      /** The command cannot be serialized and deserialized. */
+      NOT_SERIALIZABLE
+    }
+
+    @Override
+    public String description() {
+      var commands = count == 1 ? "1 command" : count + " commands";
+      return "has refused " + commands + ", because " + causeAndRemedy();
+    }
+
+    private String causeAndRemedy() {
+      return switch (reason) {
+        case TRANSFERRING_LEADERSHIP ->
+            "it is transferring leadership. A refused command can be sent again";
+        case OVERLOADED ->
+            "it is overloaded or can't apply a committed entry. A refused command can be sent again"
+                + " later. If this continues, `pekko-raft ctl explain` shows the cause";
+        case TOO_LARGE ->
+            "the size limit for a command was exceeded. Send smaller commands, or raise"
+                + " pekko-raft.proposals.max-command-size";
+        case NOT_SERIALIZABLE ->
+            "serialization failed. Let the command's class implement CborSerializable, or bind a"
+                + " serializer to it";
+      };
+    }
+
+    @Override
+    public boolean isWarning() {
+      return reason != Reason.TRANSFERRING_LEADERSHIP;
+    }
+  }
+
+  /**
+   * The peer cannot apply a committed entry, and applies no later entries. The peer tries again
+   * after each backoff. The entry can be {@linkplain RaftAdmin#skipEntry skipped}.
+   */
+  record ApplyFailed(String group, PeerId peer, LogIndex index, String reason)
+      implements RaftEvent {
+    @Override
+    public String description() {
+      return "can't apply the entry at index "
+          + index
+          + ", so it applies no later entries and keeps retrying. If this persists, fix the command"
+          + " handler or skip the entry with `pekko-raft ctl skip-entry`. Cause: "
+          + reason;
+    }
+
+    @Override
+    public boolean isWarning() {
+      return true;
+    }
+  }
+
+  /**
+   * The entry that {@link ApplyFailed} reported has been applied or skipped.
+   *
+   * @param duration the time since the peer first failed to apply it
+   */
+  record ApplyResumed(String group, PeerId peer, LogIndex index, Duration duration)
+      implements RaftEvent {
+    @Override
+    public String description() {
+      return "applies entries again after "
+          + duration.toMillis()
+          + " ms: the entry at index "
+          + index
+          + " was applied or skipped";
+    }
+  }
+
+  /**
+   * A peer has failed.
+   *
+   * @param reason the message of the error
+   * @param restartIn the time until the peer is restarted; empty if it is not restarted
+   */
+  record PeerFailed(String group, PeerId peer, String reason, Optional<Duration> restartIn)
+      implements RaftEvent {
+    @Override
+    public String description() {
+      return restartIn
+          .map(
+              wait ->
+                  String.format(
+                      Locale.ROOT,
+                      "failed and will be restarted in %d ms: %s",
+                      wait.toMillis(),
+                      reason))
+          .orElse(
+              "failed and will not be restarted, because it has detected a violation of Raft's"
+                  + " safety rules. If a node was started from an old copy of its data directory,"
+                  + " replace that node and restart this one. Otherwise replace this node. Cause: "
+                  + reason);
+    }
+
+    @Override
+    public boolean isWarning() {
+      return true;
+    }
+  }
+
+  private static String describe(LogPosition position) {
+    return "index " + position.index() + " (term " + position.term() + ")";
+  }
+}

@@ -1,0 +1,11 @@
+package io.pekkoraft.admin;
+
+/**
+ * The running queries of one node that read the same feed, such as a projection's.
+ *
+ * @param query such as {@code events by tag orders}. All queries by persistence id share one name
+ * @param readers their number
+ * @param lagMillis of the slowest: the age of the events that its stream works on or waits for; 0
+ *     if it has taken all. Buffers further down the stream do not count
+ */
+public record ReaderLag(String node, String query, int readers, long lagMillis) {}

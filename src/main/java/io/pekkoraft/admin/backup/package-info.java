@@ -1,0 +1,8 @@
+/**
+ * For administration: the values and errors of backups, restores and the archive. The entry point
+ * is {@code RaftStore.backups()}.
+ */
+@NullMarked
+package io.pekkoraft.admin.backup;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,55 @@
+package io.pekkoraft.internal.http;
+
+import java.util.Optional;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.apache.pekko.http.javadsl.server.AllDirectives;
+import org.apache.pekko.http.javadsl.server.Route;
+
+/**
+ * Directives for a route that serves admin requests. The route itself checks the admin token, so it
+ * is protected under every path that it is mounted at.
+ */
+public abstract class AdminDirectives extends AllDirectives {
+  protected AdminDirectives() {}
+
+  /**
+   * Accepts POST, and writes the {@link AuditLog}. If {@code pekko-raft.http} has an admin token, a
+   * request without this token gets status 401. The route must be bound by {@link RaftHttp}: any
+   * other server doesn't know the token, and answers each request to this route with status 500.
+   */
+  protected final Route adminPost(Supplier<Route> inner) {
+    return post(
+        () ->
+            extractRequest(
+                request ->
+                    new AuditLog()
+                        .around(request, () -> unless(AdminGuard.refusal(request), inner))));
+  }
+
+  /**
+   * Like {@link #adminPost}, for a request that returns the application's data and changes nothing.
+   * A read-only server also serves it.
+   */
+  protected final Route adminRead(Supplier<Route> inner) {
+    return post(() -> extractRequest(request -> unless(AdminGuard.refusalToRead(request), inner)));
+  }
+
+  /** Responds with the JSON of a result. */
+  final Route answer(CompletionStage<?> result) {
+    return completeWithFuture(result.thenApply(RaftJson::ok));
+  }
+
+  /**
+   * Passes the {@linkplain JsonBody body} to an action, and responds with the JSON of its result.
+   */
+  final <T extends Record> Supplier<Route> answer(
+      Class<T> body, Function<T, CompletionStage<?>> action) {
+    return () -> extractRequest(request -> answer(action.apply(JsonBody.of(request, body))));
+  }
+
+  private Route unless(Optional<Problem> refusal, Supplier<Route> inner) {
+    return refusal.map(problem -> complete(problem.response())).orElseGet(inner);
+  }
+}

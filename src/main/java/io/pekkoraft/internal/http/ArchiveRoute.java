@@ -1,0 +1,132 @@
+package io.pekkoraft.internal.http;
+
+import io.pekkoraft.admin.backup.BackupException;
+import io.pekkoraft.internal.admin.api.ArchiveApi.EntityRequest;
+import io.pekkoraft.internal.admin.api.ArchiveApi.RangesRequest;
+import io.pekkoraft.internal.admin.api.ArchiveApi.Reply;
+import io.pekkoraft.internal.admin.api.EntityApi.EventsPage;
+import io.pekkoraft.internal.admin.archive.ArchiveNode;
+import io.pekkoraft.internal.admin.archive.ArchiveReads;
+import io.pekkoraft.internal.common.util.Causes;
+import io.pekkoraft.internal.common.util.PersistenceIds;
+import io.pekkoraft.internal.eventstore.EventPage;
+import io.pekkoraft.internal.eventstore.SequenceConflict;
+import io.pekkoraft.store.javadsl.RaftStore;
+import io.pekkoraft.store.javadsl.StoredEntities;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
+import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.http.javadsl.model.StatusCodes;
+import org.apache.pekko.http.javadsl.server.PathMatchers;
+import org.apache.pekko.http.javadsl.server.Route;
+
+/**
+ * The routes of this node's archive. They need the admin token, if one is set.
+ *
+ * <pre>
+ *   POST /raft/archive/ranges     {"verify"?}                          what can be restored
+ *   POST /raft/archive/events     {"type", "entity", "time", "from"?}  a page of events as of a time
+ *   POST /raft/archive/undelete   {"type", "entity", "time"}           409 if the entity exists
+ *   POST /raft/archive/claim                                           409 if it needs no consent
+ * </pre>
+ */
+final class ArchiveRoute extends AdminDirectives {
+  private static final int PAGE_SIZE = 1000;
+
+  private final ArchiveNode node;
+  private final RaftStore store;
+
+  ArchiveRoute(ActorSystem<?> system) {
+    this.node = ArchiveNode.get(system);
+    this.store = RaftStore.get(system);
+  }
+
+  Route route() {
+    return pathPrefix(
+        PathMatchers.segment("raft").slash("archive"),
+        () ->
+            concat(
+                path("ranges", () -> adminRead(answer(RangesRequest.class, this::ranges))),
+                path("events", () -> adminRead(answer(EntityRequest.class, this::events))),
+                path("claim", () -> adminPost(() -> answer(withConflicts(node.claim())))),
+                path("undelete", () -> adminPost(answer(EntityRequest.class, this::undelete)))));
+  }
+
+  private ArchiveReads reads() {
+    return node.reads()
+        .orElseThrow(
+            () ->
+                new ProblemException(
+                    StatusCodes.CONFLICT,
+                    "This node has no archive. Set pekko-raft.archive.location."));
+  }
+
+  private CompletionStage<?> ranges(RangesRequest request) {
+    return reply(
+        reads().ranges(request.verify().orElse(false)),
+        "ranges",
+        CompletableFuture::completedStage);
+  }
+
+  private CompletionStage<?> events(EntityRequest request) {
+    return reply(
+        reads().entity(idOf(request), request.time()),
+        "page",
+        copy -> {
+          var entities = store.storedEntities(request.type());
+          var page = copy.events(request.from().orElse(1L), PAGE_SIZE);
+          var views =
+              StoredEntities.storedEvents(page).stream()
+                  .map(event -> EntitiesRoute.view(event, entities))
+                  .toList();
+          return CompletableFuture.completedStage(
+              new EventsPage(
+                  entities.groupOf(request.entity()),
+                  views,
+                  Optional.of(page).filter(EventPage::hasMore).map(EventPage::nextSequenceNr)));
+        });
+  }
+
+  private CompletionStage<?> undelete(EntityRequest request) {
+    return reply(
+        reads().entity(idOf(request), request.time()),
+        "undeleted",
+        copy -> reads().undelete(idOf(request), copy));
+  }
+
+  private static String idOf(EntityRequest request) {
+    return PersistenceIds.of(request.type(), request.entity());
+  }
+
+  /**
+   * @param component of a {@link Reply}
+   */
+  private static <T, R> CompletionStage<Map<String, Object>> reply(
+      CompletionStage<ArchiveReads.Outcome<T>> read,
+      String component,
+      Function<T, CompletionStage<R>> finish) {
+    return withConflicts(
+        read.thenCompose(
+            outcome ->
+                outcome.result().isEmpty()
+                    ? CompletableFuture.completedStage(
+                        Map.<String, Object>of("pending", outcome.progress()))
+                    : finish
+                        .apply(outcome.result().get())
+                        .thenApply(result -> Map.<String, Object>of(component, result))));
+  }
+
+  private static <T> CompletionStage<T> withConflicts(CompletionStage<T> result) {
+    return result.exceptionallyCompose(
+        failure -> {
+          var cause = Causes.unwrapped(failure);
+          return CompletableFuture.failedStage(
+              cause instanceof BackupException || cause instanceof SequenceConflict
+                  ? new ProblemException(StatusCodes.CONFLICT, cause.getMessage())
+                  : cause);
+        });
+  }
+}

@@ -1,0 +1,299 @@
+package io.pekkoraft.protocol;
+
+import io.pekkoraft.Command;
+import io.pekkoraft.IndexedResult;
+import io.pekkoraft.LogIndex;
+import io.pekkoraft.PeerId;
+import io.pekkoraft.Query;
+import io.pekkoraft.RaftException;
+import io.pekkoraft.ReadConsistency;
+import io.pekkoraft.admin.Explanation;
+import io.pekkoraft.admin.LogPosition;
+import io.pekkoraft.admin.MembershipChange;
+import io.pekkoraft.admin.PeerDetails;
+import io.pekkoraft.admin.RaftStatus;
+import io.pekkoraft.admin.VersionedConfiguration;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.SortedSet;
+import org.apache.pekko.Done;
+import org.apache.pekko.actor.typed.ActorRef;
+import org.apache.pekko.annotation.InternalApi;
+import org.apache.pekko.pattern.StatusReply;
+
+/**
+ * A request that a client sends to a single peer. Each request gets one reply, unless the peer
+ * stops first. An error is a {@link RaftException}, whose type tells whether the request may have
+ * taken effect. {@code RaftGroup} and {@code RaftClient} send these requests to the right peer.
+ */
+public sealed interface ClientMessage extends RaftMessage {
+  /**
+   * A request whose reply is a result or an error. If only the leader can serve the request, any
+   * other peer replies with {@link RaftException.NotLeader}.
+   */
+  sealed interface Request<R> extends ClientMessage {
+    ActorRef<StatusReply<R>> replyTo();
+  }
+
+  /**
+   * Replicates a command and replies with the result of the state machine (§8).
+   *
+   * @param <R> the type of the result
+   */
+  record Propose<R>(Command<R> command, ActorRef<StatusReply<R>> replyTo) implements Request<R> {
+    public Propose {
+      Objects.requireNonNull(command, "command must not be null");
+      Objects.requireNonNull(replyTo, "replyTo must not be null");
+    }
+  }
+
+  /**
+   * Asks for the result of a query. A peer that cannot provide the requested consistency replies
+   * with {@link RaftException.NotLeader}.
+   *
+   * @param <A> the type of the reply
+   */
+  sealed interface ReadRequest<A> extends Request<A> {
+    /** The query for the state machine. */
+    Query<?> query();
+
+    /** The consistency of the read, which determines whether it may miss recent writes. */
+    ReadConsistency consistency();
+
+    /**
+     * Creates the reply from the result of the state machine.
+     *
+     * @param index the last log entry that the state includes
+     */
+    @InternalApi
+    Object answer(Object result, LogIndex index);
+  }
+
+  /**
+   * A query whose reply is the result alone.
+   *
+   * @param consistency determines whether the read may miss recent writes
+   */
+  record Read<R>(Query<R> query, ReadConsistency consistency, ActorRef<StatusReply<R>> replyTo)
+      implements ReadRequest<R> {
+    public Read {
+      Objects.requireNonNull(query, "query must not be null");
+      Objects.requireNonNull(consistency, "consistency must not be null");
+      Objects.requireNonNull(replyTo, "replyTo must not be null");
+    }
+
+    /** A linearizable read. */
+    public Read(Query<R> query, ActorRef<StatusReply<R>> replyTo) {
+      this(query, ReadConsistency.linearizable(), replyTo);
+    }
+
+    @Override
+    public Object answer(Object result, LogIndex index) {
+      return result;
+    }
+  }
+
+  /**
+   * A query whose reply also contains the log index of the state. A client can pass this index to
+   * {@link ReadConsistency#atLeast} in its next read.
+   */
+  record ReadWithIndex<R>(
+      Query<R> query, ReadConsistency consistency, ActorRef<StatusReply<IndexedResult<R>>> replyTo)
+      implements ReadRequest<IndexedResult<R>> {
+    public ReadWithIndex {
+      Objects.requireNonNull(query, "query must not be null");
+      Objects.requireNonNull(consistency, "consistency must not be null");
+      Objects.requireNonNull(replyTo, "replyTo must not be null");
+    }
+
+    @Override
+    public Object answer(Object result, LogIndex index) {
+      return new IndexedResult<>(result, index);
+    }
+  }
+
+  /** A request that concerns a client session (thesis §6.3). */
+  sealed interface SessionRequest<R> extends Request<R> {}
+
+  /**
+   * Opens a session and replies with its id. If the request is sent twice, it opens two sessions;
+   * the unused one expires.
+   */
+  record OpenSession(ActorRef<StatusReply<SessionId>> replyTo)
+      implements SessionRequest<SessionId> {
+    public OpenSession {
+      Objects.requireNonNull(replyTo, "replyTo must not be null");
+    }
+  }
+
+  /**
+   * Replicates a command that takes effect at most once, however often it is sent with the same
+   * serial number. {@link RaftException.SessionExpired} means that this attempt had no effect; an
+   * earlier attempt may have taken effect. {@link RaftException.Overloaded} may also mean that the
+   * session has too many commands without a reply.
+   *
+   * @param number the serial number. Its session and sequence number are the same in each attempt
+   *     to send the command; its {@code lowestUnanswered} may change
+   */
+  record ProposeOnce<R>(
+      SerialNumber number, Command<R> command, ActorRef<StatusReply<IndexedResult<R>>> replyTo)
+      implements SessionRequest<IndexedResult<R>> {
+    public ProposeOnce {
+      Objects.requireNonNull(number, "number must not be null");
+      Objects.requireNonNull(command, "command must not be null");
+      Objects.requireNonNull(replyTo, "replyTo must not be null");
+    }
+  }
+
+  /**
+   * Prevents the session of an idle client from expiring. The reply is {@link
+   * RaftException.SessionExpired} if the session has expired already.
+   *
+   * @param lowestUnanswered the lowest sequence number for which the client may still need a reply,
+   *     at least 1. The group may discard the cached replies to all earlier commands
+   */
+  record KeepAlive(
+      SessionId session, long lowestUnanswered, ActorRef<StatusReply<SessionId>> replyTo)
+      implements SessionRequest<SessionId> {
+    public KeepAlive {
+      Objects.requireNonNull(session, "session must not be null");
+      SerialNumber.requireValidSequence(lowestUnanswered);
+      Objects.requireNonNull(replyTo, "replyTo must not be null");
+    }
+  }
+
+  /** Closes a session. This also succeeds if the session is not open. */
+  record CloseSession(SessionId session, ActorRef<StatusReply<SessionId>> replyTo)
+      implements SessionRequest<SessionId> {
+    public CloseSession {
+      Objects.requireNonNull(session, "session must not be null");
+      Objects.requireNonNull(replyTo, "replyTo must not be null");
+    }
+  }
+
+  /**
+   * Asks the leader to transfer leadership (thesis §3.10), for example before maintenance of its
+   * node. The leader accepts no commands during the transfer, and aborts a transfer that takes
+   * longer than an election timeout.
+   *
+   * @param to the successor; empty to let the leader choose the successor
+   * @param replyTo receives the successor when it has won the election
+   */
+  record TransferLeadership(Optional<PeerId> to, ActorRef<StatusReply<PeerId>> replyTo)
+      implements Request<PeerId> {
+    public TransferLeadership {
+      Objects.requireNonNull(to, "to must not be null");
+      Objects.requireNonNull(replyTo, "replyTo must not be null");
+    }
+  }
+
+  /**
+   * Tells a peer that it is about to be stopped. A leader first transfers leadership. The peer does
+   * not become leader for 2 s. If the peer is still running after that time, it takes part in
+   * elections again.
+   *
+   * @param leaving the peers that will be stopped at the same time; leadership is not transferred
+   *     to them
+   * @param replyTo receives {@link Done} when the peer no longer leads, or when it has given up
+   *     transferring leadership
+   */
+  record PrepareToStop(SortedSet<PeerId> leaving, ActorRef<Done> replyTo) implements ClientMessage {
+    public PrepareToStop {
+      leaving = PeerId.sorted(leaving);
+      Objects.requireNonNull(replyTo, "replyTo must not be null");
+    }
+  }
+
+  /**
+   * Asks any peer to take a snapshot of its state now (§7).
+   *
+   * @param replyTo receives the last entry that the snapshot includes, when the snapshot is on disk
+   */
+  record TakeSnapshot(ActorRef<StatusReply<LogPosition>> replyTo) implements Request<LogPosition> {
+    public TakeSnapshot {
+      Objects.requireNonNull(replyTo, "replyTo must not be null");
+    }
+  }
+
+  /**
+   * Asks the leader to change the members of the group (§6). New voters have to catch up with the
+   * log first. {@link RaftException.ChangeRefused} tells why a change was refused. Only one change
+   * can be in progress at a time.
+   *
+   * @param replyTo receives the new configuration when the whole change is committed, or {@link
+   *     RaftException.OutcomeUnknown} if the leader steps down before that
+   */
+  record ChangeMembership(
+      MembershipChange change, ActorRef<StatusReply<VersionedConfiguration>> replyTo)
+      implements Request<VersionedConfiguration> {
+    public ChangeMembership {
+      Objects.requireNonNull(change, "change must not be null");
+      Objects.requireNonNull(replyTo, "replyTo must not be null");
+    }
+  }
+
+  /**
+   * Asks the leader to make all peers skip a committed command that they cannot apply. {@link
+   * RaftException.ChangeRefused} tells why a command cannot be skipped.
+   *
+   * @param index the index of the command
+   * @param replyTo receives the position of the log entry that skips the command, when this entry
+   *     is committed
+   */
+  record SkipEntry(LogIndex index, ActorRef<StatusReply<LogPosition>> replyTo)
+      implements Request<LogPosition> {
+    public SkipEntry {
+      Objects.requireNonNull(index, "index must not be null");
+      Objects.requireNonNull(replyTo, "replyTo must not be null");
+    }
+  }
+
+  /**
+   * Asks the leader for its configuration, which may not be committed yet. A {@link
+   * MembershipChange} is based on the version of this configuration.
+   */
+  record GetMembers(ActorRef<StatusReply<VersionedConfiguration>> replyTo)
+      implements Request<VersionedConfiguration> {
+    public GetMembers {
+      Objects.requireNonNull(replyTo, "replyTo must not be null");
+    }
+  }
+
+  /** Asks a peer why it makes no progress or only slow progress. Any peer answers. */
+  record Explain(ActorRef<Explanation> replyTo) implements ClientMessage {
+    public Explain {
+      Objects.requireNonNull(replyTo, "replyTo must not be null");
+    }
+  }
+
+  /**
+   * Asks any peer for its status and its last log entries. Works only within an actor system,
+   * because the reply cannot be serialized.
+   *
+   * @param entries the maximum number of log entries, from 0 to {@link PeerDetails#MAX_ENTRIES}
+   */
+  record Inspect(int entries, ActorRef<PeerDetails> replyTo) implements ClientMessage {
+    public Inspect {
+      requireValidEntries(entries);
+      Objects.requireNonNull(replyTo, "replyTo must not be null");
+    }
+
+    /**
+     * @throws IllegalArgumentException if {@code entries} is out of range
+     */
+    @InternalApi
+    public static void requireValidEntries(int entries) {
+      if (entries < 0 || entries > PeerDetails.MAX_ENTRIES) {
+        throw new IllegalArgumentException(
+            "entries must be from 0 to " + PeerDetails.MAX_ENTRIES + ", but was " + entries + ".");
+      }
+    }
+  }
+
+  /** Asks any peer for its status. */
+  record GetStatus(ActorRef<RaftStatus> replyTo) implements ClientMessage {
+    public GetStatus {
+      Objects.requireNonNull(replyTo, "replyTo must not be null");
+    }
+  }
+}

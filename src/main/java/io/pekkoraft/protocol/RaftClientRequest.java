@@ -1,0 +1,58 @@
+package io.pekkoraft.protocol;
+
+import io.pekkoraft.Command;
+import io.pekkoraft.Query;
+import io.pekkoraft.RaftException;
+import io.pekkoraft.ReadConsistency;
+import java.util.Objects;
+import org.apache.pekko.Done;
+import org.apache.pekko.actor.typed.ActorRef;
+import org.apache.pekko.pattern.StatusReply;
+
+/**
+ * A request to the actor of a {@link io.pekkoraft.javadsl.RaftClient}. {@link Propose} and {@link
+ * Read} get exactly one reply. If there is no result within {@code pekko-raft.client.timeout}, the
+ * reply is an error and arrives shortly after that time. An error is a {@link RaftException}, whose
+ * type says whether the request took effect, or an {@link IllegalStateException} if the client is
+ * closed.
+ */
+public sealed interface RaftClientRequest {
+  /**
+   * Replicates a command. If the reply is a result, the command took effect exactly once. If the
+   * reply is an error, the command took effect at most once. Commands that are in flight at the
+   * same time may take effect in any order.
+   */
+  record Propose<R>(Command<R> command, ActorRef<StatusReply<R>> replyTo)
+      implements RaftClientRequest {
+    public Propose {
+      Objects.requireNonNull(command, "command must not be null");
+      Objects.requireNonNull(replyTo, "replyTo must not be null");
+    }
+  }
+
+  /**
+   * Asks for the result of a query.
+   *
+   * @param consistency determines whether the read may miss recent writes
+   */
+  record Read<R>(Query<R> query, ReadConsistency consistency, ActorRef<StatusReply<R>> replyTo)
+      implements RaftClientRequest {
+    public Read {
+      Objects.requireNonNull(query, "query must not be null");
+      Objects.requireNonNull(consistency, "consistency must not be null");
+      Objects.requireNonNull(replyTo, "replyTo must not be null");
+    }
+  }
+
+  /**
+   * Closes the client: it accepts no further requests, waits for the replies to those in flight,
+   * closes its session and stops.
+   *
+   * @param replyTo receives {@link Done} when the client has stopped
+   */
+  record Close(ActorRef<Done> replyTo) implements RaftClientRequest {
+    public Close {
+      Objects.requireNonNull(replyTo, "replyTo must not be null");
+    }
+  }
+}

@@ -1,0 +1,4 @@
+package io.pekkoraft.protocol;
+
+/** A message that the actor of a peer receives. */
+public interface RaftMessage {}

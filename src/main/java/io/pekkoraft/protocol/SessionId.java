@@ -1,0 +1,29 @@
+package io.pekkoraft.protocol;
+
+/**
+ * Identifies a client session (thesis §6.3). An id is never reused, so that a delayed message of an
+ * expired session is not mistaken for a message of an open session.
+ *
+ * @param value at least 1
+ */
+public record SessionId(long value) implements Comparable<SessionId> {
+  public SessionId {
+    if (value < 1) {
+      throw new IllegalArgumentException("A session id must be at least 1, but was " + value + ".");
+    }
+  }
+
+  public static SessionId of(long value) {
+    return new SessionId(value);
+  }
+
+  @Override
+  public int compareTo(SessionId other) {
+    return Long.compare(value, other.value);
+  }
+
+  @Override
+  public String toString() {
+    return Long.toString(value);
+  }
+}

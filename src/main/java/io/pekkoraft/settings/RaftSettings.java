@@ -1,0 +1,377 @@
+package io.pekkoraft.settings;
+
+import static io.pekkoraft.internal.common.util.SettingsReader.durationOrOff;
+import static io.pekkoraft.internal.common.util.SettingsReader.read;
+
+import com.typesafe.config.Config;
+import com.typesafe.config.ConfigException;
+import com.typesafe.config.ConfigUtil;
+import io.pekkoraft.PeerId;
+import io.pekkoraft.internal.common.files.DataDirectory;
+import io.pekkoraft.internal.common.util.FormerSettings;
+import io.pekkoraft.internal.common.util.InternalLimits;
+import io.pekkoraft.internal.common.util.LogSize;
+import io.pekkoraft.internal.common.util.SettingsReader;
+import io.pekkoraft.javadsl.RaftClient;
+import io.pekkoraft.javadsl.RaftGroup;
+import java.time.Duration;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.TreeMap;
+import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.annotation.InternalApi;
+
+/**
+ * Settings of a peer and its clients. {@code reference.conf} describes each of them under {@code
+ * pekko-raft}. {@link #create(ActorSystem, Config)} changes them for one group. Numbers and
+ * durations must be positive, unless another range is given.
+ *
+ * @param electionTimeout how long a follower waits for its leader before it becomes a pre-candidate
+ * @param heartbeatInterval how often a leader sends heartbeats; at most half of the shortest
+ *     election timeout
+ * @param proposals limits for pending commands at a leader
+ * @param reads settings of reads
+ * @param sessions limits of client sessions
+ * @param membership settings of membership changes
+ * @param snapshots when a peer takes snapshots, and where it keeps them
+ * @param wal the journal plugin for the term, the vote and the log
+ * @param client timeouts of {@link RaftGroup} and {@link RaftClient}
+ * @param leadership which peer should lead, and when a leader transfers leadership
+ * @param monitoring settings of events and diagnostics
+ * @param quiescence when an idle group becomes quiescent
+ * @param limits internal API
+ */
+public record RaftSettings(
+    ElectionTimeout electionTimeout,
+    Duration heartbeatInterval,
+    Proposals proposals,
+    Reads reads,
+    SessionLimits sessions,
+    Membership membership,
+    Snapshots snapshots,
+    Wal wal,
+    Client client,
+    Leadership leadership,
+    Monitoring monitoring,
+    Quiescence quiescence,
+    InternalLimits limits) {
+
+  /**
+   * The minimum number of heartbeats in the shortest election timeout, so that one lost heartbeat
+   * does not cause an election.
+   */
+  private static final int MIN_HEARTBEATS = 2;
+
+  @InternalApi
+  public RaftSettings {
+    requirePositive("heartbeat-interval", heartbeatInterval);
+    if (heartbeatInterval.multipliedBy(MIN_HEARTBEATS).compareTo(electionTimeout.min()) > 0) {
+      throw outOfRange(
+          "heartbeat-interval",
+          heartbeatInterval,
+          "must be at most 1/"
+              + MIN_HEARTBEATS
+              + " of election-timeout.min, "
+              + SettingsReader.text(electionTimeout.min()));
+    }
+    if (quiescence.isOn() && quiescence.heartbeatInterval().compareTo(electionTimeout.max()) < 0) {
+      throw outOfRange(
+          "quiescence.heartbeat-interval",
+          quiescence.heartbeatInterval(),
+          "must be at least election-timeout.max, " + SettingsReader.text(electionTimeout.max()));
+    }
+  }
+
+  /** Reads the settings of an actor system. */
+  public static RaftSettings create(ActorSystem<?> system) {
+    Objects.requireNonNull(system, "system must not be null");
+    return create(DataDirectory.settingsOf(system));
+  }
+
+  /**
+   * Reads the settings of an actor system, with other values for some of them.
+   *
+   * @param overrides settings without the prefix {@code pekko-raft}, such as {@code client.timeout
+   *     = 1 minute}
+   * @throws IllegalArgumentException if a key is unknown or a value is out of range; the message
+   *     names the setting
+   * @throws ConfigException if a value has the wrong type
+   */
+  public static RaftSettings create(ActorSystem<?> system, Config overrides) {
+    FormerSettings.refuseInSection(overrides);
+    var defaults = DataDirectory.settingsOf(system);
+    for (var entry : overrides.withoutPath("leadership.priorities").entrySet()) {
+      if (!defaults.hasPath(entry.getKey())) {
+        throw new IllegalArgumentException(
+            "There is no setting "
+                + entry.getKey()
+                + " under pekko-raft. Compare the name with reference.conf.");
+      }
+    }
+    return create(overrides.withFallback(defaults));
+  }
+
+  /**
+   * Reads the settings from a configuration.
+   *
+   * @param config the section {@code pekko-raft}
+   * @throws IllegalArgumentException if a value is out of range; the message names the setting
+   * @throws ConfigException if a value is missing or has the wrong type
+   */
+  public static RaftSettings create(Config config) {
+    return create(config, InternalLimits.DEFAULT);
+  }
+
+  @InternalApi
+  public static RaftSettings create(Config config, InternalLimits limits) {
+    FormerSettings.refuseInSection(config);
+    var maxCommandBytes = SettingsReader.intBytes(config, "proposals.max-command-size");
+    var maxEntries = config.getLong("snapshots.max-entries");
+    return new RaftSettings(
+        new ElectionTimeout(
+            config.getDuration("election-timeout.min"),
+            config.getDuration("election-timeout.max"),
+            limits.maxTimeoutExtension()),
+        config.getDuration("heartbeat-interval"),
+        new Proposals(
+            maxCommandBytes,
+            config.getInt("proposals.max-pending"),
+            Math.max(maxCommandBytes, limits.maxPendingBytes())),
+        read(Reads.class, config, "reads"),
+        new SessionLimits(
+            config.getDuration("sessions.expire-after"),
+            config.getInt("sessions.max-sessions"),
+            config.getBytes("sessions.max-total-reply-size"),
+            limits.sessionMaxInFlight()),
+        read(Membership.class, config, "membership"),
+        new Snapshots(
+            snapshotDirectory(config),
+            new SnapshotPolicy(
+                maxEntries,
+                config.getBytes("snapshots.max-size"),
+                Math.min(maxEntries, limits.snapshotMinEntries()),
+                LogSize.KEPT.bytes(config)),
+            LogSize.MAX.bytes(config)),
+        read(Wal.class, config, "wal"),
+        new Client(
+            config.getDuration("client.timeout"),
+            config.getDuration("client.start-timeout"),
+            config.getDuration("client.change-timeout"),
+            limits.clientResendAfter()),
+        new Leadership(
+            priorities(config.getConfig("leadership.priorities")),
+            durationOrOff(config, "leadership.return-leadership-after"),
+            config.getDuration("leadership.disk-timeout"),
+            config.getString("leadership.quorum-first").equals("auto")
+                ? Optional.empty()
+                : Optional.of(config.getBoolean("leadership.quorum-first"))),
+        read(Monitoring.class, config, "monitoring"),
+        read(Quiescence.class, config, "quiescence"),
+        limits);
+  }
+
+  @InternalApi
+  @Override
+  public InternalLimits limits() {
+    return limits;
+  }
+
+  private static LeaderPriorities priorities(Config config) {
+    var byPeer = new TreeMap<PeerId, Integer>();
+    for (var entry : config.entrySet()) {
+      var id = String.join(".", ConfigUtil.splitPath(entry.getKey()));
+      byPeer.put(PeerId.of(id), config.getInt(entry.getKey()));
+    }
+    return new LeaderPriorities(byPeer);
+  }
+
+  private static String snapshotDirectory(Config config) {
+    var configured = config.getString("snapshots.dir");
+    return configured.isEmpty() ? config.getString("data-dir") + "/snapshots" : configured;
+  }
+
+  /**
+   * Limits for proposals: the commands that a leader has been asked to append and has not answered.
+   *
+   * @param maxCommandBytes the maximum size of one serialized command
+   * @param maxPending the maximum number of commands without a reply
+   * @param maxPendingBytes the maximum total size of the commands without a reply, and of the
+   *     entries that wait for the leader's disk; 64 MiB, or {@code maxCommandBytes} if that is
+   *     larger
+   */
+  public record Proposals(int maxCommandBytes, int maxPending, long maxPendingBytes) {
+    public Proposals {
+      requirePositive("proposals.max-command-size", maxCommandBytes);
+      requirePositive("proposals.max-pending", maxPending);
+    }
+  }
+
+  /**
+   * Settings of reads.
+   *
+   * @param lease whether a leader may answer reads while it holds a lease
+   * @param maxClockDrift the maximum clock drift of any peer as a fraction (0.01 is 1 %), at least
+   *     0 and less than 1
+   */
+  public record Reads(boolean lease, double maxClockDrift) {
+    public Reads {
+      if (!(maxClockDrift >= 0 && maxClockDrift < 1)) {
+        throw outOfRange(
+            "reads.max-clock-drift", maxClockDrift, "must be at least 0 and less than 1");
+      }
+    }
+
+    /**
+     * The lease duration: after each message from its leader, a follower promises to elect no other
+     * leader for this long, measured by the follower's clock; zero if leases are off.
+     */
+    @InternalApi
+    public Duration leaseDuration(ElectionTimeout timeout) {
+      return lease ? timeout.min() : Duration.ZERO;
+    }
+  }
+
+  /**
+   * Settings of membership changes.
+   *
+   * @param catchUpTimeout how long a new voter may make no progress before the change is refused
+   */
+  public record Membership(Duration catchUpTimeout) {
+    public Membership {
+      requirePositive("membership.catch-up-timeout", catchUpTimeout);
+    }
+  }
+
+  /**
+   * Settings of snapshots.
+   *
+   * @param directory the directory of the snapshot files; each peer uses a subdirectory
+   * @param policy when a peer takes a snapshot, and how much of the log it keeps
+   * @param maxLogBytes the maximum size of the log in memory; at least {@link
+   *     SnapshotPolicy#maxBytes}. While the log is larger, a leader refuses commands until it has
+   *     taken a snapshot and discarded entries
+   */
+  public record Snapshots(String directory, SnapshotPolicy policy, long maxLogBytes) {
+    public Snapshots {
+      if (maxLogBytes < policy.maxBytes()) {
+        throw outOfRange(
+            "snapshots.max-log-size",
+            maxLogBytes,
+            "must be at least snapshots.max-size, " + policy.maxBytes() + " bytes");
+      }
+    }
+  }
+
+  /**
+   * Where a peer persists its term, vote and log.
+   *
+   * @param journalPluginId the id of a Pekko Persistence journal plugin
+   */
+  public record Wal(String journalPluginId) {}
+
+  /**
+   * Timeouts of clients.
+   *
+   * @param timeout how long a request of a {@link RaftGroup} or a {@link RaftClient} may take
+   * @param startTimeout extra time, added to {@code timeout}, for requests that are sent after a
+   *     {@link RaftGroup} has spawned its peers and before it knows its first leader
+   * @param changeTimeout how long a membership change of a {@link RaftGroup} may take
+   * @param resendAfter how long a {@link RaftClient} waits for a reply before it sends a request
+   *     again; also how long a {@link RaftClient} or a {@link RaftGroup} waits for each peer while
+   *     it searches for the leader; 1 s
+   */
+  public record Client(
+      Duration timeout, Duration startTimeout, Duration changeTimeout, Duration resendAfter) {
+
+    public Client {
+      requirePositive("client.timeout", timeout);
+      requirePositive("client.start-timeout", startTimeout);
+      requirePositive("client.change-timeout", changeTimeout);
+    }
+  }
+
+  /**
+   * Settings of leadership.
+   *
+   * @param priorities which peer should lead; the same for all peers of a group
+   * @param returnLeadershipAfter how long a peer with a higher priority must have kept up with the
+   *     log before the leader transfers leadership to that peer; empty for never
+   * @param diskTimeout how long a write may take; after that, a leader transfers leadership, and a
+   *     follower does not become a candidate
+   * @param quorumFirst whether a busy leader sends entries at once only to its fastest quorum, and
+   *     to the other voters with its heartbeats; empty if only the groups of the event store do so
+   */
+  public record Leadership(
+      LeaderPriorities priorities,
+      Optional<Duration> returnLeadershipAfter,
+      Duration diskTimeout,
+      Optional<Boolean> quorumFirst) {
+
+    public Leadership {
+      returnLeadershipAfter.ifPresent(
+          after -> requirePositive("leadership.return-leadership-after", after));
+      requirePositive("leadership.disk-timeout", diskTimeout);
+    }
+  }
+
+  /**
+   * Settings of events and diagnostics.
+   *
+   * @param lagThreshold the number of entries that a peer may be behind before it is reported as
+   *     lagging
+   * @param stateCheck how the states of the peers are compared
+   */
+  public record Monitoring(long lagThreshold, StateCheck stateCheck) {
+    public Monitoring {
+      requirePositive("monitoring.lag-threshold", lagThreshold);
+    }
+  }
+
+  /**
+   * Settings of the comparison of the peers' states.
+   *
+   * @param interval how often the states are compared; empty for never
+   * @param maxBytes the maximum size of a state that is compared
+   */
+  public record StateCheck(Optional<Duration> interval, long maxBytes) {
+    public StateCheck {
+      interval.ifPresent(every -> requirePositive("monitoring.state-check.interval", every));
+      requirePositive("monitoring.state-check.max-size", maxBytes);
+    }
+  }
+
+  /**
+   * When an idle group becomes quiescent.
+   *
+   * @param after how long the group must have been idle; empty for never
+   * @param heartbeatInterval how often the leader of a quiescent group sends a heartbeat; at least
+   *     the longest election timeout
+   */
+  public record Quiescence(Optional<Duration> after, Duration heartbeatInterval) {
+    public Quiescence {
+      after.ifPresent(idle -> requirePositive("quiescence.after", idle));
+      requirePositive("quiescence.heartbeat-interval", heartbeatInterval);
+    }
+
+    public boolean isOn() {
+      return after.isPresent();
+    }
+  }
+
+  private static void requirePositive(String key, long value) {
+    if (value <= 0) {
+      throw outOfRange(key, value, "must be positive");
+    }
+  }
+
+  private static void requirePositive(String key, Duration value) {
+    if (value.isNegative() || value.isZero()) {
+      throw outOfRange(key, value, "must be positive");
+    }
+  }
+
+  private static IllegalArgumentException outOfRange(String key, Object value, String requirement) {
+    return new IllegalArgumentException(
+        "pekko-raft." + key + " = " + SettingsReader.text(value) + ": it " + requirement + ".");
+  }
+}

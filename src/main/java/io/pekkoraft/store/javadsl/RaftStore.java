@@ -1,0 +1,162 @@
+package io.pekkoraft.store.javadsl;
+
+import static java.util.Objects.requireNonNull;
+
+import io.pekkoraft.admin.ClusterStatus;
+import io.pekkoraft.admin.GroupCountMismatchException;
+import io.pekkoraft.internal.admin.status.ClusterMonitor;
+import io.pekkoraft.internal.common.util.ExtensionKey;
+import io.pekkoraft.internal.common.util.PrintableText;
+import io.pekkoraft.internal.common.util.RaftDispatchers;
+import io.pekkoraft.internal.eventstore.client.IdListing;
+import io.pekkoraft.internal.node.Node;
+import io.pekkoraft.internal.placement.Placement;
+import io.pekkoraft.javadsl.RaftGroup;
+import java.util.List;
+import java.util.SortedSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import org.apache.pekko.Done;
+import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.actor.typed.Extension;
+import org.apache.pekko.actor.typed.ExtensionId;
+
+/**
+ * The entry point for the event store, which keeps the data of the replicated journal and of {@code
+ * RaftEntity}. Any node can monitor and administer the whole store. Thread-safe.
+ *
+ * <pre>{@code
+ * var store = RaftStore.get(system);
+ * store.ready().thenRun(() -> startHttpServer());
+ * store.status().thenAccept(status -> log.info(status.summary()));
+ * store.placement().drain("node-3");
+ * store.backups().create(Path.of("/backups/monday"));
+ * store.storedEntities("Customer").delete("c-17").thenCompose(existed -> store.erase());
+ * }</pre>
+ *
+ * <p>With {@code include "pekko-raft-persistence"}, the store starts with the actor system.
+ * Otherwise the first method that needs it starts it, and blocks while the data directory opens;
+ * only {@link #status} and {@link #backups} never do. A method that starts the store throws an
+ * {@link IllegalArgumentException} if a setting is invalid, and an {@link IllegalStateException} if
+ * the data directory is damaged or has another format.
+ */
+public final class RaftStore implements Extension {
+  private static final ExtensionId<RaftStore> ID = new ExtensionKey<>(RaftStore::new);
+
+  private final ActorSystem<?> system;
+
+  private RaftStore(ActorSystem<?> system) {
+    this.system = system;
+  }
+
+  /** Returns this extension for an actor system. Starts nothing. */
+  public static RaftStore get(ActorSystem<?> system) {
+    return ID.apply(requireNonNull(system, "system must not be null"));
+  }
+
+  /**
+   * Completes when reads and writes work: the leader of each group has answered this node. If
+   * groups lack a quorum, it completes when no further group has answered for 10 s, so that the
+   * application can serve the others. Persistent actors may start earlier.
+   *
+   * @return fails with an {@link IllegalStateException}, for example a {@link
+   *     GroupCountMismatchException}, if this node must not use the store. Callbacks may block
+   */
+  public CompletionStage<Done> ready() {
+    return Node.get(system).ready();
+  }
+
+  /**
+   * The nodes and groups, and what is wrong with them, as the console shows it. It includes the
+   * plain groups that have a peer on this node, and needs no quorum: a peer or node that does not
+   * answer within 2 s counts as down. Calls within one second share their result.
+   */
+  public CompletionStage<ClusterStatus> status() {
+    return ClusterMonitor.get(system).status();
+  }
+
+  /**
+   * Shows and controls which nodes hold the replicas.
+   *
+   * @throws IllegalStateException if this actor system runs without a Pekko Cluster
+   */
+  public PlacementAdmin placement() {
+    return Node.get(system)
+        .placement()
+        .operations()
+        .map(PlacementAdmin::new)
+        .orElseThrow(
+            () ->
+                new IllegalStateException(
+                    "The event store runs in one JVM, so it has no placement. Include"
+                        + " pekko-raft-cluster in the configuration to run it on a Pekko"
+                        + " Cluster."));
+  }
+
+  /** Makes backups, and shows the state of the continuous archive. */
+  public Backups backups() {
+    return new Backups(system);
+  }
+
+  /**
+   * Removes all deleted payloads from the files of all nodes now, instead of within {@code
+   * pekko-raft.event-store.erase-within}. Earlier backups and the archive keep them.
+   *
+   * @return completes when all nodes have erased what was deleted before this call, which may take
+   *     as long as rewriting their data. Fails with an {@link IllegalStateException} that names the
+   *     nodes that are down or can't erase; the others have erased then. Cancelling it ends the
+   *     wait, but not the erasure
+   */
+  public CompletableFuture<Done> erase() {
+    return Node.get(system).erasure().eraseAll(RaftDispatchers.clients(system));
+  }
+
+  /**
+   * Lists, reads and deletes the stored entities of a type, which need not run on any node.
+   *
+   * @param typeName the name of an {@code EntityTypeKey}, which is the part of a persistence id
+   *     before the {@code |}
+   * @throws IllegalArgumentException if the name is empty or contains {@code |}
+   */
+  public StoredEntities storedEntities(String typeName) {
+    if (typeName.isEmpty() || typeName.contains("|")) {
+      throw new IllegalArgumentException(
+          "The name of an entity type must not be empty or contain '|', but was \""
+              + PrintableText.line(typeName)
+              + "\".");
+    }
+    var node = Node.get(system);
+    return new StoredEntities(system, node.client(), node.entities(), typeName);
+  }
+
+  /**
+   * The names of the types that have {@linkplain #storedEntities stored entities}, about 1000 at
+   * most. A type may stay in the list after more than a million of its entities were deleted.
+   *
+   * @return fails with a {@link io.pekkoraft.RaftException} if a group does not answer within
+   *     {@code pekko-raft.client.timeout}
+   */
+  public CompletionStage<SortedSet<String>> storedTypes() {
+    var timeout = system.settings().config().getDuration("pekko-raft.client.timeout");
+    return IdListing.types(Node.get(system).client(), timeout)
+        .whenCompleteAsync((types, failure) -> {}, RaftDispatchers.clients(system));
+  }
+
+  /**
+   * The event groups by their numbers, for monitoring and administration. Do not send commands to
+   * them, and do not change their members.
+   */
+  public List<RaftGroup> groups() {
+    return Node.get(system).groups();
+  }
+
+  /**
+   * The name of an event group, as it appears in logs, metrics and {@code ctl}: {@code events-0}
+   * for the first.
+   *
+   * @param number the number of the group, from 0
+   */
+  public static String groupName(int number) {
+    return Placement.groupName(number);
+  }
+}

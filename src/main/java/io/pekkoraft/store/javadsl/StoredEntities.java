@@ -1,0 +1,258 @@
+package io.pekkoraft.store.javadsl;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.pekkoraft.RaftException;
+import io.pekkoraft.RaftException.Overloaded;
+import io.pekkoraft.admin.StoredEvent;
+import io.pekkoraft.internal.common.util.Causes;
+import io.pekkoraft.internal.common.util.PersistenceIds;
+import io.pekkoraft.internal.common.util.RaftDispatchers;
+import io.pekkoraft.internal.common.util.Slices;
+import io.pekkoraft.internal.entity.region.EntityRuntime;
+import io.pekkoraft.internal.eventstore.EventPage;
+import io.pekkoraft.internal.eventstore.EventRecord;
+import io.pekkoraft.internal.eventstore.EventRequest;
+import io.pekkoraft.internal.eventstore.EventRequest.DeleteEntity;
+import io.pekkoraft.internal.eventstore.EventRequest.Describe;
+import io.pekkoraft.internal.eventstore.EventRequest.Purge;
+import io.pekkoraft.internal.eventstore.EventRequest.Replay;
+import io.pekkoraft.internal.eventstore.IdSummary;
+import io.pekkoraft.internal.eventstore.Payload;
+import io.pekkoraft.internal.eventstore.SequenceConflict;
+import io.pekkoraft.internal.eventstore.client.EventClient;
+import io.pekkoraft.internal.eventstore.client.IdListing;
+import io.pekkoraft.internal.eventstore.client.PayloadCodec;
+import io.pekkoraft.internal.placement.Placement;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
+import java.util.function.Predicate;
+import java.util.stream.IntStream;
+import org.apache.pekko.Done;
+import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.annotation.InternalApi;
+
+/**
+ * Lists, reads and deletes the stored entities of one type, from any node. No handler runs, so the
+ * type need not be started, and its classes need not exist. It also covers persistent actors on the
+ * replicated journal whose persistence ids have the form {@code Type|id}.
+ *
+ * <p>Thread-safe; callbacks may block. A stage fails with a {@link RaftException} if a group does
+ * not answer within {@code pekko-raft.client.timeout}. Each operation may then be repeated.
+ */
+public final class StoredEntities {
+  /** The maximum {@code limit} of a page. */
+  public static final int MAX_PAGE_SIZE = 10_000;
+
+  private static final int REMOVALS_PER_STEP = 500;
+  private static final int DELETE_ATTEMPTS = 10;
+
+  private final String type;
+  private final String prefix;
+  private final EventClient client;
+  private final EntityRuntime entities;
+  private final Duration timeout;
+  private final Executor callbacks;
+  private final PayloadCodec codec;
+
+  StoredEntities(ActorSystem<?> system, EventClient client, EntityRuntime entities, String type) {
+    this.type = type;
+    this.prefix = PersistenceIds.of(type, "");
+    this.client = client;
+    this.entities = entities;
+    this.timeout = system.settings().config().getDuration("pekko-raft.client.timeout");
+    this.callbacks = RaftDispatchers.clients(system);
+    this.codec = new PayloadCodec(system);
+  }
+
+  /**
+   * A page of the ids of the entities that have stored something and are not deleted. The order is
+   * stable, but not alphabetical. The pages hold each entity that exists throughout exactly once.
+   *
+   * @param after the last id of the previous page; empty for the first page
+   * @param limit from 1 to {@link #MAX_PAGE_SIZE}. A page with fewer ids is the last
+   * @throws IllegalArgumentException if {@code limit} is out of range
+   */
+  public CompletionStage<List<String>> ids(Optional<String> after, int limit) {
+    requirePageSize(limit);
+    return forCaller(
+        list(IdSummary::exists, after, limit)
+            .thenApply(page -> page.stream().map(this::entityId).toList()));
+  }
+
+  /**
+   * A page of the events of an entity, without those that retention has deleted. A page also ends
+   * at about 64 KiB, so only an empty page shows the end.
+   *
+   * @param fromSequenceNr the lowest sequence number; 1 for the first page
+   * @param limit from 1 to {@link #MAX_PAGE_SIZE}
+   * @throws IllegalArgumentException if {@code limit} is out of range
+   */
+  public CompletionStage<List<StoredEvent>> events(
+      String entityId, long fromSequenceNr, int limit) {
+    requirePageSize(limit);
+    return forCaller(
+        ask(new Replay(prefix.concat(entityId), fromSequenceNr, Long.MAX_VALUE, limit))
+            .thenApply(StoredEntities::storedEvents));
+  }
+
+  /** The event object, before event adapters. Throws the serializer's exception if it fails. */
+  public Object deserialize(StoredEvent event) {
+    return codec.decode(new Payload(event.serializerId(), event.manifest(), event.bytes()));
+  }
+
+  /**
+   * The event as JSON, if one of Pekko's Jackson serializers has written it. Its class is needed
+   * only if the event is compressed; then this method throws like {@link #deserialize}.
+   */
+  public Optional<JsonNode> json(StoredEvent event) {
+    return codec.json(new Payload(event.serializerId(), event.manifest(), event.bytes()));
+  }
+
+  /** The name of the group that stores an entity, whether or not it exists. */
+  public String groupOf(String entityId) {
+    var slice = Slices.sliceOf(prefix.concat(entityId));
+    return Placement.groupName(Slices.groupOfSlice(slice, client.groupCount()));
+  }
+
+  /**
+   * Deletes the events, snapshots and durable state of an entity, permanently. A {@code RaftEntity}
+   * handles its next command with the empty state. A running persistent actor keeps its state until
+   * its next write, which fails. The payloads leave the disks within {@code
+   * pekko-raft.event-store.erase-within}; the id and its highest sequence number stay.
+   *
+   * @return whether the entity existed. Fails with {@link Overloaded} if it keeps changing
+   */
+  public CompletionStage<Boolean> delete(String entityId) {
+    return forCaller(delete(prefix.concat(entityId), 1));
+  }
+
+  /**
+   * A deletion names the sequence number, so that a delayed copy of it can't delete later events.
+   */
+  private CompletionStage<Boolean> delete(String persistenceId, int attempt) {
+    if (attempt > DELETE_ATTEMPTS) {
+      return CompletableFuture.failedStage(
+          new Overloaded(
+              persistenceId + " keeps changing. Stop its commands, and delete it again."));
+    }
+    return ask(new Describe(persistenceId))
+        .thenCompose(
+            entity ->
+                !entity.exists()
+                    ? CompletableFuture.completedStage(attempt > 1)
+                    : ask(new DeleteEntity(persistenceId, entity.highestSequenceNr()))
+                        .thenApply(tombstone -> true)
+                        .exceptionallyCompose(
+                            failure ->
+                                Causes.unwrapped(failure) instanceof SequenceConflict
+                                    ? delete(persistenceId, attempt + 1)
+                                    : CompletableFuture.failedStage(failure)));
+  }
+
+  /**
+   * Removes everything that a retired type has stored, permanently, entity by entity. No node may
+   * still use the type. A persistent actor that still runs fails at its next write, and recovers
+   * empty.
+   *
+   * @return the number of removed entities. Fails with an {@link IllegalStateException} if this
+   *     node, or a reachable node with replicas, has called {@code RaftSharding.init} for the type
+   */
+  public CompletionStage<Long> removeAll() {
+    return removeFrom(Optional.empty(), 0);
+  }
+
+  private CompletionStage<Long> removeFrom(Optional<String> after, long before) {
+    return removeSome(after)
+        .thenCompose(
+            step ->
+                step.last().isPresent()
+                    ? removeFrom(step.last(), before + step.removed())
+                    : CompletableFuture.completedStage(before));
+  }
+
+  /**
+   * The result of {@link #removeSome}.
+   *
+   * @param removed the number of entities, without those that were already deleted
+   * @param last the argument for the next step; empty if nothing was left
+   */
+  public record RemovalStep(long removed, Optional<String> last) {}
+
+  /**
+   * One step of {@link #removeAll}, for a caller that shows progress.
+   *
+   * @param after empty for the first step
+   */
+  public CompletionStage<RemovalStep> removeSome(Optional<String> after) {
+    return forCaller(
+        list(id -> true, after, REMOVALS_PER_STEP)
+            .thenCompose(page -> entities.requireRetired(type, timeout).thenApply(retired -> page))
+            .thenCompose(
+                page -> {
+                  var step =
+                      new RemovalStep(
+                          page.stream().filter(IdSummary::exists).count(),
+                          page.stream().reduce((first, second) -> second).map(this::entityId));
+                  var purges =
+                      page.stream().map(id -> purge(id.persistenceId()).toCompletableFuture());
+                  return CompletableFuture.allOf(purges.toArray(CompletableFuture<?>[]::new))
+                      .thenApply(all -> step);
+                }));
+  }
+
+  private CompletionStage<Done> purge(String persistenceId) {
+    return ask(new Purge(persistenceId))
+        .thenCompose(
+            isGone ->
+                isGone ? CompletableFuture.completedStage(Done.done()) : purge(persistenceId));
+  }
+
+  private CompletionStage<List<IdSummary>> list(
+      Predicate<IdSummary> filter, Optional<String> after, int limit) {
+    return new IdListing(client, timeout, prefix, filter).page(after.map(prefix::concat), limit);
+  }
+
+  private <R> CompletionStage<R> ask(EventRequest<R> request) {
+    return client.ask(request, timeout);
+  }
+
+  private <R> CompletionStage<R> forCaller(CompletionStage<R> stage) {
+    return stage.whenCompleteAsync((result, failure) -> {}, callbacks);
+  }
+
+  private String entityId(IdSummary id) {
+    return id.persistenceId().substring(prefix.length());
+  }
+
+  @InternalApi
+  public static List<StoredEvent> storedEvents(EventPage page) {
+    return IntStream.range(0, page.events().size())
+        .mapToObj(index -> storedEvent(page.events().get(index), page.offsets().get(index)))
+        .toList();
+  }
+
+  private static StoredEvent storedEvent(EventRecord event, long offset) {
+    var payload = event.payload();
+    return new StoredEvent(
+        event.sequenceNr(),
+        offset,
+        Instant.ofEpochMilli(event.timestamp()),
+        payload.serializerId(),
+        payload.manifest(),
+        event.adapterManifest(),
+        payload.bytes(),
+        event.tags());
+  }
+
+  private static void requirePageSize(int limit) {
+    if (limit < 1 || limit > MAX_PAGE_SIZE) {
+      throw new IllegalArgumentException(
+          "limit must be from 1 to " + MAX_PAGE_SIZE + ", but was " + limit + ".");
+    }
+  }
+}
