@@ -51,6 +51,8 @@
     <tests.full>false</tests.full>
     <tests.short>false</tests.short>
     <tests.excluded>full</tests.excluded>
+    <!-- What the tests print goes to target/test-logs, and to the console only for a failed test. See TestOutput. -->
+    <tests.quiet>true</tests.quiet>
     <!-- Most tests are so short that the optimizing compiler would take longer than it saves. -->
     <tests.compiler>-XX:TieredStopAtLevel=1</tests.compiler>
     <junit.version>5.13.4</junit.version>
@@ -267,6 +269,11 @@
       <scope>test</scope>
     </dependency>
     <dependency>
+      <groupId>org.junit.platform</groupId>
+      <artifactId>junit-platform-launcher</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
       <groupId>org.assertj</groupId>
       <artifactId>assertj-core</artifactId>
       <version>${assertj.version}</version>
@@ -363,10 +370,11 @@
       </properties>
     </profile>
     <profile>
-      <!-- A test that -Dtest=... names runs whatever its tier. -->
+      <!-- A test that -Dtest=... names runs whatever its tier, and prints to the console. -->
       <id>named-tests</id>
       <activation><property><name>test</name></property></activation>
       <properties>
+        <tests.quiet>false</tests.quiet>
         <tests.excluded>nothing</tests.excluded>
       </properties>
     </profile>
@@ -376,6 +384,7 @@
       <properties>
         <test>ChaosTest#soak</test>
         <sim.soak>true</sim.soak>
+        <tests.quiet>false</tests.quiet>
         <tests.compiler>-XX:+TieredCompilation</tests.compiler>
       </properties>
     </profile>
@@ -501,10 +510,13 @@
           <!-- With only the C1 compiler, the code cache would have 48 MiB, which the tests fill. The other options save about 15 % of the time. -->
           <argLine>-Xms1g -Xmx2g -XX:+UseSerialGC -XX:MetaspaceSize=256m -XX:ReservedCodeCacheSize=240m -XX:+IgnoreUnrecognizedVMOptions -XX:+UseTransparentHugePages -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote ${tests.compiler}</argLine>
           <trimStackTrace>false</trimStackTrace>
+          <!-- Surefire would print two lines for each class. TestOutput shows failures and progress. -->
+          <statelessTestsetInfoReporter><disable>${tests.quiet}</disable></statelessTestsetInfoReporter>
           <systemPropertyVariables>
             <sim.soak>${sim.soak}</sim.soak>
             <tests.full>${tests.full}</tests.full>
             <tests.short>${tests.short}</tests.short>
+            <tests.quiet>${tests.quiet}</tests.quiet>
             <!-- Timeouts for expected messages. They are long because a busy machine may be slow. -->
             <pekko.actor.testkit.typed.single-expect-default>15s</pekko.actor.testkit.typed.single-expect-default>
             <pekko.actor.testkit.typed.filter-leeway>15s</pekko.actor.testkit.typed.filter-leeway>
