@@ -49,7 +49,7 @@ public abstract class AdminDirectives extends AllDirectives {
     return () -> extractRequest(request -> answer(action.apply(JsonBody.of(request, body))));
   }
 
-  private Route unless(Optional<Problem> refusal, Supplier<Route> inner) {
+  private Route unless(Optional<HttpProblem> refusal, Supplier<Route> inner) {
     return refusal.map(problem -> complete(problem.response())).orElseGet(inner);
   }
 }

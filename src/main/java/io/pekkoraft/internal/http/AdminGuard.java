@@ -74,21 +74,21 @@ final class AdminGuard extends AllDirectives {
   }
 
   /** Why a request for a change is refused; empty when it is allowed. */
-  static Optional<Problem> refusal(HttpRequest request) {
+  static Optional<HttpProblem> refusal(HttpRequest request) {
     return request.getAttribute(KEY).filter(guard -> guard.readOnly).isPresent()
         ? Optional.of(readOnly())
         : refusalToRead(request);
   }
 
   /** Why a request for the application's data is refused; empty when it is allowed. */
-  static Optional<Problem> refusalToRead(HttpRequest request) {
+  static Optional<HttpProblem> refusalToRead(HttpRequest request) {
     return request
         .getAttribute(KEY)
         .map(guard -> guard.refusalOf(request))
         .orElseGet(() -> Optional.of(unguarded()));
   }
 
-  private Optional<Problem> refusalOf(HttpRequest request) {
+  private Optional<HttpProblem> refusalOf(HttpRequest request) {
     if (!isLoopbackOrHasToken) {
       return Optional.of(tokenNotSet());
     }
@@ -102,22 +102,22 @@ final class AdminGuard extends AllDirectives {
         .map(required -> unauthorized());
   }
 
-  private static Problem tokenNotSet() {
-    return Problem.of(
+  private static HttpProblem tokenNotSet() {
+    return HttpProblem.of(
         StatusCodes.FORBIDDEN,
         "Other machines may be able to reach this server, so it serves this request only with an"
             + " admin token. Set pekko-raft.http.admin-token or admin-token-file on this node.");
   }
 
-  private static Problem readOnly() {
-    return Problem.of(
+  private static HttpProblem readOnly() {
+    return HttpProblem.of(
         StatusCodes.FORBIDDEN,
         "Pekko Management is read-only on this node. To allow changes, set"
             + " pekko.management.http.route-providers-read-only = false.");
   }
 
-  private static Problem unauthorized() {
-    return Problem.of(
+  private static HttpProblem unauthorized() {
+    return HttpProblem.of(
             StatusCodes.UNAUTHORIZED,
             "This request needs the admin token. Send the header Authorization: Bearer TOKEN. The"
                 + " token is in pekko-raft.http.admin-token on this node, or in the file that"
@@ -125,8 +125,8 @@ final class AdminGuard extends AllDirectives {
         .with(RawHeader.create("WWW-Authenticate", "Bearer realm=\"pekko-raft\""));
   }
 
-  private static Problem unguarded() {
-    return Problem.of(
+  private static HttpProblem unguarded() {
+    return HttpProblem.of(
         StatusCodes.INTERNAL_SERVER_ERROR,
         "This is an admin route, but its server does not check the admin token. Bind the route"
             + " with io.pekkoraft.internal.http.RaftHttp.bind.");

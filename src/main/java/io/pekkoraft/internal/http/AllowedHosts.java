@@ -73,8 +73,8 @@ final class AllowedHosts extends AllDirectives {
     }
   }
 
-  private static Problem refusal(HttpRequest request) {
-    return Problem.of(
+  private static HttpProblem refusal(HttpRequest request) {
+    return HttpProblem.of(
         StatusCodes.MISDIRECTED_REQUEST,
         "This server has no admin token, so it does not answer requests for the host \""
             + request.getHeader("Host").map(HttpHeader::value).orElse("")

@@ -44,8 +44,8 @@ final class CrossOriginGuard extends AllDirectives {
     return schemeEnd > 0 && origin.substring(schemeEnd + 3).equalsIgnoreCase(host);
   }
 
-  private static Problem forbidden(HttpRequest request) {
-    return Problem.of(
+  private static HttpProblem forbidden(HttpRequest request) {
+    return HttpProblem.of(
         StatusCodes.FORBIDDEN,
         "This request comes from a web page of another origin (Origin: "
             + header(request, "Origin").orElse("")

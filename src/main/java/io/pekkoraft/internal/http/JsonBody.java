@@ -77,7 +77,7 @@ final class JsonBody {
     var bytes = ((HttpEntity.Strict) request.entity()).getData().toArray();
     if (bytes.length > MAX_BYTES) {
       throw new ProblemException(
-          Problem.CONTENT_TOO_LARGE,
+          HttpProblem.CONTENT_TOO_LARGE,
           String.format(
               Locale.ROOT,
               "The body may have at most %s bytes, but has %s.",

@@ -66,7 +66,7 @@ final class MonitoringRoute extends AllDirectives {
                             text.getBytes(UTF_8))))
         .orElseGet(
             () ->
-                Problem.of(
+                HttpProblem.of(
                         StatusCodes.NOT_FOUND,
                         "Metrics for Prometheus are disabled. Add"
                             + " io.micrometer:micrometer-registry-prometheus, and set"

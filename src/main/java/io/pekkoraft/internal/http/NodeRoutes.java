@@ -106,8 +106,8 @@ public final class NodeRoutes extends AllDirectives {
   private static HttpResponse verdict(ClusterStatus status, String node) {
     var names = status.nodes().stream().map(ClusterStatus.Node::name).toList();
     if (!names.contains(node) && !node.equals(status.self())) {
-      return Problem.of(
-              Problem.UNPROCESSABLE_CONTENT,
+      return HttpProblem.of(
+              HttpProblem.UNPROCESSABLE_CONTENT,
               "There is no node " + node + ". Choose one of " + names + ".")
           .response();
     }
@@ -123,7 +123,7 @@ public final class NodeRoutes extends AllDirectives {
   private Route eventStore() {
     if (!hasEventStore()) {
       return complete(
-          Problem.of(StatusCodes.NOT_FOUND, "This node runs no event store.").response());
+          HttpProblem.of(StatusCodes.NOT_FOUND, "This node runs no event store.").response());
     }
     return concat(PlacementRoute.of(system), EntitiesRoute.of(RaftStore.get(system)));
   }

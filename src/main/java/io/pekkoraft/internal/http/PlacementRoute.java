@@ -144,7 +144,7 @@ final class PlacementRoute extends AdminDirectives {
               (result, failure) -> {
                 var cause = Causes.unwrapped(failure);
                 if (cause instanceof IllegalArgumentException) {
-                  throw new ProblemException(Problem.UNPROCESSABLE_CONTENT, cause.getMessage());
+                  throw new ProblemException(HttpProblem.UNPROCESSABLE_CONTENT, cause.getMessage());
                 } else if (cause instanceof IllegalStateException) {
                   throw unavailable(cause);
                 } else if (cause != null) {
@@ -158,6 +158,6 @@ final class PlacementRoute extends AdminDirectives {
   }
 
   private static ProblemException unavailable(Throwable cause) {
-    return new ProblemException(Problem.unavailable(cause.getMessage()));
+    return new ProblemException(HttpProblem.unavailable(cause.getMessage()));
   }
 }

@@ -4,29 +4,29 @@ import org.apache.pekko.http.javadsl.model.StatusCode;
 import org.apache.pekko.http.javadsl.model.StatusCodes;
 
 /**
- * Thrown by a route to end a request with a {@link Problem}. A server that {@link RaftHttp} has
- * started sends the problem as the response.
+ * Thrown by a route to end a request with an {@link HttpProblem}. A server that {@link RaftHttp}
+ * has started sends the problem as the response.
  */
 public final class ProblemException extends RuntimeException {
   private static final long serialVersionUID = 1L;
 
-  private final transient Problem problem;
+  private final transient HttpProblem problem;
 
-  public ProblemException(Problem problem) {
+  public ProblemException(HttpProblem problem) {
     // No stack trace is captured, because the exception only becomes a response.
     super(problem.detail(), null, false, false);
     this.problem = problem;
   }
 
   public ProblemException(StatusCode status, String detail) {
-    this(Problem.of(status, detail));
+    this(HttpProblem.of(status, detail));
   }
 
   static ProblemException badRequest(String detail) {
     return new ProblemException(StatusCodes.BAD_REQUEST, detail);
   }
 
-  public Problem problem() {
+  public HttpProblem problem() {
     return problem;
   }
 }

@@ -18,7 +18,7 @@ import org.apache.pekko.http.javadsl.server.Route;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Converts each exception, rejection and timeout of the inner route to a {@link Problem}. */
+/** Converts each exception, rejection and timeout of the inner route to an {@link HttpProblem}. */
 final class ProblemHandler extends AllDirectives {
   private static final Logger LOG = LoggerFactory.getLogger(ProblemHandler.class);
 
@@ -30,7 +30,7 @@ final class ProblemHandler extends AllDirectives {
 
   /** The response after the request timeout of Pekko HTTP. */
   private static HttpResponse timedOut(HttpRequest request) {
-    return Problem.of(
+    return HttpProblem.of(
             StatusCodes.GATEWAY_TIMEOUT,
             "The server did not answer in time. A write may or may not have taken effect. Read the"
                 + " state before you repeat the write.")
@@ -44,24 +44,24 @@ final class ProblemHandler extends AllDirectives {
         .build();
   }
 
-  private static Problem problemOf(HttpRequest request, Throwable failure) {
+  private static HttpProblem problemOf(HttpRequest request, Throwable failure) {
     var cause = Causes.unwrapped(failure);
     if (cause instanceof ProblemException problemException) {
       return problemException.problem();
     }
     return cause instanceof RaftException raft
-        ? Problem.of(raft).orElseGet(() -> unexpected(request, raft))
+        ? HttpProblem.of(raft).orElseGet(() -> unexpected(request, raft))
         : unexpected(request, cause);
   }
 
-  private static Problem unexpected(HttpRequest request, Throwable failure) {
+  private static HttpProblem unexpected(HttpRequest request, Throwable failure) {
     LOG.error(
         "The request {} {} failed with an unexpected exception and was answered with status 500."
             + " Correct the cause that the stack trace shows, or report it as a bug",
         PrintableText.line(request.method().name()),
         PrintableText.line(request.getUri().path()),
         failure);
-    return Problem.of(
+    return HttpProblem.of(
         StatusCodes.INTERNAL_SERVER_ERROR, "The request failed. The server's log has the reason.");
   }
 
@@ -80,14 +80,15 @@ final class ProblemHandler extends AllDirectives {
             })
         .handleNotFound(
             complete(
-                Problem.of(StatusCodes.NOT_FOUND, "There is no resource at this path.").response()))
+                HttpProblem.of(StatusCodes.NOT_FOUND, "There is no resource at this path.")
+                    .response()))
         .build()
         .withFallback(RejectionHandler.defaultHandler())
         .mapRejectionResponse(ProblemHandler::asProblem);
   }
 
-  private static Problem notAllowed(String allowed) {
-    return Problem.of(
+  private static HttpProblem notAllowed(String allowed) {
+    return HttpProblem.of(
             StatusCodes.METHOD_NOT_ALLOWED, "Allowed methods for this path: " + allowed + ".")
         .with(RawHeader.create("Allow", allowed));
   }
@@ -102,6 +103,6 @@ final class ProblemHandler extends AllDirectives {
       return response;
     }
     var headers = StreamSupport.stream(response.getHeaders().spliterator(), false).toList();
-    return new Problem(response.status(), strict.getData().utf8String(), headers).response();
+    return new HttpProblem(response.status(), strict.getData().utf8String(), headers).response();
   }
 }

@@ -10,8 +10,8 @@ import org.apache.pekko.http.scaladsl.model.StatusCode;
 import org.apache.pekko.http.scaladsl.settings.ServerSettings;
 
 /**
- * Answers with a {@link Problem} when Pekko HTTP can't parse a request, which therefore reaches no
- * route. The class is public only because Pekko HTTP loads it by name.
+ * Answers with an {@link HttpProblem} when Pekko HTTP can't parse a request, which therefore
+ * reaches no route. The class is public only because Pekko HTTP loads it by name.
  */
 @InternalApi
 public final class ProblemParsingErrorHandler extends ParsingErrorHandler {
@@ -27,6 +27,6 @@ public final class ProblemParsingErrorHandler extends ParsingErrorHandler {
         "Rejected an HTTP request with status {}: {}",
         status.intValue(),
         PrintableText.line(error.formatPretty()));
-    return Problem.of(status, error.summary()).response();
+    return HttpProblem.of(status, error.summary()).response();
   }
 }

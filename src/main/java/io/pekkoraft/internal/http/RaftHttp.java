@@ -20,7 +20,7 @@ import org.apache.pekko.http.javadsl.server.Route;
 import org.apache.pekko.http.javadsl.settings.ServerSettings;
 import scala.concurrent.duration.FiniteDuration;
 
-/** Starts an HTTP server for a route. The server sends every error as a {@link Problem}. */
+/** Starts an HTTP server for a route. The server sends every error as an {@link HttpProblem}. */
 public final class RaftHttp {
   private static final Duration BODY_TIMEOUT = Duration.ofSeconds(15);
 

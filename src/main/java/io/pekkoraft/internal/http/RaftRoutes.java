@@ -148,7 +148,7 @@ public final class RaftRoutes extends AdminDirectives {
   private String onlyGroup() {
     var all = names.get();
     if (all.isEmpty()) {
-      throw new ProblemException(Problem.unavailable("No group has started on this node yet."));
+      throw new ProblemException(HttpProblem.unavailable("No group has started on this node yet."));
     }
     if (all.size() > 1) {
       throw ProblemException.badRequest(
@@ -212,7 +212,8 @@ public final class RaftRoutes extends AdminDirectives {
             reply ->
                 reply
                     .map(status -> RaftJson.ok(PeerStatus.of(status)))
-                    .orElseGet(() -> Problem.unavailable(noAnswer + " Try again.").response())));
+                    .orElseGet(
+                        () -> HttpProblem.unavailable(noAnswer + " Try again.").response())));
   }
 
   private static PeerId requireKnown(RaftAdmin admin, String name) {
@@ -236,7 +237,7 @@ public final class RaftRoutes extends AdminDirectives {
     var admin = selectedGroup(request);
     if (isPlaced.test(admin.name())) {
       throw new ProblemException(
-          Problem.UNPROCESSABLE_CONTENT,
+          HttpProblem.UNPROCESSABLE_CONTENT,
           "The placement chooses the members of "
               + admin.name()
               + ". Start a node to add replicas, or use `ctl drain` to remove them.");

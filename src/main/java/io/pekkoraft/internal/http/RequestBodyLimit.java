@@ -114,6 +114,6 @@ final class RequestBodyLimit extends AllDirectives {
 
   private ProblemException tooLarge() {
     return new ProblemException(
-        Problem.CONTENT_TOO_LARGE, "The body may have at most " + maxBytes + " bytes.");
+        HttpProblem.CONTENT_TOO_LARGE, "The body may have at most " + maxBytes + " bytes.");
   }
 }

@@ -54,7 +54,7 @@ public final class StaticFiles extends AllDirectives {
   public Route file(String name) {
     var file = files.get(name);
     return file == null
-        ? complete(Problem.of(StatusCodes.NOT_FOUND, "There is no such file.").response())
+        ? complete(HttpProblem.of(StatusCodes.NOT_FOUND, "There is no such file.").response())
         : complete(
             HttpResponse.create().addHeaders(HEADERS).withEntity(file.type(), file.content()));
   }

@@ -1,6 +1,6 @@
 package io.pekkoraft.tool.demo;
 
-import io.pekkoraft.internal.http.Problem;
+import io.pekkoraft.internal.http.HttpProblem;
 import io.pekkoraft.internal.http.ProblemException;
 import io.pekkoraft.javadsl.RaftGroup;
 import io.pekkoraft.tool.demo.KeyValue.CompareAndSet;
@@ -48,7 +48,7 @@ public final class KeyValueRoute extends AllDirectives {
   }
 
   private CompletionStage<HttpResponse> read(String key) {
-    var missing = Problem.of(StatusCodes.NOT_FOUND, "The key does not exist.").response();
+    var missing = HttpProblem.of(StatusCodes.NOT_FOUND, "The key does not exist.").response();
     return group
         .read(new Get(key))
         .thenApply(value -> value.text().map(status(StatusCodes.OK)::withEntity).orElse(missing));
@@ -65,7 +65,7 @@ public final class KeyValueRoute extends AllDirectives {
               old -> status(old.text().isEmpty() ? StatusCodes.CREATED : StatusCodes.NO_CONTENT));
     }
     var conflict =
-        Problem.of(
+        HttpProblem.of(
             StatusCodes.CONFLICT, "The key does not have the expected value. Nothing was changed.");
     return group
         .propose(new CompareAndSet(key, expected.get(), value))

@@ -2,7 +2,7 @@ package io.pekkoraft.tool.demo;
 
 import io.pekkoraft.RaftException.OutcomeUnknown;
 import io.pekkoraft.internal.common.util.Causes;
-import io.pekkoraft.internal.http.Problem;
+import io.pekkoraft.internal.http.HttpProblem;
 import io.pekkoraft.internal.http.ProblemException;
 import io.pekkoraft.tool.demo.Shows.Variant;
 import io.pekkoraft.tool.demo.TicketOffice.Command;
@@ -53,6 +53,7 @@ record RetryingShows(TicketOfficeNodes nodes, Variant variant) implements Shows 
   private static <Reply> CompletionStage<Reply> noNodeRunning() {
     return CompletableFuture.failedStage(
         new ProblemException(
-            Problem.unavailable("No node is running. The request had no effect. Start a node.")));
+            HttpProblem.unavailable(
+                "No node is running. The request had no effect. Start a node.")));
   }
 }

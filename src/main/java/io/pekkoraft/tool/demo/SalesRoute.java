@@ -1,6 +1,6 @@
 package io.pekkoraft.tool.demo;
 
-import io.pekkoraft.internal.http.Problem;
+import io.pekkoraft.internal.http.HttpProblem;
 import io.pekkoraft.internal.http.RaftJson;
 import io.pekkoraft.tool.demo.SalesProjection.Row;
 import java.util.List;
@@ -32,7 +32,7 @@ final class SalesRoute {
     var first = new CompletableFuture<List<Row>>();
     projections.forEach(projection -> projection.table().thenAccept(first::complete));
     var unavailable =
-        Problem.unavailable(
+        HttpProblem.unavailable(
             "No running node has read all stored events yet. Check that each group has a quorum,"
                 + " and try again.");
     return first

@@ -4,7 +4,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.pekkoraft.RaftException.OutcomeUnknown;
 import io.pekkoraft.internal.common.util.Causes;
 import io.pekkoraft.internal.common.util.PrintableText;
-import io.pekkoraft.internal.http.Problem;
+import io.pekkoraft.internal.http.HttpProblem;
 import io.pekkoraft.internal.http.ProblemException;
 import io.pekkoraft.internal.http.RaftJson;
 import io.pekkoraft.tool.dashboard.ServerSentEvents;
@@ -91,7 +91,7 @@ final class ShowsRoute extends AllDirectives {
   private Route seatRoute(String show, String seat, String customer) {
     if (!TicketOffice.isSeat(seat)) {
       return complete(
-          Problem.of(
+          HttpProblem.of(
                   StatusCodes.NOT_FOUND, "There is no seat " + seat + ". The seats are A1 to J10.")
               .response());
     }

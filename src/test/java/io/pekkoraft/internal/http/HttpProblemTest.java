@@ -23,13 +23,13 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
-class ProblemTest {
+class HttpProblemTest {
   @ParameterizedTest(name = "{0} is {1}")
   @DisplayName(
       "the type and reason of a failure determine the status, and only 503 has Retry-After")
   @MethodSource
   void mapsFailures(RaftException failure, int status, boolean hasRetryAfter) {
-    var problem = Problem.of(failure).orElseThrow();
+    var problem = HttpProblem.of(failure).orElseThrow();
     assertThat(problem.status().intValue()).isEqualTo(status);
     assertThat(problem.headers().stream().map(HttpHeader::lowercaseName))
         .isEqualTo(hasRetryAfter ? List.of("retry-after") : List.of());
@@ -49,16 +49,17 @@ class ProblemTest {
 
   @Test
   @DisplayName(
-      "Problem.of is empty for server faults: a failed command, or one without a serializer")
+      "HttpProblem.of is empty for server faults: a failed command, or one without a serializer")
   void serverFaults() {
-    assertThat(Problem.of(new CommandFailed("fault", new ArithmeticException()))).isEmpty();
-    assertThat(Problem.of(new CommandRefused(Reason.NOT_SERIALIZABLE, "no serializer"))).isEmpty();
+    assertThat(HttpProblem.of(new CommandFailed("fault", new ArithmeticException()))).isEmpty();
+    assertThat(HttpProblem.of(new CommandRefused(Reason.NOT_SERIALIZABLE, "no serializer")))
+        .isEmpty();
   }
 
   @Test
   @DisplayName("a problem is sent as application/problem+json (RFC 9457)")
   void isAProblemDocument() throws Exception {
-    var response = Problem.of(StatusCodes.NOT_FOUND, "There is no \"x\".").response();
+    var response = HttpProblem.of(StatusCodes.NOT_FOUND, "There is no \"x\".").response();
     assertThat(response.status()).isEqualTo(StatusCodes.NOT_FOUND);
     assertThat(response.entity().getContentType()).hasToString("application/problem+json");
     var json =

@@ -23,12 +23,12 @@ import org.apache.pekko.http.javadsl.model.StatusCodes;
 import org.apache.pekko.http.javadsl.model.headers.RawHeader;
 
 /**
- * An HTTP error response in the Problem Details format (RFC 9457).
+ * An HTTP error response in the HttpProblem Details format (RFC 9457).
  *
  * @param detail what has happened, and what the client can do
  * @param headers the headers for this status, such as {@code Allow} or {@code Retry-After}
  */
-public record Problem(StatusCode status, String detail, List<HttpHeader> headers) {
+public record HttpProblem(StatusCode status, String detail, List<HttpHeader> headers) {
   // Pekko HTTP 1.0 has other names for these two.
   static final StatusCode CONTENT_TOO_LARGE = StatusCodes.get(413);
   static final StatusCode UNPROCESSABLE_CONTENT = StatusCodes.get(422);
@@ -38,18 +38,18 @@ public record Problem(StatusCode status, String detail, List<HttpHeader> headers
 
   private static final String RETRY_AFTER_SECONDS = "1";
 
-  public Problem {
+  public HttpProblem {
     headers = List.copyOf(headers);
   }
 
-  public static Problem of(StatusCode status, String detail) {
-    return new Problem(status, detail, List.of());
+  public static HttpProblem of(StatusCode status, String detail) {
+    return new HttpProblem(status, detail, List.of());
   }
 
   /**
    * A problem with status 503 and a {@code Retry-After} header, for a request that can be repeated.
    */
-  public static Problem unavailable(String detail) {
+  public static HttpProblem unavailable(String detail) {
     return of(StatusCodes.SERVICE_UNAVAILABLE, detail)
         .with(RawHeader.create("Retry-After", RETRY_AFTER_SECONDS));
   }
@@ -60,7 +60,7 @@ public record Problem(StatusCode status, String detail, List<HttpHeader> headers
    * @return empty if the failure has no HTTP status of its own, such as an exception in the
    *     application's command handler
    */
-  public static Optional<Problem> of(RaftException failure) {
+  public static Optional<HttpProblem> of(RaftException failure) {
     if (failure instanceof NotLeader) {
       return Optional.of(
           unavailable("No leader accepted the request. It had no effect; try again."));
@@ -92,7 +92,7 @@ public record Problem(StatusCode status, String detail, List<HttpHeader> headers
     return Optional.empty();
   }
 
-  private static Optional<Problem> of(CommandRefused refused) {
+  private static Optional<HttpProblem> of(CommandRefused refused) {
     return switch (refused.reason()) {
       case TOO_LARGE -> Optional.of(of(CONTENT_TOO_LARGE, refused.getMessage()));
       case DISK_FULL -> Optional.of(of(StatusCodes.INSUFFICIENT_STORAGE, refused.getMessage()));
@@ -108,7 +108,7 @@ public record Problem(StatusCode status, String detail, List<HttpHeader> headers
     };
   }
 
-  private static Problem of(ChangeRefused refused) {
+  private static HttpProblem of(ChangeRefused refused) {
     return switch (refused.reason()) {
       case IN_PROGRESS, OUTDATED -> of(StatusCodes.CONFLICT, refused.getMessage());
       case TIMED_OUT, NOT_READY, NO_QUORUM, FAILED -> unavailable(refused.getMessage());
@@ -118,10 +118,10 @@ public record Problem(StatusCode status, String detail, List<HttpHeader> headers
   }
 
   /** Returns a copy with an additional header. */
-  public Problem with(HttpHeader header) {
+  public HttpProblem with(HttpHeader header) {
     var more = new ArrayList<>(headers);
     more.add(header);
-    return new Problem(status, detail, more);
+    return new HttpProblem(status, detail, more);
   }
 
   /** The response, with a body of type {@code application/problem+json}. */
