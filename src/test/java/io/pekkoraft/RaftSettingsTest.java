@@ -29,7 +29,7 @@ class RaftSettingsTest {
       assertThatThrownBy(
               () ->
                   RaftSettings.create(kit.system(), ConfigFactory.parseString("client.time = 1s")))
-          .hasMessageContaining("no setting client.time");
+          .hasMessageContaining("[pekko-raft.client.time]");
     } finally {
       kit.shutdownTestKit();
     }
@@ -38,8 +38,8 @@ class RaftSettingsTest {
   @Test
   @DisplayName("a configuration cannot change the internal limits")
   void internalLimits() {
-    assertThat(settingsWith("max-apply-batch = 1, snapshots.min-entries = 1"))
-        .isEqualTo(settingsWith(""));
+    assertThatThrownBy(() -> settingsWith("max-apply-batch = 1"))
+        .hasMessageContaining("[pekko-raft.max-apply-batch]");
   }
 
   @Test

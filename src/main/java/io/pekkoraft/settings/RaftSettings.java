@@ -8,10 +8,10 @@ import com.typesafe.config.ConfigException;
 import com.typesafe.config.ConfigUtil;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.internal.common.files.DataDirectory;
-import io.pekkoraft.internal.common.util.FormerSettings;
 import io.pekkoraft.internal.common.util.InternalLimits;
 import io.pekkoraft.internal.common.util.LogSize;
 import io.pekkoraft.internal.common.util.SettingsReader;
+import io.pekkoraft.internal.common.util.UnknownSettingsCheck;
 import io.pekkoraft.javadsl.RaftClient;
 import io.pekkoraft.javadsl.RaftGroup;
 import java.time.Duration;
@@ -98,17 +98,7 @@ public record RaftSettings(
    * @throws ConfigException if a value has the wrong type
    */
   public static RaftSettings create(ActorSystem<?> system, Config overrides) {
-    FormerSettings.refuseInSection(overrides);
-    var defaults = DataDirectory.settingsOf(system);
-    for (var entry : overrides.withoutPath("leadership.priorities").entrySet()) {
-      if (!defaults.hasPath(entry.getKey())) {
-        throw new IllegalArgumentException(
-            "There is no setting "
-                + entry.getKey()
-                + " under pekko-raft. Compare the name with reference.conf.");
-      }
-    }
-    return create(overrides.withFallback(defaults));
+    return create(overrides.withFallback(DataDirectory.settingsOf(system)));
   }
 
   /**
@@ -124,7 +114,7 @@ public record RaftSettings(
 
   @InternalApi
   public static RaftSettings create(Config config, InternalLimits limits) {
-    FormerSettings.refuseInSection(config);
+    UnknownSettingsCheck.refuseInSection(config);
     var maxCommandBytes = SettingsReader.intBytes(config, "proposals.max-command-size");
     var maxEntries = config.getLong("snapshots.max-entries");
     return new RaftSettings(

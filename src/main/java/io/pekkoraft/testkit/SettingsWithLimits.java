@@ -15,7 +15,8 @@ import org.apache.pekko.annotation.InternalApi;
  */
 @InternalApi
 public final class SettingsWithLimits {
-  private final Config config;
+  /** The keys that have not been read as limits yet. */
+  private Config config;
 
   private SettingsWithLimits(Config config) {
     this.config = config;
@@ -25,7 +26,9 @@ public final class SettingsWithLimits {
    * @param config the section {@code pekko-raft}
    */
   public static RaftSettings of(Config config) {
-    return RaftSettings.create(config, new SettingsWithLimits(config).limits());
+    var reader = new SettingsWithLimits(config);
+    var limits = reader.limits();
+    return RaftSettings.create(reader.config, limits);
   }
 
   private InternalLimits limits() {
@@ -60,10 +63,17 @@ public final class SettingsWithLimits {
 
   /** Reads a count, or a size that may have a unit. */
   private int number(String key, long otherwise) {
-    return Math.toIntExact(config.hasPath(key) ? config.getBytes(key) : otherwise);
+    return Math.toIntExact(config.hasPath(key) ? take(key).getBytes(key) : otherwise);
   }
 
   private Duration duration(String key, Duration otherwise) {
-    return config.hasPath(key) ? config.getDuration(key) : otherwise;
+    return config.hasPath(key) ? take(key).getDuration(key) : otherwise;
+  }
+
+  /** Returns the configuration, and removes a key from it, which the library would refuse. */
+  private Config take(String key) {
+    var withKey = config;
+    config = config.withoutPath(key);
+    return withKey;
   }
 }

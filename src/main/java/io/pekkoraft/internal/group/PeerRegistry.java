@@ -98,9 +98,7 @@ public final class PeerRegistry implements Extension, LocalPeers {
   private PeerRegistry(ActorSystem<?> system) {
     this.system = system;
     this.ask = Ask.in(system);
-    if (SimulatedRuntime.of(system).isEmpty()) { // The check would dominate each simulated boot.
-      UnknownSettingsCheck.warnOfUnknownKeys(system.settings().config());
-    }
+
     system.getWhenTerminated().thenRun(this::onTermination);
     UndeliveredRequests.start(system);
     CoordinatedShutdown.get(system)

@@ -1,8 +1,8 @@
 package io.pekkoraft.internal.node;
 
 import io.pekkoraft.internal.common.pekko.RefusedStart;
-import io.pekkoraft.internal.common.util.FormerSettings;
 import io.pekkoraft.internal.common.util.TestPlugins;
+import io.pekkoraft.internal.common.util.UnknownSettingsCheck;
 import io.pekkoraft.internal.placement.ClusterPlacement;
 import io.pekkoraft.internal.placement.Placement;
 import io.pekkoraft.internal.placement.cluster.PekkoCluster;
@@ -33,7 +33,8 @@ public final class RejoinExtension extends AbstractExtensionId<Extension> {
   }
 
   private static Extension start(ExtendedActorSystem classic) {
-    FormerSettings.refuse(classic.settings().config()); // This extension precedes all others.
+    // This extension precedes all others.
+    UnknownSettingsCheck.refuse(classic.settings().config());
     var system = Adapter.toTyped(classic);
     if (Placement.isClusterNode(system)) {
       var cluster = PekkoCluster.of(system, "");

@@ -5,7 +5,7 @@ import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.admin.WalException;
 import io.pekkoraft.internal.common.util.Causes;
-import io.pekkoraft.internal.common.util.FormerSettings;
+import io.pekkoraft.internal.common.util.UnknownSettingsCheck;
 import io.pekkoraft.internal.http.RaftHttp;
 import io.pekkoraft.tls.ArteryTls;
 import io.pekkoraft.tool.demo.DemoService.Running;
@@ -107,7 +107,7 @@ public final class NodeProcess {
             .withFallback(defaults)
             .withFallback(ConfigFactory.load())
             .resolve();
-    FormerSettings.refuse(config); // Before the node waits for its host name.
+    UnknownSettingsCheck.refuse(config); // Before the node waits for its host name.
     return ArteryTls.configure(config);
   }
 
