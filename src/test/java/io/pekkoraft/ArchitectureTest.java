@@ -120,6 +120,15 @@ class ArchitectureTest {
                               use.getOriginClass().getName(),
                               use.getTargetClass().getBaseComponentType().getName()))));
 
+  static final ArchRule NOTHING_DEPENDS_ON_RAFT_ENTITY =
+      noClasses()
+          .that()
+          .resideOutsideOfPackages(
+              "..internal.entity..", "io.pekkoraft.sharding..", "io.pekkoraft.tool.demo")
+          .should()
+          .dependOnClassesThat()
+          .resideInAnyPackage("io.pekkoraft.internal.entity..", "io.pekkoraft.sharding..");
+
   static final ArchRule OPTIONAL_DEPENDENCIES_STAY_IN_THEIR_PACKAGES =
       CompositeArchRule.of(
           OPTIONAL_DEPENDENCIES.entrySet().stream()
@@ -527,7 +536,7 @@ class ArchitectureTest {
   @CsvSource({
     "internal.group.A, internal.eventstore.replica.B",
     "internal.plugin.A, internal.entity.B",
-    "internal.entity.A, internal.plugin.B",
+    "store.javadsl.A, internal.entity.B",
     "internal.plugin.A, sharding.javadsl.EntityRef",
     "internal.admin.A, sharding.javadsl.RaftSharding$Id",
     "internal.raft.A, javadsl.RaftGroup"

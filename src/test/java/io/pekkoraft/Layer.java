@@ -11,10 +11,11 @@ enum Layer {
   TEST_KIT(12, "testkit"),
   HTTP(11, "internal.http", "admin.management"),
   STORE(10, "store"),
-  NODE(9, "internal.node", "sharding.javadsl.RaftSharding"),
+  /** No other part of the library depends on it: see {@code ArchitectureTest}. */
+  ENTITY(10, "internal.entity", "sharding"),
+  NODE(9, "internal.node"),
   ADMIN(8, "internal.admin"),
   PLUGIN(7, "internal.plugin", "persistence"),
-  ENTITY(7, "internal.entity", "sharding"),
   EVENT_STORE(6, "internal.eventstore"),
   DOWNING(6, "internal.downing"),
   PLACEMENT(5, "internal.placement"),

@@ -25,7 +25,6 @@ import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.ChildFailed;
 import org.apache.pekko.actor.typed.PostStop;
 import org.apache.pekko.actor.typed.Terminated;
-import org.apache.pekko.actor.typed.eventstream.EventStream;
 import org.apache.pekko.actor.typed.javadsl.AbstractBehavior;
 import org.apache.pekko.actor.typed.javadsl.ActorContext;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
@@ -252,7 +251,7 @@ public final class GroupGuardian extends AbstractBehavior<GroupGuardian.Message>
       MDC.remove("group");
       MDC.remove("peer");
     }
-    getContext().getSystem().eventStream().tell(new EventStream.Publish<>(event));
+    PeerEvents.get(getContext().getSystem()).publish(event);
   }
 
   /**

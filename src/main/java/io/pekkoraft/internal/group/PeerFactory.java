@@ -26,7 +26,6 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.Behavior;
-import org.apache.pekko.actor.typed.eventstream.EventStream;
 import org.apache.pekko.actor.typed.javadsl.ActorContext;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.serialization.SerializationExtension;
@@ -110,7 +109,7 @@ public final class PeerFactory {
             simulated
                 .map(runtime -> runtime.snapshotsOf(group, id))
                 .orElseGet(() -> PeerStorage.snapshotsOf(group, id, settings)),
-            event -> system.eventStream().tell(new EventStream.Publish<>(event)),
+            PeerEvents.get(system)::publish,
             MetricsExtension.createMetrics(system, group, id),
             PeerRegistry.get(system).failureDetectorOf(group),
             MemoryBudget.get(system));

@@ -22,8 +22,6 @@ import io.pekkoraft.internal.common.util.RaftDispatchers;
 import io.pekkoraft.internal.common.util.SettingsReader;
 import io.pekkoraft.internal.downing.Downing;
 import io.pekkoraft.internal.downing.DowningConfigCheck;
-import io.pekkoraft.internal.entity.region.EntityRuntime;
-import io.pekkoraft.internal.entity.region.EntitySettings;
 import io.pekkoraft.internal.eventstore.client.EventClient;
 import io.pekkoraft.internal.eventstore.client.EventRouter;
 import io.pekkoraft.internal.eventstore.client.EventServer;
@@ -32,7 +30,9 @@ import io.pekkoraft.internal.eventstore.replica.ReplicaStateMachine;
 import io.pekkoraft.internal.eventstore.schema.WriteTime;
 import io.pekkoraft.internal.eventstore.scrub.Scrub;
 import io.pekkoraft.internal.eventstore.scrub.ScrubStatus;
+import io.pekkoraft.internal.eventstore.writer.EventWriter;
 import io.pekkoraft.internal.eventstore.writer.EventWriters;
+import io.pekkoraft.internal.group.PeerEvents;
 import io.pekkoraft.internal.placement.ClusterPlacement;
 import io.pekkoraft.internal.placement.LocalPlacement;
 import io.pekkoraft.internal.placement.Placement;
@@ -58,7 +58,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Builds a node of the event store, from the lowest layer to the highest. The replicated journal
- * and replicated entities share it; a plain group needs none. Thread-safe.
+ * and {@code RaftEntity} run on it; a plain group needs none. Thread-safe.
  */
 public final class Node implements Extension {
   /** Only the nodes of the command {@code migrate} have this setting. */
@@ -77,7 +77,8 @@ public final class Node implements Extension {
 
   private final Placement placement;
   private final EventClient client;
-  private final EntityRuntime entities;
+  private final List<EventWriter> writers;
+  private final RunningTypes runningTypes;
   private final List<RaftGroup> groups;
   private final Optional<Scrub> scrub;
   private final ClusterErasure erasure;
@@ -91,7 +92,6 @@ public final class Node implements Extension {
     // 1. The checks that need no open file.
     var plain = RaftSettings.create(system);
     var settings = StoreSettings.of(system);
-    var entitySettings = EntitySettings.of(system);
     var scrubSettings = Scrub.Settings.of(system);
     var archive = ArchiveSettings.of(system);
     var ownErasure = Erasure.get(system);
@@ -126,7 +126,7 @@ public final class Node implements Extension {
     // 3. The parts that follow the leaders. They precede the peers, which report an election once.
     ClockExchange.start(system, placement);
     var names = IntStream.range(0, groupCount).mapToObj(Placement::groupName).toList();
-    var writers =
+    this.writers =
         EventWriters.start(
             system,
             names,
@@ -137,7 +137,8 @@ public final class Node implements Extension {
             placement::evictions);
     this.client = new EventRouter(system, placement, raft, writers);
     EventServer.start(system, placement, writers);
-    this.entities = new EntityRuntime(system, entitySettings, placement, writers);
+    this.runningTypes = new RunningTypes(placement, groupCount);
+    PeerEvents.get(system).rememberRoles(Placement.GROUP_PREFIX);
     system.systemActorOf(LeadershipLog.create(names), "raft-leadership-log", RaftDispatchers.PEERS);
 
     // 4. The peers.
@@ -347,8 +348,13 @@ public final class Node implements Extension {
     return placement;
   }
 
-  public EntityRuntime entities() {
-    return entities;
+  /** The writers on this node, by the numbers of their groups. */
+  public List<EventWriter> writers() {
+    return writers;
+  }
+
+  public RunningTypes runningTypes() {
+    return runningTypes;
   }
 
   /** Empty on a node without a data directory. */

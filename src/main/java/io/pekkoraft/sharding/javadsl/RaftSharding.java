@@ -4,6 +4,7 @@ import io.pekkoraft.admin.GroupCountMismatchException;
 import io.pekkoraft.internal.common.util.OptionalDependency;
 import io.pekkoraft.internal.common.util.PersistenceIds;
 import io.pekkoraft.internal.common.util.PrintableText;
+import io.pekkoraft.internal.entity.region.EntityRuntime;
 import io.pekkoraft.internal.node.Node;
 import io.pekkoraft.sharding.Entity;
 import io.pekkoraft.sharding.EntityTypeKey;
@@ -15,15 +16,21 @@ import org.apache.pekko.actor.typed.Extension;
 import org.apache.pekko.actor.typed.ExtensionId;
 
 /**
- * The entry point for replicated entities. {@link #init} starts a type of entities, {@link
- * #entityRefFor} returns a reference to an entity.
+ * Runs {@link io.pekkoraft.sharding.RaftEntity}s, each on the node that leads its event group.
+ * {@code RaftStore} administers the groups and the stored data. Thread-safe.
  *
- * <p>The entities of all types are hashed into a fixed number of Raft groups.
+ * <pre>{@code
+ * var sharding = RaftSharding.get(system);
+ * sharding.init(Entity.of(Account.KEY, context -> new Account()));
+ * CompletionStage<Balance> balance =
+ *     sharding.entityRefFor(Account.KEY, "a-1").ask(replyTo -> new Deposit(10, replyTo), timeout);
+ * }</pre>
  *
  * <p>A test can replace this extension by a subclass, with an {@code ExtensionSetup} for {@link
  * #ID}.
  */
 public class RaftSharding implements Extension {
+  /** The id of this extension, with which a test can replace it. */
   public static final ExtensionId<RaftSharding> ID = new Id();
 
   /**
@@ -41,8 +48,9 @@ public class RaftSharding implements Extension {
     }
   }
 
+  /** For a subclass that a test installs; starts nothing. */
   protected RaftSharding(ActorSystem<?> system) {
-    OptionalDependency.PERSISTENCE_TYPED.requireFor("Entities");
+    OptionalDependency.PERSISTENCE_TYPED.requireFor("Replicated entities");
     this.system = system;
   }
 
@@ -57,7 +65,7 @@ public class RaftSharding implements Extension {
 
   /**
    * Starts a type of entities. Further calls for the same type have no effect. The first call for
-   * any type starts the groups, which all types share.
+   * any type starts the event store, unless the replicated journal has done so.
    *
    * <p>On a Pekko Cluster (with {@code include "pekko-raft-cluster"}), the peers are distributed
    * over the nodes, and move when nodes are added or removed. Call this method on all nodes.
@@ -76,13 +84,12 @@ public class RaftSharding implements Extension {
    */
   public <Command> CompletionStage<Done> init(Entity<Command> entity) {
 
-    var node = Node.get(system);
-    requireSameCommandClass(entity.typeKey(), node.entities().register(entity));
-    return node.ready();
+    requireSameCommandClass(entity.typeKey(), EntityRuntime.get(system).register(entity));
+    return Node.get(system).ready();
   }
 
   private Entity<?> typeOf(EntityTypeKey<?> typeKey) {
-    var type = Node.find(system).flatMap(node -> node.entities().entityType(typeKey.name()));
+    var type = EntityRuntime.find(system).flatMap(runtime -> runtime.entityType(typeKey.name()));
     if (type.isEmpty()) {
       throw new IllegalStateException(
           "The entity type "
@@ -136,7 +143,7 @@ public class RaftSharding implements Extension {
     requireSameCommandClass(typeKey, type);
     return new RegionEntityRef<>(
         system,
-        Node.get(system).entities(),
+        EntityRuntime.get(system),
         typeKey,
         entityId,
         PersistenceIds.of(typeKey.name(), entityId),

@@ -126,7 +126,7 @@ public final class RaftStore implements Extension {
               + "\".");
     }
     var node = Node.get(system);
-    return new StoredEntities(system, node.client(), node.entities(), typeName);
+    return new StoredEntities(system, node.client(), node.runningTypes(), typeName);
   }
 
   /**

@@ -8,7 +8,6 @@ import io.pekkoraft.internal.common.util.Causes;
 import io.pekkoraft.internal.common.util.PersistenceIds;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
 import io.pekkoraft.internal.common.util.Slices;
-import io.pekkoraft.internal.entity.region.EntityRuntime;
 import io.pekkoraft.internal.eventstore.EventPage;
 import io.pekkoraft.internal.eventstore.EventRecord;
 import io.pekkoraft.internal.eventstore.EventRequest;
@@ -22,6 +21,7 @@ import io.pekkoraft.internal.eventstore.SequenceConflict;
 import io.pekkoraft.internal.eventstore.client.EventClient;
 import io.pekkoraft.internal.eventstore.client.IdListing;
 import io.pekkoraft.internal.eventstore.client.PayloadCodec;
+import io.pekkoraft.internal.node.RunningTypes;
 import io.pekkoraft.internal.placement.Placement;
 import java.time.Duration;
 import java.time.Instant;
@@ -54,16 +54,17 @@ public final class StoredEntities {
   private final String type;
   private final String prefix;
   private final EventClient client;
-  private final EntityRuntime entities;
+  private final RunningTypes runningTypes;
   private final Duration timeout;
   private final Executor callbacks;
   private final PayloadCodec codec;
 
-  StoredEntities(ActorSystem<?> system, EventClient client, EntityRuntime entities, String type) {
+  StoredEntities(
+      ActorSystem<?> system, EventClient client, RunningTypes runningTypes, String type) {
     this.type = type;
     this.prefix = PersistenceIds.of(type, "");
     this.client = client;
-    this.entities = entities;
+    this.runningTypes = runningTypes;
     this.timeout = system.settings().config().getDuration("pekko-raft.client.timeout");
     this.callbacks = RaftDispatchers.clients(system);
     this.codec = new PayloadCodec(system);
@@ -191,7 +192,8 @@ public final class StoredEntities {
   public CompletionStage<RemovalStep> removeSome(Optional<String> after) {
     return forCaller(
         list(id -> true, after, REMOVALS_PER_STEP)
-            .thenCompose(page -> entities.requireRetired(type, timeout).thenApply(retired -> page))
+            .thenCompose(
+                page -> runningTypes.requireRetired(type, timeout).thenApply(retired -> page))
             .thenCompose(
                 page -> {
                   var step =

@@ -4,6 +4,7 @@ import static io.pekkoraft.Futures.await;
 import static io.pekkoraft.Futures.awaitUntil;
 import static io.pekkoraft.Futures.awaitValue;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
@@ -188,7 +189,9 @@ class ErasureTest {
             .toList();
 
     // For the durable state. The entity's erasure is then not the first.
-    assertThat(ctl("erase --wait 90").exits(1).out()).contains("Still to erase: n3.");
+    assertThatThrownBy(() -> await(RaftStore.get(n1).erase()))
+        .hasMessageContaining("Node n3 has not erased.")
+        .hasMessageNotContaining("n2");
     ctl("delete-entity Note a --yes").exits(0);
     assertThat(ctl("erase --wait 90").exits(1).out()).contains("Still to erase: n3.");
 
@@ -230,7 +233,7 @@ class ErasureTest {
     serve(first);
     store(first, snapshot(secret));
     var files = secret.filesIn(data);
-    ctl("erase").exits(0);
+    await(RaftStore.get(first).erase());
     assertThat(secret.filesIn(data))
         .as("without a deletion, no file is rewritten")
         .isNotEmpty()

@@ -167,7 +167,7 @@ final class RestoredStore {
    * @param assigned an offset that the old cluster is known to have reached
    */
   private void withStores(long assigned, Filler filler) {
-    OptionalDependency.ROCKSDB.requireFor("Entities");
+    OptionalDependency.ROCKSDB.requireFor("The replicas of the event store");
     var stores = new ArrayList<NewStore>();
     try {
       for (var node = 0; node < directories.size(); node++) {

@@ -20,23 +20,17 @@ final class ClusterCommandRouter extends LeaderService implements CommandRouter 
   private static final String SERVICE = "raft-region/1";
 
   private final ActorSystem<?> system;
-  private final Runnable onStart;
   private volatile ActorRef<EntityRegion.Message> region;
 
-  /**
-   * @param onStart called by {@link #start}
-   */
-  ClusterCommandRouter(ActorSystem<?> system, Placement placement, Runnable onStart) {
+  ClusterCommandRouter(ActorSystem<?> system, Placement placement) {
     super(placement, SERVICE);
     this.system = system;
-    this.onStart = onStart;
   }
 
   @Override
   public void start(ActorRef<EntityRegion.Message> region) {
     this.region = region;
     startServing();
-    onStart.run();
   }
 
   @Override

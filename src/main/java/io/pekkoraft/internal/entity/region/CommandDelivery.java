@@ -144,7 +144,9 @@ public record CommandDelivery(
               new NotLeader(
                   "No leader was found in time for the group of entity "
                       + persistenceId
-                      + ". The command was not started. Send it again later.",
+                      + ". The command was not started. Send it again later. If the group is"
+                      + " available, call RaftSharding.init on all nodes, because the node of its"
+                      + " leader runs no entities.",
                   Optional.empty()));
       case CANCELLED_WAITING_FOR_EARLIER ->
           Optional.of(

@@ -10,6 +10,7 @@ import io.pekkoraft.internal.common.util.Ask;
 import io.pekkoraft.internal.common.util.MessageBatcher;
 import io.pekkoraft.internal.common.util.MessageBatcher.Batch;
 import io.pekkoraft.internal.common.util.Slices;
+import io.pekkoraft.internal.group.PeerEvents;
 import io.pekkoraft.internal.group.PeerRegistry;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -130,7 +131,10 @@ public final class EntityRegion extends AbstractBehavior<EntityRegion.Message> {
         context.messageAdapter(
             PeerFailed.class, it -> new LeaderChanged(it.group(), it.peer(), Optional.empty()));
     events.tell(new EventStream.Subscribe<>(PeerFailed.class, failures));
-    // The peers start only after this call, because a peer reports each leader change only once.
+    // The peers may run already. An event that is still on its way repeats a role, which is safe.
+    for (var role : PeerEvents.get(context.getSystem()).lastRoles()) {
+      onLeaderChanged(new LeaderChanged(role.group(), role.peer(), Optional.of(role)));
+    }
     commandRouter.start(self);
   }
 

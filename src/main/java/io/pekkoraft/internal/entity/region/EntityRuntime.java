@@ -1,6 +1,7 @@
 package io.pekkoraft.internal.entity.region;
 
 import io.pekkoraft.internal.common.pekko.Mailboxes;
+import io.pekkoraft.internal.common.util.ExtensionKey;
 import io.pekkoraft.internal.common.util.MessageBatcher;
 import io.pekkoraft.internal.common.util.PersistenceIds;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
@@ -8,37 +9,35 @@ import io.pekkoraft.internal.common.util.Slices;
 import io.pekkoraft.internal.entity.EntityEnvironment;
 import io.pekkoraft.internal.eventstore.writer.EventWriter;
 import io.pekkoraft.internal.group.EntityTraffic;
+import io.pekkoraft.internal.node.Node;
+import io.pekkoraft.internal.node.RunningTypes;
 import io.pekkoraft.internal.placement.Placement;
 import io.pekkoraft.internal.raft.persistence.MemoryBudget;
-import io.pekkoraft.internal.transport.node.RaftNode;
 import io.pekkoraft.sharding.Entity;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ThreadLocalRandom;
-import java.util.concurrent.TimeUnit;
-import java.util.stream.IntStream;
 import java.util.stream.Stream;
-import org.apache.pekko.Done;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.actor.typed.Extension;
 
 /**
  * Runs the replicated entities of all types on this node: a processor for each group, and the
- * region that routes commands. Thread-safe.
+ * region that routes commands. The first {@code RaftSharding.init} starts it on top of the {@link
+ * Node}, so an application of the journal has none. Thread-safe.
  */
-public final class EntityRuntime {
+public final class EntityRuntime implements Extension {
 
-  private static final Duration REGION_START_TIMEOUT = Duration.ofSeconds(30);
+  private static final ExtensionKey<EntityRuntime> ID = new ExtensionKey<>(EntityRuntime::new);
 
   private final ActorSystem<?> system;
-  private final EntityTypes types;
+  private final Map<String, Entity<?>> types = new ConcurrentHashMap<>();
+  private final RunningTypes runningTypes;
   private final Placement placement;
   private final int groupCount;
   private final ActorRef<EntityRegion.Message> region;
@@ -47,23 +46,14 @@ public final class EntityRuntime {
   private final ToldCommands toldCommands;
   private final EntityTraffic traffic;
 
-  /**
-   * Call it before the peers start.
-   *
-   * @param writers by the numbers of their groups
-   */
-  public EntityRuntime(
-      ActorSystem<?> system,
-      EntitySettings settings,
-      Placement placement,
-      List<EventWriter> writers) {
+  private EntityRuntime(ActorSystem<?> system) {
+    var settings = EntitySettings.of(system);
+    var node = Node.get(system);
     this.system = system;
-    this.placement = placement;
-    this.groupCount = writers.size();
-    this.types =
-        new EntityTypes(
-            Placement.isClusterNode(system) ? Optional.of(RaftNode.get(system)) : Optional.empty());
-    this.region = spawnRegion(spawnProcessors(writers, settings));
+    this.placement = node.placement();
+    this.runningTypes = node.runningTypes();
+    this.groupCount = node.writers().size();
+    this.region = spawnRegion(spawnProcessors(node.writers(), settings));
     this.commands = EntityRegion.batcherFor(region);
     this.traffic = EntityTraffic.get(system);
     this.toldCommands = new ToldCommands(system);
@@ -71,6 +61,18 @@ public final class EntityRuntime {
         .refused()
         .thenAccept(reason -> region.tell(new EntityRegion.Started(Optional.of(reason))));
     placement.placed().thenRun(() -> region.tell(new EntityRegion.Started(Optional.empty())));
+  }
+
+  /**
+   * Starts the runtime at the first call, and the node if necessary; throws like {@link Node#get}.
+   */
+  public static EntityRuntime get(ActorSystem<?> system) {
+    return ID.apply(system);
+  }
+
+  /** The runtime, if it was started. */
+  public static Optional<EntityRuntime> find(ActorSystem<?> system) {
+    return system.hasExtension(ID) ? Optional.of(get(system)) : Optional.empty();
   }
 
   private List<ActorRef<GroupProcessor.Message>> spawnProcessors(
@@ -98,23 +100,16 @@ public final class EntityRuntime {
     return processors;
   }
 
-  /** Returns when the region has subscribed to the events of the peers, which may then start. */
   private ActorRef<EntityRegion.Message> spawnRegion(
       List<ActorRef<GroupProcessor.Message>> processors) {
-    var subscribed = new CompletableFuture<Done>();
-    var router =
-        new ClusterCommandRouter(system, placement, () -> subscribed.complete(Done.done()));
-    var spawned =
-        system.systemActorOf(
-            EntityRegion.create(
-                Placement.GROUP_PREFIX,
-                processors,
-                router,
-                delivery -> types.isStarted(PersistenceIds.typeOf(delivery.persistenceId()))),
-            "raft-region",
-            RaftDispatchers.REGION);
-    subscribed.orTimeout(REGION_START_TIMEOUT.toSeconds(), TimeUnit.SECONDS).join();
-    return spawned;
+    return system.systemActorOf(
+        EntityRegion.create(
+            Placement.GROUP_PREFIX,
+            processors,
+            new ClusterCommandRouter(system, placement),
+            delivery -> types.containsKey(PersistenceIds.typeOf(delivery.persistenceId()))),
+        "raft-region",
+        RaftDispatchers.REGION);
   }
 
   public EntityTraffic traffic() {
@@ -128,25 +123,13 @@ public final class EntityRuntime {
    */
   public Entity<?> register(Entity<?> entity) {
     traffic.of(entity.typeKey().name()); // Its metrics exist before its first command.
-    return types.register(entity);
+    runningTypes.add(entity.typeKey().name());
+    return types.computeIfAbsent(entity.typeKey().name(), name -> entity);
   }
 
   /** The definition of an entity type; empty while this node has not registered it. */
   public Optional<Entity<?>> entityType(String name) {
     return Optional.ofNullable(types.get(name));
-  }
-
-  /**
-   * Fails with an {@link IllegalStateException} if this node, or a reachable node with replicas,
-   * has started the type. This node must know the placement.
-   */
-  public CompletionStage<Void> requireRetired(String type, Duration timeout) {
-    var nodes =
-        IntStream.range(0, groupCount)
-            .mapToObj(placement::peers)
-            .flatMap(List::stream)
-            .flatMap(peer -> placement.nodeOf(peer).stream());
-    return types.requireRetired(type, nodes, timeout);
   }
 
   public ActorRef<EntityRegion.Message> region() {

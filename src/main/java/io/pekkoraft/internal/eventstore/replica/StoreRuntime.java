@@ -65,7 +65,7 @@ final class StoreRuntime {
   }
 
   static NodeStore start(ActorSystem<?> system) {
-    OptionalDependency.ROCKSDB.requireFor("Entities");
+    OptionalDependency.ROCKSDB.requireFor("The replicas of the event store");
     return new StoreRuntime(system).start();
   }
 

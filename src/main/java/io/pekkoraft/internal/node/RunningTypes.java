@@ -1,65 +1,66 @@
-package io.pekkoraft.internal.entity.region;
+package io.pekkoraft.internal.node;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.pekkoraft.RaftException.NotLeader;
+import io.pekkoraft.internal.placement.Placement;
 import io.pekkoraft.internal.transport.node.RaftNode;
 import io.pekkoraft.internal.transport.request.NodeService;
-import io.pekkoraft.sharding.Entity;
 import java.time.Duration;
-import java.util.Map;
+import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.stream.Stream;
+import java.util.stream.IntStream;
 import org.apache.pekko.actor.Address;
 import org.apache.pekko.pattern.StatusReply;
-import org.jspecify.annotations.Nullable;
 
 /**
- * The entity types that this node has started. Another node can ask for a type by its name; the
- * reply is empty unless the type is started. Thread-safe.
+ * The entity types that are known to run on this node, whose data therefore must not be removed.
+ * Another node asks for a type by its name; the reply is empty unless it runs. Thread-safe.
  */
-final class EntityTypes implements NodeService {
+public final class RunningTypes implements NodeService {
   private static final String SERVICE = "raft-entity-types/1";
 
-  private final Map<String, Entity<?>> types = new ConcurrentHashMap<>();
+  private final Set<String> names = ConcurrentHashMap.newKeySet();
+  private final Placement placement;
+  private final int groupCount;
+
+  /** Empty without a cluster. */
   private final Optional<RaftNode> node;
 
-  /**
-   * @param node empty without a cluster
-   */
-  EntityTypes(Optional<RaftNode> node) {
-    this.node = node;
+  RunningTypes(Placement placement, int groupCount) {
+    this.placement = placement;
+    this.groupCount = groupCount;
+    this.node = placement.node();
     node.ifPresent(own -> own.serve(SERVICE, this));
   }
 
-  Entity<?> register(Entity<?> entity) {
-    return types.computeIfAbsent(entity.typeKey().name(), name -> entity);
-  }
-
-  @Nullable Entity<?> get(String name) {
-    return types.get(name);
-  }
-
-  boolean isStarted(String name) {
-    return types.containsKey(name);
+  public void add(String name) {
+    names.add(name);
   }
 
   @Override
   public Optional<CompletionStage<StatusReply<byte[]>>> call(byte[] name, Duration timeout) {
-    var reply = new byte[isStarted(new String(name, UTF_8)) ? 1 : 0];
+    var reply = new byte[names.contains(new String(name, UTF_8)) ? 1 : 0];
     return Optional.of(CompletableFuture.completedStage(StatusReply.success(reply)));
   }
 
-  /** Fails if this node, or a reachable one of {@code nodes}, has started the type. */
-  CompletionStage<Void> requireRetired(String name, Stream<Address> nodes, Duration timeout) {
-    if (isStarted(name)) {
+  /**
+   * Fails with an {@link IllegalStateException} if this node, or a reachable node with replicas,
+   * runs the type. This node must know the placement.
+   */
+  public CompletionStage<Void> requireRetired(String name, Duration timeout) {
+    if (names.contains(name)) {
       return CompletableFuture.failedStage(inUse("this node", name));
     }
     return CompletableFuture.allOf(
-        nodes
+        IntStream.range(0, groupCount)
+            .mapToObj(placement::peers)
+            .flatMap(List::stream)
+            .flatMap(peer -> placement.nodeOf(peer).stream())
             .distinct()
             .filter(other -> !other.equals(node.orElseThrow().address()))
             .filter(other -> node.orElseThrow().uidOf(other).isPresent())
