@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.FullTier;
 import io.pekkoraft.guide.Counter;
+import io.pekkoraft.sharding.javadsl.RaftSharding;
 import io.pekkoraft.store.javadsl.RaftStore;
 import io.pekkoraft.testkit.Chaos;
 import io.pekkoraft.testkit.Evolution;
@@ -239,7 +240,9 @@ class PackagedTest {
 
   static final class EntityApplication {
     public static void main(String[] arguments) {
-      RaftStore.get(ActorSystem.create(Behaviors.empty(), "entities")).groups();
+      var system = ActorSystem.create(Behaviors.empty(), "entities");
+      RaftSharding.get(system);
+      RaftStore.get(system).ready();
     }
   }
 
@@ -248,7 +251,8 @@ class PackagedTest {
   @DisplayName("if a dependency for entities or metrics is missing, the error names it")
   void missingDependencies() {
     try (var entities = startApplication(EntityApplication.class)) {
-      entities.awaitLine(Pattern.compile("Entities need .*:pekko-persistence-typed_2.13"));
+      entities.awaitLine(
+          Pattern.compile("Replicated entities need .*:pekko-persistence-typed_2.13"));
     }
     var metrics = "-Dpekko-raft.monitoring.metrics=micrometer";
     try (var withMetrics = startApplication(Counter.class, metrics)) {
@@ -267,7 +271,8 @@ class PackagedTest {
     try (var entities =
         DemoProcess.ofProgram(
             EntityApplication.class, classPath, "-Dpekko-raft.data-dir=" + data)) {
-      entities.awaitLine(Pattern.compile("Entities need org.rocksdb:rocksdbjni"));
+      entities.awaitLine(
+          Pattern.compile("The replicas of the event store need org.rocksdb:rocksdbjni"));
     }
   }
 }
