@@ -21,16 +21,16 @@ final class DurabilityMutants {
             "thesis §10.2.1",
             Story.CHAOS,
             edit(
-                "internal/raft/role/Follower.java",
-                "request.lastIndex().min(peer.persistence().durableIndex())",
+                "internal/raft/role/AppendReplies.java",
+                "request.lastIndex().min(persistence.durableIndex())",
                 "request.lastIndex()")),
         mutant(
                 "a follower replies to a heartbeat before its term is on disk",
                 "§5.1",
                 Story.CHAOS,
                 edit(
-                    "internal/raft/role/Follower.java",
-                    "|| !peer.persistence().isDurable(state.replyBarrier())",
+                    "internal/raft/role/AppendReplies.java",
+                    "|| !persistence.isDurable(state.replyBarrier())",
                     ""))
             .withFirstSeed(222),
         mutant(

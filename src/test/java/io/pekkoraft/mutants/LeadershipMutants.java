@@ -20,8 +20,7 @@ final class LeadershipMutants {
             Story.LEADER_WITHOUT_REPLIES,
             edit(
                 "internal/raft/role/Leader.java",
-                "return"
-                    + " become.toFollowerByQuorumLoss(replicator.silentVoters(peer.leaderContact().electionTimeout().min()),"
+                "return become.toFollowerByQuorumLoss(followers.silentVoters(timeout.min()),"
                     + " silence);",
                 "")),
         mutant(
@@ -35,7 +34,7 @@ final class LeadershipMutants {
                 ""),
             edit(
                 "internal/raft/role/Leader.java",
-                "transfer.start(Optional.empty(), Cause.DISK_STALLED);",
+                "transfer.start(successors.best(voter -> true), Cause.DISK_STALLED);",
                 "")),
         mutant(
             "a peer with a stalled disk becomes a candidate",
@@ -48,7 +47,7 @@ final class LeadershipMutants {
             Story.FAILED_TRANSFER,
             edit(
                 "internal/raft/leader/LeadershipTransfer.java",
-                "currentTransfer = Optional.empty(); pendingTransfer.timedOut(limit);",
+                "currentTransfer = Optional.empty(); pending.timedOut(limit);",
                 "")),
         mutant(
             "TimeoutNow is sent before the successor has the whole log",
@@ -56,7 +55,7 @@ final class LeadershipMutants {
             Story.TRANSFER,
             edit(
                 "internal/raft/leader/LeadershipTransfer.java",
-                "&& replicator.match(successor).equals(lastIndex)",
+                "&& replicator.followers().match(successor).equals(lastIndex)",
                 "")),
         mutant(
             "a leader steps down for a transfer before its clients have their replies",

@@ -166,8 +166,8 @@ final class MembershipMutants {
             Story.LEARNER_WITHOUT_DISK,
             edit(
                 "internal/raft/leader/LeaderMembership.java",
-                "hasAnswered ? replicator.match(newVoter) : LogIndex.ZERO,",
-                "replicator.match(newVoter),")),
+                "hasAnswered ? followers.match(newVoter) : LogIndex.ZERO,",
+                "followers.match(newVoter),")),
         mutant(
             "a new voter is added before it has caught up",
             "thesis §4.2.1",

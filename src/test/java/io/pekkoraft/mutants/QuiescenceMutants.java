@@ -35,19 +35,22 @@ final class QuiescenceMutants {
                 "internal/raft/role/Leader.java",
                 "if (isMember(from)) { quiescence.wake(); }",
                 "quiescence.wake();"),
-            edit("internal/raft/role/Follower.java", "&& isMember(from)", "")),
+            edit("internal/raft/role/Follower.java", "if (isMember(from)) {", "if (true) {")),
         mutant(
             "a command does not wake a quiescent leader",
             AVAILABLE,
             Story.QUIESCENT_IDLE,
-            edit("internal/raft/role/Leader.java", "awake(this::onPropose)", "this::onPropose")),
+            edit(
+                "internal/raft/role/Leader.java",
+                "awake(this::onPropose)",
+                "stay(this::onPropose)")),
         mutant(
             "a quiescent follower ignores that its leader's process has ended",
             AVAILABLE,
             Story.QUIESCENT_CRASHED_LEADER,
             edit(
                 "internal/raft/role/Follower.java",
-                "if (!quiescence.isAboutLeader(report, leader)) {",
+                "if (!quiescence.isAboutLeader(report)) {",
                 "if (true) {")),
         mutant(
             "a quiescent follower grants pre-votes and votes although its leader is alive",
@@ -55,11 +58,11 @@ final class QuiescenceMutants {
             Story.QUIESCENT_ONE_WAY_LINK,
             edit(
                 "internal/raft/role/Follower.java",
-                "return quiescence.assumesLeaderIsAlive(leader) ||",
+                "return quiescence.assumesLeaderIsAlive() ||",
                 "return"),
             edit(
-                "internal/raft/role/Follower.java",
-                "&& quiescence.assumesLeaderIsAlive(leader)) {",
+                "internal/raft/role/FollowerQuiescence.java",
+                "&& assumesLeaderIsAlive()) {",
                 "&& false) {")),
         mutant(
             "a quiescent leader ignores messages of peers that are not quiescent",
@@ -73,7 +76,7 @@ final class QuiescenceMutants {
             "a learner that wakes does not look for its leader",
             AVAILABLE,
             Story.QUIESCENT_LEARNER,
-            edit("internal/raft/role/Follower.java", "wakeOtherVoters(); if", "if")),
+            edit("internal/raft/role/Follower.java", "quiescence.wakeOtherVoters(); if", "if")),
         mutant(
             "a quiescent leader answers reads as if a quorum had just replied",
             OLD_REPLIES,
@@ -97,27 +100,29 @@ final class QuiescenceMutants {
             AVAILABLE,
             Story.QUIESCENT_LOST_DISK,
             edit(
-                "internal/raft/role/Leader.java",
-                "if (quiescence.isQuiescent()) { quiescence.wake(); }",
+                "internal/raft/leader/LeaderQuiescence.java",
+                "if (isQuiescent()) { wake(); }",
                 "")),
         mutant(
             "a group becomes quiescent before leadership has returned to the preferred leader",
             "own: leadership returns to the preferred leader",
             Story.QUIESCENT_RETURNED_LEADERSHIP,
-            edit("internal/raft/role/Leader.java", "&& !willReturnLeadership()", "")),
+            edit("internal/raft/role/Leader.java", "&& !successors.willReturnLeadership()", "")),
         mutant(
             "a leader that wakes counts the quiescent time as silence of its followers",
             AVAILABLE,
             Story.QUIESCENT_SLOW_REPLIES,
             edit(
-                "internal/raft/role/Leader.java",
-                "replicator.quorumSilentFor(quiescence.awakeSince())",
-                "replicator.quorumSilentFor(Long.MIN_VALUE)")),
+                "internal/raft/leader/Followers.java",
+                "new ArrayList<>(silence().entrySet());",
+                "new ArrayList<Map.Entry<PeerId, Duration>>(); lastHeardAt.forEach((id, at) ->"
+                    + " shortestSilenceFirst.add(Map.entry(id,"
+                    + " Duration.ofNanos(leaderContact.clock().now() - at))));")),
         mutant(
             "a group becomes quiescent while a follower lacks an entry",
             FEW_MESSAGES + ", once all followers have the whole log",
             Story.QUIESCENT_LOST_MESSAGE,
-            edit("internal/raft/role/Leader.java", "&& replicator.areAllUpToDate();", ";"),
+            edit("internal/raft/role/Leader.java", "&& followers.areAllUpToDate();", ";"),
             edit("internal/raft/role/FollowerQuiescence.java", "|| !hasCommittedWholeLog", "")));
   }
 }

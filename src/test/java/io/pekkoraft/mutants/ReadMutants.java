@@ -26,7 +26,7 @@ final class ReadMutants {
                 Story.READS,
                 edit(
                     "internal/raft/leader/LeaderReads.java",
-                    "state.log().committed().max(replicator.firstOwnIndex())",
+                    "state.log().committed().max(firstOwnIndex)",
                     "state.log().committed()"))
             .withFirstSeed(16),
         mutant(

@@ -45,8 +45,8 @@ final class RepairMutants {
             Story.FORGOTTEN_TERM,
             edit(
                 "internal/raft/role/Follower.java",
-                "if (repair.awaitsBarrier()) { return this; }",
-                "")),
+                "if (repair.awaitsBarrier()) {",
+                "if (false) {")),
         mutant(
             "a leader announces a repair barrier that is not committed",
             RULE,

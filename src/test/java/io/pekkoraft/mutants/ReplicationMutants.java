@@ -51,7 +51,7 @@ final class ReplicationMutants {
             "thesis §10.2.1",
             Story.CHAOS,
             edit(
-                "internal/raft/role/Follower.java",
+                "internal/raft/role/AppendReplies.java",
                 ".sendWhenDurable(request.from(), acceptance(",
                 ".sendNow(request.from(), acceptance(")),
         mutant(
@@ -60,7 +60,7 @@ final class ReplicationMutants {
             Story.CONFLICTING_TAIL,
             Mutants.PROBE_FROM_MATCH,
             edit(
-                "internal/raft/role/Follower.java",
+                "internal/raft/role/AppendReplies.java",
                 "acceptance(request, request.lastIndex())",
                 "acceptance(request, state.log().lastIndex())")));
   }
@@ -137,8 +137,8 @@ final class ReplicationMutants {
             "§5.3",
             Story.SHORT_OUTAGE,
             edit(
-                "internal/raft/leader/Replicator.java",
-                "followers.values().forEach(Progress::heartbeat);",
+                "internal/raft/leader/Heartbeats.java",
+                "followers.all().values().forEach(Progress::heartbeat);",
                 ""),
             edit(
                 "internal/raft/leader/Replicator.java",
@@ -161,7 +161,7 @@ final class ReplicationMutants {
             "§5.3",
             Story.REPLICATING_AGAIN,
             edit(
-                "internal/raft/role/Follower.java",
+                "internal/raft/role/AppendReplies.java",
                 "state.term(), matched, request.round(), state.incarnation())",
                 "state.term(), matched, 0L, state.incarnation())")),
         mutant(

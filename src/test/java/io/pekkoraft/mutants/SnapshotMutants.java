@@ -122,10 +122,11 @@ final class SnapshotMutants {
                 "§7",
                 Story.SNAPSHOTS,
                 edit(
-                    "internal/raft/leader/Replicator.java",
+                    "internal/raft/leader/FollowerCatchUp.java",
                     "if (result instanceof EntriesNotRead &&"
                         + " request.index().equals(progress.next())) {",
-                    "if (result instanceof EntriesNotRead) { return; } if (false) {"))
+                    "if (result instanceof EntriesNotRead) { return Optional.empty(); } if (false)"
+                        + " {"))
             .withFirstSeed(3),
         mutant(
                 "a leader sends truncated entries from its journal",
@@ -140,7 +141,7 @@ final class SnapshotMutants {
             "a leader discards entries that a follower needs after its snapshot transfer",
             "§7",
             Story.SNAPSHOT_UNDER_LOAD,
-            edit("internal/raft/leader/Replicator.java", "retention.pin(follower);", "")),
+            edit("internal/raft/leader/FollowerCatchUp.java", "retention.pin(follower);", "")),
         mutant(
             "a log at its size limit does not trigger a snapshot",
             "§7",

@@ -3,6 +3,7 @@ package io.pekkoraft.internal.raft.leader;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.internal.raft.peer.PeerContext;
 import io.pekkoraft.internal.raft.peer.PeerState;
+import io.pekkoraft.internal.raft.protocol.PeerMessage.DiskNearlyFull;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
@@ -25,20 +26,20 @@ public final class FullDisks {
   private final PeerContext context;
   private final PeerState state;
   private final Replicator replicator;
-  private final LeaderQuiescence quiescence;
+  private final Successors successors;
   private final SortedMap<PeerId, Integer> remainingHeartbeats = new TreeMap<>();
   private int heartbeatsUntilTransfer;
 
   public FullDisks(
-      PeerContext context, PeerState state, Replicator replicator, LeaderQuiescence quiescence) {
+      PeerContext context, PeerState state, Replicator replicator, Successors successors) {
     this.context = context;
     this.state = state;
     this.replicator = replicator;
-    this.quiescence = quiescence;
+    this.successors = successors;
   }
 
-  public void reported(PeerId follower) {
-    if (remainingHeartbeats.put(follower, VALID_HEARTBEATS) == null) {
+  public void onDiskNearlyFull(DiskNearlyFull report) {
+    if (remainingHeartbeats.put(report.from(), VALID_HEARTBEATS) == null) {
       update();
     }
   }
@@ -52,15 +53,16 @@ public final class FullDisks {
     if (!context.isDiskFull() || heartbeatsUntilTransfer > 0 || !blockingWrites().isEmpty()) {
       return Optional.empty();
     }
-    var successor = replicator.bestSuccessor(this::canTakeOver);
+    var successor = successors.best(this::canTakeOver);
     successor.ifPresent(to -> heartbeatsUntilTransfer = TRANSFER_BACKOFF_HEARTBEATS);
     return successor;
   }
 
   private boolean canTakeOver(PeerId follower) {
     return !isFull(follower)
-        && !replicator.isRefilling(follower)
+        && !replicator.catchUp().isRefilling(follower)
         && replicator
+            .followers()
             .match(follower)
             .isAtLeast(state.log().committed().max(replicator.firstOwnIndex()));
   }
@@ -84,7 +86,7 @@ public final class FullDisks {
   }
 
   private boolean hasQuorumWithRoom() {
-    var peers = replicator.ableToAppend(quiescence.awakeSince());
+    var peers = replicator.followers().ableToAppend();
     peers.removeIf(this::isFull);
     return state.configuration().isQuorum(peers);
   }
@@ -96,7 +98,9 @@ public final class FullDisks {
             disk -> {
               var blocking = blockingWrites();
               disk.refuseWrites(blocking);
-              replicator.pauseOnly(blocking.isEmpty() ? remainingHeartbeats.keySet() : Set.of());
+              replicator
+                  .followers()
+                  .pauseOnly(blocking.isEmpty() ? remainingHeartbeats.keySet() : Set.of());
             });
   }
 

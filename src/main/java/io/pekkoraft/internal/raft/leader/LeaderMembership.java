@@ -49,6 +49,8 @@ public final class LeaderMembership {
   private final LeaderContact leaderContact;
   private final Term term;
   private final Replicator replicator;
+  private final Followers followers;
+  private final Heartbeats heartbeats;
   private final LeadershipTransfer transfer;
   private final LeaderQuiescence quiescence;
 
@@ -78,6 +80,7 @@ public final class LeaderMembership {
       PeerState state,
       LeaderContact leaderContact,
       Replicator replicator,
+      Heartbeats heartbeats,
       LeadershipTransfer transfer,
       LeaderQuiescence quiescence) {
     this.context = context;
@@ -85,6 +88,8 @@ public final class LeaderMembership {
     this.leaderContact = leaderContact;
     this.term = state.term();
     this.replicator = replicator;
+    this.followers = replicator.followers();
+    this.heartbeats = heartbeats;
     this.transfer = transfer;
     this.quiescence = quiescence;
     knownIncarnations.put(state.id(), state.incarnation());
@@ -126,8 +131,8 @@ public final class LeaderMembership {
             new CatchUpMonitor(
                 state.log().lastIndex(), leaderContact.clock().now(), catchUpLimits()));
       }
-      replicator.beginRound(); // Sends entries to the new peers at once.
-      requiredRound = replicator.rounds().last();
+      heartbeats.beginRound(); // Sends entries to the new peers at once.
+      requiredRound = followers.rounds().last();
       appendIfCaughtUp();
     } catch (ChangeRefused refusal) {
       request.replyTo().tell(StatusReply.error(refusal));
@@ -166,7 +171,7 @@ public final class LeaderMembership {
    *     place once they have caught up
    */
   private void requireQuorum(Configuration next, Set<PeerId> newVoters) {
-    var answering = new TreeSet<>(replicator.recentlyHeard());
+    var answering = new TreeSet<>(followers.recentlyHeard());
     answering.retainAll(knownIncarnations.keySet());
     answering.addAll(newVoters);
     if (!next.isQuorum(answering)) {
@@ -199,7 +204,7 @@ public final class LeaderMembership {
 
   // New voters catch up.
 
-  public void checkCatchUp() {
+  private void checkCatchUp() {
     startDeferred();
     if (!catchingUp.isEmpty()) {
       appendIfCaughtUp();
@@ -217,7 +222,7 @@ public final class LeaderMembership {
               ChangeRefused.Reason.TIMED_OUT,
               tooSlow.get()
                   + " does not answer or is too slow: it has the log through index "
-                  + replicator.match(tooSlow.get())
+                  + followers.match(tooSlow.get())
                   + " of "
                   + state.log().lastIndex()
                   + ". The members are unchanged. Check that the peer is running, and try again."));
@@ -245,14 +250,14 @@ public final class LeaderMembership {
    * only counts once the learner has answered a round that began after the request.
    */
   private Verdict verdict(PeerId newVoter, CatchUpMonitor monitor) {
-    var hasAnswered = replicator.rounds().answeredBy(newVoter) >= requiredRound;
-    if (replicator.snapshots().isWaitingForDisk(newVoter)
-        && replicator.recentlyHeard().contains(newVoter)) {
+    var hasAnswered = followers.rounds().answeredBy(newVoter) >= requiredRound;
+    if (replicator.catchUp().snapshots().isWaitingForDisk(newVoter)
+        && followers.recentlyHeard().contains(newVoter)) {
       monitor.keepWaiting(leaderContact.clock().now());
     }
     return monitor.check(
-        hasAnswered ? replicator.match(newVoter) : LogIndex.ZERO,
-        replicator.snapshots().progress(newVoter),
+        hasAnswered ? followers.match(newVoter) : LogIndex.ZERO,
+        replicator.catchUp().snapshots().progress(newVoter),
         state.log().lastIndex(),
         leaderContact.clock().now());
   }
@@ -295,7 +300,7 @@ public final class LeaderMembership {
       if (currentChange.isPresent() && catchingUp.isEmpty()) {
         completeRequest(StatusReply.success(state.membership().latest()));
       }
-      removedPeers.values().forEach(notifier -> notifier.committed(replicator.rounds().last()));
+      removedPeers.values().forEach(notifier -> notifier.committed(followers.rounds().last()));
     }
   }
 
@@ -348,9 +353,9 @@ public final class LeaderMembership {
    */
   private boolean isCurrentAppendReply(Reply reply) {
     return reply instanceof AppendAccepted accepted
-        ? !replicator.isOutdatedRound(accepted.from(), accepted.round())
+        ? !followers.isOutdatedRound(accepted.from(), accepted.round())
         : reply instanceof AppendRejected rejected
-            && !replicator.isOutdatedRound(rejected.from(), rejected.round());
+            && !followers.isOutdatedRound(rejected.from(), rejected.round());
   }
 
   /**
@@ -380,7 +385,7 @@ public final class LeaderMembership {
     // incarnation. That incarnation is missing from knownIncarnations if it has only answered
     // snapshot chunks.
     if (!hasSameIncarnation
-        || !knownIncarnations.containsKey(from) && replicator.match(from).isAfter(LogIndex.ZERO)) {
+        || !knownIncarnations.containsKey(from) && followers.match(from).isAfter(LogIndex.ZERO)) {
       knownIncarnations.remove(from);
       replicator.restartReplication(from);
     }
@@ -399,7 +404,7 @@ public final class LeaderMembership {
   // Removed peers.
 
   private void notifyRemovedPeer(PeerId removed) {
-    if (!replicator.replicatesTo(removed)) {
+    if (!followers.contains(removed)) {
       replicator.restartReplication(removed);
     }
     removedPeers.put(
@@ -408,12 +413,15 @@ public final class LeaderMembership {
             state.membership().version(), context.settings().limits().removalNoticeHeartbeats()));
   }
 
-  /** Stops replicating to a removed peer once its reply shows that it knows of its removal. */
+  /**
+   * The reply may show that a removed peer knows of its removal, or that a new voter has caught up.
+   */
   public void onAppendAccepted(AppendAccepted reply) {
     if (removedPeers.containsKey(reply.from())
         && removedPeers.get(reply.from()).isAcknowledgedBy(reply)) {
       forget(reply.from());
     }
+    checkCatchUp();
   }
 
   public void onHeartbeat() {
@@ -428,7 +436,7 @@ public final class LeaderMembership {
   private void forget(PeerId other) {
     removedPeers.remove(other);
     knownIncarnations.remove(other);
-    replicator.forget(other);
+    replicator.stopReplication(other);
   }
 
   /** Fails the waiting requests, because this peer no longer leads. */

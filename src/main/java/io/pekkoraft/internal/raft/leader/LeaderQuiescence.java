@@ -28,7 +28,8 @@ public final class LeaderQuiescence {
 
   private final PeerContext context;
   private final LeaderContact leaderContact;
-  private final Replicator replicator;
+  private final Followers followers;
+  private final Heartbeats heartbeats;
   private State state = State.AWAKE;
 
   /** Whether the group was used since the last heartbeat tick. */
@@ -36,8 +37,6 @@ public final class LeaderQuiescence {
 
   /** When the group was last found in use or not idle, in nanoseconds. */
   private long idleSince;
-
-  private long awakeSince;
 
   /** When the leader first asked for quiescence since the group became idle, in nanoseconds. */
   private long firstRequestAt;
@@ -63,12 +62,16 @@ public final class LeaderQuiescence {
     QUIESCENT
   }
 
-  public LeaderQuiescence(PeerContext context, LeaderContact leaderContact, Replicator replicator) {
+  public LeaderQuiescence(
+      PeerContext context,
+      LeaderContact leaderContact,
+      Followers followers,
+      Heartbeats heartbeats) {
     this.context = context;
     this.leaderContact = leaderContact;
-    this.replicator = replicator;
+    this.followers = followers;
+    this.heartbeats = heartbeats;
     this.idleSince = leaderContact.clock().now();
-    this.awakeSince = idleSince;
   }
 
   public void scheduleHeartbeat() {
@@ -94,16 +97,15 @@ public final class LeaderQuiescence {
     return state == State.QUIESCENT;
   }
 
-  public boolean isAwake() {
+  private boolean isAwake() {
     return state == State.AWAKE;
   }
 
-  /**
-   * When the group last woke up or this peer became leader, in nanoseconds. A follower's silence
-   * before that time does not count.
-   */
-  public long awakeSince() {
-    return awakeSince;
+  /** Sends heartbeats on time even if the timer's message waits in a full mailbox. */
+  public void heartbeatIfDue() {
+    if (isAwake() && heartbeats.isDue()) {
+      heartbeats.sendNow();
+    }
   }
 
   /** Records that the group is in use, without waking the followers. */
@@ -119,11 +121,21 @@ public final class LeaderQuiescence {
     }
     if (isQuiescent()) {
       context.failureDetector().unwatchAll();
-      awakeSince = leaderContact.clock().now();
+      followers.countSilenceFromNow();
       scheduleHeartbeat();
     }
     state = State.AWAKE;
-    replicator.heartbeat();
+    heartbeats.sendNow();
+  }
+
+  /**
+   * Wakes a quiescent group. The follower may restart with an empty disk, and may then know no
+   * other peer until the leader sends it a message.
+   */
+  public void onFollowerDown() {
+    if (isQuiescent()) {
+      wake();
+    }
   }
 
   /**
@@ -139,30 +151,29 @@ public final class LeaderQuiescence {
     }
     if (after.isEmpty() || !idle) {
       state = State.AWAKE;
-      replicator.heartbeatOnSchedule();
+      heartbeats.sendOnSchedule();
     } else if (isAwake() && leaderContact.clock().now() - idleSince < after.get().toNanos()) {
-      replicator.heartbeatOnSchedule();
+      heartbeats.sendOnSchedule();
     } else if (isAwake()) {
       state = State.ASKING;
       firstRequestAt = leaderContact.clock().now();
-      requestQuiescence();
+      lastRequestRound = heartbeats.requestQuiescence();
       firstRequestRound = lastRequestRound;
       becomeQuiescentIfAllAgree();
     } else if (leaderContact.clock().now() - firstRequestAt
         > leaderContact.electionTimeout().max().toNanos()) {
       wake(); // A follower has not agreed.
     } else {
-      requestQuiescence();
+      lastRequestRound = heartbeats.requestQuiescence();
     }
   }
 
-  /** Asks the followers to become quiescent. The request replaces a heartbeat. */
-  private void requestQuiescence() {
-    lastRequestRound = replicator.requestQuiescence();
-  }
-
   public void onQuiesceAck(QuiesceAck reply) {
-    replicator.answered(reply);
+    if (!followers.contains(reply.from())
+        || followers.isOutdatedRound(reply.from(), reply.round())) {
+      return;
+    }
+    followers.answered(reply.from(), reply.round());
     var uid = context.failureDetector().uid(reply.from());
     if (!isAwake() && reply.round() >= firstRequestRound && uid.isPresent()) {
       uids.put(reply.from(), uid.getAsLong());
@@ -176,14 +187,15 @@ public final class LeaderQuiescence {
       state = State.QUIESCENT;
       scheduleCheck();
       var self = context.actor().getSelf();
-      replicator
-          .followers()
+      followers
+          .all()
+          .keySet()
           .forEach(other -> context.failureDetector().watch(other, uids.get(other), self.narrow()));
     }
   }
 
   private boolean haveAllAgreed(long round) {
-    return replicator.followers().stream()
+    return followers.all().keySet().stream()
         .allMatch(follower -> agreedInRound.getOrDefault(follower, 0L) >= round);
   }
 
@@ -199,7 +211,7 @@ public final class LeaderQuiescence {
   /** If all followers still agree, asks them again; otherwise wakes the group. */
   public void checkAgreement() {
     if (haveAllAgreed(lastRequestRound)) {
-      requestQuiescence();
+      lastRequestRound = heartbeats.requestQuiescence();
       scheduleCheck();
     } else {
       wake();
@@ -211,9 +223,6 @@ public final class LeaderQuiescence {
    * woke up within the last election timeout and a follower has not answered since.
    */
   boolean isAvailabilityUnknown() {
-    return isQuiescent()
-        || replicator.isAnySilentSince(awakeSince)
-            && leaderContact.clock().now() - awakeSince
-                <= leaderContact.electionTimeout().max().toNanos();
+    return isQuiescent() || followers.isFirstReplyPending();
   }
 }

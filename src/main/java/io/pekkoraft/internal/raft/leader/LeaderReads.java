@@ -1,19 +1,21 @@
 package io.pekkoraft.internal.raft.leader;
 
+import io.pekkoraft.LogIndex;
 import io.pekkoraft.RaftException;
 import io.pekkoraft.RaftException.NotLeader;
 import io.pekkoraft.ReadConsistency;
 import io.pekkoraft.internal.raft.peer.Outbox;
 import io.pekkoraft.internal.raft.peer.PeerContext;
 import io.pekkoraft.internal.raft.peer.PeerState;
+import io.pekkoraft.internal.raft.peer.ReadReplies;
 import io.pekkoraft.internal.raft.protocol.PeerMessage.ReadIndexReply;
 import io.pekkoraft.internal.raft.protocol.PeerMessage.ReadIndexRequest;
 import io.pekkoraft.internal.raft.rules.apply.Applier;
 import io.pekkoraft.internal.raft.rules.read.LeaderLease;
 import io.pekkoraft.internal.raft.rules.read.ReadIndex;
+import io.pekkoraft.internal.raft.rules.replication.HeartbeatRounds;
 import io.pekkoraft.protocol.ClientMessage.ReadRequest;
 import java.util.Optional;
-import java.util.function.Consumer;
 import org.apache.pekko.pattern.StatusReply;
 
 /**
@@ -39,7 +41,10 @@ public final class LeaderReads {
   private final PeerState state;
   private final Outbox outbox;
   private final Applier<?> applier;
-  private final Replicator replicator;
+  private final ReadReplies replies;
+  private final Heartbeats heartbeats;
+  private final HeartbeatRounds rounds;
+  private final LogIndex firstOwnIndex;
   private final ReadIndex<Waiting> reads = new ReadIndex<>(MAX_ROUNDS_IN_FLIGHT);
   private final LeaderLease lease;
 
@@ -60,12 +65,17 @@ public final class LeaderReads {
       PeerState state,
       Outbox outbox,
       Applier<?> applier,
-      Replicator replicator) {
+      ReadReplies replies,
+      Replicator replicator,
+      Heartbeats heartbeats) {
     this.context = context;
     this.state = state;
     this.outbox = outbox;
     this.applier = applier;
-    this.replicator = replicator;
+    this.replies = replies;
+    this.heartbeats = heartbeats;
+    this.rounds = replicator.followers().rounds();
+    this.firstOwnIndex = replicator.firstOwnIndex();
     this.lease =
         new LeaderLease(
             context.settings().reads().leaseDuration(context.settings().electionTimeout()),
@@ -77,7 +87,7 @@ public final class LeaderReads {
     return reads.size() == 0;
   }
 
-  public boolean isFull() {
+  private boolean isFull() {
     return reads.size() >= context.settings().limits().maxPendingReads();
   }
 
@@ -104,8 +114,8 @@ public final class LeaderReads {
       return applied.isAtLeast(atLeast.index());
     }
     var hasAppliedAllCommitted =
-        applied.isAtLeast(replicator.firstOwnIndex()) && applied.isAtLeast(state.log().committed());
-    var confirmedRoundStart = replicator.rounds().confirmedRoundStart();
+        applied.isAtLeast(firstOwnIndex) && applied.isAtLeast(state.log().committed());
+    var confirmedRoundStart = rounds.confirmedRoundStart();
     if (consistency instanceof ReadConsistency.Stale stale) {
       return hasAppliedAllCommitted
           && context.nanoTime() - confirmedRoundStart <= stale.maxStaleness().toNanos();
@@ -117,13 +127,21 @@ public final class LeaderReads {
         && lease.isValidAfter(context.nanoTime() - confirmedRoundStart);
   }
 
+  /** Lets a client's read wait for the next round, or refuses it if too many reads wait. */
   public void add(ReadRequest<?> read) {
-    add(new ClientRead(read));
+    if (isFull()) {
+      replies.refuseAsOverloaded(read);
+    } else {
+      add(new ClientRead(read));
+    }
   }
 
-  public void add(ReadIndexRequest request) {
-    isFollowerWaiting = true;
-    add(new FollowerRead(request));
+  /** Drops the request if too many reads wait. The follower repeats it. */
+  public void onReadIndexRequest(ReadIndexRequest request) {
+    if (!isFull()) {
+      isFollowerWaiting = true;
+      add(new FollowerRead(request));
+    }
   }
 
   private void add(Waiting read) {
@@ -131,45 +149,36 @@ public final class LeaderReads {
     context.requestFlush();
   }
 
-  /**
-   * Begins a round if reads wait for one.
-   *
-   * @param answerClient answers a read that a client has sent to this leader
-   */
-  public void beginRound(Consumer<ReadRequest<?>> answerClient) {
+  /** Begins a round if reads wait for one. */
+  public void beginRound() {
     if (reads.needsRound()) {
       // A follower that waits for a read index also needs the commit index, which the round's
       // messages carry. The round is then sent to all followers.
       if (previousRoundReads + reads.waiting() >= MIN_READS_FOR_QUORUM_ONLY && !isFollowerWaiting) {
-        replicator.beginRoundWithFastestQuorum();
+        heartbeats.beginRoundWithFastestQuorum();
       } else {
-        replicator.beginRound();
+        heartbeats.beginRound();
       }
       isFollowerWaiting = false;
       previousRoundReads = reads.waiting();
-      reads.begin(replicator.rounds().last());
-      answer(answerClient);
+      reads.begin(rounds.last());
+      answer();
     }
   }
 
-  /**
-   * Answers the reads whose round is confirmed and whose entries are applied.
-   *
-   * @param answerClient answers a read that a client has sent to this leader
-   */
-  public void answer(Consumer<ReadRequest<?>> answerClient) {
-    reads.confirmed(
-        replicator.rounds().confirmed(), state.log().committed().max(replicator.firstOwnIndex()));
+  /** Answers the reads whose round is confirmed and whose entries are applied. */
+  public void answer() {
+    reads.confirmed(rounds.confirmed(), state.log().committed().max(firstOwnIndex));
     reads.applied(
         applier.lastApplied(),
         waiting -> {
           if (waiting instanceof ClientRead read) {
-            answerClient.accept(read.read());
+            replies.answer(read.read());
           } else if (waiting instanceof FollowerRead read) {
             reply(read.request());
           }
         });
-    beginRound(answerClient);
+    beginRound();
   }
 
   private void reply(ReadIndexRequest request) {

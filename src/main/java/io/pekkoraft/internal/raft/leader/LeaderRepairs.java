@@ -40,10 +40,10 @@ public final class LeaderRepairs {
    * decides whether it has lost them, because messages may be reordered.
    */
   public void checkRejection(AppendRejected reply) {
-    var match = replicator.match(reply.from());
+    var match = replicator.followers().match(reply.from());
     var isForMemory = reply.previous().equals(LogIndex.ZERO);
     if (!isForMemory
-        && replicator.rounds().isNewest(reply.from(), reply.round())
+        && replicator.followers().rounds().isNewest(reply.from(), reply.round())
         && match.isAfter(reply.hint().index())) {
       outbox.sendNow(
           reply.from(), new EntryMissing(state.id(), state.term(), match, reply.incarnation()));
@@ -73,7 +73,7 @@ public final class LeaderRepairs {
    */
   public void onSnapshotRequest(SnapshotRequest request) {
     if (snapshots.includes(request.index())) {
-      replicator.sendSnapshot(request.from());
+      replicator.catchUp().sendSnapshot(request.from());
     } else {
       snapshots.takeIfApplied(request.index());
     }

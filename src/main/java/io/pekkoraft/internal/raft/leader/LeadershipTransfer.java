@@ -22,7 +22,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import java.util.function.Consumer;
 import org.apache.pekko.Done;
 import org.apache.pekko.pattern.StatusReply;
@@ -37,6 +36,7 @@ public final class LeadershipTransfer {
   private final LeaderContact leaderContact;
   private final TransferReply transferReply;
   private final Replicator replicator;
+  private final Successors successors;
   private Optional<PendingTransfer> currentTransfer = Optional.empty();
 
   /**
@@ -53,7 +53,8 @@ public final class LeadershipTransfer {
       ApplyRetry applyRetry,
       LeaderContact leaderContact,
       TransferReply transferReply,
-      Replicator replicator) {
+      Replicator replicator,
+      Successors successors) {
     this.context = context;
     this.state = state;
     this.outbox = outbox;
@@ -62,6 +63,7 @@ public final class LeadershipTransfer {
     this.leaderContact = leaderContact;
     this.transferReply = transferReply;
     this.replicator = replicator;
+    this.successors = successors;
   }
 
   public boolean isUnderWay() {
@@ -78,7 +80,7 @@ public final class LeadershipTransfer {
 
   /** The successor while a transfer is under way. */
   public Optional<PeerId> successor() {
-    return currentTransfer.map(PendingTransfer::to);
+    return currentTransfer.map(pending -> pending.to);
   }
 
   public void request(TransferLeadership request) {
@@ -88,10 +90,10 @@ public final class LeadershipTransfer {
             ChangeRefused.Reason.IN_PROGRESS,
             state.id()
                 + " is already transferring leadership to "
-                + currentTransfer.get().to()
+                + currentTransfer.get().to
                 + ". Try again shortly.");
       }
-      var to = request.to().or(() -> bestSuccessor(PeerId.setOf())).orElseThrow(this::noSuccessor);
+      var to = request.to().or(() -> successors.best(voter -> true)).orElseThrow(this::noSuccessor);
       if (to.equals(state.id())) {
         request.replyTo().tell(StatusReply.success(to));
       } else if (!state.configuration().isVoter(to)) {
@@ -103,16 +105,16 @@ public final class LeadershipTransfer {
                 + ". The voters are "
                 + state.configuration().voters()
                 + ".");
-      } else if (replicator.isPaused(to)) {
+      } else if (replicator.followers().isPaused(to)) {
         throw new ChangeRefused(
             ChangeRefused.Reason.NOT_READY,
             to + " has a full disk, so it cannot lead. Enlarge that disk first.");
-      } else if (replicator.isRefilling(to)) {
+      } else if (replicator.catchUp().isRefilling(to)) {
         throw new ChangeRefused(
             ChangeRefused.Reason.NOT_READY,
             to + " has lost its state, so it cannot lead. Try again when it is repaired.");
       } else {
-        begin(to, Cause.REQUESTED).whenEnded(result -> reply(request, result));
+        begin(to, Cause.REQUESTED).waiting.add(result -> reply(request, result));
         transferIfReady();
       }
     } catch (RaftException refusal) {
@@ -133,16 +135,12 @@ public final class LeadershipTransfer {
   }
 
   private PendingTransfer begin(PeerId to, Cause cause) {
-    var pendingTransfer = new PendingTransfer(to, leaderContact.clock().now());
-    currentTransfer = Optional.of(pendingTransfer);
+    var pending = new PendingTransfer(to, leaderContact.clock().now());
+    currentTransfer = Optional.of(pending);
     context.publish(
         new LeadershipTransferStarted(state.group(), state.id(), state.term(), to, cause));
     replicator.endBatch();
-    return pendingTransfer;
-  }
-
-  private Optional<PeerId> bestSuccessor(Set<PeerId> leaving) {
-    return replicator.bestSuccessor(successor -> !leaving.contains(successor));
+    return pending;
   }
 
   /**
@@ -151,10 +149,12 @@ public final class LeadershipTransfer {
    */
   public void prepareToStop(PrepareToStop request) {
     if (currentTransfer.isEmpty()) {
-      bestSuccessor(request.leaving()).ifPresent(to -> begin(to, Cause.STOPPING));
+      successors
+          .best(voter -> !request.leaving().contains(voter))
+          .ifPresent(to -> begin(to, Cause.STOPPING));
     }
     currentTransfer.ifPresentOrElse(
-        pendingTransfer -> pendingTransfer.whenEnded(result -> request.replyTo().tell(Done.done())),
+        pending -> pending.waiting.add(result -> request.replyTo().tell(Done.done())),
         () -> request.replyTo().tell(Done.done()));
     transferIfReady();
   }
@@ -162,11 +162,11 @@ public final class LeadershipTransfer {
   /**
    * Starts a transfer on the leader's own initiative, unless a transfer is under way.
    *
-   * @param to the successor; empty for the best one
+   * @param successor empty if there is none, and then nothing happens
    */
-  public void start(Optional<PeerId> to, Cause cause) {
-    if (currentTransfer.isEmpty()) {
-      to.or(() -> bestSuccessor(PeerId.setOf())).ifPresent(successor -> begin(successor, cause));
+  public void start(Optional<PeerId> successor, Cause cause) {
+    if (currentTransfer.isEmpty() && successor.isPresent()) {
+      begin(successor.get(), cause);
       transferIfReady();
     }
   }
@@ -183,22 +183,18 @@ public final class LeadershipTransfer {
    * entry does not wait for that, because its clients have already received an error.
    */
   public void transferIfReady() {
-    currentTransfer
-        .filter(pendingTransfer -> !pendingTransfer.isTimeoutNowSent())
-        .filter(this::isReady)
-        .ifPresent(
-            pendingTransfer -> {
-              outbox.sendNow(pendingTransfer.to(), new TimeoutNow(state.id(), state.term()));
-              pendingTransfer.recordTimeoutNowSent();
-              timeoutNowSent = true;
-            });
+    var pending = currentTransfer.orElse(null);
+    if (pending != null && !pending.timeoutNowSent && isReady(pending.to)) {
+      outbox.sendNow(pending.to, new TimeoutNow(state.id(), state.term()));
+      pending.timeoutNowSent = true;
+      timeoutNowSent = true;
+    }
   }
 
-  private boolean isReady(PendingTransfer pendingTransfer) {
-    var successor = pendingTransfer.to();
+  private boolean isReady(PeerId successor) {
     var lastIndex = state.log().lastIndex();
     return state.configuration().isVoter(successor)
-        && replicator.match(successor).equals(lastIndex)
+        && replicator.followers().match(successor).equals(lastIndex)
         && (applier.lastApplied().equals(lastIndex) || applyRetry.failedEntry().isPresent());
   }
 
@@ -207,25 +203,21 @@ public final class LeadershipTransfer {
    * for an election timeout. Called when this leader steps down because it is no longer a voter.
    */
   public void sendTimeoutNowToBestSuccessor() {
-    replicator
-        .bestSuccessor(successor -> true)
-        .filter(best -> replicator.match(best).equals(state.log().lastIndex()))
+    successors
+        .best(voter -> true)
+        .filter(best -> replicator.followers().match(best).equals(state.log().lastIndex()))
         .ifPresent(best -> outbox.sendNow(best, new TimeoutNow(state.id(), state.term())));
   }
 
   /** Ends a transfer that has taken longer than an election timeout. */
   public void giveUpIfTimedOut() {
     var limit = leaderContact.electionTimeout().max();
-    currentTransfer
-        .filter(
-            pendingTransfer ->
-                leaderContact.clock().now() - pendingTransfer.beganAt() > limit.toNanos())
-        .ifPresent(
-            pendingTransfer -> {
-              currentTransfer = Optional.empty();
-              pendingTransfer.timedOut(limit);
-              publishEnded(pendingTransfer, Outcome.TIMED_OUT);
-            });
+    var pending = currentTransfer.orElse(null);
+    if (pending != null && leaderContact.clock().now() - pending.beganAt > limit.toNanos()) {
+      currentTransfer = Optional.empty();
+      pending.timedOut(limit);
+      publishEnded(pending, Outcome.TIMED_OUT);
+    }
   }
 
   /**
@@ -239,22 +231,19 @@ public final class LeadershipTransfer {
   /** Ends the transfer, because this peer no longer leads. */
   public void abandon() {
     currentTransfer.ifPresent(
-        pendingTransfer -> {
-          pendingTransfer.leaderSteppedDown();
-          publishEnded(
-              pendingTransfer,
-              pendingTransfer.isTimeoutNowSent() ? Outcome.COMPLETED : Outcome.SUPERSEDED);
+        pending -> {
+          pending.leaderSteppedDown();
+          publishEnded(pending, pending.timeoutNowSent ? Outcome.COMPLETED : Outcome.SUPERSEDED);
         });
   }
 
-  private void publishEnded(PendingTransfer pendingTransfer, Outcome outcome) {
+  private void publishEnded(PendingTransfer pending, Outcome outcome) {
     context.publish(
-        new LeadershipTransferEnded(
-            state.group(), state.id(), state.term(), pendingTransfer.to(), outcome));
+        new LeadershipTransferEnded(state.group(), state.id(), state.term(), pending.to, outcome));
   }
 
   /** A transfer that is under way, and the clients that wait for its result. */
-  static final class PendingTransfer {
+  private static final class PendingTransfer {
     private final PeerId to;
     private final long beganAt;
     private final List<Consumer<StatusReply<PeerId>>> waiting = new ArrayList<>();
@@ -266,26 +255,6 @@ public final class LeadershipTransfer {
     PendingTransfer(PeerId to, long beganAt) {
       this.to = to;
       this.beganAt = beganAt;
-    }
-
-    PeerId to() {
-      return to;
-    }
-
-    long beganAt() {
-      return beganAt;
-    }
-
-    void whenEnded(Consumer<StatusReply<PeerId>> callback) {
-      waiting.add(callback);
-    }
-
-    boolean isTimeoutNowSent() {
-      return timeoutNowSent;
-    }
-
-    void recordTimeoutNowSent() {
-      timeoutNowSent = true;
     }
 
     /**

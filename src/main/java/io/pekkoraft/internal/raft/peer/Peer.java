@@ -34,6 +34,7 @@ public final class Peer {
   private final ElectionTimer electionTimer;
   private final OtherGroupDetector otherGroupDetector;
   private final Applier<?> applier;
+  private final ReadReplies readReplies;
   private final ApplyRetry applyRetry;
   private final ApplyLoop applyLoop;
   private final PeerSnapshots snapshots;
@@ -88,6 +89,7 @@ public final class Peer {
                     .rank(state.id(), state.configuration().voters()));
     this.otherGroupDetector = new OtherGroupDetector(context, state, outbox);
     this.applier = new Applier<>(setup.machine(), setup.codec());
+    this.readReplies = new ReadReplies(context, state, applier);
     this.applyRetry = new ApplyRetry(context, state, applier);
     this.snapshots =
         new PeerSnapshots(
@@ -135,6 +137,10 @@ public final class Peer {
 
   public Applier<?> applier() {
     return applier;
+  }
+
+  public ReadReplies readReplies() {
+    return readReplies;
   }
 
   public ApplyRetry applyRetry() {

@@ -11,7 +11,7 @@ import org.apache.pekko.actor.typed.javadsl.Receive;
 
 /**
  * Asks for votes in a new term, until it wins, another candidate wins, or the election timer
- * expires (§5.2).
+ * expires (§5.2). The numbers are those of the rules for candidates in Figure 2.
  */
 final class Candidate extends AbstractCandidate {
   /** The number of the peer event that holds this peer's vote for itself. */
@@ -32,8 +32,11 @@ final class Candidate extends AbstractCandidate {
   public Receive<RaftMessage> createReceive() {
     return withCommonRules(
         newReceiveBuilder()
+            // 2. The votes of a quorum make it leader.
             .onMessage(VoteReply.class, this::onVoteReply)
+            // 3. A message of another winner makes it a follower.
             .onMessage(FromLeader.class, this::follow)
+            // 4. When the election timer expires, it tries again, beginning with a pre-vote.
             .onMessage(ElectionTimeout.class, this::onElectionTimer));
   }
 
@@ -42,6 +45,10 @@ final class Candidate extends AbstractCandidate {
     return RaftStatus.Role.CANDIDATE;
   }
 
+  /**
+   * 1. Asks the other voters for their votes. {@link RoleTransitions} has begun the next term,
+   * voted for this peer and restarted the election timer.
+   */
   Role begin() {
     // The request implies that this peer has voted for itself, so the vote must be durable first.
     var request = new RequestVote(state.id(), state.term(), state.log().last(), transfer);
@@ -49,9 +56,19 @@ final class Candidate extends AbstractCandidate {
     return this;
   }
 
+  private Role onVoteReply(VoteReply reply) {
+    return reply.granted() ? count(reply.from()) : this;
+  }
+
+  /** This peer's own vote counts like any other: when it is durable. */
   @Override
   Role onDurable() {
     return peer.persistence().isDurable(ownVoteEvent) ? count(state.id()) : this;
+  }
+
+  @Override
+  Role won() {
+    return become.toLeader();
   }
 
   /**
@@ -65,14 +82,5 @@ final class Candidate extends AbstractCandidate {
     }
     peer.electionTimer().restart();
     return this;
-  }
-
-  private Role onVoteReply(VoteReply reply) {
-    return reply.granted() ? count(reply.from()) : this;
-  }
-
-  @Override
-  Role won() {
-    return become.toLeader();
   }
 }

@@ -11,7 +11,6 @@ import io.pekkoraft.internal.raft.protocol.PeerMessage.QuiesceAck;
 import io.pekkoraft.internal.raft.protocol.PeerMessage.Wake;
 import io.pekkoraft.internal.raft.protocol.SelfMessage.PeerDown;
 import java.time.Duration;
-import java.util.Optional;
 import java.util.OptionalLong;
 
 /**
@@ -28,6 +27,9 @@ final class FollowerQuiescence {
   private final Outbox outbox;
   private final LeaderContact leaderContact;
   private final ElectionTimer electionTimer;
+
+  /** The leader of this term; null until it has sent a message, and so never while quiescent. */
+  private PeerId leader;
 
   /**
    * The uid of the leader's node. A different uid means that the node was restarted, so that its
@@ -60,12 +62,12 @@ final class FollowerQuiescence {
   /**
    * Whether this follower is quiescent, and the leader's node answers and has not been restarted.
    */
-  boolean assumesLeaderIsAlive(Optional<PeerId> leader) {
-    return quiescent && leader.filter(this::hasSameUid).isPresent();
+  boolean assumesLeaderIsAlive() {
+    return quiescent && hasSameUid();
   }
 
   /** Whether the leader's node answers and has not been restarted. */
-  boolean hasSameUid(PeerId leader) {
+  boolean hasSameUid() {
     return leaderUid.isPresent() && context.failureDetector().uid(leader).equals(leaderUid);
   }
 
@@ -73,14 +75,15 @@ final class FollowerQuiescence {
    * Records a message of the leader, and starts to watch the leader's node as soon as its uid is
    * known.
    */
-  void heard(PeerId leader) {
+  void heard(PeerId from) {
+    leader = from;
     if (leaderUid.isEmpty()) {
       leaderUid = context.failureDetector().uid(leader);
-      leaderUid.ifPresent(uid -> watch(leader));
+      leaderUid.ifPresent(uid -> watchLeader());
     }
   }
 
-  private void watch(PeerId leader) {
+  private void watchLeader() {
     var self = context.actor().getSelf();
     context.failureDetector().unwatchAll();
     context.failureDetector().watch(leader, leaderUid.getAsLong(), self.narrow());
@@ -110,7 +113,7 @@ final class FollowerQuiescence {
         || !hasCommittedWholeLog
         || needsLeader
         || state.hasIncarnationMismatch()
-        || !hasSameUid(request.from())) {
+        || !hasSameUid()) {
       end();
       outbox.sendNow(request.from(), new Wake(state.id(), state.term()));
       return;
@@ -122,7 +125,7 @@ final class FollowerQuiescence {
     outbox.sendWhenDurable(
         request.from(),
         new QuiesceAck(state.id(), state.term(), request.round(), state.incarnation()));
-    watch(request.from()); // Watch again, in case the leader's node is down already.
+    watchLeader(); // Watch again, in case the leader's node is down already.
   }
 
   /**
@@ -135,9 +138,8 @@ final class FollowerQuiescence {
   }
 
   /** Whether {@code report} is about the leader that this follower watches. */
-  boolean isAboutLeader(PeerDown report, Optional<PeerId> leader) {
-    return leader.equals(Optional.of(report.peer()))
-        && leaderUid.equals(OptionalLong.of(report.uid()));
+  boolean isAboutLeader(PeerDown report) {
+    return report.peer().equals(leader) && leaderUid.equals(OptionalLong.of(report.uid()));
   }
 
   /** Ends quiescence: from now on the leader has to send a message within each election timeout. */
@@ -145,6 +147,35 @@ final class FollowerQuiescence {
     if (quiescent) {
       quiescent = false;
       electionTimer.restart();
+    }
+  }
+
+  /** Ends quiescence, if any, and tells the leader. */
+  void wakeLeader() {
+    if (quiescent) {
+      end();
+      outbox.sendNow(leader, new Wake(state.id(), state.term()));
+    }
+  }
+
+  /** Wakes the group, because a member has no contact with a leader. */
+  void onLeaderlessPeer(PeerId member) {
+    if (!member.equals(leader) && assumesLeaderIsAlive()) {
+      // The leader's node still answers. Give the leader an election timeout to send a message
+      // before this peer grants votes to another peer.
+      leaderContact.resetSilence();
+    }
+    wakeLeader();
+  }
+
+  /**
+   * Sends {@code Wake} to all other voters, in case one of them is a quiescent leader. A peer that
+   * may become a candidate does not need this, because its pre-vote requests wake the leader.
+   */
+  void wakeOtherVoters() {
+    if (context.settings().quiescence().isOn() && state.configuration().contains(state.id())) {
+      var wake = new Wake(state.id(), state.term());
+      state.otherVoters().forEach(voter -> outbox.sendNow(voter, wake));
     }
   }
 }

@@ -7,13 +7,13 @@ import io.pekkoraft.ReadConsistency;
 import io.pekkoraft.internal.raft.peer.Outbox;
 import io.pekkoraft.internal.raft.peer.PeerContext;
 import io.pekkoraft.internal.raft.peer.PeerState;
+import io.pekkoraft.internal.raft.peer.ReadReplies;
 import io.pekkoraft.internal.raft.protocol.PeerMessage.ReadIndexReply;
 import io.pekkoraft.internal.raft.protocol.PeerMessage.ReadIndexRequest;
 import io.pekkoraft.internal.raft.rules.apply.Applier;
 import io.pekkoraft.internal.raft.rules.read.ReadIndex;
 import io.pekkoraft.protocol.ClientMessage.ReadRequest;
 import java.util.Optional;
-import java.util.function.Consumer;
 import org.apache.pekko.pattern.StatusReply;
 
 /**
@@ -25,6 +25,7 @@ final class FollowerReads {
   private final PeerState state;
   private final Outbox outbox;
   private final Applier<?> applier;
+  private final ReadReplies replies;
   private final ReadIndex<ReadRequest<?>> reads = new ReadIndex<>(1);
 
   /** When the current request to the leader was first sent, in nanoseconds. */
@@ -43,11 +44,17 @@ final class FollowerReads {
    */
   private record ConfirmedIndex(Optional<Long> requestedAt, LogIndex index) {}
 
-  FollowerReads(PeerContext context, PeerState state, Outbox outbox, Applier<?> applier) {
+  FollowerReads(
+      PeerContext context,
+      PeerState state,
+      Outbox outbox,
+      Applier<?> applier,
+      ReadReplies replies) {
     this.context = context;
     this.state = state;
     this.outbox = outbox;
     this.applier = applier;
+    this.replies = replies;
   }
 
   boolean isFull() {
@@ -109,11 +116,12 @@ final class FollowerReads {
     confirmed = new ConfirmedIndex(Optional.of(firstSentAt), reply.index());
     reads.confirmed(reply.number(), reply.index());
     requestIndex(leader);
+    answerApplied();
   }
 
-  /** Passes the reads whose read index is applied to {@code answer}. */
-  void answerApplied(Consumer<ReadRequest<?>> answer) {
-    reads.applied(applier.lastApplied(), answer);
+  /** Answers the reads whose read index is applied. */
+  void answerApplied() {
+    reads.applied(applier.lastApplied(), replies::answer);
   }
 
   /**

@@ -15,16 +15,8 @@ import java.util.Optional;
  * Answers the discovery requests of peers that do not know yet whether their group exists. See
  * {@link GroupFormation}.
  */
-final class GroupDiscoveryReplies {
-  private final PeerState state;
-  private final Outbox outbox;
-  private final OtherGroupDetector otherGroupDetector;
-
-  GroupDiscoveryReplies(PeerState state, Outbox outbox, OtherGroupDetector otherGroupDetector) {
-    this.state = state;
-    this.outbox = outbox;
-    this.otherGroupDetector = otherGroupDetector;
-  }
+record GroupDiscoveryReplies(
+    PeerState state, Outbox outbox, OtherGroupDetector otherGroupDetector) {
 
   void answer(Role role, DiscoverGroup request) {
     var from = request.from();

@@ -3,6 +3,7 @@ package io.pekkoraft.internal.raft.role;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.admin.RaftStatus;
 import io.pekkoraft.admin.RaftStatus.FollowerStatus;
+import io.pekkoraft.internal.raft.leader.Heartbeats;
 import io.pekkoraft.internal.raft.leader.Replicator;
 import io.pekkoraft.internal.raft.peer.Peer;
 import io.pekkoraft.internal.raft.protocol.PeerMessage.AppendAccepted;
@@ -40,7 +41,7 @@ final class InterimLeader extends Role {
     return withCommonRules(
         newReceiveBuilder()
             .onMessage(AppendAccepted.class, this::onAppendAccepted)
-            .onMessage(AppendRejected.class, this::onAppendRejected)
+            .onMessage(AppendRejected.class, stay(replicator::rejected))
             .onMessage(FromLeader.class, this::onOtherLeader)
             .onMessage(ElectionTimeout.class, this::onElectionTimer));
   }
@@ -57,12 +58,12 @@ final class InterimLeader extends Role {
 
   @Override
   SortedMap<PeerId, FollowerStatus> followers() {
-    return replicator.status();
+    return replicator.followers().status();
   }
 
   Role begin() {
     peer.electionTimer().restart();
-    replicator.heartbeat();
+    new Heartbeats(context, state, peer.outbox(), replicator).sendNow();
     return this;
   }
 
@@ -73,15 +74,6 @@ final class InterimLeader extends Role {
       peer.outbox().sendNow(reply.from(), new TimeoutNow(state.id(), state.term()));
     }
     return this;
-  }
-
-  private Role onAppendRejected(AppendRejected reply) {
-    replicator.rejected(reply);
-    return this;
-  }
-
-  private Role onOtherLeader(FromLeader message) {
-    throw twoLeaders(message.from());
   }
 
   @Override

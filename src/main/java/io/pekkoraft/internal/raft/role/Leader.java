@@ -8,7 +8,9 @@ import io.pekkoraft.admin.RaftEvent;
 import io.pekkoraft.admin.RaftEvent.LeadershipTransferStarted.Cause;
 import io.pekkoraft.admin.RaftStatus;
 import io.pekkoraft.admin.RaftStatus.FollowerStatus;
+import io.pekkoraft.internal.raft.leader.Followers;
 import io.pekkoraft.internal.raft.leader.FullDisks;
+import io.pekkoraft.internal.raft.leader.Heartbeats;
 import io.pekkoraft.internal.raft.leader.LeaderCommands;
 import io.pekkoraft.internal.raft.leader.LeaderMembership;
 import io.pekkoraft.internal.raft.leader.LeaderQuiescence;
@@ -16,8 +18,8 @@ import io.pekkoraft.internal.raft.leader.LeaderReads;
 import io.pekkoraft.internal.raft.leader.LeaderRepairs;
 import io.pekkoraft.internal.raft.leader.LeaderSessions;
 import io.pekkoraft.internal.raft.leader.LeadershipTransfer;
-import io.pekkoraft.internal.raft.leader.PreferredLeaderPolicy;
 import io.pekkoraft.internal.raft.leader.Replicator;
+import io.pekkoraft.internal.raft.leader.Successors;
 import io.pekkoraft.internal.raft.peer.Peer;
 import io.pekkoraft.internal.raft.protocol.PeerMessage.AppendAccepted;
 import io.pekkoraft.internal.raft.protocol.PeerMessage.AppendRejected;
@@ -50,78 +52,76 @@ import io.pekkoraft.protocol.ClientMessage.SessionRequest;
 import io.pekkoraft.protocol.ClientMessage.SkipEntry;
 import io.pekkoraft.protocol.ClientMessage.TransferLeadership;
 import io.pekkoraft.protocol.RaftMessage;
-import java.time.Duration;
 import java.util.Collection;
-import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.SortedMap;
+import java.util.function.Consumer;
 import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.javadsl.Receive;
 import org.apache.pekko.japi.function.Function;
 import org.apache.pekko.pattern.StatusReply;
-import org.slf4j.event.Level;
 
 /**
  * Appends commands to its log, replicates them, and commits the entries that a quorum has stored
- * (§5.3, §5.4.2). The leader writes entries to its own disk in parallel with replication (thesis
- * §10.2.1).
+ * (§5.3, §5.4.2). The rules for leaders in Figure 2 come first, numbered in their order. The rest
+ * routes messages to the parts in the package {@code leader}.
  */
 final class Leader extends Role {
   private final Term term;
   private final Replicator replicator;
+  private final Followers followers;
+  private final Heartbeats heartbeats;
   private final LeaderCommands commands;
   private final LeaderSessions sessions;
   private final LeaderReads reads;
+  private final Successors successors;
   private final LeadershipTransfer transfer;
-  private final PreferredLeaderPolicy preferredLeaderPolicy;
   private final LeaderMembership membership;
   private final LeaderQuiescence quiescence;
   private final LeaderRepairs repairs;
   private final StateDigestComparison digests;
   private final FullDisks fullDisks;
 
-  /** How long each other voter had been silent at the last heartbeat tick. */
-  private SortedMap<PeerId, Duration> lastSilence = Collections.emptySortedMap();
-
   Leader(Peer peer, RoleTransitions become) {
     super(peer, become);
+    var outbox = peer.outbox();
+    var contact = peer.leaderContact();
     this.term = state.term();
     this.replicator =
-        new Replicator(
-            context,
-            state,
-            peer.persistence(),
-            peer.outbox(),
-            peer.snapshots(),
-            peer.leaderContact());
+        new Replicator(context, state, peer.persistence(), outbox, peer.snapshots(), contact);
+    this.followers = replicator.followers();
+    this.heartbeats = new Heartbeats(context, state, outbox, replicator);
     this.commands =
         new LeaderCommands(
             context, state, peer.persistence(), peer.applyRetry(), peer.snapshots(), replicator);
     this.sessions = new LeaderSessions(context, state, peer.applier(), replicator, commands);
-    this.reads = new LeaderReads(context, state, peer.outbox(), peer.applier(), replicator);
+    this.reads =
+        new LeaderReads(
+            context, state, outbox, peer.applier(), peer.readReplies(), replicator, heartbeats);
+    this.successors = new Successors(context, state, contact, replicator, heartbeats);
     this.transfer =
         new LeadershipTransfer(
             context,
             state,
-            peer.outbox(),
+            outbox,
             peer.applier(),
             peer.applyRetry(),
-            peer.leaderContact(),
+            contact,
             peer.transferReply(),
-            replicator);
-    this.preferredLeaderPolicy = new PreferredLeaderPolicy();
-    this.quiescence = new LeaderQuiescence(context, peer.leaderContact(), replicator);
+            replicator,
+            successors);
+    this.quiescence = new LeaderQuiescence(context, contact, followers, heartbeats);
     this.membership =
-        new LeaderMembership(
-            context, state, peer.leaderContact(), replicator, transfer, quiescence);
-    this.repairs = new LeaderRepairs(state, peer.outbox(), peer.snapshots(), replicator);
+        new LeaderMembership(context, state, contact, replicator, heartbeats, transfer, quiescence);
+    this.repairs = new LeaderRepairs(state, outbox, peer.snapshots(), replicator);
     this.digests = new StateDigestComparison(state.id());
-    this.fullDisks = new FullDisks(context, state, replicator, quiescence);
+    this.fullDisks = new FullDisks(context, state, replicator, successors);
   }
 
   @Override
   public Receive<RaftMessage> createReceive() {
+    var snapshots = replicator.catchUp().snapshots();
     return withCommonRules(
         newReceiveBuilder()
             // Append the commands of clients.
@@ -129,39 +129,39 @@ final class Leader extends Role {
             .onMessage(SessionRequest.class, awake(this::onSessionRequest))
             // Replicate them, and commit what a quorum has stored.
             .onMessage(AppendAccepted.class, this::onAppendAccepted)
-            .onMessage(AppendRejected.class, this::onAppendRejected)
-            .onMessage(JournalRead.class, this::onJournalRead)
-            .onMessage(InstallSnapshotReply.class, this::onInstallSnapshotReply)
-            .onMessage(ContinueCopy.class, this::onContinueCopy)
-            .onMessage(SnapshotProgress.ReadResult.class, this::onSnapshotReadResult)
+            .onMessage(AppendRejected.class, stay(this::onAppendRejected))
+            .onMessage(JournalRead.class, stay(replicator::onJournalRead))
+            .onMessage(InstallSnapshotReply.class, stay(replicator::onInstallSnapshotReply))
+            .onMessage(ContinueCopy.class, stay(snapshots::onContinueCopy))
+            .onMessage(SnapshotProgress.ReadResult.class, stay(snapshots::onReadResult))
             // Keep in touch with the followers.
             .onMessage(HeartbeatTick.class, tick -> onHeartbeatTick())
-            .onMessage(ReadIndexRequest.class, this::onReadIndexRequest)
-            .onMessage(QuiesceAck.class, this::onQuiesceAck)
-            .onMessage(StateDigestReply.class, this::onStateDigestReply)
-            .onMessage(DiskNearlyFull.class, awake(this::onDiskNearlyFull))
-            .onMessage(PeerDown.class, this::onPeerDown)
+            .onMessage(ReadIndexRequest.class, awake(reads::onReadIndexRequest))
+            .onMessage(QuiesceAck.class, stay(quiescence::onQuiesceAck))
+            .onMessage(StateDigestReply.class, stay(this::reportDigest))
+            .onMessage(DiskNearlyFull.class, awake(fullDisks::onDiskNearlyFull))
+            .onMessage(PeerDown.class, stay(down -> quiescence.onFollowerDown()))
             .onMessage(FromLeader.class, this::onOtherLeader)
             // Repair followers that have lost data.
             .onMessage(RepairRequest.class, awake(this::onRepairRequest))
-            .onMessage(SnapshotRequest.class, awake(this::onSnapshotRequest))
+            .onMessage(SnapshotRequest.class, awake(repairs::onSnapshotRequest))
             // Administer the group.
-            .onMessage(ChangeMembership.class, awake(this::onChangeMembership))
-            .onMessage(TransferLeadership.class, awake(this::onTransferLeadership))
-            .onMessage(PrepareToStop.class, awake(this::onPrepareToStop))
-            .onMessage(SkipEntry.class, awake(this::onSkipEntry))
-            .onMessage(GetMembers.class, this::onGetMembers));
+            .onMessage(ChangeMembership.class, awake(membership::request))
+            .onMessage(TransferLeadership.class, awake(transfer::request))
+            .onMessage(SkipEntry.class, awake(commands::skip))
+            .onMessage(GetMembers.class, stay(this::onGetMembers)));
   }
 
-  @Override
-  RaftStatus.Role name() {
-    return RaftStatus.Role.LEADER;
+  /** Like {@link #stay}, for a request that a quiescent leader can't answer without its group. */
+  private <M> Function<M, Behavior<RaftMessage>> awake(Consumer<M> handler) {
+    return request -> {
+      quiescence.wake();
+      handler.accept(request);
+      return this;
+    };
   }
 
-  @Override
-  Optional<PeerId> leader() {
-    return Optional.of(state.id());
-  }
+  // 1. The leader sends AppendEntries when it is elected, and repeats it while it is idle (§5.2).
 
   /** Appends a no-op, whose commit also commits the entries of earlier leaders (§8). */
   Role begin() {
@@ -171,34 +171,174 @@ final class Leader extends Role {
     return this;
   }
 
-  @Override
-  void leave() {
-    commands.refusalReporter().publishAll();
-    quiescence.leave();
-    fullDisks.leave();
-    replicator.leave();
-    peer.snapshots().keepOnly(List.of());
-    replicator.stageNew();
-    abandonRequests();
+  /**
+   * The leader steps down if no quorum has answered for an election timeout (check-quorum, thesis
+   * §6.2): another leader may exist by then, and the clients should find it.
+   */
+  private Role onHeartbeatTick() {
+    commands.refusalReporter().publishDue();
+    if (quiescence.isQuiescent()) {
+      quiescence.checkAgreement();
+      return this;
+    }
+    quiescence.scheduleHeartbeat();
+    followers.adaptElectionTimeout();
+    var timeout = peer.leaderContact().electionTimeout();
+    var silence = followers.quorumSilentFor();
+    if (silence.compareTo(timeout.max()) > 0) {
+      transfer.quorumLost();
+      return become.toFollowerByQuorumLoss(followers.silentVoters(timeout.min()), silence);
+    }
+    replicator.catchUp().releaseUnneeded();
+    transfer.giveUpIfTimedOut();
+    membership.onHeartbeat();
+    transfer.start(fullDisks.onHeartbeat(), Cause.DISK_FULL);
+    if (peer.diskStallDetector().isStalled() && !transfer.isUnderWay()) {
+      return become.toFollowerByStepDown();
+    }
+    transfer.start(successors.preferredIfDue(), Cause.PREFERRED_LEADER);
+    beginStateCheckIfDue();
+    quiescence.tick(isIdle()); // Sends the heartbeats, or the request for quiescence.
+    return this;
+  }
+
+  // 2. It appends a client's command, and replies when it has applied the entry (§5.3).
+
+  private void onPropose(Propose<?> request) {
+    quiescence.heartbeatIfDue();
+    commands.propose(request, transfer.successor());
+  }
+
+  private void onSessionRequest(SessionRequest<?> request) {
+    quiescence.heartbeatIfDue();
+    sessions.append(request, transfer.successor());
   }
 
   @Override
-  void abandonRequests() {
-    commands.abandon();
-    reads.abandon();
-    transfer.abandon();
-    membership.abandon();
+  void onApplied(LogIndex index, LogEntry entry, Outcome outcome) {
+    sessions.applied(index);
+    commands.applied(index, outcome);
+  }
+
+  // 3. It sends each follower the entries from its nextIndex on. A success advances nextIndex and
+  // matchIndex; after a rejection, the leader lowers nextIndex and tries again (§5.3).
+
+  /** The leader writes the entries to its own disk while it sends them (thesis §10.2.1). */
+  @Override
+  Role onFlush() {
+    replicator.endBatchQuorumFirst();
+    reads.beginRound();
+    return super.onFlush();
+  }
+
+  private Role onAppendAccepted(AppendAccepted reply) {
+    if (followers.mustIgnore(reply)) {
+      return this;
+    }
+    replicator.accepted(reply);
+    membership.onAppendAccepted(reply);
+    return commit();
+  }
+
+  private void onAppendRejected(AppendRejected reply) {
+    if (!followers.isOutdatedRound(reply.from(), reply.round())) {
+      repairs.checkRejection(reply);
+      replicator.rejected(reply);
+      reads.answer(); // A rejection, too, shows that the follower still follows this leader.
+    }
+  }
+
+  // 4. It commits the last entry of its own term that a quorum has stored (§5.3, §5.4.2).
+
+  private Role commit() {
+    var index = CommitRule.committable(state.log(), state.configuration(), term, this::matchIndex);
+    if (index.isAfter(state.log().committed())) {
+      replicator.committed(index);
+    }
+    commitThrough(index);
+    reads.answer();
+    membership.continueChange();
+    transfer.transferIfReady();
+    return membership.mustStepDown() ? stepDown() : this;
+  }
+
+  /**
+   * The index through which a peer has stored the log. For the leader itself, only durable entries
+   * count (thesis §10.2.1).
+   */
+  private LogIndex matchIndex(PeerId member) {
+    return member.equals(state.id()) ? peer.persistence().durableIndex() : followers.match(member);
   }
 
   @Override
-  boolean mayHaveActiveLeader() {
-    return true;
+  Role onDurable() {
+    return commit();
   }
 
-  /** Includes peers that are being added, and removed peers that have not been notified yet. */
   @Override
-  boolean isMember(PeerId other) {
-    return super.isMember(other) || replicator.replicatesTo(other);
+  void onEntriesApplied() {
+    replicator.commandLatency().applied(peer.applier().lastApplied());
+    reads.answer();
+    transfer.transferIfReady();
+  }
+
+  // Reads (thesis §6.4).
+
+  @Override
+  void onRead(ReadRequest<?> request) {
+    quiescence.recordUse();
+    if (reads.needsHeartbeatCheck(request.consistency())) {
+      quiescence.heartbeatIfDue();
+    }
+    if (reads.isFreshEnough(request.consistency(), transfer.successorMayTakeOver())) {
+      peer.readReplies().answer(request);
+      return;
+    }
+    quiescence.wake();
+    if (peer.applyRetry().failedEntry().isPresent()) {
+      request.replyTo().tell(StatusReply.error(commands.cannotApplyError()));
+    } else {
+      reads.add(request);
+    }
+  }
+
+  // Giving up leadership.
+
+  /**
+   * Steps down after this leader's removal: it is no longer a voter, and the configuration without
+   * it is committed (§6).
+   */
+  private Role stepDown() {
+    // Tells the followers, including removed ones, that the configuration is committed.
+    heartbeats.sendNow();
+    transfer.sendTimeoutNowToBestSuccessor();
+    return become.toFollowerByStepDown();
+  }
+
+  @Override
+  Role onPrepareToStop(PrepareToStop request) {
+    quiescence.wake();
+    peer.prepareToStop();
+    transfer.prepareToStop(request);
+    return this;
+  }
+
+  /** Transfers leadership, because another peer may be able to apply the failed entry. */
+  @Override
+  void onApplyFailed() {
+    commands.applyFailed();
+    reads.refuse(commands.cannotApplyError());
+    transfer.start(successors.inTurn(peer.applyRetry().failedAttempts()), Cause.APPLY_FAILED);
+  }
+
+  /**
+   * Transfers leadership, because this leader will have to refuse commands once the entries that
+   * wait for its disk exceed {@code maxPendingBytes}.
+   */
+  @Override
+  void onDiskStalled() {
+    quiescence.wake();
+    transfer.start(successors.best(voter -> true), Cause.DISK_STALLED);
   }
 
   @Override
@@ -212,6 +352,33 @@ final class Leader extends Role {
     return peer.otherGroupDetector().isExpectedByOtherGroup()
         ? become.toFollowerByStepDown()
         : this;
+  }
+
+  @Override
+  void leave() {
+    commands.refusalReporter().publishAll();
+    quiescence.leave();
+    fullDisks.leave();
+    replicator.catchUp().leave();
+    peer.snapshots().keepOnly(List.of());
+    replicator.stageNew();
+    abandonRequests();
+  }
+
+  @Override
+  void abandonRequests() {
+    commands.abandon();
+    reads.abandon();
+    transfer.abandon();
+    membership.abandon();
+  }
+
+  // Members (§6) and their repair.
+
+  /** Includes peers that are being added, and removed peers that have not been notified yet. */
+  @Override
+  boolean isMember(PeerId other) {
+    return super.isMember(other) || followers.contains(other);
   }
 
   /**
@@ -230,214 +397,44 @@ final class Leader extends Role {
 
   @Override
   void onOtherIncarnation(PeerId from) {
-    replicator.countAsSilent(from);
+    followers.countAsSilent(from);
   }
 
-  private Role onOtherLeader(FromLeader message) {
-    throw twoLeaders(message.from());
-  }
-
-  // Client requests.
-
-  /** Wakes a quiescent group before a request that the leader can't answer alone. */
-  private <M> Function<M, Behavior<RaftMessage>> awake(Function<M, Role> handler) {
-    return request -> {
-      quiescence.wake();
-      return handler.apply(request);
-    };
-  }
-
-  private Role onPropose(Propose<?> request) {
-    heartbeatIfDue();
-    commands.propose(request, transfer.successor());
-    return this;
-  }
-
-  private Role onSessionRequest(SessionRequest<?> request) {
-    heartbeatIfDue();
-    sessions.append(request, transfer.successor());
-    return this;
-  }
-
-  private Role onTransferLeadership(TransferLeadership request) {
-    transfer.request(request);
-    return this;
-  }
-
-  @Override
-  Role onPrepareToStop(PrepareToStop request) {
-    peer.prepareToStop();
-    transfer.prepareToStop(request);
-    return this;
-  }
-
-  private Role onChangeMembership(ChangeMembership request) {
-    membership.request(request);
-    return this;
-  }
-
-  private Role onSkipEntry(SkipEntry request) {
-    commands.skip(request);
-    return this;
-  }
-
-  private Role onGetMembers(GetMembers request) {
+  private void onGetMembers(GetMembers request) {
     request.replyTo().tell(StatusReply.success(state.membership().latest()));
-    return this;
+  }
+
+  private void onRepairRequest(RepairRequest request) {
+    if (!transfer.isUnderWay()) { // The successor must not fall behind (thesis §3.10).
+      repairs.onRepairRequest(request);
+    }
+  }
+
+  // Snapshots (§7) and the comparison of states.
+
+  /** Sends deferred entries before the snapshot discards them. */
+  @Override
+  void onSnapshotTakeResult(SnapshotProgress.TakeResult result) {
+    replicator.sendDeferred();
+    super.onSnapshotTakeResult(result);
   }
 
   @Override
-  void onRead(ReadRequest<?> request) {
-    quiescence.recordUse();
-    if (reads.needsHeartbeatCheck(request.consistency())) {
-      heartbeatIfDue();
-    }
-    if (reads.isFreshEnough(request.consistency(), transfer.successorMayTakeOver())) {
-      answer(request);
-      return;
-    }
-    quiescence.wake();
-    if (peer.applyRetry().failedEntry().isPresent()) {
-      request.replyTo().tell(StatusReply.error(commands.cannotApplyError()));
-    } else if (reads.isFull()) {
-      refuseAsOverloaded(request);
-    } else {
-      reads.add(request);
-    }
+  Collection<SnapshotMeta> snapshotsBeingSent() {
+    return replicator.catchUp().snapshots().beingSent();
   }
 
-  private Role onReadIndexRequest(ReadIndexRequest request) {
-    quiescence.wake();
-    if (!reads.isFull()) {
-      reads.add(request);
-    }
-    return this;
-  }
-
-  /**
-   * Transfers leadership, because another peer may be able to apply the failed entry. After each
-   * failed attempt to apply the entry, the leader picks the next voter as its successor, because
-   * the leader does not know which peers can apply the entry.
-   */
-  @Override
-  void onApplyFailed() {
-    commands.applyFailed();
-    reads.refuse(commands.cannotApplyError());
-    var others = List.copyOf(state.otherVoters());
-    if (!others.isEmpty()) {
-      var next = others.get(peer.applyRetry().failedAttempts() % others.size());
-      transfer.start(Optional.of(next), Cause.APPLY_FAILED);
-    }
-  }
-
-  @Override
-  void onEntriesApplied() {
-    replicator.commandLatency().applied(peer.applier().lastApplied());
-    reads.answer(this::answer);
-    transfer.transferIfReady();
-  }
-
-  // Replication.
-
-  @Override
-  Role onFlush() {
-    replicator.endBatchQuorumFirst();
-    reads.beginRound(this::answer);
-    return super.onFlush();
-  }
-
-  /** Sends heartbeats on time even if the timer's message waits in a full mailbox. */
-  private void heartbeatIfDue() {
-    if (quiescence.isAwake() && replicator.isHeartbeatDue()) {
-      replicator.heartbeat();
-    }
-  }
-
-  /**
-   * Sends heartbeats and runs the leader's periodic checks. The leader steps down if no quorum has
-   * answered for an election timeout (check-quorum, thesis §6.2): another leader may exist by then,
-   * and the clients should find it.
-   */
-  private Role onHeartbeatTick() {
-    commands.refusalReporter().publishDue();
-    if (quiescence.isQuiescent()) {
-      quiescence.checkAgreement();
-      return this;
-    }
-    quiescence.scheduleHeartbeat();
-    adaptElectionTimeout();
-    var silence = replicator.quorumSilentFor(quiescence.awakeSince());
-    if (silence.compareTo(peer.leaderContact().electionTimeout().max()) > 0) {
-      transfer.quorumLost();
-      return become.toFollowerByQuorumLoss(
-          replicator.silentVoters(peer.leaderContact().electionTimeout().min()), silence);
-    }
-    replicator.releaseUnneeded();
-    transfer.giveUpIfTimedOut();
-    membership.onHeartbeat();
-    fullDisks.onHeartbeat().ifPresent(to -> transfer.start(Optional.of(to), Cause.DISK_FULL));
-    if (peer.diskStallDetector().isStalled() && !transfer.isUnderWay()) {
-      return become.toFollowerByStepDown();
-    }
-    transferToPreferredPeerIfDue();
+  /** Appends a no-op, after which each peer computes the digest of its state. */
+  private void beginStateCheckIfDue() {
     if (peer.consistencyCheck().isDue() && !transfer.isUnderWay()) {
       peer.consistencyCheck().noOpAppended();
       replicator.append(LogEntry.noOp(term));
       replicator.endBatch();
     }
-    quiescence.tick(isIdle());
-    return this;
   }
-
-  private void transferToPreferredPeerIfDue() {
-    context
-        .settings()
-        .leadership()
-        .returnLeadershipAfter()
-        .flatMap(
-            firstWait ->
-                preferredLeaderPolicy.onHeartbeat(
-                    preferredPeer().filter(replicator::keepsUp),
-                    firstWait,
-                    peer.leaderContact().clock().now()))
-        .ifPresent(to -> transfer.start(Optional.of(to), Cause.PREFERRED_LEADER));
-  }
-
-  /** The peer that should lead in place of this one. */
-  private Optional<PeerId> preferredPeer() {
-    return context
-        .settings()
-        .leadership()
-        .priorities()
-        .preferredTo(state.id(), state.configuration().voters());
-  }
-
-  /**
-   * Adapts the election timeout to the slowest follower, because the quorum may depend on that
-   * follower when others fail.
-   */
-  private void adaptElectionTimeout() {
-    var current = replicator.silentFor(quiescence.awakeSince());
-    // No quorum depends on peers that are not voters.
-    current.keySet().removeIf(follower -> !state.configuration().isVoter(follower));
-    lastSilence.forEach(
-        (follower, before) -> {
-          var silence = current.getOrDefault(follower, before);
-          if (silence.compareTo(before) < 0) {
-            peer.leaderContact().followerAnswered(before);
-          }
-        });
-    lastSilence = current;
-  }
-
-  // State digests.
 
   @Override
-  void reportDigest(StateDigestReply digest) {
-    onStateDigestReply(digest);
-  }
-
-  private Role onStateDigestReply(StateDigestReply reply) {
+  void reportDigest(StateDigestReply reply) {
     for (var divergence : digests.add(reply.from(), reply.index(), reply.digest())) {
       context.publish(
           new RaftEvent.StateDiverged(
@@ -447,7 +444,6 @@ final class Leader extends Role {
               divergence.equalAt(),
               divergence.differentAt()));
     }
-    return this;
   }
 
   // Quiescence.
@@ -461,39 +457,15 @@ final class Leader extends Role {
         && commands.pendingCount() == 0
         && reads.isEmpty()
         && !transfer.isUnderWay()
-        && !willReturnLeadership()
+        && !successors.willReturnLeadership()
         && membership.isIdle()
         && fullDisks.isEmpty()
-        && replicator.areAllUpToDate();
-  }
-
-  private boolean willReturnLeadership() {
-    return context.settings().leadership().returnLeadershipAfter().isPresent()
-        && preferredPeer().isPresent();
+        && followers.areAllUpToDate();
   }
 
   @Override
   boolean isQuiescent() {
     return quiescence.isQuiescent();
-  }
-
-  private Role onQuiesceAck(QuiesceAck reply) {
-    if (replicator.replicatesTo(reply.from())
-        && !replicator.isOutdatedRound(reply.from(), reply.round())) {
-      quiescence.onQuiesceAck(reply);
-    }
-    return this;
-  }
-
-  /**
-   * Wakes the group when a follower is down. The follower may restart with an empty disk, and may
-   * then know no other peer until the leader sends it a message.
-   */
-  private Role onPeerDown(PeerDown report) {
-    if (quiescence.isQuiescent()) {
-      quiescence.wake();
-    }
-    return this;
   }
 
   @Override
@@ -503,149 +475,28 @@ final class Leader extends Role {
     }
   }
 
-  /**
-   * Transfers leadership, because this leader will have to refuse commands once the entries that
-   * wait for its disk exceed {@code maxPendingBytes}.
-   */
+  // What the leader says of itself.
+
   @Override
-  Role onDiskStalled() {
-    quiescence.wake();
-    transfer.start(Optional.empty(), Cause.DISK_STALLED);
-    return this;
-  }
-
-  private Role onAppendAccepted(AppendAccepted reply) {
-    if (reply.matchIndex().isAfter(state.log().lastIndex())) {
-      context
-          .peerEventLog()
-          .log(
-              Level.WARN,
-              "ignored {}'s acknowledgement of index {}, because this leader's log ends at index"
-                  + " {}. If this leader was started from an old copy of its data directory,"
-                  + " replace its node.",
-              reply.from(),
-              reply.matchIndex(),
-              state.log().lastIndex());
-      return this;
-    }
-    if (replicator.isOutdatedRound(reply.from(), reply.round())) {
-      return this; // The reply may come from an earlier incarnation of the follower.
-    }
-    replicator.accepted(reply);
-    membership.onAppendAccepted(reply);
-    membership.checkCatchUp();
-    return commit();
-  }
-
-  private Role onAppendRejected(AppendRejected reply) {
-    if (replicator.isOutdatedRound(reply.from(), reply.round())) {
-      return this; // The reply may come from an earlier incarnation of the follower.
-    }
-    repairs.checkRejection(reply);
-    replicator.rejected(reply);
-    reads.answer(this::answer);
-    return this;
-  }
-
-  private Role onDiskNearlyFull(DiskNearlyFull report) {
-    fullDisks.reported(report.from());
-    return this;
-  }
-
-  private Role onRepairRequest(RepairRequest request) {
-    if (!transfer.isUnderWay()) { // The successor must not fall behind (thesis §3.10).
-      repairs.onRepairRequest(request);
-    }
-    return this;
-  }
-
-  private Role onSnapshotRequest(SnapshotRequest request) {
-    repairs.onSnapshotRequest(request);
-    return this;
-  }
-
-  private Role onJournalRead(JournalRead result) {
-    replicator.onJournalRead(result);
-    return this;
-  }
-
-  private Role onInstallSnapshotReply(InstallSnapshotReply reply) {
-    replicator.snapshotAnswered(reply);
-    return this;
-  }
-
-  private Role onContinueCopy(ContinueCopy request) {
-    replicator.snapshots().onContinueCopy(request);
-    return this;
-  }
-
-  /** Handles the result of reading a chunk of a snapshot for a follower. */
-  private Role onSnapshotReadResult(SnapshotProgress.ReadResult result) {
-    replicator.snapshots().onReadResult(result);
-    return this;
-  }
-
-  /** Sends deferred entries before the snapshot discards them. */
-  @Override
-  Role onSnapshotTakeResult(SnapshotProgress.TakeResult result) {
-    replicator.sendDeferred();
-    return super.onSnapshotTakeResult(result);
+  RaftStatus.Role name() {
+    return RaftStatus.Role.LEADER;
   }
 
   @Override
-  Collection<SnapshotMeta> snapshotsBeingSent() {
-    return replicator.snapshots().beingSent();
-  }
-
-  // Committing.
-
-  @Override
-  Role onDurable() {
-    return commit();
-  }
-
-  private Role commit() {
-    var index = CommitRule.committable(state.log(), state.configuration(), term, this::matchIndex);
-    if (index.isAfter(state.log().committed())) {
-      replicator.committed(index);
-    }
-    commitThrough(index);
-    reads.answer(this::answer);
-    membership.continueChange();
-    transfer.transferIfReady();
-    return membership.mustStepDown() ? stepDown() : this;
-  }
-
-  /**
-   * Steps down after this leader's removal: it is no longer a voter, and the configuration without
-   * it is committed (§6).
-   */
-  private Role stepDown() {
-    // Tells the followers, including removed ones, that the configuration is committed.
-    replicator.heartbeat();
-    transfer.sendTimeoutNowToBestSuccessor();
-    return become.toFollowerByStepDown();
-  }
-
-  /**
-   * The index through which a peer has stored the log. For the leader itself, only durable entries
-   * count (thesis §10.2.1).
-   */
-  private LogIndex matchIndex(PeerId member) {
-    return member.equals(state.id()) ? peer.persistence().durableIndex() : replicator.match(member);
+  Optional<PeerId> leader() {
+    return Optional.of(state.id());
   }
 
   @Override
-  void onApplied(LogIndex index, LogEntry entry, Outcome outcome) {
-    sessions.applied(index);
-    commands.applied(index, outcome);
+  boolean mayHaveActiveLeader() {
+    return true;
   }
 
   @Override
   Optional<PeerFacts.LeaderFacts> leaderFacts() {
     return Optional.of(
         new PeerFacts.LeaderFacts(
-            replicator.silentFor(quiescence.awakeSince()),
+            followers.silence(),
             replicator.firstOwnIndex(),
             commands.pendingCount(),
             transfer.successor(),
@@ -655,6 +506,6 @@ final class Leader extends Role {
 
   @Override
   SortedMap<PeerId, FollowerStatus> followers() {
-    return replicator.status();
+    return followers.status();
   }
 }

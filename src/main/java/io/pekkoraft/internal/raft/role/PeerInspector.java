@@ -2,10 +2,12 @@ package io.pekkoraft.internal.raft.role;
 
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.admin.Diagnostic;
+import io.pekkoraft.admin.Explanation;
 import io.pekkoraft.admin.PeerDetails;
 import io.pekkoraft.admin.RaftStatus;
 import io.pekkoraft.internal.raft.peer.Peer;
 import io.pekkoraft.internal.raft.peer.PeerState;
+import io.pekkoraft.internal.raft.rules.diagnosis.Diagnosis;
 import io.pekkoraft.internal.raft.rules.diagnosis.PeerFacts;
 import io.pekkoraft.internal.raft.rules.snapshot.SnapshotMeta;
 import java.util.ArrayList;
@@ -61,7 +63,11 @@ record PeerInspector(Peer peer, PeerState state, RoleTransitions transitions, Ro
         peer.persistence().durableIndex());
   }
 
-  PeerFacts facts() {
+  Explanation explanation() {
+    return Diagnosis.about(facts(), peer.context().settings());
+  }
+
+  private PeerFacts facts() {
     return new PeerFacts(
         status(),
         transitions.leaderlessFor(),

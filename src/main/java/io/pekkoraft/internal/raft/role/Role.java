@@ -2,11 +2,7 @@ package io.pekkoraft.internal.raft.role;
 
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.PeerId;
-import io.pekkoraft.RaftException;
-import io.pekkoraft.RaftException.CommandRefused;
 import io.pekkoraft.RaftException.NotLeader;
-import io.pekkoraft.RaftException.Overloaded;
-import io.pekkoraft.ReadConsistency;
 import io.pekkoraft.admin.LogEntry;
 import io.pekkoraft.admin.LogPosition;
 import io.pekkoraft.admin.RaftStatus;
@@ -17,9 +13,8 @@ import io.pekkoraft.internal.raft.peer.PeerContext;
 import io.pekkoraft.internal.raft.peer.PeerState;
 import io.pekkoraft.internal.raft.protocol.Envelope;
 import io.pekkoraft.internal.raft.protocol.PeerMessage;
-import io.pekkoraft.internal.raft.protocol.PeerMessage.AppendEntries;
-import io.pekkoraft.internal.raft.protocol.PeerMessage.AppendRejected;
 import io.pekkoraft.internal.raft.protocol.PeerMessage.DiscoverGroup;
+import io.pekkoraft.internal.raft.protocol.PeerMessage.FromLeader;
 import io.pekkoraft.internal.raft.protocol.PeerMessage.IncarnationMismatch;
 import io.pekkoraft.internal.raft.protocol.PeerMessage.PreVote;
 import io.pekkoraft.internal.raft.protocol.PeerMessage.ReadIndexReply;
@@ -44,7 +39,6 @@ import io.pekkoraft.internal.raft.protocol.SelfMessage.RetryDiscovery;
 import io.pekkoraft.internal.raft.protocol.SelfMessage.Stored;
 import io.pekkoraft.internal.raft.protocol.SnapshotProgress;
 import io.pekkoraft.internal.raft.rules.apply.Applier.Outcome;
-import io.pekkoraft.internal.raft.rules.diagnosis.Diagnosis;
 import io.pekkoraft.internal.raft.rules.diagnosis.PeerFacts;
 import io.pekkoraft.internal.raft.rules.snapshot.SnapshotMeta;
 import io.pekkoraft.protocol.ClientMessage.Explain;
@@ -61,8 +55,8 @@ import java.util.Optional;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 import org.apache.pekko.Done;
-import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.ChildFailed;
 import org.apache.pekko.actor.typed.PostStop;
@@ -70,12 +64,16 @@ import org.apache.pekko.actor.typed.PreRestart;
 import org.apache.pekko.actor.typed.javadsl.AbstractBehavior;
 import org.apache.pekko.actor.typed.javadsl.Receive;
 import org.apache.pekko.actor.typed.javadsl.ReceiveBuilder;
+import org.apache.pekko.japi.function.Function;
 import org.apache.pekko.pattern.StatusReply;
 
 /**
- * The behavior of a peer in one role. This class has the rules for all servers (Figure 2); each
- * role adds its own in {@code createReceive}. A message of another peer reaches a role only through
- * {@link TermCheck}.
+ * The behavior of a peer in one role. Each role has its rules of Figure 2 in {@code createReceive};
+ * this class has what all roles share.
+ *
+ * <p>Figure 2 has two rules for all servers. Committed entries are applied: {@link #commitThrough}.
+ * A newer term makes a follower: {@link TermCheck}, through which alone a message of another peer
+ * reaches a role.
  */
 public abstract class Role extends AbstractBehavior<RaftMessage> {
   protected final Peer peer;
@@ -84,6 +82,7 @@ public abstract class Role extends AbstractBehavior<RaftMessage> {
   protected final RoleTransitions become;
   private final TermCheck termCheck;
   private final VoteHandler voteHandler;
+  private final PeerInspector inspector;
   private boolean stopped;
 
   Role(Peer peer, RoleTransitions become) {
@@ -94,6 +93,7 @@ public abstract class Role extends AbstractBehavior<RaftMessage> {
     this.become = become;
     this.termCheck = new TermCheck(peer, become);
     this.voteHandler = new VoteHandler(state, peer.outbox());
+    this.inspector = new PeerInspector(peer, state, become, this);
   }
 
   /**
@@ -105,28 +105,28 @@ public abstract class Role extends AbstractBehavior<RaftMessage> {
         .onMessage(Flush.class, flush -> onFlush())
         .onMessage(Stored.class, this::onStored)
         // Clients.
-        .onMessage(ReadBatch.class, batch -> onReads(batch.reads().take()))
-        .onMessage(ReadRequest.class, read -> onReads(List.of(read)))
-        .onMessage(TakeSnapshot.class, this::onTakeSnapshot)
-        .onMessage(Request.class, this::refuse)
+        .onMessage(ReadBatch.class, stay(batch -> batch.reads().take().forEach(this::onRead)))
+        .onMessage(ReadRequest.class, stay(this::onRead))
+        .onMessage(TakeSnapshot.class, stay(peer.snapshots()::request))
+        .onMessage(Request.class, stay(this::refuse))
         .onMessage(PrepareToStop.class, this::onPrepareToStop)
-        .onMessage(GetStatus.class, this::onGetStatus)
-        .onMessage(Inspect.class, this::onInspect)
-        .onMessage(Explain.class, this::onExplain)
+        .onMessage(GetStatus.class, stay(get -> get.replyTo().tell(inspector.status())))
+        .onMessage(Inspect.class, stay(get -> get.replyTo().tell(inspector.details(get.entries()))))
+        .onMessage(Explain.class, stay(get -> get.replyTo().tell(inspector.explanation())))
         // Other peers.
         .onMessage(PreVote.class, this::onPreVote)
         .onMessage(RequestVote.class, this::onRequestVote)
-        .onMessage(Wake.class, this::onWake)
+        .onMessage(Wake.class, stay(wake -> onLeaderlessPeer(wake.from())))
         .onMessage(IncarnationMismatch.class, this::onIncarnationMismatch)
-        .onMessage(DiscoverGroup.class, this::onDiscoverGroup)
+        .onMessage(DiscoverGroup.class, stay(this::onDiscoverGroup))
         // Timers and child actors.
-        .onMessage(ContinueApplying.class, next -> onContinueApplying())
-        .onMessage(RetryApply.class, retry -> onRetryApply())
-        .onMessage(SelfMessage.FileDamaged.class, damaged -> onFileDamaged())
-        .onMessage(SelfMessage.DiscardLog.class, this::onDiscardLog)
-        .onMessage(CheckDisk.class, check -> onCheckDisk())
-        .onMessage(SnapshotProgress.Digested.class, this::onDigested)
-        .onMessage(SnapshotProgress.TakeResult.class, this::onSnapshotTakeResult)
+        .onMessage(ContinueApplying.class, stay(next -> continueApplying()))
+        .onMessage(RetryApply.class, stay(retry -> retryApplying()))
+        .onMessage(SelfMessage.FileDamaged.class, stay(damaged -> onFileDamaged()))
+        .onMessage(SelfMessage.DiscardLog.class, stay(this::onDiscardLog))
+        .onMessage(CheckDisk.class, stay(check -> onCheckDisk()))
+        .onMessage(SnapshotProgress.Digested.class, stay(this::onDigested))
+        .onMessage(SnapshotProgress.TakeResult.class, stay(this::onSnapshotTakeResult))
         .onMessage(Recovered.class, this::onRecovered)
         .onMessage(SnapshotProgress.Loaded.class, this::onRecovered)
         .onMessage(PersistenceFailed.class, failure -> onFailed("persistence", failure.cause()))
@@ -136,6 +136,14 @@ public abstract class Role extends AbstractBehavior<RaftMessage> {
         .onSignal(PostStop.class, stop -> onStop())
         .onSignal(PreRestart.class, restart -> onStop())
         .build();
+  }
+
+  /** Adapts a handler after which the peer keeps its role. */
+  protected final <M> Function<M, Behavior<RaftMessage>> stay(Consumer<M> handler) {
+    return message -> {
+      handler.accept(message);
+      return this;
+    };
   }
 
   /**
@@ -214,10 +222,9 @@ public abstract class Role extends AbstractBehavior<RaftMessage> {
     return this;
   }
 
-  Role onDiscoverGroup(DiscoverGroup request) {
+  private void onDiscoverGroup(DiscoverGroup request) {
     new GroupDiscoveryReplies(state, peer.outbox(), peer.otherGroupDetector())
         .answer(this, request);
-    return this;
   }
 
   /**
@@ -256,19 +263,9 @@ public abstract class Role extends AbstractBehavior<RaftMessage> {
     return state.configuration().contains(other);
   }
 
-  /**
-   * Creates a rejection of {@code request}. The rejection names the last position at which this
-   * peer's log could match the leader's.
-   */
-  protected final AppendRejected rejection(AppendEntries request, long round) {
-    var previous = request.previous();
-    return new AppendRejected(
-        state.id(),
-        state.term(),
-        previous.index(),
-        state.log().lastThatCouldMatch(previous),
-        round,
-        state.incarnation());
+  /** For a leader that gets a message of another leader of its term. */
+  protected final Role onOtherLeader(FromLeader message) {
+    throw twoLeaders(message.from());
   }
 
   /**
@@ -306,6 +303,7 @@ public abstract class Role extends AbstractBehavior<RaftMessage> {
     return peer.leasePromise().isValid();
   }
 
+  /** A granted vote restarts the election timer, as a message of the leader does (§5.2). */
   private Role onRequestVote(RequestVote request) {
     if (!voteHandler.answer(request)) {
       return this;
@@ -321,11 +319,6 @@ public abstract class Role extends AbstractBehavior<RaftMessage> {
 
   // Quiescence.
 
-  Role onWake(Wake message) {
-    onLeaderlessPeer(message.from());
-    return this;
-  }
-
   /** Called when {@code from} seems to have no contact with a leader. A quiescent peer wakes up. */
   void onLeaderlessPeer(PeerId from) {}
 
@@ -334,11 +327,6 @@ public abstract class Role extends AbstractBehavior<RaftMessage> {
   }
 
   // Client requests.
-
-  private Role onReads(List<ReadRequest<?>> reads) {
-    reads.forEach(this::onRead);
-    return this;
-  }
 
   /** Handles a read, which never changes the role. */
   void onRead(ReadRequest<?> request) {
@@ -352,35 +340,12 @@ public abstract class Role extends AbstractBehavior<RaftMessage> {
     return this;
   }
 
-  /** Called before a request is refused with {@code NotLeader}. */
-  void onRefusal() {}
-
-  protected final Role refuse(Request<?> request) {
-    onRefusal();
-    request
-        .replyTo()
-        .tell(StatusReply.error(new NotLeader(leader().filter(it -> !it.equals(state.id())))));
-    return this;
+  void refuse(Request<?> request) {
+    var other = leader().filter(it -> !it.equals(state.id()));
+    request.replyTo().tell(StatusReply.error(new NotLeader(other)));
   }
 
-  Role onGetStatus(GetStatus request) {
-    request.replyTo().tell(peerInspector().status());
-    return this;
-  }
-
-  Role onInspect(Inspect request) {
-    request.replyTo().tell(peerInspector().details(request.entries()));
-    return this;
-  }
-
-  Role onExplain(Explain request) {
-    request.replyTo().tell(Diagnosis.about(peerInspector().facts(), context.settings()));
-    return this;
-  }
-
-  private PeerInspector peerInspector() {
-    return new PeerInspector(peer, state, become, this);
-  }
+  // What only one role knows, for PeerInspector.
 
   /** The peers that have granted a vote or pre-vote; empty if this peer is not asking for votes. */
   Optional<SortedSet<PeerId>> votes() {
@@ -437,17 +402,17 @@ public abstract class Role extends AbstractBehavior<RaftMessage> {
     return onDurable();
   }
 
-  Role onCheckDisk() {
-    return peer.diskStallDetector().check() ? onDiskStalled() : this;
+  private void onCheckDisk() {
+    if (peer.diskStallDetector().check()) {
+      onDiskStalled();
+    }
   }
 
   /**
    * Handles a stalled disk. Only a leader has to act; in other roles, {@code Peer.mayCampaign}
    * keeps the peer from becoming a candidate.
    */
-  Role onDiskStalled() {
-    return this;
-  }
+  void onDiskStalled() {}
 
   /** Handles the confirmation that more changes are durable. */
   Role onDurable() {
@@ -455,28 +420,24 @@ public abstract class Role extends AbstractBehavior<RaftMessage> {
   }
 
   /** Fails the peer, because recovery ends before the first role begins and happens only once. */
-  Role onRecovered(SelfMessage recovered) {
+  private Role onRecovered(SelfMessage recovered) {
     throw new IllegalStateException(
         state.id() + " has recovered already, but received another recovery result.");
   }
 
   // Snapshots (§7).
 
-  /** Handles the result of taking a snapshot. */
-  Role onSnapshotTakeResult(SnapshotProgress.TakeResult result) {
+  void onSnapshotTakeResult(SnapshotProgress.TakeResult result) {
     peer.snapshots().onTakeResult(result);
-    return this;
   }
 
-  Role onDigested(SnapshotProgress.Digested result) {
+  private void onDigested(SnapshotProgress.Digested result) {
     peer.consistencyCheck().digestComputed();
-    result
-        .digest()
-        .ifPresent(
-            digest ->
-                reportDigest(
-                    new StateDigestReply(state.id(), state.term(), result.index(), digest)));
-    return this;
+    if (result.digest().isPresent()) {
+      reportDigest(
+          new StateDigestReply(
+              state.id(), state.term(), result.index(), result.digest().getAsLong()));
+    }
   }
 
   /** Sends this peer's digest to the leader, if there is one. */
@@ -484,9 +445,13 @@ public abstract class Role extends AbstractBehavior<RaftMessage> {
     leader().ifPresent(to -> peer.outbox().sendNow(to, digest));
   }
 
-  Role onTakeSnapshot(TakeSnapshot request) {
-    peer.snapshots().request(request);
-    return this;
+  void onFileDamaged() {
+    peer.snapshots().renew();
+  }
+
+  private void onDiscardLog(SelfMessage.DiscardLog request) {
+    peer.persistence().discardThrough(request.through());
+    peer.snapshots().renew();
   }
 
   /** The snapshots that are being sent to followers. */
@@ -496,6 +461,7 @@ public abstract class Role extends AbstractBehavior<RaftMessage> {
 
   // Committing and applying (§5.3).
 
+  /** All servers apply their log up to the commit index, in order (Figure 2, §5.3). */
   protected final Role commitThrough(LogIndex index) {
     if (peer.applyLoop().commitThrough(index)) {
       afterApplying(peer.applyLoop().applyCommitted(this::onApplied));
@@ -503,25 +469,13 @@ public abstract class Role extends AbstractBehavior<RaftMessage> {
     return this;
   }
 
-  Role onContinueApplying() {
+  private void continueApplying() {
     afterApplying(peer.applyLoop().continueApplying(this::onApplied));
-    return this;
   }
 
-  Role onRetryApply() {
+  private void retryApplying() {
     peer.applyRetry().backoffOver();
-    return onContinueApplying();
-  }
-
-  Role onFileDamaged() {
-    peer.snapshots().renew();
-    return this;
-  }
-
-  private Role onDiscardLog(SelfMessage.DiscardLog request) {
-    peer.persistence().discardThrough(request.through());
-    peer.snapshots().renew();
-    return this;
+    continueApplying();
   }
 
   private void afterApplying(boolean failed) {
@@ -539,56 +493,4 @@ public abstract class Role extends AbstractBehavior<RaftMessage> {
 
   /** Called after entries were applied. */
   void onEntriesApplied() {}
-
-  /** Answers a read from the current state. */
-  protected final void answer(ReadRequest<?> read) {
-    @SuppressWarnings("unchecked") // Only the state machine's results are sent to it.
-    var replyTo = (ActorRef<StatusReply<Object>>) (ActorRef<?>) read.replyTo();
-    var applier = peer.applier();
-    try {
-      requireExistingIndex(read.consistency());
-      var result = applier.answer(read.query());
-      replyTo.tell(StatusReply.success(read.answer(result, applier.lastApplied())));
-      context.metrics().read(read.consistency());
-    } catch (RaftException failure) {
-      replyTo.tell(StatusReply.error(failure));
-    }
-  }
-
-  /**
-   * Refuses an {@code AtLeast} read whose index the group has not committed. If this peer has not
-   * applied the index, the read has first waited for ReadIndex. After ReadIndex, this peer has
-   * applied every index that a client can have received before the read.
-   */
-  private void requireExistingIndex(ReadConsistency consistency) {
-    if (consistency instanceof ReadConsistency.AtLeast atLeast
-        && !peer.applier().lastApplied().isAtLeast(atLeast.index())) {
-      throw new CommandRefused(
-          CommandRefused.Reason.NO_SUCH_INDEX,
-          "Group "
-              + state.group()
-              + " has not committed index "
-              + atLeast.index()
-              + "; "
-              + state.id()
-              + " has applied its log through index "
-              + peer.applier().lastApplied()
-              + ". The index may come from another group, or the group has lost data. Read without"
-              + " the index.");
-    }
-  }
-
-  /** Refuses a read, because the limit of pending reads is reached. */
-  protected final void refuseAsOverloaded(ReadRequest<?> read) {
-    var max = context.settings().limits().maxPendingReads();
-    read.replyTo()
-        .tell(
-            StatusReply.error(
-                new Overloaded(
-                    state.id()
-                        + " has "
-                        + max
-                        + " pending reads, which is its limit. Try again"
-                        + " later.")));
-  }
 }

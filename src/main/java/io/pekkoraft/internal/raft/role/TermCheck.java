@@ -66,8 +66,8 @@ final class TermCheck {
   }
 
   /**
-   * A newer term makes the peer a follower, which then handles the message. A request of an older
-   * term is rejected (§5.1).
+   * A newer term makes the peer a follower, which then handles the message (Figure 2, all servers).
+   * A request of an older term is rejected (rule 1 of AppendEntries and of RequestVote, §5.1).
    */
   private Behavior<RaftMessage> handleByTerm(Role role, PeerMessage message) throws Exception {
     if (message.term().isNewerThan(state.term())) {
@@ -76,7 +76,7 @@ final class TermCheck {
     if (message.term().equals(state.term()) || countsFromOlderTerm(message)) {
       return role.handle(message);
     }
-    rejectOutdated(role, message);
+    rejectOutdated(message);
     return role;
   }
 
@@ -86,13 +86,13 @@ final class TermCheck {
   }
 
   /** Tells a leader or candidate of an older term the current term. */
-  private void rejectOutdated(Role role, PeerMessage message) {
+  private void rejectOutdated(PeerMessage message) {
     var from = message.from();
     if (message instanceof AppendEntries request) {
       peer.leaderContact().heardDeposedLeader(request.term(), from);
       // The sender may lead again by now, and must not take this for a reply to one of its new
       // rounds.
-      peer.outbox().sendNow(from, role.rejection(request, 0));
+      peer.outbox().sendNow(from, AppendReplies.rejection(state, request, 0));
     } else if (message instanceof RequestVote) {
       peer.outbox()
           .sendNow(from, new VoteReply(state.id(), state.term(), false, state.incarnation()));

@@ -8,14 +8,7 @@ import io.pekkoraft.internal.raft.protocol.PeerMessage.RequestVote;
 import io.pekkoraft.internal.raft.protocol.PeerMessage.VoteReply;
 
 /** Answers vote requests in all roles (§5.2, §5.4.1; pre-vote: thesis §9.6). */
-final class VoteHandler {
-  private final PeerState state;
-  private final Outbox outbox;
-
-  VoteHandler(PeerState state, Outbox outbox) {
-    this.state = state;
-    this.outbox = outbox;
-  }
+record VoteHandler(PeerState state, Outbox outbox) {
 
   /**
    * Answers a pre-vote request. A newer term in the request does not change this peer's term
@@ -35,22 +28,27 @@ final class VoteHandler {
   }
 
   /**
-   * Answers a vote request (§5.2, §5.4.1). The same rule holds for all roles, because candidates
+   * The receiver's rules for RequestVote in Figure 2. They hold in all roles, because candidates
    * and leaders have voted for themselves.
    *
    * @return whether this peer has granted its vote
    */
   boolean answer(RequestVote request) {
+    // 1. A request of an older term is refused (§5.1): TermCheck has done that.
+    // 2. The peer votes for one candidate in a term (§5.2), and only for one whose log is at least
+    // as up to date as its own (§5.4.1).
     var granted =
-        state.mayVote()
-            && state.termAndVote().mayVoteFor(request.from())
-            && request.last().isAtLeastAsUpToDateAs(state.log().last());
+        state.termAndVote().mayVoteFor(request.from())
+            && request.last().isAtLeastAsUpToDateAs(state.log().last())
+            // Beyond the paper: a peer that has lost data may have forgotten a vote or an entry.
+            && state.mayVote();
     var reply = new VoteReply(state.id(), state.term(), granted, state.incarnation());
     if (!granted) {
       outbox.sendNow(request.from(), reply);
       return false;
     }
     state.voteFor(request.from());
+    // The vote must be durable first, or the peer could vote for another candidate after a crash.
     outbox.sendWhenDurable(request.from(), reply);
     return true;
   }

@@ -1,0 +1,78 @@
+package io.pekkoraft.internal.raft.leader;
+
+import io.pekkoraft.PeerId;
+import io.pekkoraft.internal.raft.peer.LeaderContact;
+import io.pekkoraft.internal.raft.peer.PeerContext;
+import io.pekkoraft.internal.raft.peer.PeerState;
+import io.pekkoraft.settings.RaftSettings.Leadership;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Predicate;
+
+/** Chooses the peer to which a leader {@linkplain LeadershipTransfer transfers} leadership. */
+public final class Successors {
+  private final PeerState state;
+  private final LeaderContact leaderContact;
+  private final Leadership settings;
+  private final Followers followers;
+  private final LeaderSnapshots snapshots;
+  private final Heartbeats heartbeats;
+  private final PreferredLeaderPolicy policy = new PreferredLeaderPolicy();
+
+  public Successors(
+      PeerContext context,
+      PeerState state,
+      LeaderContact leaderContact,
+      Replicator replicator,
+      Heartbeats heartbeats) {
+    this.state = state;
+    this.leaderContact = leaderContact;
+    this.settings = context.settings().leadership();
+    this.followers = replicator.followers();
+    this.snapshots = replicator.catchUp().snapshots();
+    this.heartbeats = heartbeats;
+  }
+
+  /**
+   * The best of the {@code eligible} voters: preferably one that has answered recently, and of
+   * these the one with the highest match index.
+   */
+  public Optional<PeerId> best(Predicate<PeerId> eligible) {
+    return followers.all().keySet().stream()
+        .filter(state.configuration()::isVoter)
+        .filter(eligible)
+        .max(
+            Comparator.<PeerId, Boolean>comparing(followers.recentlyHeard()::contains)
+                .thenComparing(follower -> !followers.isPaused(follower))
+                .thenComparing(follower -> !snapshots.isSendingTo(follower))
+                .thenComparing(followers::match)
+                .thenComparingLong(followers.rounds()::answeredBy));
+  }
+
+  /** Each other voter in turn, for a leader that can't tell which of them is able to lead. */
+  public Optional<PeerId> inTurn(int attempt) {
+    var others = List.copyOf(state.otherVoters());
+    return others.isEmpty() ? Optional.empty() : Optional.of(others.get(attempt % others.size()));
+  }
+
+  /** Returns the preferred leader if it should take over now. Call it with each heartbeat. */
+  public Optional<PeerId> preferredIfDue() {
+    return settings
+        .returnLeadershipAfter()
+        .flatMap(
+            firstWait ->
+                policy.onHeartbeat(
+                    preferred().filter(heartbeats::keepsUp),
+                    firstWait,
+                    leaderContact.clock().now()));
+  }
+
+  public boolean willReturnLeadership() {
+    return settings.returnLeadershipAfter().isPresent() && preferred().isPresent();
+  }
+
+  private Optional<PeerId> preferred() {
+    return settings.priorities().preferredTo(state.id(), state.configuration().voters());
+  }
+}
