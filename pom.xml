@@ -493,10 +493,11 @@
           <execution>
             <id>default-testCompile</id>
             <configuration>
-              <!-- The process tests run the reference application. -->
+              <!-- The process tests run the reference application. Some measurements use the fixtures of the tests. -->
               <compileSourceRoots>
                 <root>${project.basedir}/src/test/java</root>
                 <root>${project.basedir}/samples/src/main/java</root>
+                <root>${project.basedir}/bench/measurements</root>
               </compileSourceRoots>
             </configuration>
           </execution>

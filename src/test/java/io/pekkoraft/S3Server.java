@@ -21,7 +21,7 @@ public final class S3Server implements AutoCloseable {
   public static final String BUCKET = "archives";
 
   /** System properties that the AWS SDK reads. */
-  public final Map<String, String> credentials =
+  private final Map<String, String> credentials =
       Map.of("aws.accessKeyId", "test", "aws.secretAccessKey", UUID.randomUUID().toString());
 
   public final S3Client client;

@@ -3,10 +3,10 @@ package io.pekkoraft.process;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.FreePorts;
+import io.pekkoraft.LongRun;
 import io.pekkoraft.TestMatrix;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import shop.Shop;
 
 /**
@@ -14,7 +14,7 @@ import shop.Shop;
  * each build.
  */
 @Processes
-@EnabledIfSystemProperty(named = "process.founding", matches = "true")
+@LongRun
 class ShopFoundingTest {
   @Test
   @DisplayName("two of three nodes that return with new addresses serve, and the third joins them")

@@ -61,7 +61,7 @@ class ShopGrowthTest {
       cluster.set("pekko-raft { snapshots.keep-size = 1 MiB, event-store.copy-rate = 2 MiB }");
     }
     deliveries = new Deliveries(cluster, IS_LARGE ? 1250 : 64);
-    archive = new Disaster(cluster, name -> cluster.directory().resolve("data/archive").toString());
+    archive = new Disaster(cluster);
     cluster.start(1, 2, 3);
   }
 

@@ -9,7 +9,6 @@ import io.pekkoraft.TestMatrix;
 import io.pekkoraft.tool.cli.Shell;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -38,9 +37,7 @@ class ShopOperationsTest {
     // for.
     cluster.set("pekko.cluster.sharding.rebalance-interval = 1h");
     load = new Load(cluster);
-    disaster =
-        new Disaster(
-            cluster, name -> cluster.directory().resolve("data/archive-" + name).toString());
+    disaster = new Disaster(cluster);
     cluster.start(1, 2, 3);
     catalog = Catalog.write(cluster);
   }
@@ -140,7 +137,7 @@ class ShopOperationsTest {
     assertThat(load.unanswered()).isEqualTo(unanswered);
 
     load.awaitSales();
-    disaster.strike(load, Duration.ZERO);
+    disaster.strike(load);
 
     catalog.audit();
   }

@@ -47,8 +47,7 @@ class EntityDifferentialTest {
                   new Options(Integer.parseInt(context.getEntityId())),
                   context::lastSequenceNumber));
 
-  private final SplittableRandom random =
-      new SplittableRandom(Long.getLong("differential.seed", 1));
+  private final SplittableRandom random = new SplittableRandom(Long.getLong("sim.seed", 1));
 
   private final ActorTestKit pekko =
       ActorTestKit.create(

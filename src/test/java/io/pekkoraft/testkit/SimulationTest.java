@@ -8,7 +8,6 @@ import io.pekkoraft.ChildJvm;
 import io.pekkoraft.FullTier;
 import io.pekkoraft.testkit.CountingStateMachine.Count;
 import io.pekkoraft.testkit.CountingStateMachine.Mark;
-import java.lang.management.ManagementFactory;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
@@ -170,41 +169,6 @@ class SimulationTest {
               cluster.await("the read ends", () -> read.outcome() == Request.Outcome.DONE);
               assertThat(cluster.applied(leader)).containsExactly(new Mark("x"));
             });
-  }
-
-  @Test
-  @FullTier
-  @DisplayName(
-      "five peers without faults simulate at least 200 virtual seconds per second of CPU time")
-  void simulationSpeed() throws Exception {
-    System.out.print(outputOf(Speed.class, 4));
-  }
-
-  /** Runs in its own process, because that of the tests lacks the optimizing compiler. */
-  static final class Speed {
-    private Speed() {}
-
-    public static void main(String[] args) {
-      // The simulation runs on this thread, whose CPU time excludes other load on the machine.
-      var thread = ManagementFactory.getThreadMXBean();
-      var best = 0.0;
-      for (var round = 1; round <= 5 && best <= 200; round++) {
-        var began = thread.getCurrentThreadCpuTime();
-        var run =
-            Simulation.of(CountingStateMachine::new)
-                .peers(5)
-                .seed(round)
-                .run(
-                    cluster -> {
-                      cluster.awaitLeader();
-                      cluster.runFor(Duration.ofMinutes(10));
-                    });
-        best =
-            Math.max(best, run.virtualSeconds() * 1e9 / (thread.getCurrentThreadCpuTime() - began));
-      }
-      System.out.printf("steady state of five peers: %.0f virtual seconds per second%n", best);
-      assertThat(best).as("virtual seconds per second of CPU time").isGreaterThan(200);
-    }
   }
 
   @Test

@@ -58,10 +58,7 @@ import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * Three nodes in one JVM archive to a real S3 server. {@code -Darchive.restores=10} restores more
- * random offsets and times.
- */
+/** Three nodes in one JVM archive to a real S3 server. */
 @FullTier
 @FourEventLoops
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
@@ -356,7 +353,7 @@ class ArchiveOverNodesTest {
     PersistenceSystems.stop(latest);
 
     var random = new Random();
-    for (var number = 0; number < Integer.getInteger("archive.restores", 2); number++) {
+    for (var number = 0; number < 2; number++) {
       restoreToEvent(before + random.nextInt(100), number, order);
     }
   }

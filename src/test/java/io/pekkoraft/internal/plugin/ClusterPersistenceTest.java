@@ -4,6 +4,7 @@ import static io.pekkoraft.Futures.await;
 import static io.pekkoraft.Futures.awaitUntil;
 import static io.pekkoraft.Futures.awaitValue;
 import static io.pekkoraft.internal.plugin.Notebook.write;
+import static io.pekkoraft.internal.raft.role.SnapshotDsl.bytes;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -20,12 +21,17 @@ import io.pekkoraft.persistence.javadsl.RaftReadJournal;
 import io.pekkoraft.store.javadsl.RaftStore;
 import io.pekkoraft.tool.cli.Shell;
 import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.Collections;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLongArray;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -33,6 +39,8 @@ import org.apache.pekko.Done;
 import org.apache.pekko.actor.CoordinatedShutdown;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.persistence.Recovery;
+import org.apache.pekko.persistence.journal.Tagged;
 import org.apache.pekko.persistence.query.Offset;
 import org.apache.pekko.persistence.query.PersistenceQuery;
 import org.junit.jupiter.api.DisplayName;
@@ -69,8 +77,7 @@ class ClusterPersistenceTest {
   /** Starts a live query, which fails at a gap or a repetition. */
   private void followEvents(ActorSystem<?> node) {
     query =
-        PersistenceQuery.get(node)
-            .getReadJournalFor(RaftReadJournal.class, RaftReadJournal.Identifier())
+        queries(node)
             .eventsByTag("notes", Offset.noOffset())
             .runForeach(
                 event ->
@@ -145,7 +152,7 @@ class ClusterPersistenceTest {
         assertThat(await(write(added, id(entity)))).isEqualTo(text);
       }
       assertAdministrationThrough(app);
-      LargeDataTest.assertStoredThrough(app, "Large|1");
+      assertLargeDataThrough(app, "Large|1");
       EvictedNode.assertFenced(app, added, "Evicted|1");
       assertThatThrownBy(() -> await(query)).hasMessageContaining("evicted");
       EvictedNode.assertFenced(stores.get(0), added, "Evicted|2");
@@ -207,5 +214,37 @@ class ClusterPersistenceTest {
     assertThat(await(notes.events(ids.get(0), 1, 2))).hasSize(2);
     assertThat(await(notes.delete(ids.get(0)))).isTrue();
     assertThat(await(notes.removeAll())).isEqualTo(ENTITIES - 1);
+  }
+
+  /** Writes 20 000 events at once, an event of 16 MiB and a snapshot of 64 MiB, and reads them. */
+  private static void assertLargeDataThrough(ActorSystem<?> node, String id) throws Exception {
+    var tags = Set.of(id);
+    run(node, id, actor -> actor.write(Collections.nCopies(20_000, new Tagged(bytes(20), tags))));
+    run(node, id, actor -> actor.write(List.of(new Tagged(bytes(16 << 20), tags))));
+    var tagged = queries(node).currentEventsByTag(id, Offset.noOffset());
+    assertThat(await(tagged.runFold(0, (count, event) -> count + 1, node))).isEqualTo(20_001);
+
+    var state = bytes(64 << 20);
+    assertThat(run(node, id, actor -> actor.saveSnapshot(state)))
+        .hasSize(20_003)
+        .endsWith(
+            "20001:" + Arrays.hashCode(bytes(16 << 20)),
+            "20001:recovered",
+            "20001:SaveSnapshotSuccess");
+    assertThat(run(node, id, ScriptedActor::finish)).startsWith("20001:" + Arrays.hashCode(state));
+  }
+
+  private static byte[] bytes(int size) {
+    return TestEvents.payload(size).bytes().array();
+  }
+
+  private static List<String> run(ActorSystem<?> node, String id, Consumer<ScriptedActor> step)
+      throws Exception {
+    return ScriptedActor.run(node, id, Recovery.create(), step);
+  }
+
+  private static RaftReadJournal queries(ActorSystem<?> node) {
+    return PersistenceQuery.get(node)
+        .getReadJournalFor(RaftReadJournal.class, RaftReadJournal.Identifier());
   }
 }

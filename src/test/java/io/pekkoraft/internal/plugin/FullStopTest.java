@@ -4,8 +4,8 @@ import static io.pekkoraft.Futures.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.Effect;
-import io.pekkoraft.FullTier;
 import io.pekkoraft.Futures;
+import io.pekkoraft.LongRun;
 import java.nio.file.Path;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -22,12 +22,10 @@ import org.apache.pekko.persistence.typed.javadsl.EventHandler;
 import org.apache.pekko.persistence.typed.javadsl.EventSourcedBehavior;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Follows "Stop all nodes" in docs/guide/persistence.md. */
-@FullTier
-@EnabledIfSystemProperty(named = "stop.cluster", matches = "true")
+@LongRun
 class FullStopTest {
   private static final EntityTypeKey<String> KEY = EntityTypeKey.create(String.class, "Guest");
   private static final int ENTITIES = 90;

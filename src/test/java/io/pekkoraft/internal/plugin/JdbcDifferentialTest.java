@@ -43,7 +43,7 @@ import org.junit.jupiter.api.io.TempDir;
 /**
  * Runs the same operations against the replicated plugins and pekko-persistence-jdbc on PostgreSQL.
  * docs/guide/projections.md lists the differences. Longer: {@code -Ddifferential.steps=5000
- * -Ddifferential.seed=2}.
+ * -Dsim.seed=2}.
  */
 @FullTier
 class JdbcDifferentialTest {
@@ -59,7 +59,7 @@ class JdbcDifferentialTest {
   private static Side raft;
   private static Side jdbc;
 
-  private final Random random = new Random(Long.getLong("differential.seed", 1));
+  private final Random random = new Random(Long.getLong("sim.seed", 1));
 
   private record Side(ActorSystem<?> system, ReadJournal journal) {
     Side(ActorSystem<?> system, String pluginId) {

@@ -40,6 +40,7 @@ import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.Props;
 import org.apache.pekko.actor.typed.javadsl.Adapter;
+import org.apache.pekko.actor.typed.javadsl.Receive;
 import org.apache.pekko.persistence.AbstractPersistentActor;
 import org.apache.pekko.persistence.Persistence;
 import org.apache.pekko.persistence.Recovery;
@@ -88,10 +89,7 @@ class ReplicatedPersistenceTest {
   @Test
   @DisplayName("after a restart, many entities recover at once, while the replicas recover too")
   void coldStart() throws Exception {
-    var ids =
-        IntStream.range(0, Integer.getInteger("persistence.entities", 300))
-            .mapToObj(i -> "Cold|" + i)
-            .toList();
+    var ids = IntStream.range(0, 300).mapToObj(i -> "Cold|" + i).toList();
     for (var written : ids.stream().map(id -> write(system, id, "a", "b")).toList()) {
       await(written);
     }

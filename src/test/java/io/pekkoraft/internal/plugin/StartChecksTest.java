@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.pekkoraft.ChildJvm;
 import io.pekkoraft.FullTier;
+import io.pekkoraft.LongRun;
 import io.pekkoraft.admin.GroupCountMismatchException;
 import io.pekkoraft.admin.health.Health;
 import io.pekkoraft.internal.common.files.FormatMarker;
@@ -25,7 +26,6 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A node checks the mode of its directory, and its event store against its log. */
@@ -152,7 +152,7 @@ class StartChecksTest {
   }
 
   @Test
-  @EnabledIfSystemProperty(named = "store.ahead", matches = "cluster")
+  @LongRun
   @DisplayName("in a cluster, a store that is newer than all logs is refilled")
   void storeAheadInCluster() throws Exception {
     var first = startCluster().get(0);

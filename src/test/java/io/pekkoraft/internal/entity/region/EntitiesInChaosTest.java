@@ -12,7 +12,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @ExtendWith(WithoutLogging.class)
 class EntitiesInChaosTest {
   private static final int SEEDS = Seeds.count(4);
-  private static final long FIRST_SEED = Long.getLong("sim.entities.first-seed", 1);
+  private static final long FIRST_SEED = Long.getLong("sim.from", 1);
 
   private static LongStream seeds() {
     var singleSeed = Long.getLong("sim.seed");

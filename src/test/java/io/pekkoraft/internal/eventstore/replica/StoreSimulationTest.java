@@ -22,7 +22,7 @@ class StoreSimulationTest {
   @DisplayName("under random faults, every view of a replica is the result of the accepted batches")
   void chaos() {
     IntStream.iterate(Integer.getInteger("sim.seed", 1), seed -> seed + 1)
-        .limit(Integer.getInteger("sim.store.seeds", 3))
+        .limit(Integer.getInteger("sim.seeds", 3))
         .forEach(StoreStories::chaos);
   }
 

@@ -20,8 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 class LargeContentTest {
   private static final int MIB = 1024 * 1024;
-  private static final int LONG_COUNT =
-      Integer.getInteger("snapshot.megabytes", 48) * (MIB / Long.BYTES);
+  private static final int LONG_COUNT = 48 * (MIB / Long.BYTES);
   private static final int CHUNK_BYTES = 128 * 1024;
   private static final ThreadMXBean THREADS = (ThreadMXBean) ManagementFactory.getThreadMXBean();
 

@@ -13,17 +13,15 @@ import org.apache.pekko.persistence.query.Offset;
 import org.apache.pekko.persistence.query.PersistenceQuery;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Measures what stalled queries cost a node. {@code -Dreaders=1000} takes about a minute. */
-@EnabledIfSystemProperty(named = "readers", matches = "\\d+")
-class ManyReadersTest {
+/** Measures what stalled queries cost a node. Takes about a minute. */
+class StalledReadersBenchmark {
 
   @Test
   @DisplayName("stalled readers need little heap, and writes go on")
   void measure(@TempDir Path directory) throws Exception {
-    int count = Integer.getInteger("readers");
+    int count = Integer.getInteger("readers", 1000);
     try (var systems = new PersistenceSystems(directory)) {
       var system = systems.start("node", "");
       var journal =

@@ -2,7 +2,6 @@ package io.pekkoraft.tool.migration;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.pekkoraft.FullTier;
 import io.pekkoraft.Postgres;
 import io.pekkoraft.tool.cli.Main;
 import java.io.IOException;
@@ -11,14 +10,11 @@ import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Prints how long the command takes as a process, with the default settings of one node. */
-@FullTier
-@EnabledIfSystemProperty(named = "migration.events", matches = "[0-9]+000")
-class ImportSpeedTest {
-  private static final int IDS = Integer.getInteger("migration.events", 0) / 10;
+class ImportBenchmark {
+  private static final int IDS = Integer.getInteger("migration.events", 1_000_000) / 10;
   private static final String EQUAL =
       "Both sides are equal. Persistence ids: " + IDS + ", events: ";
 

@@ -1,5 +1,6 @@
 package shop;
 
+
 import com.fasterxml.jackson.databind.ObjectMapper;
 import java.time.Duration;
 import java.util.Map;
