@@ -1,6 +1,5 @@
 package shop;
 
-
 import com.fasterxml.jackson.databind.ObjectMapper;
 import java.time.Duration;
 import java.util.Map;

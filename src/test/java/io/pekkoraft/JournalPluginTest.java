@@ -99,13 +99,4 @@ class JournalPluginTest {
             .withFallback(ConfigFactory.parseResources("jdbc.conf"));
     assertGroupSurvivesRestart(config, kit -> await(SchemaUtils.createIfNotExists(kit.system())));
   }
-
-  @Test
-  @DisplayName("a group runs on the in-memory journal for tests")
-  void inMemory() throws Exception {
-    withGroup(
-        ConfigFactory.load("in-memory-long-timeouts.conf"),
-        kit -> {},
-        group -> assertThat(await(group.propose(new Add(42)))).isEqualTo(42));
-  }
 }

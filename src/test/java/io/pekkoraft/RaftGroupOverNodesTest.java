@@ -2,31 +2,42 @@ package io.pekkoraft;
 
 import static io.pekkoraft.Futures.await;
 import static io.pekkoraft.Futures.awaitUntil;
+import static io.pekkoraft.Futures.awaitValue;
 import static io.pekkoraft.Transfers.transferLeadership;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.pekkoraft.SumMachine.Add;
 import io.pekkoraft.SumMachine.Get;
 import io.pekkoraft.SumMachine.Unhandled;
 import io.pekkoraft.admin.RaftStatus;
+import io.pekkoraft.internal.raft.protocol.PeerMessage.AppendAccepted;
+import io.pekkoraft.internal.transport.NodeMessage.CoalescedMessages;
+import io.pekkoraft.internal.transport.NodeMessage.PeerDelivery;
 import io.pekkoraft.internal.transport.PeerLocator;
+import io.pekkoraft.internal.transport.node.NodeTraffic;
 import io.pekkoraft.internal.transport.node.RaftNode;
 import io.pekkoraft.javadsl.RaftClient;
 import io.pekkoraft.javadsl.RaftGroup;
 import io.pekkoraft.settings.RaftSettings;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.LongAdder;
 import java.util.stream.IntStream;
 import org.apache.pekko.actor.Address;
-import org.junit.jupiter.api.AfterEach;
+import org.apache.pekko.actor.typed.ActorSystem;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
+/** A plain group between real nodes. The simulator has the faults of the protocol. */
 @FullTier
 @FourEventLoops
 class RaftGroupOverNodesTest {
@@ -47,15 +58,11 @@ class RaftGroupOverNodesTest {
       }
       """;
 
-  private ConnectedNodes nodes;
-
-  @AfterEach
-  void stopNodes() {
-    nodes.close();
-  }
+  private final NodeTraffic traffic = new NodeTraffic();
+  @AutoClose private ConnectedNodes nodes;
 
   private void startNodes(String settings) {
-    nodes = new ConnectedNodes(SETTINGS + settings, "p1", "p2", "p3");
+    nodes = new ConnectedNodes(traffic.setup(), SETTINGS + settings, "p1", "p2", "p3");
   }
 
   private List<RaftGroup> startGroup(String settings) {
@@ -68,13 +75,24 @@ class RaftGroupOverNodesTest {
   }
 
   private RaftGroup spawn(PeerId self, Map<PeerId, Address> addresses) {
+    return spawn("sum", self, addresses);
+  }
+
+  private RaftGroup spawn(String name, PeerId self, Map<PeerId, Address> addresses) {
     var system = nodes.system(self.value());
     return RaftGroup.spawn(
+        system, name, self, addresses, SumMachine::new, RaftSettings.create(system));
+  }
+
+  private static RaftGroup join(
+      ActorSystem<?> system, PeerId self, Map<PeerId, Address> addresses) {
+    return RaftGroup.join(
         system, "sum", self, addresses, SumMachine::new, RaftSettings.create(system));
   }
 
   @Test
-  @DisplayName("every node accepts requests, and each caller gets its own reply")
+  @DisplayName(
+      "every node accepts requests and administers the group, and each caller gets its own reply")
   void anyNode() throws Exception {
     startNodes("");
     // The first peer may send messages before the last one is spawned, so each node has to know
@@ -104,250 +122,135 @@ class RaftGroupOverNodesTest {
           .hasSize(3)
           .allSatisfy((id, explanation) -> assertThat(explanation.role()).isPresent());
       assertThat(await(group.admin().members()).configuration().peers()).hasSize(3);
+      assertThatThrownBy(() -> await(group.read(new Unhandled())))
+          .hasCauseInstanceOf(RaftException.CommandFailed.class);
+      transferLeadership(group.admin());
+      await(group.admin().takeSnapshot(P1, Duration.ofSeconds(30)));
     }
     for (var id : List.of("p1", "p2", "p3")) {
+      var client = RaftClient.start(nodes.system(id), "sum", nodes.addresses().keySet());
+      assertThat(await(client.propose(new Add(0)))).isEqualTo(300);
       assertThat(RaftNode.get(nodes.system(id)).counters().unknownSenders()).isZero();
     }
   }
 
   @Test
-  @DisplayName("an exception keeps its type when it is sent to another node")
-  void exceptionType() throws Exception {
-    var groups = startGroup("");
-    await(groups.get(0).propose(new Add(1)));
-
-    for (var group : groups) {
-      assertThatThrownBy(() -> await(group.read(new Unhandled())))
-          .hasCauseInstanceOf(RaftException.CommandFailed.class);
-    }
-  }
-
-  @Test
-  @DisplayName("an operator can transfer leadership and take snapshots of peers on other nodes")
-  void remoteAdministration() throws Exception {
-    var groups = startGroup("");
-    await(groups.get(0).propose(new Add(1)));
-    awaitUntil(() -> await(groups.get(0).admin().leader()).isPresent());
-    var leader = await(groups.get(0).admin().leader()).orElseThrow().id();
-    var successor =
-        groups.get(0).admin().peers().stream().filter(p -> !p.equals(leader)).findFirst().get();
-
-    assertThat(Transfers.untilSuccess(() -> groups.get(1).admin().transferLeadership(successor)))
-        .isEqualTo(successor);
-    assertThat(await(groups.get(2).propose(new Add(1)))).isEqualTo(2);
-    for (var peer : groups.get(0).admin().peers()) {
-      assertThat(
-              await(groups.get(0).admin().takeSnapshot(peer, Duration.ofSeconds(30)))
-                  .index()
-                  .value())
-          .isPositive();
-    }
-  }
-
-  @Test
-  @DisplayName("commands of clients on all nodes take effect once while leaders change")
-  void clientsDuringLeaderChanges() throws Exception {
-    var groups = startGroup("");
-    var clients =
-        List.of("p1", "p2", "p3").stream()
-            .map(id -> RaftClient.start(nodes.system(id), "sum", groups.get(0).admin().peers()))
-            .toList();
-
-    var replies = new ArrayList<CompletionStage<Long>>();
-    for (var round = 0; round < 4; round++) {
-      for (var i = 0; i < 30; i++) {
-        replies.add(clients.get(i % 3).propose(new Add(1)));
-      }
-      transferLeadership(groups.get(round % 3).admin());
-    }
-
-    for (var reply : replies) {
-      await(reply);
-    }
-    assertThat(await(clients.get(1).read(new Get()))).isEqualTo(120);
-  }
-
-  @Test
-  @DisplayName("a group works without a stopped node, which can return under its old address")
-  void restartedNode() throws Exception {
-    var groups = startGroup("");
-    await(groups.get(0).propose(new Add(1)));
-    var port = nodes.address("p1").getPort().orElseThrow();
-
-    nodes.stop("p1");
-    assertThat(await(groups.get(1).propose(new Add(1)))).isEqualTo(2);
-    assertThat(await(groups.get(2).propose(new Add(1)))).isEqualTo(3);
-
-    nodes.start(P1, (int) port);
-    // The journal was in memory, so p1 has another incarnation and neither votes nor leads.
-    var restarted = spawn("p1");
-    assertThat(await(restarted.propose(new Add(1)))).isEqualTo(4);
-    assertThat(await(restarted.read(new Get()))).isEqualTo(4);
-  }
-
-  @Test
-  @DisplayName("a node with an unknown address can join, if the other nodes accept newcomers")
-  void joins() throws Exception {
+  @DisplayName(
+      "if the nodes accept newcomers, another node uses the group without a peer, and then joins"
+          + " it; a peer that could not be spawned is not announced")
+  void newcomer() throws Exception {
     var group = startGroup("pekko-raft.node.accept-newcomers = on").get(0);
-    await(group.propose(new Add(1)));
+    var founders = nodes.addresses();
+    var client = nodes.start(PeerId.of("client"), FreePorts.next());
+    var withoutPeer = RaftGroup.of(client, "sum", founders, RaftSettings.create(client));
+    assertThat(await(withoutPeer.propose(new Add(1)))).isEqualTo(1);
 
     var system = nodes.start(P4, 0);
-    var newcomer =
-        RaftGroup.join(
-            system, "sum", P4, nodes.addresses(), SumMachine::new, RaftSettings.create(system));
-    awaitUntil(() -> group.admin().peers().contains(P4));
-    var members = await(group.admin().members());
-    var changed = await(group.admin().changeMembership(members.change().add(P4)));
-
-    assertThat(changed.configuration().voters()).contains(P4);
-    assertThat(await(newcomer.propose(new Add(1)))).isEqualTo(2);
-  }
-
-  @Test
-  @DisplayName("a peer that could not be spawned is not announced to the other nodes")
-  void failedJoin() throws Exception {
-    var group = startGroup("pekko-raft.node.accept-newcomers = on").get(0);
-    var system = nodes.start(P4, FreePorts.next());
-    var settings = RaftSettings.create(system);
+    var addresses = new HashMap<>(founders);
+    var broken = PeerId.of("broken");
+    addresses.put(broken, nodes.address("p4"));
     var failure = new IllegalStateException("simulated failure");
     assertThatThrownBy(
             () ->
                 RaftGroup.join(
                     system,
                     "sum",
-                    P4,
-                    nodes.addresses(),
+                    broken,
+                    Map.copyOf(addresses),
                     () -> {
                       throw failure;
                     },
-                    settings))
+                    RaftSettings.create(system)))
         .isSameAs(failure);
-    var p5 = PeerId.of("p5");
-    var addresses = new LinkedHashMap<>(nodes.addresses());
-    addresses.put(p5, nodes.address("p4"));
 
-    RaftGroup.join(system, "sum", p5, addresses, SumMachine::new, settings);
-
-    awaitUntil(() -> group.admin().peers().contains(p5));
-    assertThat(group.admin().peers()).doesNotContain(P4);
+    addresses.put(P4, addresses.remove(broken));
+    var newcomer = join(system, P4, addresses);
+    awaitUntil(() -> group.admin().peers().contains(P4));
+    assertThat(group.admin().peers()).doesNotContain(broken);
+    var change = await(group.admin().members()).change().add(P4);
+    assertThat(await(group.admin().changeMembership(change)).configuration().voters()).contains(P4);
+    assertThat(await(newcomer.propose(new Add(1)))).isEqualTo(2);
   }
 
   @Test
-  @DisplayName("a node without a peer can use the group, if the other nodes accept newcomers")
-  void withoutPeer() throws Exception {
-    startGroup("pekko-raft.node.accept-newcomers = on");
-    var peers = nodes.addresses();
+  @DisplayName("a quiescent group replaces a leader whose node stops, and that node can return")
+  void stoppedNode() throws Exception {
+    var groups = startGroup("pekko-raft.quiescence.after = 300ms");
+    var admin = groups.get(0).admin();
+    await(groups.get(0).propose(new Add(1)));
+    awaitValue(
+        () -> await(admin.status()).values(),
+        all -> all.stream().filter(RaftStatus::quiescent).count() == 3);
+    var leader = await(admin.leader()).orElseThrow().id();
+    var other = groups.get(leader.equals(P1) ? 1 : 0);
 
-    var system = nodes.start(PeerId.of("client"), FreePorts.next());
-    var group = RaftGroup.of(system, "sum", peers, RaftSettings.create(system));
-    assertThat(await(group.propose(new Add(1)))).isEqualTo(1);
-    assertThat(group.admin().peers()).isEqualTo(peers.keySet());
+    nodes.stop(leader.value());
+    awaitUntil(
+        () -> await(other.admin().leader()).filter(now -> !now.id().equals(leader)).isPresent());
+    assertThat(await(other.propose(new Add(1)))).isEqualTo(2);
+
+    nodes.start(leader, nodes.addresses().get(leader).getPort().orElseThrow());
+    // The journal was in memory, so the peer has another incarnation and neither votes nor leads.
+    assertThat(await(spawn(leader.value()).propose(new Add(1)))).isEqualTo(3);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"100ms", "off"})
+  @DisplayName(
+      "the heartbeats of many groups, and their replies, share messages unless heartbeat-wait is"
+          + " off")
+  void coalescing(String wait) throws Exception {
+    startNodes(
+        "pekko-raft { heartbeat-interval = 200ms, node.heartbeat-wait = %s }".formatted(wait));
+    var coalescedReplies = new LongAdder();
+    traffic.observe(
+        message -> {
+          if (message instanceof CoalescedMessages all
+              && all.deliveries().stream().anyMatch(it -> it.message() instanceof AppendAccepted)) {
+            coalescedReplies.increment();
+          }
+        });
+    for (var i = 0; i < 12; i++) {
+      for (var peer : nodes.addresses().keySet()) {
+        spawn("sum-" + i, peer, nodes.addresses());
+      }
+    }
+
+    if (wait.equals("off")) {
+      awaitUntil(() -> traffic.sent(PeerDelivery.class) > 1000);
+      assertThat(traffic.sent(CoalescedMessages.class)).isZero();
+    } else {
+      awaitUntil(() -> coalescedReplies.sum() > 10);
+    }
   }
 
   @Test
   @DisplayName(
-      "a quiescent group of several nodes elects a new leader when its leader's node stops")
-  void quiescent() throws Exception {
-    var groups = startGroup("pekko-raft.quiescence.after = 300ms");
-    var groupOnP1 = groups.get(0);
-    await(groupOnP1.propose(new Add(1)));
-    awaitUntil(
-        () ->
-            await(groupOnP1.admin().status()).values().stream()
-                    .filter(RaftStatus::quiescent)
-                    .count()
-                == 3);
-
-    var leader = await(groupOnP1.admin().leader()).orElseThrow().id();
-    var groupOnFollower = groups.get(leader.value().equals("p3") ? 1 : 2);
-
-    nodes.stop(leader.value());
-    awaitUntil(
-        () ->
-            await(groupOnFollower.admin().leader())
-                .filter(now -> !now.id().equals(leader))
-                .isPresent());
-    assertThat(await(groupOnFollower.propose(new Add(1)))).isEqualTo(2);
-  }
-
-  @Test
-  @DisplayName("a founder refuses requests until the other founders are running")
-  void singleFounder() throws Exception {
+      "spawn and join reject wrong addresses, an oversized limit and a second peer, and change"
+          + " nothing")
+  void refusedSpawn() throws Exception {
     startNodes("");
     var system = nodes.system("p1");
-    var group = spawn("p1");
-    var impatient =
-        RaftGroup.of(
-            system,
-            "sum",
-            nodes.addresses(),
-            TestSettings.of(system, "client { timeout = 100ms, start-timeout = 1ms }"));
-    awaitUntil(() -> await(group.admin().status(P1)).isPresent());
+    assertThatIllegalArgumentException()
+        .isThrownBy(() -> spawn(P1, Map.of(P1, nodes.address("p2"))))
+        .withMessageContaining("canonical");
+    assertThatIllegalArgumentException()
+        .isThrownBy(() -> spawn(P1, Map.of(P4, nodes.address("p2"))))
+        .withMessageContaining("nodes must contain self (p1), but contains only [p4]");
+    assertThatIllegalArgumentException()
+        .isThrownBy(() -> join(system, P4, nodes.addresses()))
+        .withMessage("nodes must contain self (p4), but contains only [p1, p2, p3].");
+    var oversized = TestSettings.of(system, "proposals.max-command-size = 17 MiB");
+    assertThatIllegalArgumentException()
+        .isThrownBy(
+            () -> RaftGroup.spawn(system, "sum", P1, nodes.addresses(), SumMachine::new, oversized))
+        .withMessageContaining("max-frame-size");
 
-    assertThatThrownBy(() -> await(impatient.propose(new Add(1))))
-        .hasCauseInstanceOf(RaftException.NotLeader.class);
-
-    spawn("p2");
-    spawn("p3");
-    awaitUntil(() -> await(group.admin().leader()).isPresent());
-    assertThat(await(group.propose(new Add(1)))).isEqualTo(1);
-  }
-
-  @Test
-  @DisplayName("a refused second spawn or join does not change the nodes of the running group")
-  void refusedSpawnKeepsNodes() throws Exception {
-    startNodes("");
     var group = spawn("p1");
     awaitUntil(() -> await(group.admin().status(P1)).isPresent());
-    var system = nodes.system("p1");
-    var settings = RaftSettings.create(system);
     var otherNodes = Map.of(P1, nodes.address("p1"));
-
     assertThatThrownBy(() -> spawn(P1, otherNodes)).hasMessageContaining("already running");
-    assertThatThrownBy(
-            () -> RaftGroup.join(system, "sum", P1, otherNodes, SumMachine::new, settings))
-        .hasMessageContaining("already running");
-
+    assertThatThrownBy(() -> join(system, P1, otherNodes)).hasMessageContaining("already running");
     assertThat(RaftNode.get(system).nodeOf("sum", PeerId.of("p2"))).contains(nodes.address("p2"));
-  }
-
-  @Test
-  @DisplayName("spawn and join reject a missing or wrong address of the local peer")
-  void invalidAddresses() {
-    startNodes("");
-    var wrongAddresses = new LinkedHashMap<>(nodes.addresses());
-    wrongAddresses.put(P1, nodes.address("p2"));
-    assertThatThrownBy(() -> spawn(P1, wrongAddresses))
-        .isInstanceOf(IllegalArgumentException.class)
-        .hasMessageContaining("canonical");
-    assertThatThrownBy(() -> spawn(P1, Map.of(PeerId.of("p2"), nodes.address("p2"))))
-        .isInstanceOf(IllegalArgumentException.class)
-        .hasMessageContaining("nodes must contain self (p1), but contains only [p2]");
-    var system = nodes.system("p1");
-    assertThatThrownBy(
-            () ->
-                RaftGroup.join(
-                    system,
-                    "sum",
-                    P4,
-                    nodes.addresses(),
-                    SumMachine::new,
-                    RaftSettings.create(system)))
-        .isInstanceOf(IllegalArgumentException.class)
-        .hasMessage("nodes must contain self (p4), but contains only [p1, p2, p3].");
-  }
-
-  @Test
-  @DisplayName("spawn rejects a maximum command size above the maximum frame size of 16 MiB")
-  void commandLargerThanFrame() {
-    startNodes("");
-    var system = nodes.system("p1");
-    var oversizedCommands = TestSettings.of(system, "proposals.max-command-size = 17 MiB");
-    assertThatThrownBy(
-            () ->
-                RaftGroup.spawn(
-                    system, "sum", P1, nodes.addresses(), SumMachine::new, oversizedCommands))
-        .isInstanceOf(IllegalArgumentException.class)
-        .hasMessageContaining("max-frame-size");
   }
 }

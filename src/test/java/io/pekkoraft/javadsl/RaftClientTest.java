@@ -59,17 +59,6 @@ class RaftClientTest {
     }
     assertThat(await(client.read(new Get()))).isEqualTo(20);
     assertThat(await(client.read(new Get(), ReadConsistency.follower()))).isEqualTo(20);
-    assertThat(await(client.close())).isEqualTo(Done.done());
-    group.stop();
-  }
-
-  @Test
-  @DisplayName("a query that the state machine does not handle fails with CommandFailed")
-  void unhandledQueryFails() throws Exception {
-    var group = spawnGroup("unhandled");
-    var client = RaftClient.start(kit.system(), "unhandled", PEERS);
-    await(client.propose(new Add(1)));
-
     assertThatThrownBy(() -> await(client.read(new Unhandled())))
         .hasCauseInstanceOf(RaftException.CommandFailed.class);
     assertThat(await(client.close())).isEqualTo(Done.done());

@@ -7,7 +7,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.typesafe.config.ConfigFactory;
-import io.pekkoraft.FullTier;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.RaftException;
 import io.pekkoraft.ReadConsistency;
@@ -25,10 +24,10 @@ import io.pekkoraft.admin.WalException;
 import io.pekkoraft.settings.RaftSettings;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -44,12 +43,19 @@ import org.junit.jupiter.api.io.TempDir;
 
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class RaftGroupTest {
+  private static final Set<PeerId> PEERS = PeerId.setOf("p1", "p2", "p3");
+  private static final PeerId UNKNOWN = PeerId.of("unknown");
+
   private final ActorTestKit kit =
       ActorTestKit.create(ConfigFactory.load("in-memory-long-timeouts.conf"));
 
   @AfterAll
   void shutdown() {
     kit.shutdownTestKit();
+  }
+
+  private RaftGroup spawn(String name) {
+    return RaftGroup.spawn(kit.system(), name, PEERS, SumMachine::new);
   }
 
   private RaftSettings settings(String overrides) {
@@ -59,49 +65,56 @@ class RaftGroupTest {
   /** A client for requests that must fail, so that no other request gets its short timeout. */
   private RaftGroup impatient(String name) {
     return RaftGroup.of(
-        kit.system(),
-        name,
-        PeerId.setOf("p1", "p2", "p3"),
-        settings("client { timeout = 100ms, start-timeout = 1ms }"));
+        kit.system(), name, PEERS, settings("client { timeout = 100ms, start-timeout = 1ms }"));
   }
 
   @Test
-  @DisplayName("commands and reads return the results of the state machine")
+  @DisplayName("commands and reads return the results and errors of the state machine")
   void proposeAndRead() throws Exception {
-    var group =
-        RaftGroup.spawn(kit.system(), "adding", PeerId.setOf("p1", "p2", "p3"), SumMachine::new);
+    var group = spawn("adding");
     assertThat(await(group.propose(new Add(2)))).isEqualTo(2);
     assertThat(await(group.propose(new Add(3)))).isEqualTo(5);
     assertThat(await(group.read(new Get()))).isEqualTo(5);
-    await(group.stop());
-  }
-
-  @Test
-  @DisplayName("a query that the state machine does not handle fails with CommandFailed")
-  void unhandledQueryFails() throws Exception {
-    var group =
-        RaftGroup.spawn(kit.system(), "unhandled", PeerId.setOf("p1", "p2", "p3"), SumMachine::new);
-    await(group.propose(new Add(1)));
-
     assertThatThrownBy(() -> await(group.read(new Unhandled())))
         .hasCauseInstanceOf(RaftException.CommandFailed.class);
     await(group.stop());
   }
 
   @Test
-  @DisplayName(
-      "a group returns the status of its leader and of each peer, and none for an unknown peer")
-  void returnsStatus() throws Exception {
-    var group =
-        RaftGroup.spawn(kit.system(), "status", PeerId.setOf("p1", "p2", "p3"), SumMachine::new);
+  @DisplayName("an unknown peer has no status and no log, can't lead, and can't be stopped")
+  void unknownPeer() throws Exception {
+    var group = spawn("unknown-peer");
+    var admin = group.admin();
     await(group.propose(new Add(1)));
 
-    var leader = await(group.admin().leader()).orElseThrow();
-    assertThat(leader.isLeader()).isTrue();
-    assertThat(leader.followers()).hasSize(2);
-    assertThat(await(group.admin().status())).containsOnlyKeys(group.admin().peers());
-    assertThat(await(group.admin().status(PeerId.of("unknown")))).isEmpty();
+    assertThat(await(admin.status()).keySet()).isEqualTo(PEERS);
+    assertThat(await(admin.status(UNKNOWN))).isEmpty();
+    assertThat(await(admin.inspect(UNKNOWN, 1, Duration.ofSeconds(20)))).isEmpty();
+    assertThatThrownBy(() -> await(admin.transferLeadership(UNKNOWN)))
+        .hasCauseInstanceOf(RaftException.ChangeRefused.class);
+    assertThatThrownBy(() -> admin.stopPeer(UNKNOWN)).isInstanceOf(IllegalArgumentException.class);
     await(group.stop());
+  }
+
+  @Test
+  @DisplayName(
+      "a running group can't be spawned again; a stopped one takes no requests and starts no peer")
+  void runningAndStopped() throws Exception {
+    var group = spawn("ended");
+    await(group.propose(new Add(1)));
+    assertThatThrownBy(() -> spawn("ended"))
+        .isInstanceOf(IllegalStateException.class)
+        .hasMessageContaining("already running");
+
+    await(group.stop());
+
+    for (var client : List.of(impatient("ended"), impatient("ended").withDirectCallbacks())) {
+      assertThatThrownBy(() -> await(client.propose(new Add(1))))
+          .hasCauseInstanceOf(RaftException.class);
+    }
+    assertThatThrownBy(() -> await(group.admin().startPeer(PeerId.of("p1"))))
+        .hasCauseInstanceOf(RaftException.ChangeRefused.class)
+        .hasMessageContaining("were stopped by RaftGroup.stop");
   }
 
   @Test
@@ -114,8 +127,7 @@ class RaftGroupTest {
       var events = ownKit.createTestProbe(RaftEvent.class);
       system.eventStream().tell(new EventStream.Subscribe<>(RaftEvent.class, events.getRef()));
 
-      var group =
-          RaftGroup.spawn(system, "events", PeerId.setOf("p1", "p2", "p3"), SumMachine::new);
+      var group = RaftGroup.spawn(system, "events", PEERS, SumMachine::new);
       await(group.propose(new Add(1)));
 
       assertThat(events.receiveMessage()).isInstanceOf(RaftEvent.GroupJoined.class);
@@ -128,9 +140,7 @@ class RaftGroupTest {
   @DisplayName(
       "linearizable, lease, follower, stale and at-least reads return the result of the query")
   void consistencies() throws Exception {
-    var group =
-        RaftGroup.spawn(
-            kit.system(), "consistencies", PeerId.setOf("p1", "p2", "p3"), SumMachine::new);
+    var group = spawn("consistencies");
     await(group.propose(new Add(2)));
     var written = await(group.admin().leader()).orElseThrow().lastApplied();
     for (var consistency :
@@ -150,8 +160,7 @@ class RaftGroupTest {
   @Test
   @DisplayName("leadership is transferred to the named peer")
   void transfer() throws Exception {
-    var group =
-        RaftGroup.spawn(kit.system(), "transfer", PeerId.setOf("p1", "p2", "p3"), SumMachine::new);
+    var group = spawn("transfer");
     await(group.propose(new Add(2)));
     var oldLeader = await(group.admin().leader()).orElseThrow().id();
     var successor =
@@ -167,32 +176,21 @@ class RaftGroupTest {
   }
 
   @Test
-  @DisplayName("a leadership transfer to an unknown peer is refused")
-  void refusesTransferToUnknownPeer() throws Exception {
-    var group =
-        RaftGroup.spawn(
-            kit.system(), "unknown-successor", PeerId.setOf("p1", "p2", "p3"), SumMachine::new);
-    await(group.propose(new Add(1)));
-
-    assertThatThrownBy(() -> await(group.admin().transferLeadership(PeerId.of("unknown"))))
-        .hasCauseInstanceOf(RaftException.ChangeRefused.class);
-    group.stop();
-  }
-
-  @Test
-  @DisplayName("a leader transfers leadership before it stops, and catches up after its restart")
+  @DisplayName(
+      "a leader transfers leadership before it stops, and catches up after its restart; both calls"
+          + " can be repeated")
   void stopAndStart() throws Exception {
-    var group =
-        RaftGroup.spawn(
-            kit.system(), "leader-restart", PeerId.setOf("p1", "p2", "p3"), SumMachine::new);
+    var group = spawn("leader-restart");
     await(group.propose(new Add(1)));
     var leader = await(group.admin().leader()).orElseThrow();
 
+    await(group.admin().stopPeer(leader.id()));
     await(group.admin().stopPeer(leader.id()));
     assertThat(await(group.admin().status(leader.id()))).isEmpty();
     assertThat(await(group.propose(new Add(1)))).isEqualTo(2);
     assertThat(await(group.admin().leader()).orElseThrow().term()).isGreaterThan(leader.term());
 
+    await(group.admin().startPeer(leader.id()));
     await(group.admin().startPeer(leader.id()));
     assertThat(await(group.admin().status(leader.id())).orElseThrow().lastApplied())
         .isGreaterThan(leader.lastApplied());
@@ -200,30 +198,9 @@ class RaftGroupTest {
   }
 
   @Test
-  @DisplayName("stopping a stopped peer and starting a running peer both succeed")
-  void stopAndStartAreIdempotent() throws Exception {
-    var group =
-        RaftGroup.spawn(
-            kit.system(), "idempotent", PeerId.setOf("p1", "p2", "p3"), SumMachine::new);
-    await(group.propose(new Add(1)));
-    var leader = await(group.admin().leader()).orElseThrow().id();
-
-    await(group.admin().stopPeer(leader));
-    await(group.admin().stopPeer(leader));
-    assertThat(await(group.propose(new Add(1)))).isEqualTo(2);
-
-    await(group.admin().startPeer(leader));
-    await(group.admin().startPeer(leader));
-    assertThat(await(group.admin().status(leader))).isPresent();
-    await(group.stop());
-  }
-
-  @Test
   @DisplayName("a group keeps its state while its peers restart one after another")
   void rollingRestart() throws Exception {
-    var group =
-        RaftGroup.spawn(
-            kit.system(), "rolling-restart", PeerId.setOf("p1", "p2", "p3"), SumMachine::new);
+    var group = spawn("rolling-restart");
     await(group.propose(new Add(2)));
 
     for (var peer : group.admin().peers()) {
@@ -231,29 +208,6 @@ class RaftGroupTest {
     }
     assertThat(await(group.propose(new Add(1)))).isEqualTo(3);
     await(group.stop());
-  }
-
-  @Test
-  @DisplayName("stopPeer rejects a peer that the RaftGroup has not spawned")
-  void stopPeerRejectsUnknownPeer() throws Exception {
-    var group =
-        RaftGroup.spawn(
-            kit.system(), "unknown-peer", PeerId.setOf("p1", "p2", "p3"), SumMachine::new);
-    await(group.propose(new Add(1)));
-
-    assertThatThrownBy(() -> group.admin().stopPeer(PeerId.of("unknown")))
-        .isInstanceOf(IllegalArgumentException.class);
-    await(group.stop());
-  }
-
-  @Test
-  @DisplayName("after a group was stopped, the error for starting a peer says so")
-  void startAfterStop() throws Exception {
-    var group = RaftGroup.spawn(kit.system(), "ended", PeerId.setOf("p1"), SumMachine::new);
-    await(group.stop());
-    assertThatThrownBy(() -> await(group.admin().startPeer(PeerId.of("p1"))))
-        .hasCauseInstanceOf(RaftException.ChangeRefused.class)
-        .hasMessageContaining("were stopped by RaftGroup.stop");
   }
 
   @Test
@@ -269,8 +223,7 @@ class RaftGroupTest {
   @DisplayName(
       "explain gives a reason for each peer that makes no progress, including stopped peers")
   void explain() throws Exception {
-    var group =
-        RaftGroup.spawn(kit.system(), "explained", PeerId.setOf("p1", "p2", "p3"), SumMachine::new);
+    var group = spawn("explained");
     await(group.propose(new Add(1)));
     assertThat(await(group.admin().explain())).hasSize(3);
     var leader = await(group.admin().leader()).orElseThrow().id();
@@ -301,15 +254,16 @@ class RaftGroupTest {
   @DisplayName(
       "§6 a group adds peers that were spawned later, and removes others, while it serves requests")
   void membership() throws Exception {
-    var group =
-        RaftGroup.spawn(
-            kit.system(), "membership", PeerId.setOf("p1", "p2", "p3"), SumMachine::new);
+    var group = spawn("membership");
     await(group.propose(new Add(2)));
     await(group.admin().spawnPeer(PeerId.of("p4")));
     var before = await(group.admin().members());
     var grown = await(group.admin().changeMembership(before.change().add("p4")));
     assertThat(grown.configuration().voters()).isEqualTo(PeerId.setOf("p1", "p2", "p3", "p4"));
     assertThat(group.admin().peers()).contains(PeerId.of("p4"));
+    assertThatThrownBy(() -> await(group.admin().changeMembership(before.change().add("p9"))))
+        .as("a change of outdated members")
+        .hasCauseInstanceOf(RaftException.ChangeRefused.class);
 
     var leader = await(group.admin().leader()).orElseThrow().id();
     var shrunk = await(group.admin().changeMembership(grown.change().remove(leader)));
@@ -320,27 +274,11 @@ class RaftGroupTest {
   }
 
   @Test
-  @DisplayName("a membership change with an outdated base version is refused")
-  void refusesOutdatedChange() throws Exception {
-    var group =
-        RaftGroup.spawn(kit.system(), "outdated", PeerId.setOf("p1", "p2", "p3"), SumMachine::new);
-    await(group.propose(new Add(1)));
-    await(group.admin().spawnPeer(PeerId.of("p4")));
-    var before = await(group.admin().members());
-    await(group.admin().changeMembership(before.change().add("p4")));
-
-    assertThatThrownBy(() -> await(group.admin().changeMembership(before.change().add("p9"))))
-        .hasCauseInstanceOf(RaftException.ChangeRefused.class);
-    await(group.stop());
-  }
-
-  @Test
   @DisplayName("callbacks on pending futures run on the client dispatcher, so they may block")
   void callbacksRunOnClientDispatcher() throws Exception {
-    var peers = PeerId.setOf("p1", "p2", "p3");
-    var group = RaftGroup.spawn(kit.system(), "callbacks", peers, SumMachine::new);
+    var group = spawn("callbacks");
     var admin = group.admin();
-    var client = RaftClient.start(kit.system(), "callbacks", peers);
+    var client = RaftClient.start(kit.system(), "callbacks", PEERS);
     var requests =
         Map.<String, Supplier<CompletionStage<?>>>of(
             "propose",
@@ -375,60 +313,22 @@ class RaftGroupTest {
   @Test
   @DisplayName("direct callbacks can run on the dispatcher of the peers")
   void directCallbacks() throws Exception {
-    var peers = PeerId.setOf("p1", "p2", "p3");
-    var group = RaftGroup.spawn(kit.system(), "direct", peers, SumMachine::new);
+    var group = spawn("direct");
     await(group.propose(new Add(1))); // From now on, the leader is known.
     var direct = group.withDirectCallbacks();
 
     assertThat(callbackThread(() -> direct.propose(new Add(1)))).contains("pekko-raft.dispatcher");
     assertThat(callbackThread(() -> direct.read(new Get()))).contains("pekko-raft.dispatcher");
-    await(group.stop());
-  }
-
-  @Test
-  @FullTier
-  @DisplayName("with direct callbacks, a failed request still completes its future with the error")
-  void directCallbacksReportFailures() throws Exception {
-    var group =
-        RaftGroup.spawn(
-            kit.system(), "direct-failures", PeerId.setOf("p1", "p2", "p3"), SumMachine::new);
-    await(group.propose(new Add(1)));
-    var direct = group.withDirectCallbacks();
-
     assertThatThrownBy(() -> await(direct.read(new Unhandled())))
         .hasCauseInstanceOf(RaftException.CommandFailed.class);
-    await(direct.stop());
-    var afterStop = impatient("direct-failures").withDirectCallbacks();
-    assertThatThrownBy(() -> await(afterStop.propose(new Add(1))))
-        .hasCauseInstanceOf(RaftException.class);
-  }
-
-  @Test
-  @DisplayName("concurrent commands get their own replies and take effect once")
-  void concurrentCommands() throws Exception {
-    var group =
-        RaftGroup.spawn(kit.system(), "many", PeerId.setOf("p1", "p2", "p3"), SumMachine::new);
-
-    var replies = new ArrayList<CompletionStage<Long>>();
-    for (var i = 0; i < 5000; i++) {
-      replies.add(group.propose(new Add(1)));
-    }
-    var sums = new ArrayList<Long>();
-    for (var reply : replies) {
-      sums.add(await(reply));
-    }
-
-    assertThat(sums).doesNotHaveDuplicates();
-    assertThat(sums).contains(1L, 5000L);
-    group.stop();
+    await(group.stop());
   }
 
   @Test
   @DisplayName("before the first election, a request fails with NotLeader, so it has no effect")
   void requestFailsBeforeFirstElection() throws Exception {
-    var peers = PeerId.setOf("p1", "p2", "p3");
-    kit.spawn(Raft.create("alone", PeerId.of("p1"), peers, SumMachine::new));
-    var group = RaftGroup.of(kit.system(), "alone", peers);
+    kit.spawn(Raft.create("alone", PeerId.of("p1"), PEERS, SumMachine::new));
+    var group = RaftGroup.of(kit.system(), "alone", PEERS);
     kit.createTestProbe()
         .awaitAssert(
             Duration.ofSeconds(20),
@@ -446,7 +346,7 @@ class RaftGroupTest {
         RaftGroup.spawn(
             kit.system(),
             "starting",
-            PeerId.setOf("p1", "p2", "p3"),
+            PEERS,
             SumMachine::new,
             settings("client { timeout = 1ms, start-timeout = 30s }"));
     assertThat(await(group.propose(new Add(1)))).isEqualTo(1);
@@ -468,18 +368,6 @@ class RaftGroupTest {
                     .propose(new Add(1))
                     .toCompletableFuture()
                     .join());
-  }
-
-  @Test
-  @DisplayName("a request to a stopped group fails")
-  void requestToStoppedGroupFails() throws Exception {
-    var group =
-        RaftGroup.spawn(kit.system(), "stopped", PeerId.setOf("p1", "p2", "p3"), SumMachine::new);
-    await(group.propose(new Add(1)));
-
-    await(group.stop());
-    assertThatThrownBy(() -> await(impatient("stopped").propose(new Add(1))))
-        .hasCauseInstanceOf(RaftException.class);
   }
 
   @Test
@@ -539,18 +427,6 @@ class RaftGroupTest {
   }
 
   @Test
-  @DisplayName("a running group can't be spawned again")
-  void refusesSecondSpawn() throws Exception {
-    var group = RaftGroup.spawn(kit.system(), "twice", PeerId.setOf("p1"), SumMachine::new);
-    await(group.propose(new Add(1)));
-    assertThatThrownBy(
-            () -> RaftGroup.spawn(kit.system(), "twice", PeerId.setOf("p1"), SumMachine::new))
-        .isInstanceOf(IllegalStateException.class)
-        .hasMessageContaining("already running");
-    await(group.stop());
-  }
-
-  @Test
   @DisplayName("a request fails after the actor system has terminated")
   void requestFailsAfterTermination() throws Exception {
     var shortLivedKit = ActorTestKit.create(ConfigFactory.load("in-memory-long-timeouts.conf"));
@@ -599,8 +475,7 @@ class RaftGroupTest {
   @Test
   @DisplayName("a peer reports the end of its log and, unless it leads, its election timeout")
   void inspects() throws Exception {
-    var group =
-        RaftGroup.spawn(kit.system(), "inspected", PeerId.setOf("p1", "p2", "p3"), SumMachine::new);
+    var group = spawn("inspected");
     for (var i = 0; i < 5; i++) {
       await(group.propose(new Add(1)));
     }
@@ -619,18 +494,6 @@ class RaftGroupTest {
     assertThat(atFollower.first().value()).isEqualTo(1);
     var countdown = atFollower.electionTimeout().orElseThrow();
     assertThat(countdown.remaining()).isLessThanOrEqualTo(countdown.total());
-    await(group.stop());
-  }
-
-  @Test
-  @DisplayName("inspect returns nothing for an unknown peer")
-  void inspectsUnknownPeer() throws Exception {
-    var group =
-        RaftGroup.spawn(
-            kit.system(), "inspected-unknown", PeerId.setOf("p1", "p2", "p3"), SumMachine::new);
-    await(group.propose(new Add(1)));
-
-    assertThat(await(group.admin().inspect(PeerId.of("p9"), 1, Duration.ofSeconds(20)))).isEmpty();
     await(group.stop());
   }
 

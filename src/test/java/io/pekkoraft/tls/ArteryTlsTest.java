@@ -11,8 +11,8 @@ import java.net.SocketTimeoutException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLSocket;
 import javax.net.ssl.TrustManager;
@@ -51,13 +51,10 @@ class ArteryTlsTest {
     probe = node.createTestProbe();
   }
 
-  /**
-   * Stops the newest actor system first, because a node with TLS would otherwise wait during its
-   * shutdown for a node without TLS.
-   */
+  /** All stop at once, because a node may wait for one that it can't reach. */
   @AfterEach
   void stopNodes() {
-    Collections.reverse(kits);
+    kits.forEach(kit -> kit.system().terminate());
     kits.forEach(kit -> ActorTestKit.shutdown(kit.system(), Duration.ofSeconds(30), false));
   }
 
@@ -87,53 +84,27 @@ class ArteryTlsTest {
     return ActorRefResolver.get(other.system()).resolveActorRef(address);
   }
 
-  /**
-   * Checks that no message of the other node arrives, while later messages of a cluster member do
-   * arrive.
-   */
-  private void assertNoAccess(ActorTestKit other) {
-    var outsider = probeAsSeenFrom(other);
+  @Test
+  @DisplayName(
+      "a member's messages arrive, but none of a node without TLS, with a client's certificate, of"
+          + " another cluster, or of another authority")
+  void onlyMembersHaveAccess() {
     var member = probeAsSeenFrom(startNode(certificates.settings("n2")));
+    var theirs = Certificates.in(directory.resolve("theirs"), "--node", "n2=127.0.0.1");
+    Certificates.in(directory.resolve("ours"), "--cluster", "other", "--node", "x1=127.0.0.1");
+    var outsiders =
+        Map.of(
+            "no TLS", probeAsSeenFrom(startNode("")),
+            "a client's certificate", probeAsSeenFrom(startNode(certificates.settings("alice"))),
+            "another cluster", probeAsSeenFrom(startNode(certificates.settings("x1"))),
+            "another authority", probeAsSeenFrom(startNode(theirs.settings("n2"))));
+
     for (var i = 0; i < 20; i++) {
-      outsider.tell("other");
+      outsiders.forEach((kind, outsider) -> outsider.tell(kind));
       member.tell("member " + i);
       assertThat(probe.receiveMessage(TIMEOUT)).isEqualTo("member " + i);
     }
-    probe.expectNoMessage(Duration.ofMillis(500));
-  }
-
-  @Test
-  @DisplayName("a cluster member can send messages to the node")
-  void member() {
-    probeAsSeenFrom(startNode(certificates.settings("n2"))).tell("hello");
-    assertThat(probe.receiveMessage(TIMEOUT)).isEqualTo("hello");
-  }
-
-  @Test
-  @DisplayName("a node without TLS has no access")
-  void withoutTls() {
-    assertNoAccess(startNode(""));
-  }
-
-  @Test
-  @DisplayName(
-      "a node with a certificate of another authority has no access, even with a member's name")
-  void otherAuthority() {
-    var others = Certificates.in(directory.resolve("theirs"), "--node", "n2=127.0.0.1");
-    assertNoAccess(startNode(others.settings("n2")));
-  }
-
-  @Test
-  @DisplayName("a client certificate of the same authority gives no access to a node's port")
-  void clientCertificate() {
-    assertNoAccess(startNode(certificates.settings("alice")));
-  }
-
-  @Test
-  @DisplayName("a node of another cluster with the same authority has no access")
-  void otherCluster() {
-    Certificates.in(directory.resolve("ours"), "--cluster", "other", "--node", "x1=127.0.0.1");
-    assertNoAccess(startNode(certificates.settings("x1")));
+    probe.expectNoMessage(Duration.ofSeconds(2));
   }
 
   @Test

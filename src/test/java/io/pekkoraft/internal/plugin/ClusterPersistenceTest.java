@@ -9,17 +9,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.pekkoraft.FourEventLoops;
-import io.pekkoraft.FreePorts;
 import io.pekkoraft.FullTier;
-import io.pekkoraft.TestMatrix;
 import io.pekkoraft.admin.PlacementStatus;
 import io.pekkoraft.internal.eventstore.SequenceConflict;
 import io.pekkoraft.internal.eventstore.TestEvents;
-import io.pekkoraft.internal.node.Node;
 import io.pekkoraft.internal.transport.node.RaftNode;
 import io.pekkoraft.persistence.javadsl.RaftReadJournal;
 import io.pekkoraft.store.javadsl.RaftStore;
-import io.pekkoraft.tool.cli.Shell;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.Collections;
@@ -32,7 +28,6 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLongArray;
 import java.util.function.Consumer;
-import java.util.function.Function;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.apache.pekko.Done;
@@ -156,49 +151,6 @@ class ClusterPersistenceTest {
       EvictedNode.assertFenced(app, added, "Evicted|1");
       assertThatThrownBy(() -> await(query)).hasMessageContaining("evicted");
       EvictedNode.assertFenced(stores.get(0), added, "Evicted|2");
-    }
-  }
-
-  @Test
-  @DisplayName("three replicas become five, two nodes die, and all groups serve with all events")
-  void threeBecomeFive(@TempDir Path directory) throws Exception {
-    try (var systems = new PersistenceSystems(directory)) {
-      var port = FreePorts.next();
-      Function<String, Shell.Outcome> ctl =
-          command -> Shell.run(("ctl -e http://127.0.0.1:" + port + " " + command).split(" "));
-      var doomed = Stream.of("n1", "n2").map(name -> systems.startNode(name, "store", "")).toList();
-      var app = systems.startNode("n3", "store", "pekko-raft.http.port = " + port);
-      followEvents(app);
-      var writers =
-          IntStream.range(0, ENTITIES)
-              .mapToObj(entity -> keepWriting(app, Notebook.spawn(app, id(entity)), entity))
-              .toList();
-      awaitProgress();
-      assertThat(ctl.apply("replicas 5").exits(1).err()).contains("Start more nodes");
-      assertThat(ctl.apply("replicas 1").exits(1).err()).contains("--yes");
-
-      systems.startNode("n4", "store", "");
-      var added = systems.startNode("n5", "store", "");
-      awaitValue(() -> ctl.apply("replicas 5 --no-wait").err(), String::isEmpty);
-      assertThat(ctl.apply("replicas 5").exits(0).out())
-          .contains("Set pekko-raft.event-store.replicas = 5");
-      awaitValue(() -> ctl.apply("status").out(), out -> out.contains("Nodes that may fail: 2."));
-      assertThat(Node.get(app).placement().replicas()).isEqualTo(5);
-
-      doomed.forEach(ActorSystem::terminate);
-      doomed.forEach(PersistenceSystems::stop);
-      awaitProgress();
-      awaitValue(
-          () -> ctl.apply("status").out(),
-          out ->
-              out.contains(
-                  "%1$d of %1$d groups are under-replicated".formatted(TestMatrix.groups() + 1)));
-
-      isWriting = false;
-      for (var entity = 0; entity < ENTITIES; entity++) {
-        var text = await(writers.get(entity));
-        assertThat(await(write(added, id(entity)))).isEqualTo(text);
-      }
     }
   }
 

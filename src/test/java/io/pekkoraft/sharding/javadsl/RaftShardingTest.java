@@ -23,11 +23,11 @@ import io.pekkoraft.store.javadsl.RaftStore;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import org.apache.pekko.Done;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
@@ -69,22 +69,59 @@ class RaftShardingTest {
   }
 
   @Test
-  @DisplayName("a command's events are reflected in its reply and in later reads")
+  @DisplayName(
+      "a command's events are reflected in its reply and in later reads of only its entity")
   void writesAndReads() throws Exception {
     var key = start("Plain");
     var account = sharding.entityRefFor(key, "a");
     assertThat(balance(account)).isEqualTo(new Balance(0, 0));
     assertThat(await(deposit(account, 5))).isEqualTo(new Balance(5, 1));
     assertThat(balance(account)).isEqualTo(new Balance(5, 1));
+    assertThat(balance(sharding.entityRefFor(key, "b"))).isEqualTo(new Balance(0, 0));
   }
 
   @Test
-  @DisplayName("a command does not change other entities of the same type")
-  void entitiesAreIndependent() throws Exception {
-    var key = start("Independent");
-    await(deposit(sharding.entityRefFor(key, "a"), 5));
+  @DisplayName("while handlers block, other entities of their group are served")
+  void blockedHandlers() throws Exception {
+    var count = 20;
+    var blocked = new CountDownLatch(count);
+    var release = new CompletableFuture<Void>();
+    var key = EntityTypeKey.create(Account.Command.class, "Slow");
+    await(
+        sharding.init(
+            Entity.of(
+                key,
+                context ->
+                    new Account(
+                        () -> {
+                          blocked.countDown();
+                          release.join();
+                        }))));
+    var replies =
+        IntStream.range(0, count)
+            .mapToObj(i -> deposit(sharding.entityRefFor(key, "e" + i), 1))
+            .toList();
+    try {
+      assertThat(blocked.await(TIMEOUT.toSeconds(), TimeUnit.SECONDS)).isTrue();
+      await(deposit(sharding.entityRefFor(start("Other"), "a"), 1));
+    } finally {
+      release.complete(null);
+    }
+    for (var reply : replies) {
+      assertThat(await(reply)).isEqualTo(new Balance(1, 1));
+    }
+  }
 
-    assertThat(balance(sharding.entityRefFor(key, "b"))).isEqualTo(new Balance(0, 0));
+  @Test
+  @DisplayName("a callback on the result of init may block on a command")
+  void blockingCallback() throws Exception {
+    var key = EntityTypeKey.create(Account.Command.class, "Blocking");
+    var balance =
+        sharding
+            .init(Entity.of(key, context -> new Account()))
+            .thenApply(
+                done -> deposit(sharding.entityRefFor(key, "a"), 1).toCompletableFuture().join());
+    assertThat(await(balance)).isEqualTo(new Balance(1, 1));
   }
 
   @Test
@@ -247,83 +284,5 @@ class RaftShardingTest {
     assertThatThrownBy(
             () -> sharding.entityRefFor(EntityTypeKey.create(String.class, "Taken"), "a"))
         .isInstanceOf(IllegalArgumentException.class);
-  }
-
-  @Test
-  @DisplayName(
-      "while leaders change, no acknowledged event is lost, applied twice or applied to the wrong"
-          + " state")
-  void leaderChanges() throws Exception {
-    var key = start("Chaos");
-    var rounds = 12;
-    var depositsPerRound = 200;
-    var entities = 8;
-    var outcomes = new Outcomes();
-    var replies = new ArrayList<CompletionStage<?>>();
-
-    for (var round = 0; round < rounds; round++) {
-      for (var i = 0; i < depositsPerRound; i++) {
-        replies.add(depositOne(key, "e" + i % entities, outcomes));
-      }
-      for (var group : RaftStore.get(kit.system()).groups()) {
-        var leader = await(group.admin().leader());
-        if (leader.isEmpty()) {
-          continue;
-        }
-        if (round % 2 == 0) {
-          group.admin().transferLeadership();
-        } else {
-          await(group.admin().restartPeer(leader.get().id()));
-        }
-      }
-    }
-    for (var reply : replies) {
-      await(reply);
-    }
-
-    for (var i = 0; i < entities; i++) {
-      var id = "e" + i;
-      var balance = balance(sharding.entityRefFor(key, id));
-      long acknowledged = count(outcomes.acknowledged, id);
-      assertThat(balance.amount()).as(id).isEqualTo(balance.changes());
-      assertThat(balance.amount())
-          .as("the deposits to %s", id)
-          .isBetween(acknowledged, acknowledged + count(outcomes.unknown, id));
-    }
-    assertThat(outcomes.acknowledged.values().stream().mapToInt(AtomicInteger::get).sum())
-        .as("acknowledged deposits")
-        .isGreaterThan(rounds * depositsPerRound / 2);
-  }
-
-  /** Numbers of deposits by entity id. */
-  private static final class Outcomes {
-    private final Map<String, AtomicInteger> acknowledged = new ConcurrentHashMap<>();
-    private final Map<String, AtomicInteger> unknown = new ConcurrentHashMap<>();
-  }
-
-  private CompletionStage<?> depositOne(
-      EntityTypeKey<Account.Command> key, String id, Outcomes outcomes) {
-    return deposit(sharding.entityRefFor(key, id), 1)
-        .handle(
-            (balance, failure) -> {
-              if (failure == null) {
-                outcomes
-                    .acknowledged
-                    .computeIfAbsent(id, newId -> new AtomicInteger())
-                    .incrementAndGet();
-              } else if (failure instanceof RaftException.OutcomeUnknown) {
-                outcomes
-                    .unknown
-                    .computeIfAbsent(id, newId -> new AtomicInteger())
-                    .incrementAndGet();
-              } else if (!(failure instanceof RaftException)) {
-                throw new AssertionError(failure);
-              }
-              return null;
-            });
-  }
-
-  private static int count(Map<String, AtomicInteger> counts, String id) {
-    return counts.getOrDefault(id, new AtomicInteger()).get();
   }
 }

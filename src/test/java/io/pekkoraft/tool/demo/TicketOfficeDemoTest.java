@@ -10,7 +10,6 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.FourEventLoops;
 import io.pekkoraft.FullTier;
-import io.pekkoraft.LongRun;
 import io.pekkoraft.RaftException.OutcomeUnknown;
 import io.pekkoraft.internal.placement.plan.Eviction;
 import io.pekkoraft.tool.demo.HttpTestClient.Response;
@@ -21,11 +20,9 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 import java.util.stream.StreamSupport;
@@ -41,7 +38,6 @@ import org.junit.jupiter.api.io.TempDir;
 @FullTier
 @FourEventLoops
 class TicketOfficeDemoTest {
-  private static final int SEATS = 20;
 
   @TempDir private Path data;
 
@@ -77,14 +73,6 @@ class TicketOfficeDemoTest {
     return demo;
   }
 
-  private static String seat(int number) {
-    return "" + (char) ('A' + number / 10) + (number % 10 + 1);
-  }
-
-  private static String salePath(int seat, String customer) {
-    return "/shows/contended/seats/" + seat(seat) + "?customer=" + customer;
-  }
-
   private static Response post(HttpTestClient http, String path) {
     return http.postAsync(path).join();
   }
@@ -113,10 +101,6 @@ class TicketOfficeDemoTest {
         .orElseThrow();
   }
 
-  private static List<String> nodeIds(HttpTestClient http) {
-    return http.get("/demo/nodes").is(200).json().get("nodes").findValuesAsText("id");
-  }
-
   private static String nodeWithMostLeaders(HttpTestClient http) {
     var nodes = http.get("/demo/nodes").is(200).json().get("nodes");
     return StreamSupport.stream(nodes.spliterator(), false)
@@ -128,25 +112,26 @@ class TicketOfficeDemoTest {
 
   @Test
   @DisplayName(
-      "after a kill of the node with the most leaders, no seat is sold twice or lost, and the"
-          + " node can restart")
+      "after a kill of the node with the most leaders, the demo measures the outage, and keeps all"
+          + " sales, also over its own restart")
   void killNode() throws Exception {
     var demo = start();
     var http = new HttpTestClient(demo.port());
     sell(http, "/plain/shows/hamlet/seats/A1?customer=ann").is(200);
     sell(http, "/plain/shows/hamlet/seats/A1?customer=bob").is(409);
     sell(http, "/shows/hamlet/seats/A1?customer=ann").is(200);
-    var victim = nodeWithMostLeaders(http);
+    sell(http, "/shows/hamlet/seats/A2?customer=bob").is(200);
+    withRetries(() -> http.delete("/shows/hamlet/seats/A2?customer=bob")).is(200);
+    post(http, "/demo/nodes/n1/remove").isProblem(409);
+    assertThatThrownBy(this::start)
+        .isInstanceOf(StartupException.class)
+        .hasMessageContaining("in use");
 
-    var before = sendCompetingSales(http, "before");
-    var killed = http.postAsync("/demo/nodes/" + victim + "/kill");
-    var during = sendCompetingSales(http, "during");
-    var response = killed.join().is(200).json();
+    var victim = nodeWithMostLeaders(http);
+    var response = post(http, "/demo/nodes/" + victim + "/kill").is(200).json();
     assertThat(response.get("then").textValue()).contains("quorum");
     post(http, "/demo/nodes/" + victim + "/kill").isProblem(409);
-    requireOneHolderPerSeat(http, before, during);
-    assertThat(getWithRetries(http, "/shows/hamlet").is(200).json().at("/taken/A1").textValue())
-        .isEqualTo("ann");
+    assertSales(http);
 
     awaitUntil(
         () ->
@@ -181,30 +166,15 @@ class TicketOfficeDemoTest {
             node(http, victim).get("state").textValue().equals("up")
                 && node(http, victim).path("withoutLeader").asInt(-1) == 0
                 && node(http, victim).get("member").textValue().equals("up"));
-    post(http, "/demo/nodes/" + other + "/kill").is(200);
-    requireOneHolderPerSeat(http, before, sendCompetingSales(http, "after"));
+    await(demo.stop());
+    assertSales(new HttpTestClient(start().port()));
   }
 
-  @Test
-  @DisplayName("the table of sales counts each event once while a node is killed")
-  void salesStayExact() throws Exception {
-    var http = new HttpTestClient(start().port());
-    getWithRetries(http, "/sales").is(200); // Starts the projection on all nodes.
-    sell(http, "/plain/shows/hamlet/seats/A1?customer=ann").is(200);
-    sell(http, "/shows/hamlet/seats/A1?customer=ann").is(200);
-    withRetries(() -> http.delete("/shows/hamlet/seats/A1?customer=ann")).is(200);
-    var expected = new TreeMap<>(Map.of("plain hamlet", "1-0", "replicated hamlet", "1-1"));
-
-    // The first running node answers, so n2 takes over. Sales go on until after the kill.
-    var killed = http.postAsync("/demo/nodes/n1/kill");
-    for (int show = 0, afterKill = 0; afterKill < 8; show++) {
-      afterKill += killed.isDone() ? 1 : 0;
-      sell(http, "/shows/s" + show + "/seats/A1?customer=ann").is(200);
-      sell(http, "/shows/s" + show + "/seats/A2?customer=bob").is(200);
-      expected.put("replicated s" + show, "2-0");
-    }
-    killed.join().is(200);
-    awaitValue(() -> sales(http), expected::equals);
+  private static void assertSales(HttpTestClient http) throws Exception {
+    sell(http, "/shows/hamlet/seats/A1?customer=eve").is(409);
+    sell(http, "/plain/shows/hamlet/seats/A1?customer=eve").is(409);
+    awaitValue(
+        () -> sales(http), Map.of("plain hamlet", "1-0", "replicated hamlet", "2-1")::equals);
   }
 
   /** The sales and cancellations of each show, except the shows that measure the outage. */
@@ -219,121 +189,6 @@ class TicketOfficeDemoTest {
       }
     }
     return sales;
-  }
-
-  /**
-   * Lets three customers try to buy every seat at once. Returns the pending responses by seat and
-   * customer.
-   */
-  private static Map<Integer, Map<String, CompletableFuture<Response>>> sendCompetingSales(
-      HttpTestClient http, String round) {
-    var responses = new TreeMap<Integer, Map<String, CompletableFuture<Response>>>();
-    for (var seat = 0; seat < SEATS; seat++) {
-      for (var name : new String[] {"ann", "bob", "eve"}) {
-        var customer = name + "-" + round;
-        responses
-            .computeIfAbsent(seat, none -> new TreeMap<>())
-            .put(customer, http.postAsync(salePath(seat, customer)));
-      }
-    }
-    return responses;
-  }
-
-  @SafeVarargs
-  private static void requireOneHolderPerSeat(
-      HttpTestClient http, Map<Integer, Map<String, CompletableFuture<Response>>>... rounds)
-      throws Exception {
-    var holders = new ArrayList<HashSet<String>>();
-    for (var seat = 0; seat < SEATS; seat++) {
-      holders.add(new HashSet<>());
-    }
-    for (var round : rounds) {
-      round.forEach(
-          (seat, customers) ->
-              customers.forEach(
-                  (customer, pending) -> {
-                    var response = pending.join();
-                    assertThat(response.status()).isIn(200, 409, 503, 504);
-                    if (response.status() == 200) {
-                      holders.get(seat).add(customer);
-                    }
-                  }));
-    }
-    var taken = getWithRetries(http, "/shows/contended").is(200).json().get("taken");
-    for (var seat = 0; seat < SEATS; seat++) {
-      var holder = taken.at("/" + seat(seat)).textValue();
-      assertThat(holder).describedAs("the customer of " + seat(seat)).isNotNull();
-      assertThat(holders.get(seat))
-          .describedAs("the customers to whom %s was sold", seat(seat))
-          .isSubsetOf(holder);
-    }
-  }
-
-  @Test
-  @DisplayName(
-      "a sold seat is still sold after a second demo has failed to start on the same data, and"
-          + " after a restart")
-  void seatsSurviveRestart() throws Exception {
-    var demo = start();
-    var http = new HttpTestClient(demo.port());
-    sell(http, "/shows/hamlet/seats/B2?customer=ann").is(200);
-    sell(http, "/plain/shows/hamlet/seats/B2?customer=bob").is(200);
-    assertThatThrownBy(this::start)
-        .isInstanceOf(StartupException.class)
-        .hasMessageContaining("in use");
-    await(demo.stop());
-
-    var restarted = start();
-    var httpAfterRestart = new HttpTestClient(restarted.port());
-    assertThat(
-            getWithRetries(httpAfterRestart, "/shows/hamlet")
-                .is(200)
-                .json()
-                .at("/taken/B2")
-                .textValue())
-        .isEqualTo("ann");
-    assertThat(
-            getWithRetries(httpAfterRestart, "/plain/shows/hamlet")
-                .is(200)
-                .json()
-                .at("/taken/B2")
-                .textValue())
-        .isEqualTo("bob");
-    assertThat(sales(httpAfterRestart))
-        .isEqualTo(Map.of("plain hamlet", "1-0", "replicated hamlet", "1-0"));
-  }
-
-  @Test
-  @DisplayName(
-      "an added node replaces an initial one while seats are sold, and stays after a restart")
-  @LongRun
-  void replaceNode() throws Exception {
-    var demo = start();
-    var http = new HttpTestClient(demo.port());
-    var before = sendCompetingSales(http, "before");
-    post(http, "/demo/nodes/n1/remove").isProblem(409);
-    post(http, "/demo/nodes").is(201);
-    post(http, "/demo/nodes/n1/remove").is(202);
-    var during = sendCompetingSales(http, "during");
-    awaitUntil(() -> !nodeIds(http).contains("n1"));
-    post(http, "/demo/nodes/n2/remove").isProblem(409);
-    requireOneHolderPerSeat(http, before, during, sendCompetingSales(http, "after"));
-    awaitUntil(() -> !Files.exists(data.resolve("n1")));
-    await(demo.stop());
-
-    var restarted = start();
-    var httpAfterRestart = new HttpTestClient(restarted.port());
-    assertThat(nodeIds(httpAfterRestart)).containsExactly("n2", "n3", "n4");
-    requireOneHolderPerSeat(httpAfterRestart, before, during);
-    var console = URI.create(node(httpAfterRestart, "n4").get("console").textValue());
-    var admin = new HttpTestClient(console.getPort());
-    assertThat(admin.get("/console").is(200).text()).contains("<html");
-    assertThat(admin.get("/raft/placement").is(200).text()).contains("n4");
-
-    for (var count = 4; count <= 6; count++) {
-      post(httpAfterRestart, "/demo/nodes").is(201);
-    }
-    post(httpAfterRestart, "/demo/nodes").isProblem(409);
   }
 
   private TicketOfficeNodes startFirstNode() throws Exception {

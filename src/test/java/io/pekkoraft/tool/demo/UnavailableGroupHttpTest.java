@@ -71,11 +71,11 @@ class UnavailableGroupHttpTest {
             new CommandFailed("secret", secret),
             new CommandRefused(Reason.NOT_SERIALIZABLE, "secret", secret),
             secret);
-    // Keeps the stack traces of the expected errors off the console.
+
     var log = new ListAppender<ILoggingEvent>();
     log.start();
     var logger = (Logger) LoggerFactory.getLogger("io.pekkoraft.internal.http.ProblemHandler");
-    logger.setAdditive(false);
+
     logger.addAppender(log);
     try {
       for (var failure : failures) {
@@ -83,7 +83,6 @@ class UnavailableGroupHttpTest {
       }
     } finally {
       logger.detachAppender(log);
-      logger.setAdditive(true);
     }
     assertThat(log.list).hasSize(3).allMatch(event -> event.getThrowableProxy() != null);
   }

@@ -52,11 +52,11 @@ public final class Account extends RaftEntity<Account.Command, Account.Event, Ac
     this(() -> {});
   }
 
-  Account(Runnable onDeposit) {
+  public Account(Runnable onDeposit) {
     this.onDeposit = onDeposit;
   }
 
-  static Entity<Command> entity() {
+  public static Entity<Command> entity() {
     return Entity.of(KEY, context -> new Account());
   }
 

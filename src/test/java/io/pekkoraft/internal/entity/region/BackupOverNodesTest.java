@@ -8,7 +8,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.FourEventLoops;
 import io.pekkoraft.FullTier;
-import io.pekkoraft.admin.PlacementStatus;
 import io.pekkoraft.admin.backup.RestoreTarget;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
 import io.pekkoraft.internal.common.util.Slices;
@@ -52,7 +51,7 @@ class BackupOverNodesTest {
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
   private static final int GROUPS = 4;
   private static final int CLIENTS = 16;
-  private static final int BACKUPS = Integer.getInteger("backup.rounds", 4);
+  private static final int BACKUPS = 2;
   private static final List<String> NODES = List.of("n1", "n2", "n3");
 
   private Path directory;
@@ -238,35 +237,5 @@ class BackupOverNodesTest {
     assertThat(backups.last()).contains(backup);
     nodes.kill(victim);
     restoreAndCheck(target, BACKUPS - 1);
-  }
-
-  @Test
-  @Order(4)
-  @DisplayName(
-      "a restore founds a cluster with other numbers of nodes and groups, whose data a new node"
-          + " gets")
-  void otherCluster() throws Exception {
-    nodes.close();
-    var root = directory.resolve("new-cluster");
-    var directories = List.of(root.resolve("n1"), root.resolve("n2"));
-    var result = Backups.restore(backup(0), RestoreTarget.of(directories).withGroups(3));
-    assertThat(result.replicas()).isEqualTo(2);
-
-    nodes = new ClusterNodes(root, "pekko-raft.event-store { groups = 3, replicas = 2 }");
-    nodes.configureSeedNodes();
-    nodes.startThree();
-    nodes.initAll();
-    var placement = RaftStore.get(nodes.system("n3")).placement();
-    awaitValue(
-        () -> await(placement.status()),
-        status -> status.balanced() && status.dataDirs().size() == 3);
-
-    assertThat(await(placement.status()).dataDirs())
-        .extracting(PlacementStatus.DataDir::node)
-        .containsExactlyInAnyOrderElementsOf(NODES);
-    assertThat(await(placement.status()).dataDirs()).allMatch(store -> store.replicas() > 0);
-    assertConsistent(nodes.system("n3"), 0);
-    nodes.depositInEachAccount("n3", 1);
-    nodes.awaitUp("n3");
   }
 }

@@ -12,7 +12,6 @@ import io.pekkoraft.internal.common.util.Slices;
 import io.pekkoraft.internal.entity.region.Account.Balance;
 import io.pekkoraft.internal.entity.region.Account.Deposit;
 import io.pekkoraft.internal.transport.node.RaftNode;
-import io.pekkoraft.sharding.Entity;
 import io.pekkoraft.sharding.javadsl.EntityRef;
 import io.pekkoraft.sharding.javadsl.RaftSharding;
 import java.nio.file.Path;
@@ -22,9 +21,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import org.apache.pekko.Done;
 import org.apache.pekko.actor.Address;
@@ -39,7 +36,7 @@ import org.apache.pekko.cluster.typed.JoinSeedNodes;
  * Starts and stops the nodes of a Pekko Cluster in one process, for tests with {@link Account}
  * entities.
  */
-final class ClusterNodes implements AutoCloseable {
+public final class ClusterNodes implements AutoCloseable {
   private static final String DEFAULT_SETTINGS =
       """
       pekko {
@@ -69,30 +66,30 @@ final class ClusterNodes implements AutoCloseable {
   private static final int MAX_TRIES = 20;
 
   /** Enough accounts that each of four groups has at least one. */
-  static final int ACCOUNTS = 8;
+  public static final int ACCOUNTS = 8;
 
   private final Path directory;
   private String settings;
   private final Map<String, ActorSystem<Void>> systems = new LinkedHashMap<>();
-  private final Map<String, AtomicInteger> decidedDeposits = new ConcurrentHashMap<>();
+
   private final Map<String, Address> addresses = new LinkedHashMap<>();
 
   /**
    * @param directory contains a directory for each node
    * @param settings HOCON text that overrides the defaults in {@link #DEFAULT_SETTINGS}
    */
-  ClusterNodes(Path directory, String settings) {
+  public ClusterNodes(Path directory, String settings) {
     this.directory = directory;
     this.settings = settings;
   }
 
   /** Overrides settings for the nodes that start from now on. */
-  void configure(String overrides) {
+  public void configure(String overrides) {
     settings += "\n" + overrides;
   }
 
   /** The id of an account in the given one of {@link #ACCOUNTS} blocks of slices. */
-  static String accountId(int block) {
+  public static String accountId(int block) {
     return IntStream.iterate(0, i -> i + 1)
         .mapToObj(i -> "e" + i)
         .filter(id -> Slices.groupOf(Account.KEY.name() + "|" + id, ACCOUNTS) == block)
@@ -101,7 +98,7 @@ final class ClusterNodes implements AutoCloseable {
   }
 
   /** Gives n1, n2 and n3 new addresses, and configures them as the seed nodes. */
-  void configureSeedNodes() {
+  public void configureSeedNodes() {
     var seeds = new ArrayList<String>();
     for (var id : List.of("n1", "n2", "n3")) {
       addresses.put(id, new Address("pekko", "shards", "127.0.0.1", FreePorts.next()));
@@ -110,21 +107,21 @@ final class ClusterNodes implements AutoCloseable {
     configure("pekko.cluster.seed-nodes = " + seeds);
   }
 
-  void startThree() {
+  public void startThree() {
     List.of("n1", "n2", "n3").forEach(this::start);
   }
 
   /** Starts a node with a store. A restarted node keeps its data directory and address. */
-  ActorSystem<Void> start(String id) {
+  public ActorSystem<Void> start(String id) {
     return start(id, directory.resolve(id));
   }
 
-  ActorSystem<Void> start(String id, Path data) {
+  public ActorSystem<Void> start(String id, Path data) {
     return start(id, List.of(STORE_ROLE), data);
   }
 
   /** Starts a node that only sends commands. */
-  ActorSystem<Void> startWithoutDisk(String id) {
+  public ActorSystem<Void> startWithoutDisk(String id) {
     return start(id, List.of(), directory.resolve(id));
   }
 
@@ -175,31 +172,23 @@ final class ClusterNodes implements AutoCloseable {
         .resolve();
   }
 
-  ActorSystem<Void> system(String id) {
+  public ActorSystem<Void> system(String id) {
     return systems.get(id);
   }
 
-  Address address(String id) {
+  public Address address(String id) {
     return addresses.get(id);
   }
 
-  /** How often the command handler has run for a deposit on this node. */
-  int decidedDeposits(String id) {
-    return decidedDeposits.computeIfAbsent(id, absent -> new AtomicInteger()).get();
-  }
-
-  CompletionStage<Done> init(String id) {
-    var system = system(id);
-    var count = decidedDeposits.computeIfAbsent(id, absent -> new AtomicInteger());
-    return RaftSharding.get(system)
-        .init(Entity.of(Account.KEY, context -> new Account(count::incrementAndGet)));
+  public CompletionStage<Done> init(String id) {
+    return RaftSharding.get(system(id)).init(Account.entity());
   }
 
   /**
    * Initializes the entity type on all nodes, and waits until they are ready. No node may be
    * stopped earlier, because a new group waits for all its founders.
    */
-  void initAll() throws Exception {
+  public void initAll() throws Exception {
     var ready = new ArrayList<CompletionStage<Done>>();
     for (var id : List.copyOf(systems.keySet())) {
       ready.add(init(id));
@@ -212,12 +201,12 @@ final class ClusterNodes implements AutoCloseable {
     }
   }
 
-  void awaitUp(String id) throws Exception {
+  public void awaitUp(String id) throws Exception {
     var cluster = Cluster.get(system(id));
     awaitValue(() -> cluster.selfMember().status(), status -> status == MemberStatus.up());
   }
 
-  EntityRef<Account.Command> account(String node, String id) {
+  public EntityRef<Account.Command> account(String node, String id) {
     return RaftSharding.get(system(node)).entityRefFor(Account.KEY, id);
   }
 
@@ -225,7 +214,7 @@ final class ClusterNodes implements AutoCloseable {
    * Makes a deposit in each account, and requires that each account then has at least {@code
    * minChanges} changes.
    */
-  void depositInEachAccount(String node, long minChanges) throws Exception {
+  public void depositInEachAccount(String node, long minChanges) throws Exception {
     for (var i = 0; i < ACCOUNTS; i++) {
       assertThat(deposit(node, accountId(i)).changes()).isGreaterThanOrEqualTo(minChanges);
     }
@@ -234,7 +223,7 @@ final class ClusterNodes implements AutoCloseable {
   /**
    * Deposits 1 in an account. Retries after a failure, because a node may just have been killed.
    */
-  Balance deposit(String node, String id) throws Exception {
+  public Balance deposit(String node, String id) throws Exception {
     for (var tries = 1; ; tries++) {
       try {
         return await(
@@ -248,14 +237,14 @@ final class ClusterNodes implements AutoCloseable {
   }
 
   /** Stops a node abruptly, without leaving the cluster. */
-  void kill(String id) throws Exception {
+  public void kill(String id) throws Exception {
     var system = systems.remove(id);
     system.terminate();
     await(system.getWhenTerminated());
   }
 
   /** Stops a node gracefully, with Pekko's coordinated shutdown. */
-  void stop(String id) throws Exception {
+  public void stop(String id) throws Exception {
     var system = systems.remove(id);
     await(CoordinatedShutdown.get(system).runAll(CoordinatedShutdown.actorSystemTerminateReason()));
     await(system.getWhenTerminated());
