@@ -425,10 +425,6 @@
                   <doclint>all,-missing</doclint>
                   <notimestamp>true</notimestamp>
                   <quiet>true</quiet>
-                  <additionalOptions>
-                    <!-- RaftSettings names this record. Javadoc 17 fails on its nested types unless it documents them. -->
-                    <option>"${project.build.sourceDirectory}/io/pekkoraft/internal/common/util/InternalLimits.java"</option>
-                  </additionalOptions>
                 </configuration>
               </execution>
             </executions>

@@ -248,7 +248,7 @@ class ArchitectureTest {
                       "io.pekkoraft",
                       "io.pekkoraft.admin",
                       "io.pekkoraft.protocol",
-                      "io.pekkoraft.settings",
+                      "io.pekkoraft.internal.common.settings",
                       "io.pekkoraft.internal.common.util")
                   .or(resideInAnyPackage(PURE_PACKAGES)));
 

@@ -23,7 +23,7 @@ enum Layer {
   TRANSPORT(3, "internal.transport", "tls"),
   RAFT(2, "internal.raft"),
   /** Also has the value types in {@code io.pekkoraft} itself. */
-  COMMON(1, "internal.common", "admin", "protocol", "settings");
+  COMMON(1, "internal.common", "admin", "protocol");
 
   private static final String ROOT = "io.pekkoraft.";
 

@@ -20,7 +20,7 @@ import io.pekkoraft.internal.transport.node.NodeTraffic;
 import io.pekkoraft.internal.transport.node.RaftNode;
 import io.pekkoraft.javadsl.RaftClient;
 import io.pekkoraft.javadsl.RaftGroup;
-import io.pekkoraft.settings.RaftSettings;
+import io.pekkoraft.javadsl.RaftSettings;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;

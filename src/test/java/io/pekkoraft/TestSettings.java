@@ -1,8 +1,8 @@
 package io.pekkoraft;
 
 import com.typesafe.config.ConfigFactory;
-import io.pekkoraft.settings.RaftSettings;
-import io.pekkoraft.testkit.SettingsWithLimits;
+import io.pekkoraft.internal.common.settings.InternalLimits;
+import io.pekkoraft.javadsl.RaftSettings;
 import org.apache.pekko.actor.typed.ActorSystem;
 
 /** The settings of an actor system, with changes for a test. */
@@ -15,8 +15,9 @@ public final class TestSettings {
    * @param overrides settings in HOCON, without the prefix {@code pekko-raft}
    */
   public static RaftSettings of(ActorSystem<?> system, String overrides) {
-    return SettingsWithLimits.of(
-        ConfigFactory.parseString(overrides)
-            .withFallback(system.settings().config().getConfig("pekko-raft")));
+    return RaftSettings.create(
+        InternalLimits.allowedIn(
+            ConfigFactory.parseString(overrides)
+                .withFallback(system.settings().config().getConfig("pekko-raft"))));
   }
 }

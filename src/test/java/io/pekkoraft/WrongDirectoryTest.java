@@ -10,7 +10,7 @@ import io.pekkoraft.SumMachine.Get;
 import io.pekkoraft.internal.transport.PeerLocator;
 import io.pekkoraft.internal.transport.node.RaftNode;
 import io.pekkoraft.javadsl.RaftGroup;
-import io.pekkoraft.settings.RaftSettings;
+import io.pekkoraft.javadsl.RaftSettings;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;

@@ -2,24 +2,36 @@ package io.pekkoraft.admin;
 
 import java.time.Instant;
 import java.util.Set;
+import org.apache.pekko.annotation.DoNotInherit;
+import org.apache.pekko.util.ByteString;
 
 /**
  * An event as the event store holds it. {@code StoredEntities.deserialize} returns the event
  * object.
- *
- * @param sequenceNr the number of the event within its entity, from 1
- * @param offset its place in the order of all events, which a query delivers as a {@code Sequence}
- * @param timestamp the time of the write, by the clock of the node that led the entity's group
- * @param serializerId the identifier of the Pekko serializer that has written {@code bytes}
- * @param manifest the manifest of that serializer, often a class name
- * @param adapterManifest the manifest of the event adapter; empty if there is none
  */
-public record StoredEvent(
-    long sequenceNr,
-    long offset,
-    Instant timestamp,
-    int serializerId,
-    String manifest,
-    String adapterManifest,
-    Bytes bytes,
-    Set<String> tags) {}
+@DoNotInherit
+public interface StoredEvent {
+  /** The number of the event within its entity, from 1. */
+  long sequenceNr();
+
+  /** Its place in the order of all events, which a query delivers as a {@code Sequence}. */
+  long offset();
+
+  /** The time of the write in whole milliseconds, by the clock of the leader's node. */
+  Instant timestamp();
+
+  /** The identifier of the Pekko serializer that has written {@link #bytes}. */
+  int serializerId();
+
+  /** The manifest of that serializer, often a class name. */
+  String manifest();
+
+  /** The manifest of the event adapter; empty if there is none. */
+  String adapterManifest();
+
+  /** The output of the serializer. */
+  ByteString bytes();
+
+  /** The tags by which {@code eventsByTag} finds the event. */
+  Set<String> tags();
+}

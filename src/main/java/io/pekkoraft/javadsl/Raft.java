@@ -5,9 +5,9 @@ import static java.util.Objects.requireNonNull;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.StateMachine;
 import io.pekkoraft.admin.Configuration;
+import io.pekkoraft.internal.common.settings.PeerSettings;
 import io.pekkoraft.internal.group.PeerFactory;
 import io.pekkoraft.protocol.ClientMessage;
-import io.pekkoraft.settings.RaftSettings;
 import java.util.Set;
 import java.util.function.Supplier;
 import org.apache.pekko.actor.typed.Behavior;
@@ -51,7 +51,7 @@ public final class Raft {
     return Behaviors.setup(
         context ->
             PeerFactory.create(
-                group, id, founders, machine, RaftSettings.create(context.getSystem())));
+                group, id, founders, machine, PeerSettings.create(context.getSystem())));
   }
 
   /** Like {@link #create(String, PeerId, Set, Supplier)}, with the given settings. */
@@ -63,7 +63,7 @@ public final class Raft {
       RaftSettings settings) {
     requireArguments(group, id, machine);
     requireNonNull(settings, "settings must not be null");
-    return PeerFactory.create(group, id, Configuration.of(peers), machine, settings);
+    return PeerFactory.create(group, id, Configuration.of(peers), machine, settings.values());
   }
 
   /**
@@ -79,7 +79,7 @@ public final class Raft {
       String group, PeerId id, Supplier<? extends StateMachine<?>> machine, RaftSettings settings) {
     requireArguments(group, id, machine);
     requireNonNull(settings, "settings must not be null");
-    return PeerFactory.create(group, id, Configuration.NONE, machine, settings);
+    return PeerFactory.create(group, id, Configuration.NONE, machine, settings.values());
   }
 
   private static void requireArguments(String group, PeerId id, Supplier<?> machine) {

@@ -9,12 +9,12 @@ import io.pekkoraft.RaftException.ChangeRefused;
 import io.pekkoraft.admin.Explanation;
 import io.pekkoraft.admin.LogPosition;
 import io.pekkoraft.admin.MembershipChange;
-import io.pekkoraft.admin.PeerDetails;
 import io.pekkoraft.admin.RaftEvent;
 import io.pekkoraft.admin.RaftStatus;
 import io.pekkoraft.admin.VersionedConfiguration;
+import io.pekkoraft.internal.common.settings.InternalLimits;
+import io.pekkoraft.internal.common.settings.PeerSettings;
 import io.pekkoraft.internal.common.util.Ask;
-import io.pekkoraft.internal.common.util.InternalLimits;
 import io.pekkoraft.internal.common.util.SettingsReader;
 import io.pekkoraft.internal.group.CatchUpWait;
 import io.pekkoraft.internal.group.ExplanationCollector;
@@ -26,11 +26,9 @@ import io.pekkoraft.internal.group.client.PendingRequest.Retry;
 import io.pekkoraft.internal.transport.node.RaftNode;
 import io.pekkoraft.protocol.ClientMessage.ChangeMembership;
 import io.pekkoraft.protocol.ClientMessage.GetMembers;
-import io.pekkoraft.protocol.ClientMessage.Inspect;
 import io.pekkoraft.protocol.ClientMessage.SkipEntry;
 import io.pekkoraft.protocol.ClientMessage.TakeSnapshot;
 import io.pekkoraft.protocol.ClientMessage.TransferLeadership;
-import io.pekkoraft.settings.RaftSettings;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.Set;
@@ -60,7 +58,7 @@ public final class RaftAdmin {
   /** The peers that this object or its {@link RaftGroup} has spawned. */
   private final SortedSet<PeerId> ownPeers;
 
-  private final RaftSettings settings;
+  private final PeerSettings settings;
   private final Optional<ActorRef<GroupGuardian.Message>> guardian;
   private final LeaderRouter router;
   private @Nullable CompletionStage<Done> stopped;
@@ -71,7 +69,7 @@ public final class RaftAdmin {
   RaftAdmin(
       GroupPeers peers,
       SortedSet<PeerId> ownPeers,
-      RaftSettings settings,
+      PeerSettings settings,
       Optional<ActorRef<GroupGuardian.Message>> guardian,
       LeaderRouter router) {
     this.peers = peers;
@@ -188,22 +186,6 @@ public final class RaftAdmin {
     return new ExplanationCollector(
             peers.system(), peers.group(), guardian, settings.client().timeout())
         .collect(peers());
-  }
-
-  /**
-   * The status of a peer in this actor system, and the last entries of its log.
-   *
-   * @param entries the maximum number of log entries, from 0 to {@link PeerDetails#MAX_ENTRIES}
-   * @param timeout how long to wait for the reply
-   * @return empty if the peer does not run in this actor system or does not answer in time
-   * @throws IllegalArgumentException if {@code entries} is out of range
-   */
-  public CompletionStage<Optional<PeerDetails>> inspect(
-      PeerId peer, int entries, Duration timeout) {
-    requireNonNull(peer, "peer must not be null");
-    requireNonNull(timeout, "timeout must not be null");
-    Inspect.requireValidEntries(entries);
-    return peers.inspect(peer, entries, timeout);
   }
 
   // Snapshots and the log.

@@ -6,13 +6,13 @@ import io.pekkoraft.Query;
 import io.pekkoraft.RaftException;
 import io.pekkoraft.ReadConsistency;
 import io.pekkoraft.admin.Configuration;
+import io.pekkoraft.internal.common.settings.PeerSettings;
 import io.pekkoraft.internal.common.util.Ask;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
 import io.pekkoraft.internal.group.GroupPeers;
 import io.pekkoraft.internal.group.client.ClientSetup;
 import io.pekkoraft.internal.group.client.RaftClientActor;
 import io.pekkoraft.protocol.RaftClientRequest;
-import io.pekkoraft.settings.RaftSettings;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.Set;
@@ -61,7 +61,7 @@ public final class RaftClient {
       ActorSystem<?> system,
       String group,
       ActorRef<RaftClientRequest> client,
-      RaftSettings.Client settings) {
+      PeerSettings.Client settings) {
     this.system = system;
     this.group = group;
     this.client = client;
@@ -91,7 +91,7 @@ public final class RaftClient {
             RaftClient.create(group, peers, settings),
             "raft-client-" + group + "-" + ACTOR_COUNTER.incrementAndGet(),
             RaftDispatchers.PEERS);
-    return new RaftClient(system, group, client, settings.client());
+    return new RaftClient(system, group, client, settings.values().client());
   }
 
   /**
@@ -99,18 +99,18 @@ public final class RaftClient {
    * stopped, each pending request gets an error as its reply.
    */
   public static Behavior<RaftClientRequest> create(String group, Set<PeerId> peers) {
-    return behavior(group, peers, RaftSettings::create);
+    return behavior(group, peers, PeerSettings::create);
   }
 
   /** Like {@link #create(String, Set)}, with the given settings. */
   public static Behavior<RaftClientRequest> create(
       String group, Set<PeerId> peers, RaftSettings settings) {
     Objects.requireNonNull(settings, "settings must not be null");
-    return behavior(group, peers, system -> settings);
+    return behavior(group, peers, system -> settings.values());
   }
 
   private static Behavior<RaftClientRequest> behavior(
-      String group, Set<PeerId> peers, Function<ActorSystem<?>, RaftSettings> settings) {
+      String group, Set<PeerId> peers, Function<ActorSystem<?>, PeerSettings> settings) {
     Objects.requireNonNull(group, "group must not be null");
     var ids = Configuration.of(peers).peers();
     return Behaviors.setup(

@@ -24,7 +24,6 @@ import io.pekkoraft.internal.transport.node.RaftNode;
 import io.pekkoraft.protocol.ClientMessage.Propose;
 import io.pekkoraft.protocol.ClientMessage.Read;
 import io.pekkoraft.protocol.ClientMessage.Request;
-import io.pekkoraft.settings.RaftSettings;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
@@ -69,10 +68,11 @@ public final class RaftGroup {
       SortedSet<PeerId> ownPeers,
       RaftSettings settings,
       Optional<ActorRef<GroupGuardian.Message>> guardian) {
+    var values = settings.values();
     this.router =
         new LeaderRouter(
-            peers, settings, ownPeers.isEmpty() ? Duration.ZERO : settings.client().startTimeout());
-    this.admin = new RaftAdmin(peers, ownPeers, settings, guardian, router);
+            peers, values, ownPeers.isEmpty() ? Duration.ZERO : values.client().startTimeout());
+    this.admin = new RaftAdmin(peers, ownPeers, values, guardian, router);
     this.hasDirectCallbacks = false;
   }
 
@@ -222,7 +222,7 @@ public final class RaftGroup {
               + ".");
     }
     var ownNode = RaftNode.get(system);
-    ownNode.requireSupported(settings);
+    ownNode.requireSupported(settings.values());
     if (!ownNode.address().equals(nodes.get(self))) {
       throw new IllegalArgumentException(
           "Peer "
@@ -234,7 +234,8 @@ public final class RaftGroup {
               + ". Create the actor system with the name in the list of nodes, and set"
               + " pekko.remote.artery.canonical.hostname and .port to the address there.");
     }
-    PeerStorage.requireOwnDirectory(system, name, self, PeerId.sorted(nodes.keySet()), settings);
+    PeerStorage.requireOwnDirectory(
+        system, name, self, PeerId.sorted(nodes.keySet()), settings.values());
     requireCanSpawn(system, name, Set.of(self), machine, settings);
     PeerRegistry.get(system).useLocator(name, PeerLocator.of(nodes));
   }
@@ -245,7 +246,7 @@ public final class RaftGroup {
       Set<PeerId> ownPeers,
       Supplier<? extends StateMachine<?>> machine,
       RaftSettings settings) {
-    PeerFactory.validateAndOpenJournal(system, name, machine.get(), settings);
+    PeerFactory.validateAndOpenJournal(system, name, machine.get(), settings.values());
     ownPeers.forEach(id -> PeerRegistry.get(system).requireNotRunning(name, id));
   }
 
@@ -264,11 +265,11 @@ public final class RaftGroup {
     var system = peers.system();
     var name = peers.group();
     if (ownPeers.equals(founders.peers())) {
-      PeerStorage.requireNoLostGroup(system, name, ownPeers, settings);
+      PeerStorage.requireNoLostGroup(system, name, ownPeers, settings.values());
     }
     var guardian =
         system.systemActorOf(
-            GroupGuardian.create(name, ownPeers, founders, machine, settings),
+            GroupGuardian.create(name, ownPeers, founders, machine, settings.values()),
             // The number makes the name unique: a stopped actor's name is not available at once.
             "raft-" + name + "-" + ACTOR_COUNTER.incrementAndGet(),
             RaftDispatchers.PEERS);

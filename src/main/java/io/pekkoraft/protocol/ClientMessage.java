@@ -10,7 +10,6 @@ import io.pekkoraft.ReadConsistency;
 import io.pekkoraft.admin.Explanation;
 import io.pekkoraft.admin.LogPosition;
 import io.pekkoraft.admin.MembershipChange;
-import io.pekkoraft.admin.PeerDetails;
 import io.pekkoraft.admin.RaftStatus;
 import io.pekkoraft.admin.VersionedConfiguration;
 import java.util.Objects;
@@ -263,30 +262,6 @@ public sealed interface ClientMessage extends RaftMessage {
   record Explain(ActorRef<Explanation> replyTo) implements ClientMessage {
     public Explain {
       Objects.requireNonNull(replyTo, "replyTo must not be null");
-    }
-  }
-
-  /**
-   * Asks any peer for its status and its last log entries. Works only within an actor system,
-   * because the reply cannot be serialized.
-   *
-   * @param entries the maximum number of log entries, from 0 to {@link PeerDetails#MAX_ENTRIES}
-   */
-  record Inspect(int entries, ActorRef<PeerDetails> replyTo) implements ClientMessage {
-    public Inspect {
-      requireValidEntries(entries);
-      Objects.requireNonNull(replyTo, "replyTo must not be null");
-    }
-
-    /**
-     * @throws IllegalArgumentException if {@code entries} is out of range
-     */
-    @InternalApi
-    public static void requireValidEntries(int entries) {
-      if (entries < 0 || entries > PeerDetails.MAX_ENTRIES) {
-        throw new IllegalArgumentException(
-            "entries must be from 0 to " + PeerDetails.MAX_ENTRIES + ", but was " + entries + ".");
-      }
     }
   }
 

@@ -13,9 +13,10 @@ import io.pekkoraft.admin.Configuration;
 import io.pekkoraft.admin.GroupId;
 import io.pekkoraft.admin.RaftStatus;
 import io.pekkoraft.admin.VersionedConfiguration;
+import io.pekkoraft.internal.common.settings.InternalLimits;
+import io.pekkoraft.internal.common.settings.PeerSettings;
 import io.pekkoraft.protocol.ClientMessage.GetStatus;
 import io.pekkoraft.protocol.RaftMessage;
-import io.pekkoraft.settings.RaftSettings;
 import io.pekkoraft.testkit.linearizability.History;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -62,7 +63,7 @@ public final class Cluster {
     this.network = new Network(world, trace, oracles, this.ids);
     this.random = world.random();
     var config = overrides.withFallback(NodeConfig.COMPLETE.getConfig("pekko-raft"));
-    var settings = SettingsWithLimits.of(config);
+    var settings = PeerSettings.create(InternalLimits.allowedIn(config));
     settings
         .monitoring()
         .stateCheck()
@@ -635,7 +636,7 @@ public final class Cluster {
   }
 
   /** The initial settings of all peers. */
-  RaftSettings settings() {
+  PeerSettings settings() {
     return shared.settings();
   }
 

@@ -1,7 +1,7 @@
 package io.pekkoraft.testkit;
 
 import io.pekkoraft.SnapshotFormat;
-import io.pekkoraft.admin.Bytes;
+import io.pekkoraft.internal.common.util.Bytes;
 import io.pekkoraft.internal.raft.serialization.PekkoCommandCodec;
 import io.pekkoraft.sharding.RaftEntity;
 import java.io.ByteArrayInputStream;

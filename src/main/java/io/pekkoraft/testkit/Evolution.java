@@ -9,7 +9,7 @@ import io.pekkoraft.LogIndex;
 import io.pekkoraft.SnapshotFormat;
 import io.pekkoraft.StateMachine;
 import io.pekkoraft.Term;
-import io.pekkoraft.admin.Bytes;
+import io.pekkoraft.internal.common.util.Bytes;
 import io.pekkoraft.internal.raft.serialization.PekkoCommandCodec;
 import io.pekkoraft.sharding.RaftEntity;
 import java.io.ByteArrayInputStream;

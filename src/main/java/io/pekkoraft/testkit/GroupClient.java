@@ -4,6 +4,7 @@ import io.pekkoraft.Command;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.Query;
 import io.pekkoraft.javadsl.RaftGroup;
+import io.pekkoraft.javadsl.RaftSettings;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
@@ -26,7 +27,11 @@ public final class GroupClient {
     var system = shared.processes().boot(node, Behaviors.empty());
     this.peers = new PeersOnNetwork(node, shared);
     this.group =
-        RaftGroup.of(system, Processes.GROUP, PeerId.sorted(shared.peers()), shared.settings());
+        RaftGroup.of(
+            system,
+            Processes.GROUP,
+            PeerId.sorted(shared.peers()),
+            RaftSettings.create(shared.settings().config()));
   }
 
   /** Sends a command and does not wait. */

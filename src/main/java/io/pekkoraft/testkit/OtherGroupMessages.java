@@ -5,11 +5,11 @@ import io.pekkoraft.PeerId;
 import io.pekkoraft.Term;
 import io.pekkoraft.admin.GroupId;
 import io.pekkoraft.admin.Incarnation;
-import io.pekkoraft.admin.LogEntry;
 import io.pekkoraft.admin.LogPosition;
 import io.pekkoraft.internal.raft.protocol.Envelope;
 import io.pekkoraft.internal.raft.protocol.PeerMessage;
 import io.pekkoraft.internal.raft.rules.log.EntryBatch;
+import io.pekkoraft.internal.raft.rules.log.LogEntry;
 import java.util.List;
 import java.util.random.RandomGenerator;
 

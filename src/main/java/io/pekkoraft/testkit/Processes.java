@@ -9,6 +9,8 @@ import io.pekkoraft.admin.Configuration;
 import io.pekkoraft.admin.GroupId;
 import io.pekkoraft.admin.RaftEvent;
 import io.pekkoraft.admin.RaftMetrics;
+import io.pekkoraft.internal.common.settings.InternalLimits;
+import io.pekkoraft.internal.common.settings.PeerSettings;
 import io.pekkoraft.internal.eventstore.replica.NodeStore;
 import io.pekkoraft.internal.group.PeerFactory;
 import io.pekkoraft.internal.raft.peer.PeerSetup.PeerEnvironment;
@@ -17,7 +19,6 @@ import io.pekkoraft.internal.raft.persistence.PeerEvent;
 import io.pekkoraft.internal.raft.protocol.PeerFailureDetector;
 import io.pekkoraft.internal.raft.rules.membership.PeerIdentity;
 import io.pekkoraft.protocol.RaftMessage;
-import io.pekkoraft.settings.RaftSettings;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
@@ -143,8 +144,8 @@ final class Processes {
     changedSettings.put(id, changes);
   }
 
-  private RaftSettings settingsWith(Config changes) {
-    return SettingsWithLimits.of(changes.withFallback(settings));
+  private PeerSettings settingsWith(Config changes) {
+    return PeerSettings.create(InternalLimits.allowedIn(changes.withFallback(settings)));
   }
 
   /** Sets the virtual time that this peer's command handler takes for each command. */

@@ -3,6 +3,7 @@ package io.pekkoraft.testkit;
 import io.pekkoraft.RaftException;
 import io.pekkoraft.RaftException.CommandRefused;
 import io.pekkoraft.internal.common.digest.ReadBackComparison;
+import io.pekkoraft.internal.common.settings.PeerSettings;
 import io.pekkoraft.internal.common.util.PersistenceIds;
 import io.pekkoraft.internal.entity.EntityEnvironment;
 import io.pekkoraft.internal.entity.EntityProcessor;
@@ -14,7 +15,6 @@ import io.pekkoraft.internal.eventstore.Payload;
 import io.pekkoraft.internal.eventstore.client.PayloadCodec;
 import io.pekkoraft.internal.eventstore.replica.ReplicaStateMachine;
 import io.pekkoraft.internal.eventstore.schema.InMemoryEventGroup;
-import io.pekkoraft.settings.RaftSettings;
 import io.pekkoraft.sharding.Entity;
 import io.pekkoraft.sharding.RaftEntity;
 import java.util.ArrayDeque;
@@ -198,7 +198,7 @@ public final class RaftEntityTestKit<Command, Event, State> {
   public void clear() {
     store =
         new InMemoryEventGroup(
-            ReplicaStateMachine.maxBatchBytes(RaftSettings.create(system)),
+            ReplicaStateMachine.maxBatchBytes(PeerSettings.create(system)),
             System::currentTimeMillis);
     restart();
   }

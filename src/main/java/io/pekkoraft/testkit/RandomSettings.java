@@ -1,6 +1,6 @@
 package io.pekkoraft.testkit;
 
-import io.pekkoraft.settings.RaftSettings;
+import io.pekkoraft.internal.common.settings.PeerSettings;
 import java.util.random.RandomGenerator;
 
 /**
@@ -24,7 +24,7 @@ final class RandomSettings {
    * Random timeouts, lease and quiescence settings for one peer. The result may differ from the
    * other peers' {@code settings}, to simulate a rolling restart with new settings.
    */
-  static String differentFrom(RaftSettings settings, RandomGenerator random) {
+  static String differentFrom(PeerSettings settings, RandomGenerator random) {
     var heartbeatNanos = settings.heartbeatInterval().toNanos();
     var minElectionNanos =
         (long) (settings.electionTimeout().min().toNanos() * (1 + 3 * random.nextDouble()));

@@ -4,13 +4,13 @@ import io.pekkoraft.Command;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.Query;
 import io.pekkoraft.ReadConsistency;
+import io.pekkoraft.internal.common.settings.PeerSettings;
 import io.pekkoraft.internal.group.client.ClientSetup;
 import io.pekkoraft.internal.group.client.PeerTransport;
 import io.pekkoraft.internal.group.client.RaftClientActor;
 import io.pekkoraft.protocol.ClientMessage;
 import io.pekkoraft.protocol.RaftClientRequest;
 import io.pekkoraft.protocol.SerialNumber;
-import io.pekkoraft.settings.RaftSettings;
 import io.pekkoraft.testkit.linearizability.History;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -52,7 +52,7 @@ public final class SimulatedClient {
       Network network,
       Processes processes,
       List<PeerId> peers,
-      RaftSettings settings,
+      PeerSettings settings,
       MonotonicReads monotonicReads,
       History history,
       List<Request<?>> requests) {

@@ -3,7 +3,7 @@ package io.pekkoraft.guide;
 import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.javadsl.RaftGroup;
-import io.pekkoraft.settings.RaftSettings;
+import io.pekkoraft.javadsl.RaftSettings;
 import java.util.Map;
 import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.AddressFromURIString;

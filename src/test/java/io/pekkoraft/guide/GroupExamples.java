@@ -6,7 +6,7 @@ import io.pekkoraft.admin.RaftEvent;
 import io.pekkoraft.admin.VersionedConfiguration;
 import io.pekkoraft.javadsl.Raft;
 import io.pekkoraft.javadsl.RaftGroup;
-import io.pekkoraft.settings.RaftSettings;
+import io.pekkoraft.javadsl.RaftSettings;
 import java.util.Map;
 import java.util.concurrent.CompletionStage;
 import org.apache.pekko.actor.Address;

@@ -10,7 +10,6 @@ import io.pekkoraft.Query;
 import io.pekkoraft.ReadConsistency;
 import io.pekkoraft.SumMachine;
 import io.pekkoraft.admin.MembershipChange;
-import io.pekkoraft.settings.RaftSettings;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;

@@ -15,7 +15,6 @@ import io.pekkoraft.SumMachine.Get;
 import io.pekkoraft.SumMachine.Unhandled;
 import io.pekkoraft.TestSettings;
 import io.pekkoraft.protocol.RaftClientRequest;
-import io.pekkoraft.settings.RaftSettings;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.SortedSet;

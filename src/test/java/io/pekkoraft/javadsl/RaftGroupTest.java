@@ -18,10 +18,9 @@ import io.pekkoraft.TestSettings;
 import io.pekkoraft.Transfers;
 import io.pekkoraft.admin.Diagnostic;
 import io.pekkoraft.admin.Explanation;
-import io.pekkoraft.admin.PeerDetails;
 import io.pekkoraft.admin.RaftEvent;
 import io.pekkoraft.admin.WalException;
-import io.pekkoraft.settings.RaftSettings;
+import io.pekkoraft.internal.group.GroupPeers;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Collections;
@@ -484,27 +483,19 @@ class RaftGroupTest {
     var follower = admin.peers().stream().filter(peer -> !peer.equals(leader)).findFirst().get();
     var timeout = Duration.ofSeconds(20);
 
-    var atLeader = await(admin.inspect(leader, 3, timeout)).orElseThrow();
+    var atLeader =
+        await(GroupPeers.inspect(kit.system(), "inspected", leader, 3, timeout)).orElseThrow();
     assertThat(atLeader.tail()).hasSize(3);
     assertThat(atLeader.first().plus(2)).isEqualTo(atLeader.status().lastIndex());
     assertThat(atLeader.electionTimeout()).isEmpty();
 
     var moreThanLogLength = 99;
-    var atFollower = await(admin.inspect(follower, moreThanLogLength, timeout)).orElseThrow();
+    var atFollower =
+        await(GroupPeers.inspect(kit.system(), "inspected", follower, moreThanLogLength, timeout))
+            .orElseThrow();
     assertThat(atFollower.first().value()).isEqualTo(1);
     var countdown = atFollower.electionTimeout().orElseThrow();
     assertThat(countdown.remaining()).isLessThanOrEqualTo(countdown.total());
     await(group.stop());
-  }
-
-  @Test
-  @DisplayName("inspect rejects a number of entries that is out of range, wherever the peer runs")
-  void inspectRejectsEntriesOutOfRange() {
-    var admin = RaftGroup.of(kit.system(), "absent", PeerId.setOf("p1")).admin();
-    for (var entries : new int[] {-1, PeerDetails.MAX_ENTRIES + 1}) {
-      assertThatThrownBy(() -> admin.inspect(PeerId.of("p1"), entries, Duration.ofSeconds(1)))
-          .isInstanceOf(IllegalArgumentException.class)
-          .hasMessageContaining("entries must be from 0 to");
-    }
   }
 }

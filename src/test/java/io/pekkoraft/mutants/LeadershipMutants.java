@@ -72,7 +72,7 @@ final class LeadershipMutants {
             "own: priorities never leave a group without a leader",
             Story.PREFERRED_LEADER_ISOLATED,
             edit(
-                "settings/ElectionTimeout.java",
+                "internal/common/settings/ElectionTimeout.java",
                 "return wait.compareTo(max) < 0 ? wait : max;",
                 "return wait.multipliedBy(100);")));
   }

@@ -146,9 +146,12 @@ final class SnapshotMutants {
             "a log at its size limit does not trigger a snapshot",
             "§7",
             Story.CRASHED_FOLLOWER,
-            edit("settings/SnapshotPolicy.java", "(mustFreeMemory ? 1 : minEntries)", "minEntries"),
             edit(
-                "settings/SnapshotPolicy.java",
+                "internal/common/settings/SnapshotPolicy.java",
+                "(mustFreeMemory ? 1 : minEntries)",
+                "minEntries"),
+            edit(
+                "internal/common/settings/SnapshotPolicy.java",
                 "return mustFreeMemory || applied",
                 "return applied")),
         mutant(

@@ -6,6 +6,7 @@ import io.pekkoraft.PeerId;
 import io.pekkoraft.admin.RaftEvent;
 import io.pekkoraft.admin.health.Health;
 import io.pekkoraft.admin.health.HealthReport;
+import io.pekkoraft.internal.common.settings.PeerSettings;
 import io.pekkoraft.internal.common.util.Ask;
 import io.pekkoraft.internal.common.util.ClusterClock;
 import io.pekkoraft.internal.eventstore.EventRequest;
@@ -33,7 +34,6 @@ import io.pekkoraft.internal.placement.plan.PlacementTable.DataDirState;
 import io.pekkoraft.internal.raft.rules.snapshot.SnapshotStorage;
 import io.pekkoraft.internal.transport.PeerKey;
 import io.pekkoraft.internal.transport.node.RaftNode;
-import io.pekkoraft.settings.RaftSettings;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
@@ -144,7 +144,7 @@ final class Host {
                 RaftEvent.class,
                 system.systemActorOf(
                     Behaviors.receiveMessage(this::onEvent), "events", Props.empty())));
-    var raft = RaftSettings.create(system);
+    var raft = PeerSettings.create(system);
     placement =
         new ClusterPlacement(
             system,

@@ -11,7 +11,7 @@ import io.pekkoraft.SumMachine;
 import io.pekkoraft.admin.management.RaftManagement;
 import io.pekkoraft.internal.transport.node.NodeTraffic;
 import io.pekkoraft.javadsl.RaftGroup;
-import io.pekkoraft.settings.RaftSettings;
+import io.pekkoraft.javadsl.RaftSettings;
 import io.pekkoraft.store.javadsl.RaftStore;
 import io.pekkoraft.tool.cli.Shell;
 import java.net.URI;

@@ -2,7 +2,7 @@ package io.pekkoraft.internal.eventstore;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.pekkoraft.admin.Bytes;
+import io.pekkoraft.internal.common.util.Bytes;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;

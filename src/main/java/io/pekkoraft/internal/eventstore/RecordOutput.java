@@ -3,7 +3,7 @@ package io.pekkoraft.internal.eventstore;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.pekkoraft.RaftException.CommandRefused;
-import io.pekkoraft.admin.Bytes;
+import io.pekkoraft.internal.common.util.Bytes;
 import java.util.Arrays;
 import java.util.Collection;
 import java.util.Optional;

@@ -4,10 +4,10 @@ import io.pekkoraft.LogIndex;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.RaftException.OutcomeUnknown;
 import io.pekkoraft.admin.RaftStatus;
-import io.pekkoraft.internal.common.util.InternalLimits;
+import io.pekkoraft.internal.common.settings.InternalLimits;
+import io.pekkoraft.internal.common.settings.PeerSettings;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
 import io.pekkoraft.internal.common.util.SettingsReader;
-import io.pekkoraft.settings.RaftSettings;
 import java.util.Collection;
 import java.util.Optional;
 import java.util.SortedMap;
@@ -25,7 +25,7 @@ public final class CatchUpWait {
   private final ActorSystem<?> system;
   private final Supplier<CompletionStage<SortedMap<PeerId, RaftStatus>>> statuses;
   private final PeerId peer;
-  private final RaftSettings.Client settings;
+  private final PeerSettings.Client settings;
   private final long deadlineNanos;
   private final CompletableFuture<Done> caughtUp = new CompletableFuture<>();
 
@@ -33,7 +33,7 @@ public final class CatchUpWait {
       ActorSystem<?> system,
       Supplier<CompletionStage<SortedMap<PeerId, RaftStatus>>> statuses,
       PeerId peer,
-      RaftSettings.Client settings) {
+      PeerSettings.Client settings) {
     this.system = system;
     this.statuses = statuses;
     this.peer = peer;

@@ -4,12 +4,12 @@ import io.pekkoraft.PeerId;
 import io.pekkoraft.StateMachine;
 import io.pekkoraft.admin.Configuration;
 import io.pekkoraft.admin.RaftEvent.PeerFailed;
+import io.pekkoraft.internal.common.settings.PeerSettings;
 import io.pekkoraft.internal.common.util.Causes;
 import io.pekkoraft.internal.common.util.PrintableText;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
 import io.pekkoraft.internal.common.util.SafetyViolation;
 import io.pekkoraft.internal.transport.PeerKey;
-import io.pekkoraft.settings.RaftSettings;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -41,7 +41,7 @@ public final class GroupGuardian extends AbstractBehavior<GroupGuardian.Message>
   private final String group;
   private final Configuration founders;
   private final Supplier<? extends StateMachine<?>> machineFactory;
-  private final RaftSettings settings;
+  private final PeerSettings settings;
   private final ExpectedPeers expectedPeers;
   private final Map<ActorRef<?>, PeerId> running = new HashMap<>();
 
@@ -81,7 +81,7 @@ public final class GroupGuardian extends AbstractBehavior<GroupGuardian.Message>
       SortedSet<PeerId> localPeers,
       Configuration founders,
       Supplier<? extends StateMachine<?>> machineFactory,
-      RaftSettings settings) {
+      PeerSettings settings) {
     super(context);
     this.timers = timers;
     this.group = group;
@@ -102,7 +102,7 @@ public final class GroupGuardian extends AbstractBehavior<GroupGuardian.Message>
       SortedSet<PeerId> localPeers,
       Configuration founders,
       Supplier<? extends StateMachine<?>> machineFactory,
-      RaftSettings settings) {
+      PeerSettings settings) {
     return Behaviors.setup(
         context ->
             Behaviors.withTimers(

@@ -3,13 +3,13 @@ package io.pekkoraft.internal.group;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.RaftException.ChangeRefused;
 import io.pekkoraft.RaftException.OutcomeUnknown;
-import io.pekkoraft.admin.PeerDetails;
 import io.pekkoraft.admin.RaftStatus;
 import io.pekkoraft.internal.common.util.Ask;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
 import io.pekkoraft.internal.group.client.PeerTransport;
+import io.pekkoraft.internal.raft.protocol.PeerDetails;
+import io.pekkoraft.internal.raft.protocol.SelfMessage.Inspect;
 import io.pekkoraft.protocol.ClientMessage.GetStatus;
-import io.pekkoraft.protocol.ClientMessage.Inspect;
 import io.pekkoraft.protocol.ClientMessage.Request;
 import io.pekkoraft.protocol.RaftMessage;
 import java.time.Duration;
@@ -129,8 +129,8 @@ public record GroupPeers(ActorSystem<?> system, String group, SortedSet<PeerId> 
    * The details of a peer in this actor system, with the last {@code entryCount} entries of its
    * log; empty if the peer does not run here or does not reply within {@code timeout}.
    */
-  public CompletionStage<Optional<PeerDetails>> inspect(
-      PeerId peer, int entryCount, Duration timeout) {
+  public static CompletionStage<Optional<PeerDetails>> inspect(
+      ActorSystem<?> system, String group, PeerId peer, int entryCount, Duration timeout) {
     var ref = PeerRegistry.get(system).find(group, peer);
     if (ref.isEmpty()) {
       return CompletableFuture.completedStage(Optional.empty());

@@ -4,9 +4,10 @@ import io.pekkoraft.PeerId;
 import io.pekkoraft.RaftException;
 import io.pekkoraft.RaftException.NotLeader;
 import io.pekkoraft.RaftException.OutcomeUnknown;
+import io.pekkoraft.internal.common.settings.InternalLimits;
+import io.pekkoraft.internal.common.settings.PeerSettings;
 import io.pekkoraft.internal.common.util.Ask;
 import io.pekkoraft.internal.common.util.Ask.Deadline;
-import io.pekkoraft.internal.common.util.InternalLimits;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
 import io.pekkoraft.internal.group.client.ClientEvent.PeerReply;
 import io.pekkoraft.internal.group.client.ClientSetup;
@@ -16,7 +17,6 @@ import io.pekkoraft.internal.group.client.PendingRequest.Retry;
 import io.pekkoraft.internal.group.client.PendingRequest.Target;
 import io.pekkoraft.internal.group.client.RequestRetrier;
 import io.pekkoraft.protocol.ClientMessage.Request;
-import io.pekkoraft.settings.RaftSettings;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -45,7 +45,7 @@ import scala.concurrent.ExecutionContextExecutor;
 public final class LeaderRouter {
   private final GroupPeers peers;
   private final PeerRegistry registry;
-  private final RaftSettings.Client settings;
+  private final PeerSettings.Client settings;
   private final RequestRetrier retrier;
 
   /** The messages to send when the lock is released. */
@@ -73,7 +73,7 @@ public final class LeaderRouter {
   /** Whether a leader has been known at any time. */
   private volatile boolean hasKnownLeader;
 
-  public LeaderRouter(GroupPeers peers, RaftSettings settings) {
+  public LeaderRouter(GroupPeers peers, PeerSettings settings) {
     this(peers, settings, Duration.ZERO);
   }
 
@@ -81,7 +81,7 @@ public final class LeaderRouter {
    * @param startTimeout how long from now requests wait for the first leader, in addition to their
    *     own timeouts
    */
-  public LeaderRouter(GroupPeers peers, RaftSettings settings, Duration startTimeout) {
+  public LeaderRouter(GroupPeers peers, PeerSettings settings, Duration startTimeout) {
     this.peers = peers;
     this.registry = PeerRegistry.get(peers.system());
     this.startDeadlineNanos = registry.nanoTime() + startTimeout.toNanos();

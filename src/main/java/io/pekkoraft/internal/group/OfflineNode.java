@@ -3,8 +3,8 @@ package io.pekkoraft.internal.group;
 import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.admin.LogPosition;
+import io.pekkoraft.internal.common.settings.PeerSettings;
 import io.pekkoraft.internal.raft.persistence.PeerEvent;
-import io.pekkoraft.settings.RaftSettings;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
@@ -24,7 +24,7 @@ public final class OfflineNode implements AutoCloseable {
 
   private final Path directory;
   private final ActorSystem<Void> system;
-  private final RaftSettings settings;
+  private final PeerSettings settings;
 
   /** Uses none of the application's settings, so that it starts nothing of the application. */
   public OfflineNode(Path directory) {
@@ -45,7 +45,7 @@ public final class OfflineNode implements AutoCloseable {
     LoggerFactory.getILoggerFactory();
     this.directory = directory;
     this.system = ActorSystem.create(Behaviors.empty(), "offline-node", config);
-    this.settings = RaftSettings.create(system);
+    this.settings = PeerSettings.create(system);
   }
 
   public ActorSystem<?> system() {

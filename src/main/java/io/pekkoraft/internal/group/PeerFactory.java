@@ -4,6 +4,7 @@ import io.pekkoraft.PeerId;
 import io.pekkoraft.StateMachine;
 import io.pekkoraft.admin.Configuration;
 import io.pekkoraft.admin.WalException;
+import io.pekkoraft.internal.common.settings.PeerSettings;
 import io.pekkoraft.internal.common.util.ApplicationCode;
 import io.pekkoraft.internal.common.util.Ask;
 import io.pekkoraft.internal.common.util.NameRule;
@@ -18,7 +19,6 @@ import io.pekkoraft.internal.raft.serialization.PekkoCommandCodec;
 import io.pekkoraft.internal.raft.wal.WalExtension;
 import io.pekkoraft.protocol.ClientMessage;
 import io.pekkoraft.protocol.RaftMessage;
-import io.pekkoraft.settings.RaftSettings;
 import java.security.SecureRandom;
 import java.util.Set;
 import java.util.SplittableRandom;
@@ -56,7 +56,7 @@ public final class PeerFactory {
       PeerId id,
       Configuration founders,
       Supplier<? extends StateMachine<?>> machine,
-      RaftSettings settings) {
+      PeerSettings settings) {
     return Behaviors.<RaftMessage>setup(
             context -> {
               warnIfOnWrongDispatcher(context, group, id);
@@ -93,7 +93,7 @@ public final class PeerFactory {
       PeerId id,
       Configuration founders,
       StateMachine<?> machine,
-      RaftSettings settings) {
+      PeerSettings settings) {
     if (founders.peers().size() == 1) {
       PeerStorage.requireNoLostGroup(system, group, founders.peers(), settings);
     }
@@ -136,7 +136,7 @@ public final class PeerFactory {
       PeerId id,
       Configuration founders,
       StateMachine<?> machine,
-      RaftSettings settings,
+      PeerSettings settings,
       PeerEnvironment environment,
       LongSupplier journalLoss) {
     return Behaviors.setup(
@@ -158,7 +158,7 @@ public final class PeerFactory {
       PeerId id,
       Configuration founders,
       StateMachine<?> machine,
-      RaftSettings settings,
+      PeerSettings settings,
       PeerEnvironment environment,
       LongSupplier journalLoss) {
     requireValidNameAndJournalConfig(system, group, settings);
@@ -188,7 +188,7 @@ public final class PeerFactory {
    * @throws WalException if the embedded journal cannot be opened
    */
   public static void validateAndOpenJournal(
-      ActorSystem<?> system, String group, StateMachine<?> machine, RaftSettings settings) {
+      ActorSystem<?> system, String group, StateMachine<?> machine, PeerSettings settings) {
     requireValidNameAndJournalConfig(system, group, settings);
     MetricsExtension.initialize(system);
     GuardedSnapshotFormat.of(system, machine); // Throws if the empty state can't be written.
@@ -209,7 +209,7 @@ public final class PeerFactory {
       PeerId self,
       Configuration founders,
       Supplier<? extends StateMachine<?>> machine,
-      RaftSettings settings) {
+      PeerSettings settings) {
     return Behaviors.setup(
         context -> {
           context.spawn(
@@ -221,7 +221,7 @@ public final class PeerFactory {
   }
 
   private static void requireValidNameAndJournalConfig(
-      ActorSystem<?> system, String group, RaftSettings settings) {
+      ActorSystem<?> system, String group, PeerSettings settings) {
     GROUP_NAME.require(group);
     JournalConfigCheck.requireSafeConfig(system, settings.wal().journalPluginId());
   }

@@ -7,10 +7,10 @@ import static java.util.stream.Collectors.toSet;
 
 import io.pekkoraft.PeerId;
 import io.pekkoraft.admin.GroupId;
+import io.pekkoraft.internal.common.settings.InternalLimits;
 import io.pekkoraft.internal.common.util.Ask;
 import io.pekkoraft.internal.common.util.Ask.Deadline;
 import io.pekkoraft.internal.common.util.ExtensionKey;
-import io.pekkoraft.internal.common.util.InternalLimits;
 import io.pekkoraft.internal.common.util.MessageBatcher;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
 import io.pekkoraft.internal.common.util.ShutdownPhases;

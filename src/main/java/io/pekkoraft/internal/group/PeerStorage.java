@@ -2,6 +2,7 @@ package io.pekkoraft.internal.group;
 
 import io.pekkoraft.PeerId;
 import io.pekkoraft.internal.common.files.DataDirectory;
+import io.pekkoraft.internal.common.settings.PeerSettings;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
 import io.pekkoraft.internal.raft.persistence.JournalEraser;
 import io.pekkoraft.internal.raft.persistence.PeerEvent;
@@ -11,7 +12,6 @@ import io.pekkoraft.internal.raft.rules.snapshot.SnapshotStorage;
 import io.pekkoraft.internal.raft.snapshotfile.FileSnapshotStorage;
 import io.pekkoraft.internal.raft.snapshotfile.WriteThrottle;
 import io.pekkoraft.internal.raft.wal.WalExtension;
-import io.pekkoraft.settings.RaftSettings;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.SortedSet;
@@ -39,11 +39,11 @@ public final class PeerStorage {
 
   private PeerStorage() {}
 
-  public static boolean usesEmbeddedJournal(RaftSettings settings) {
+  public static boolean usesEmbeddedJournal(PeerSettings settings) {
     return settings.wal().journalPluginId().equals(EMBEDDED_JOURNAL_PLUGIN_ID);
   }
 
-  static PeerPersistence persistenceOf(String group, PeerId id, RaftSettings settings) {
+  static PeerPersistence persistenceOf(String group, PeerId id, PeerSettings settings) {
     return new PeerPersistence(
         PeerPersistence.persistenceId(group, id),
         settings.wal().journalPluginId(),
@@ -53,17 +53,17 @@ public final class PeerStorage {
   /**
    * See {@link PeerPersistence#factory}. Only the embedded journal detects that it has lost writes.
    */
-  static LongSupplier journalLoss(ActorSystem<?> system, RaftSettings settings) {
+  static LongSupplier journalLoss(ActorSystem<?> system, PeerSettings settings) {
     return usesEmbeddedJournal(settings) ? () -> WalExtension.lastLoss(system) : () -> 0;
   }
 
-  static Path snapshotDirectory(String group, PeerId id, RaftSettings settings) {
+  static Path snapshotDirectory(String group, PeerId id, PeerSettings settings) {
     return Path.of(settings.snapshots().directory(), group, id.value());
   }
 
   /** Supplies the peer's snapshot storage. It is opened on first use, because opening it blocks. */
   public static Supplier<SnapshotStorage> snapshotsOf(
-      String group, PeerId id, RaftSettings settings) {
+      String group, PeerId id, PeerSettings settings) {
     return new Supplier<>() {
       private SnapshotStorage opened;
 
@@ -95,7 +95,7 @@ public final class PeerStorage {
       String group,
       PeerId self,
       SortedSet<PeerId> peers,
-      RaftSettings settings) {
+      PeerSettings settings) {
     if (!usesEmbeddedJournal(settings) || hasJournalOf(system, group, self)) {
       return;
     }
@@ -125,7 +125,7 @@ public final class PeerStorage {
    *     operator has accepted
    */
   public static void requireNoLostGroup(
-      ActorSystem<?> system, String group, SortedSet<PeerId> founders, RaftSettings settings) {
+      ActorSystem<?> system, String group, SortedSet<PeerId> founders, PeerSettings settings) {
     if (usesEmbeddedJournal(settings)
         && WalExtension.hasUnacceptedLoss(system)
         && founders.stream().noneMatch(founder -> hasJournalOf(system, group, founder))) {
@@ -154,7 +154,7 @@ public final class PeerStorage {
       ActorSystem<?> system,
       String group,
       PeerId peer,
-      RaftSettings settings,
+      PeerSettings settings,
       MovableStateMachine<?> machine) {
     var erased = new CompletableFuture<Done>();
     ((ExtendedActorSystem) system.classicSystem())
@@ -182,7 +182,7 @@ public final class PeerStorage {
       ActorSystem<?> system,
       String group,
       PeerId peer,
-      RaftSettings settings,
+      PeerSettings settings,
       Function<Recovered, List<PeerEvent>> edit) {
     return JournalEditor.edit(
         system, persistenceOf(group, peer, settings).factory(journalLoss(system, settings)), edit);

@@ -4,6 +4,7 @@ import io.pekkoraft.LogIndex;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.admin.LogPosition;
 import io.pekkoraft.admin.RaftStatus;
+import io.pekkoraft.internal.common.settings.PeerSettings;
 import io.pekkoraft.internal.common.util.ExtensionKey;
 import io.pekkoraft.internal.raft.protocol.SelfMessage;
 import io.pekkoraft.internal.raft.rules.snapshot.SnapshotException;
@@ -13,7 +14,6 @@ import io.pekkoraft.internal.raft.rules.snapshot.SnapshotStorage;
 import io.pekkoraft.internal.raft.snapshotfile.SnapshotDirectory;
 import io.pekkoraft.internal.transport.PeerKey;
 import io.pekkoraft.protocol.ClientMessage;
-import io.pekkoraft.settings.RaftSettings;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -66,7 +66,7 @@ public final class SnapshotExports implements Extension {
     return ID.apply(system);
   }
 
-  void register(String group, PeerId peer, RaftSettings settings) {
+  void register(String group, PeerId peer, PeerSettings settings) {
     directories.put(new PeerKey(group, peer), PeerStorage.snapshotDirectory(group, peer, settings));
   }
 

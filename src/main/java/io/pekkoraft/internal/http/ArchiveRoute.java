@@ -11,8 +11,8 @@ import io.pekkoraft.internal.common.util.Causes;
 import io.pekkoraft.internal.common.util.PersistenceIds;
 import io.pekkoraft.internal.eventstore.EventPage;
 import io.pekkoraft.internal.eventstore.SequenceConflict;
+import io.pekkoraft.internal.eventstore.client.StoredEventValue;
 import io.pekkoraft.store.javadsl.RaftStore;
-import io.pekkoraft.store.javadsl.StoredEntities;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -79,7 +79,7 @@ final class ArchiveRoute extends AdminDirectives {
           var entities = store.storedEntities(request.type());
           var page = copy.events(request.from().orElse(1L), PAGE_SIZE);
           var views =
-              StoredEntities.storedEvents(page).stream()
+              StoredEventValue.allOf(page).stream()
                   .map(event -> EntitiesRoute.view(event, entities))
                   .toList();
           return CompletableFuture.completedStage(

@@ -163,8 +163,7 @@ final class EntitiesRoute extends AdminDirectives {
     } catch (ApplicationFailure e) {
       unreadable = Optional.of(e.getMessage());
     }
-    var bytes = new byte[event.bytes().size()];
-    event.bytes().buffer().get(bytes);
+    var bytes = event.bytes().toArray();
     return new EventView(
         event.sequenceNr(),
         Optional.of(Long.toString(event.offset())),

@@ -17,7 +17,7 @@ import io.pekkoraft.internal.admin.api.GroupApi.Transferred;
 import io.pekkoraft.internal.admin.status.ClusterMonitor;
 import io.pekkoraft.javadsl.RaftAdmin;
 import io.pekkoraft.javadsl.RaftGroup;
-import io.pekkoraft.settings.RaftSettings;
+import io.pekkoraft.javadsl.RaftSettings;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.Comparator;

@@ -14,6 +14,7 @@ import io.pekkoraft.internal.admin.status.ClusterMonitor;
 import io.pekkoraft.internal.admin.status.RolloutLatch;
 import io.pekkoraft.internal.common.files.DataDirectory;
 import io.pekkoraft.internal.common.files.FormatMarker;
+import io.pekkoraft.internal.common.settings.PeerSettings;
 import io.pekkoraft.internal.common.util.Ask;
 import io.pekkoraft.internal.common.util.ClusterClock;
 import io.pekkoraft.internal.common.util.ExtensionKey;
@@ -42,7 +43,6 @@ import io.pekkoraft.internal.placement.StoreSettings;
 import io.pekkoraft.internal.placement.cluster.MembershipView;
 import io.pekkoraft.internal.placement.plan.PlacementTable;
 import io.pekkoraft.javadsl.RaftGroup;
-import io.pekkoraft.settings.RaftSettings;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -90,7 +90,7 @@ public final class Node implements Extension {
     reportStarting(system);
 
     // 1. The checks that need no open file.
-    var plain = RaftSettings.create(system);
+    var plain = PeerSettings.create(system);
     var settings = StoreSettings.of(system);
     var scrubSettings = Scrub.Settings.of(system);
     var archive = ArchiveSettings.of(system);
@@ -214,16 +214,16 @@ public final class Node implements Extension {
     }
   }
 
-  private static Optional<Integer> storedGroupCount(ActorSystem<?> system, RaftSettings raft) {
+  private static Optional<Integer> storedGroupCount(ActorSystem<?> system, PeerSettings raft) {
     return Placement.isClusterNode(system)
         ? ClusterPlacement.storedGroupCount(system)
         : LocalPlacement.storedGroupCount(system, raft);
   }
 
-  private static RaftSettings raftSettings(ActorSystem<?> system, int groupCount) {
+  private static PeerSettings raftSettings(ActorSystem<?> system, int groupCount) {
     var config = LogSize.sharedAmong(groupCount, DataDirectory.settingsOf(system));
     var after = SettingsReader.durationOrOff(config, "quiescence.after").orElse(QUIESCENT_AFTER);
-    return RaftSettings.create(
+    return PeerSettings.create(
         config.withValue(
             "quiescence.after", ConfigValueFactory.fromAnyRef(SettingsReader.text(after))));
   }

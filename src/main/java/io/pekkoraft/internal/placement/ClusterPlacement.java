@@ -145,7 +145,7 @@ public final class ClusterPlacement implements Placement {
                     cluster)),
             "raft-placement",
             RaftDispatchers.BLOCKING);
-    var lastWrites = new LastWrites(node, groups, entities.timeOf());
+    var lastWrites = new LastWrites(system, node, entities.timeOf());
     lastWrites.serve();
     operations =
         Optional.of(

@@ -3,9 +3,9 @@ package io.pekkoraft.internal.placement;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.pekkoraft.PeerId;
-import io.pekkoraft.admin.LogEntry;
-import io.pekkoraft.admin.PeerDetails;
-import io.pekkoraft.internal.placement.driver.GroupClients;
+import io.pekkoraft.internal.group.GroupPeers;
+import io.pekkoraft.internal.raft.protocol.PeerDetails;
+import io.pekkoraft.internal.raft.rules.log.LogEntry;
 import io.pekkoraft.internal.transport.node.RaftNode;
 import java.time.Duration;
 import java.time.Instant;
@@ -15,12 +15,16 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
+import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.pattern.StatusReply;
 
 /** Finds the time of the last write in a replica's log, on any node and without a leader. */
-record LastWrites(RaftNode node, GroupClients groups, Function<LogEntry, Optional<Long>> timeOf) {
+record LastWrites(ActorSystem<?> system, RaftNode node, Function<LogEntry, Optional<Long>> timeOf) {
   private static final String SERVICE = "raft-last-write/1";
   private static final Duration TIMEOUT = Duration.ofSeconds(2);
+
+  /** How many entries at the end of the log are searched. */
+  private static final int ENTRIES = 256;
 
   /** A request is the text {@code group/peer}. The reply is a time, or empty. */
   void serve() {
@@ -29,10 +33,7 @@ record LastWrites(RaftNode node, GroupClients groups, Function<LogEntry, Optiona
 
   private CompletionStage<StatusReply<byte[]>> answer(byte[] request) {
     var names = new String(request, UTF_8).split("/");
-    return groups
-        .of(names[0])
-        .admin()
-        .inspect(PeerId.of(names[1]), PeerDetails.MAX_ENTRIES, TIMEOUT)
+    return GroupPeers.inspect(system, names[0], PeerId.of(names[1]), ENTRIES, TIMEOUT)
         .thenApply(details -> details.flatMap(this::lastIn).map(Instant::toString).orElse(""))
         .thenApply(time -> StatusReply.success(time.getBytes(UTF_8)));
   }

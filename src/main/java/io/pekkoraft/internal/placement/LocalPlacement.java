@@ -6,6 +6,7 @@ import io.pekkoraft.admin.GroupCountMismatchException;
 import io.pekkoraft.admin.health.ReadinessProblem;
 import io.pekkoraft.internal.common.files.DataDirectory;
 import io.pekkoraft.internal.common.files.FormatMarker;
+import io.pekkoraft.internal.common.settings.PeerSettings;
 import io.pekkoraft.internal.common.util.Causes;
 import io.pekkoraft.internal.common.util.FormatVersions;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
@@ -16,7 +17,7 @@ import io.pekkoraft.internal.placement.plan.PlacementRules;
 import io.pekkoraft.internal.placement.plan.PlacementTable;
 import io.pekkoraft.internal.transport.node.RaftNode;
 import io.pekkoraft.javadsl.RaftGroup;
-import io.pekkoraft.settings.RaftSettings;
+import io.pekkoraft.javadsl.RaftSettings;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -63,7 +64,7 @@ public final class LocalPlacement implements Placement {
    * The number of groups that the WAL has, if it has any. The placement table confirms it later,
    * because it can be read only when its group runs.
    */
-  public static Optional<Integer> storedGroupCount(ActorSystem<?> system, RaftSettings raft) {
+  public static Optional<Integer> storedGroupCount(ActorSystem<?> system, PeerSettings raft) {
     var count = 0;
     while (PeerStorage.usesEmbeddedJournal(raft)
         && PeerStorage.hasJournalOf(system, Placement.groupName(count), PEER)) {
@@ -83,7 +84,8 @@ public final class LocalPlacement implements Placement {
       groups.add(
           number < founded
               ? spawn(name, setup.machine())
-              : RaftGroup.of(system, name, Set.copyOf(peers), setup.raft()));
+              : RaftGroup.of(
+                  system, name, Set.copyOf(peers), RaftSettings.create(setup.raft().config())));
     }
     StartupRequest.untilAnswered(system, this::readOrStoreTable)
         .thenCompose(this::activate)
@@ -133,7 +135,8 @@ public final class LocalPlacement implements Placement {
   }
 
   private RaftGroup spawn(String name, Supplier<? extends StateMachine<?>> machine) {
-    return RaftGroup.spawn(system, name, Set.copyOf(peers), machine, setup.raft());
+    return RaftGroup.spawn(
+        system, name, Set.copyOf(peers), machine, RaftSettings.create(setup.raft().config()));
   }
 
   public static PlacementTable firstTable(int groups) {

@@ -1,17 +1,17 @@
 package io.pekkoraft.internal.placement;
 
 import io.pekkoraft.PeerId;
-import io.pekkoraft.admin.LogEntry;
 import io.pekkoraft.admin.health.ReadinessProblem;
+import io.pekkoraft.internal.common.settings.PeerSettings;
 import io.pekkoraft.internal.group.MovableStateMachine;
 import io.pekkoraft.internal.placement.cluster.MembershipView;
 import io.pekkoraft.internal.placement.cluster.NodeRoster;
 import io.pekkoraft.internal.placement.plan.Eviction;
 import io.pekkoraft.internal.placement.plan.NodeIncarnation;
 import io.pekkoraft.internal.placement.plan.PlacementTable;
+import io.pekkoraft.internal.raft.rules.log.LogEntry;
 import io.pekkoraft.internal.transport.node.RaftNode;
 import io.pekkoraft.javadsl.RaftGroup;
-import io.pekkoraft.settings.RaftSettings;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -43,7 +43,7 @@ public interface Placement {
       int replicas,
       Supplier<MovableStateMachine<?>> machine,
       Function<LogEntry, Optional<Long>> timeOf,
-      RaftSettings raft) {}
+      PeerSettings raft) {}
 
   /** Whether the actor system is a node of a Pekko Cluster. */
   static boolean isClusterNode(ActorSystem<?> system) {

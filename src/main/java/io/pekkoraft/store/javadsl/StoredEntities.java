@@ -4,12 +4,11 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.pekkoraft.RaftException;
 import io.pekkoraft.RaftException.Overloaded;
 import io.pekkoraft.admin.StoredEvent;
+import io.pekkoraft.internal.common.util.Bytes;
 import io.pekkoraft.internal.common.util.Causes;
 import io.pekkoraft.internal.common.util.PersistenceIds;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
 import io.pekkoraft.internal.common.util.Slices;
-import io.pekkoraft.internal.eventstore.EventPage;
-import io.pekkoraft.internal.eventstore.EventRecord;
 import io.pekkoraft.internal.eventstore.EventRequest;
 import io.pekkoraft.internal.eventstore.EventRequest.DeleteEntity;
 import io.pekkoraft.internal.eventstore.EventRequest.Describe;
@@ -21,20 +20,18 @@ import io.pekkoraft.internal.eventstore.SequenceConflict;
 import io.pekkoraft.internal.eventstore.client.EventClient;
 import io.pekkoraft.internal.eventstore.client.IdListing;
 import io.pekkoraft.internal.eventstore.client.PayloadCodec;
+import io.pekkoraft.internal.eventstore.client.StoredEventValue;
 import io.pekkoraft.internal.node.RunningTypes;
 import io.pekkoraft.internal.placement.Placement;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.function.Predicate;
-import java.util.stream.IntStream;
 import org.apache.pekko.Done;
 import org.apache.pekko.actor.typed.ActorSystem;
-import org.apache.pekko.annotation.InternalApi;
 
 /**
  * Lists, reads and deletes the stored entities of one type, from any node. No handler runs, so the
@@ -98,12 +95,12 @@ public final class StoredEntities {
     requirePageSize(limit);
     return forCaller(
         ask(new Replay(prefix.concat(entityId), fromSequenceNr, Long.MAX_VALUE, limit))
-            .thenApply(StoredEntities::storedEvents));
+            .thenApply(StoredEventValue::allOf));
   }
 
   /** The event object, before event adapters. Throws the serializer's exception if it fails. */
   public Object deserialize(StoredEvent event) {
-    return codec.decode(new Payload(event.serializerId(), event.manifest(), event.bytes()));
+    return codec.decode(payloadOf(event));
   }
 
   /**
@@ -111,7 +108,7 @@ public final class StoredEntities {
    * only if the event is compressed; then this method throws like {@link #deserialize}.
    */
   public Optional<JsonNode> json(StoredEvent event) {
-    return codec.json(new Payload(event.serializerId(), event.manifest(), event.bytes()));
+    return codec.json(payloadOf(event));
   }
 
   /** The name of the group that stores an entity, whether or not it exists. */
@@ -231,24 +228,8 @@ public final class StoredEntities {
     return id.persistenceId().substring(prefix.length());
   }
 
-  @InternalApi
-  public static List<StoredEvent> storedEvents(EventPage page) {
-    return IntStream.range(0, page.events().size())
-        .mapToObj(index -> storedEvent(page.events().get(index), page.offsets().get(index)))
-        .toList();
-  }
-
-  private static StoredEvent storedEvent(EventRecord event, long offset) {
-    var payload = event.payload();
-    return new StoredEvent(
-        event.sequenceNr(),
-        offset,
-        Instant.ofEpochMilli(event.timestamp()),
-        payload.serializerId(),
-        payload.manifest(),
-        event.adapterManifest(),
-        payload.bytes(),
-        event.tags());
+  private static Payload payloadOf(StoredEvent event) {
+    return new Payload(event.serializerId(), event.manifest(), Bytes.wrap(event.bytes().toArray()));
   }
 
   private static void requirePageSize(int limit) {

@@ -2,15 +2,15 @@ package io.pekkoraft.tool.cli;
 
 import io.pekkoraft.PeerId;
 import io.pekkoraft.Term;
-import io.pekkoraft.admin.Bytes;
-import io.pekkoraft.admin.LogEntry;
 import io.pekkoraft.admin.LogPosition;
+import io.pekkoraft.internal.common.util.Bytes;
 import io.pekkoraft.internal.eventstore.replica.ReplicaSerializer;
 import io.pekkoraft.internal.raft.persistence.PeerEvent;
 import io.pekkoraft.internal.raft.persistence.PeerEvent.EntriesAppended;
 import io.pekkoraft.internal.raft.persistence.PeerPersistence;
 import io.pekkoraft.internal.raft.persistence.RecoveredState;
 import io.pekkoraft.internal.raft.rules.log.EntryBatch;
+import io.pekkoraft.internal.raft.rules.log.LogEntry;
 import io.pekkoraft.internal.raft.rules.membership.PeerIdentity;
 import io.pekkoraft.internal.raft.rules.snapshot.SnapshotMeta;
 import java.util.Optional;

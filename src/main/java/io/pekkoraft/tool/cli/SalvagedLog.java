@@ -2,10 +2,10 @@ package io.pekkoraft.tool.cli;
 
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.Term;
-import io.pekkoraft.admin.LogEntry;
 import io.pekkoraft.admin.LogPosition;
 import io.pekkoraft.internal.raft.persistence.PeerEvent;
 import io.pekkoraft.internal.raft.rules.log.EntryBatch;
+import io.pekkoraft.internal.raft.rules.log.LogEntry;
 import io.pekkoraft.internal.raft.rules.membership.PeerIdentity;
 import io.pekkoraft.internal.raft.rules.snapshot.SnapshotMeta;
 import java.util.ArrayList;

@@ -1,9 +1,9 @@
 package io.pekkoraft.tool.dashboard;
 
+import io.pekkoraft.internal.common.settings.PeerSettings;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
 import io.pekkoraft.internal.http.StaticFiles;
 import io.pekkoraft.javadsl.RaftGroup;
-import io.pekkoraft.settings.RaftSettings;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -53,7 +53,7 @@ public final class Dashboard {
 
   /** The dependencies of a {@link GroupObserver}. */
   record Setup(
-      RaftGroup group, boolean peerControls, RaftSettings raft, DashboardSettings settings) {}
+      RaftGroup group, boolean peerControls, PeerSettings raft, DashboardSettings settings) {}
 
   /**
    * Creates the route. The page also needs {@code /kv} and the routes of {@code RaftManagement}.
@@ -66,7 +66,7 @@ public final class Dashboard {
       RaftGroup group,
       boolean peerControls,
       Function<Object, Optional<String>> label) {
-    var raft = RaftSettings.create(system);
+    var raft = PeerSettings.create(system);
     return of(system, new Setup(group, peerControls, raft, DashboardSettings.DEFAULT), label);
   }
 

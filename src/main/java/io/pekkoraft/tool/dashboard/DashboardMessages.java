@@ -9,7 +9,7 @@ import io.pekkoraft.admin.RaftEvent.ConfigurationChanged;
 import io.pekkoraft.admin.RaftEvent.RoleChanged;
 import io.pekkoraft.internal.admin.api.AdminJson;
 import io.pekkoraft.internal.admin.api.GroupApi.GroupMembers;
-import io.pekkoraft.settings.RaftSettings;
+import io.pekkoraft.internal.common.settings.PeerSettings;
 import java.util.SortedSet;
 import org.apache.pekko.http.javadsl.model.sse.ServerSentEvent;
 
@@ -23,7 +23,7 @@ final class DashboardMessages {
    * The first message to a page: the group name, the features and the settings that the page needs.
    */
   static ServerSentEvent hello(
-      String group, boolean peerControls, RaftSettings raft, DashboardSettings settings) {
+      String group, boolean peerControls, PeerSettings raft, DashboardSettings settings) {
     var json =
         JSON.objectNode()
             .put("group", group)

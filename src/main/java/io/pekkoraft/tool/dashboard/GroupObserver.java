@@ -2,6 +2,7 @@ package io.pekkoraft.tool.dashboard;
 
 import io.pekkoraft.PeerId;
 import io.pekkoraft.admin.RaftEvent;
+import io.pekkoraft.internal.group.GroupPeers;
 import io.pekkoraft.internal.group.MessageListeners;
 import io.pekkoraft.javadsl.RaftAdmin;
 import io.pekkoraft.tool.dashboard.GroupStateJson.PeerView;
@@ -198,8 +199,8 @@ final class GroupObserver extends AbstractBehavior<GroupObserver.Message> {
   }
 
   private CompletionStage<PeerView> poll(PeerId peer) {
-    return admin
-        .inspect(peer, settings.logEntries(), INSPECT_TIMEOUT)
+    return GroupPeers.inspect(
+            getContext().getSystem(), groupName, peer, settings.logEntries(), INSPECT_TIMEOUT)
         .thenCompose(
             details ->
                 details

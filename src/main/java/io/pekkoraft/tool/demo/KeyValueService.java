@@ -4,7 +4,7 @@ import io.pekkoraft.PeerId;
 import io.pekkoraft.admin.RaftEvent;
 import io.pekkoraft.admin.management.RaftManagement;
 import io.pekkoraft.javadsl.RaftGroup;
-import io.pekkoraft.settings.RaftSettings;
+import io.pekkoraft.javadsl.RaftSettings;
 import io.pekkoraft.tool.dashboard.Dashboard;
 import java.util.Map;
 import java.util.Optional;

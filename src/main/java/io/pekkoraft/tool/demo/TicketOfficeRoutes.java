@@ -1,8 +1,8 @@
 package io.pekkoraft.tool.demo;
 
+import io.pekkoraft.internal.common.settings.PeerSettings;
 import io.pekkoraft.internal.http.RaftJson;
 import io.pekkoraft.internal.http.StaticFiles;
-import io.pekkoraft.settings.RaftSettings;
 import io.pekkoraft.tool.demo.Shows.Variant;
 import java.util.EnumSet;
 import java.util.List;
@@ -33,7 +33,7 @@ final class TicketOfficeRoutes {
    */
   static Route of(
       ActorSystem<?> system, Shows replicated, Optional<Shows> plain, boolean nodeControl) {
-    var timeout = RaftSettings.create(system).client().timeout();
+    var timeout = PeerSettings.create(system).client().timeout();
     var variants = EnumSet.of(Variant.REPLICATED);
     plain.ifPresent(shows -> variants.add(Variant.PLAIN));
     var route =

@@ -1,8 +1,8 @@
 package io.pekkoraft.tool.migration;
 
 import io.pekkoraft.RaftException.CommandRefused;
-import io.pekkoraft.admin.Bytes;
 import io.pekkoraft.internal.common.files.DataDirectory;
+import io.pekkoraft.internal.common.util.Bytes;
 import io.pekkoraft.internal.common.util.Namespace;
 import io.pekkoraft.internal.common.util.Slices;
 import io.pekkoraft.internal.eventstore.EventPage;

@@ -2,8 +2,8 @@ package io.pekkoraft.internal.eventstore;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.pekkoraft.admin.Bytes;
 import io.pekkoraft.internal.common.util.Ask;
+import io.pekkoraft.internal.common.util.Bytes;
 import io.pekkoraft.internal.common.util.Causes;
 import io.pekkoraft.internal.common.util.Slices;
 import io.pekkoraft.internal.eventstore.EventRequest.Append;

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.RaftException.OutcomeUnknown;
-import io.pekkoraft.settings.RaftSettings;
+import io.pekkoraft.internal.common.settings.PeerSettings;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
@@ -23,7 +23,7 @@ class CatchUpWaitTest {
                 kit.system(),
                 () -> CompletableFuture.completedStage(new TreeMap<>()),
                 PeerId.of("p1"),
-                RaftSettings.create(kit.system()).client())
+                PeerSettings.create(kit.system()).client())
             .whenCaughtUp();
 
     kit.shutdownTestKit();

@@ -6,7 +6,7 @@ import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.SumMachine;
 import io.pekkoraft.admin.Configuration;
-import io.pekkoraft.settings.RaftSettings;
+import io.pekkoraft.internal.common.settings.PeerSettings;
 import org.apache.pekko.Done;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.junit.jupiter.api.DisplayName;
@@ -28,7 +28,7 @@ class GroupGuardianTest {
                   peers,
                   Configuration.of(peers),
                   SumMachine::new,
-                  RaftSettings.create(kit.system())));
+                  PeerSettings.create(kit.system())));
       var earlierReplies = kit.<Done>createTestProbe();
       var lastStop = kit.<Done>createTestProbe();
 

@@ -3,7 +3,7 @@ package io.pekkoraft.internal.group;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.PeerId;
-import io.pekkoraft.settings.RaftSettings;
+import io.pekkoraft.internal.common.settings.PeerSettings;
 import java.lang.ref.WeakReference;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.junit.jupiter.api.DisplayName;
@@ -17,7 +17,7 @@ class LeaderRouterTest {
     try {
       var system = kit.system();
       var peers = new GroupPeers(system, "group", PeerId.setOf("p1"));
-      var router = new WeakReference<>(new LeaderRouter(peers, RaftSettings.create(system)));
+      var router = new WeakReference<>(new LeaderRouter(peers, PeerSettings.create(system)));
       kit.createTestProbe()
           .awaitAssert(
               () -> {

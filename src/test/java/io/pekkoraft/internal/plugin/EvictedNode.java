@@ -10,7 +10,7 @@ import io.pekkoraft.internal.placement.driver.PlacementGroup;
 import io.pekkoraft.internal.placement.plan.Eviction;
 import io.pekkoraft.internal.placement.plan.PlacementTable;
 import io.pekkoraft.javadsl.RaftGroup;
-import io.pekkoraft.settings.RaftSettings;
+import io.pekkoraft.javadsl.RaftSettings;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.PeerId;
+import io.pekkoraft.internal.common.settings.PeerSettings;
 import io.pekkoraft.internal.eventstore.replica.Mutations;
 import io.pekkoraft.internal.eventstore.replica.NodeStore;
 import io.pekkoraft.internal.eventstore.replica.ReplicaCommand.Batch;
@@ -14,7 +15,6 @@ import io.pekkoraft.internal.eventstore.replica.StoredReplica;
 import io.pekkoraft.internal.eventstore.rocksdb.RocksEngine;
 import io.pekkoraft.internal.group.PeerStorage;
 import io.pekkoraft.javadsl.RaftGroup;
-import io.pekkoraft.settings.RaftSettings;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -98,7 +98,7 @@ class EventStoreDirectoryTest {
                   system,
                   GROUP,
                   PEERS.first(),
-                  RaftSettings.create(system),
+                  PeerSettings.create(system),
                   new ReplicaStateMachine()));
         });
 

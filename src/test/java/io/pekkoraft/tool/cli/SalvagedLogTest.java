@@ -4,11 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.Term;
-import io.pekkoraft.admin.Bytes;
-import io.pekkoraft.admin.LogEntry;
 import io.pekkoraft.admin.LogPosition;
+import io.pekkoraft.internal.common.util.Bytes;
 import io.pekkoraft.internal.raft.persistence.PeerEvent;
 import io.pekkoraft.internal.raft.rules.log.EntryBatch;
+import io.pekkoraft.internal.raft.rules.log.LogEntry;
 import io.pekkoraft.internal.raft.rules.snapshot.SnapshotMeta;
 import java.util.Optional;
 import java.util.stream.LongStream;

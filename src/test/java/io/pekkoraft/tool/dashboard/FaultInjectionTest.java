@@ -10,7 +10,7 @@ import io.pekkoraft.SumMachine;
 import io.pekkoraft.SumMachine.Add;
 import io.pekkoraft.admin.RaftStatus;
 import io.pekkoraft.javadsl.RaftGroup;
-import io.pekkoraft.settings.RaftSettings;
+import io.pekkoraft.javadsl.RaftSettings;
 import java.time.Duration;
 import java.util.Optional;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;

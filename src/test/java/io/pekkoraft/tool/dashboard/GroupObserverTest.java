@@ -8,8 +8,9 @@ import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.Term;
 import io.pekkoraft.admin.RaftEvent;
+import io.pekkoraft.internal.common.settings.PeerSettings;
 import io.pekkoraft.javadsl.RaftGroup;
-import io.pekkoraft.settings.RaftSettings;
+import io.pekkoraft.javadsl.RaftSettings;
 import io.pekkoraft.tool.demo.KeyValue;
 import java.time.Duration;
 import java.util.List;
@@ -40,9 +41,12 @@ class GroupObserverTest {
       kit.spawn(GroupObserver.create(setup(), labels()));
 
   private Dashboard.Setup setup() {
-    var raft = RaftSettings.create(system);
+    var raft = PeerSettings.create(system);
     return new Dashboard.Setup(
-        RaftGroup.located(system, "kv", raft), false, raft, DashboardSettings.DEFAULT);
+        RaftGroup.located(system, "kv", RaftSettings.create(system)),
+        false,
+        raft,
+        DashboardSettings.DEFAULT);
   }
 
   private EntryLabels labels() {

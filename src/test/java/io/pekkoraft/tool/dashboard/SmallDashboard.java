@@ -1,7 +1,7 @@
 package io.pekkoraft.tool.dashboard;
 
+import io.pekkoraft.internal.common.settings.PeerSettings;
 import io.pekkoraft.javadsl.RaftGroup;
-import io.pekkoraft.settings.RaftSettings;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.function.Function;
@@ -19,7 +19,7 @@ public final class SmallDashboard {
   public static Route of(
       ActorSystem<?> system, RaftGroup group, Function<Object, Optional<String>> label) {
 
-    var setup = new Dashboard.Setup(group, true, RaftSettings.create(system), SETTINGS);
+    var setup = new Dashboard.Setup(group, true, PeerSettings.create(system), SETTINGS);
     return Dashboard.of(system, setup, label);
   }
 }

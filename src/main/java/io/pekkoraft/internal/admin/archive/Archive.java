@@ -3,12 +3,12 @@ package io.pekkoraft.internal.admin.archive;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.pekkoraft.admin.Bytes;
 import io.pekkoraft.admin.backup.BackupException;
 import io.pekkoraft.internal.admin.api.AdminJson;
 import io.pekkoraft.internal.admin.backup.BackupDirectory;
 import io.pekkoraft.internal.admin.objectstore.DirectoryStore;
 import io.pekkoraft.internal.admin.objectstore.ObjectStore;
+import io.pekkoraft.internal.common.util.Bytes;
 import io.pekkoraft.internal.common.util.FormatVersions;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;

@@ -2,11 +2,11 @@ package io.pekkoraft.internal.admin.archive;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.pekkoraft.admin.Bytes;
 import io.pekkoraft.admin.backup.BackupException;
 import io.pekkoraft.admin.backup.BackupInfo;
 import io.pekkoraft.internal.admin.api.AdminJson;
 import io.pekkoraft.internal.admin.backup.BackupDirectory;
+import io.pekkoraft.internal.common.util.Bytes;
 import io.pekkoraft.internal.common.util.ClusterClock;
 import io.pekkoraft.internal.common.util.Sha256;
 import java.time.Duration;

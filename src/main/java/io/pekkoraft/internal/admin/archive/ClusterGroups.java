@@ -1,7 +1,6 @@
 package io.pekkoraft.internal.admin.archive;
 
 import io.pekkoraft.PeerId;
-import io.pekkoraft.admin.Bytes;
 import io.pekkoraft.admin.RaftStatus;
 import io.pekkoraft.admin.backup.BackupInfo;
 import io.pekkoraft.internal.admin.api.AdminJson;
@@ -9,6 +8,7 @@ import io.pekkoraft.internal.admin.backup.BackupNode;
 import io.pekkoraft.internal.admin.backup.BackupSource;
 import io.pekkoraft.internal.admin.backup.ConsistentCut;
 import io.pekkoraft.internal.admin.backup.EventGroups;
+import io.pekkoraft.internal.common.util.Bytes;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
 import io.pekkoraft.internal.common.util.Slices;
 import io.pekkoraft.internal.eventstore.EventRequest.Watch;

@@ -1,7 +1,7 @@
 package io.pekkoraft.internal.admin.archive;
 
-import io.pekkoraft.admin.Bytes;
 import io.pekkoraft.admin.backup.BackupInfo;
+import io.pekkoraft.internal.common.util.Bytes;
 import io.pekkoraft.internal.eventstore.replica.Backlog;
 import io.pekkoraft.internal.eventstore.replica.BatchPosition;
 import io.pekkoraft.internal.eventstore.replica.Fence;

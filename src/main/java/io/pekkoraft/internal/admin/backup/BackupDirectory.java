@@ -2,12 +2,12 @@ package io.pekkoraft.internal.admin.backup;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
-import io.pekkoraft.admin.Bytes;
 import io.pekkoraft.admin.backup.BackupException;
 import io.pekkoraft.admin.backup.BackupInfo;
 import io.pekkoraft.admin.backup.BackupProgress;
 import io.pekkoraft.internal.admin.objectstore.DirectoryStore;
 import io.pekkoraft.internal.admin.objectstore.ObjectStore;
+import io.pekkoraft.internal.common.util.Bytes;
 import io.pekkoraft.internal.common.util.Sha256;
 import io.pekkoraft.internal.eventstore.replica.Mutations;
 import java.io.BufferedInputStream;

@@ -1,9 +1,9 @@
 package io.pekkoraft.internal.admin.backup;
 
 import io.pekkoraft.PeerId;
-import io.pekkoraft.admin.Bytes;
 import io.pekkoraft.internal.admin.api.AdminJson;
 import io.pekkoraft.internal.common.files.DataDirectory;
+import io.pekkoraft.internal.common.util.Bytes;
 import io.pekkoraft.internal.common.util.ClusterClock;
 import io.pekkoraft.internal.common.util.FormatVersions;
 import io.pekkoraft.internal.eventstore.replica.Fence;

@@ -1,8 +1,8 @@
 package io.pekkoraft.internal.admin.backup;
 
-import io.pekkoraft.admin.Bytes;
 import io.pekkoraft.internal.admin.api.AdminJson;
 import io.pekkoraft.internal.admin.backup.Frame.Kind;
+import io.pekkoraft.internal.common.util.Bytes;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
 import java.io.InputStream;
 import java.nio.ByteBuffer;

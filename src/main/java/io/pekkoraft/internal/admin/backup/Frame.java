@@ -2,8 +2,8 @@ package io.pekkoraft.internal.admin.backup;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.pekkoraft.admin.Bytes;
 import io.pekkoraft.admin.backup.BackupException;
+import io.pekkoraft.internal.common.util.Bytes;
 import io.pekkoraft.internal.raft.rules.snapshot.Checksum;
 import java.io.DataInputStream;
 import java.io.EOFException;

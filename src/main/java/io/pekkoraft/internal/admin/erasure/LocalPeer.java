@@ -82,8 +82,7 @@ record LocalPeer(ActorSystem<?> system, String group, PeerId id) {
   }
 
   boolean isDurable(LogIndex index) {
-    return peers()
-        .inspect(id, 0, TIMEOUT)
+    return GroupPeers.inspect(system, group, id, 0, TIMEOUT)
         .toCompletableFuture()
         .join()
         .orElseThrow(this::unavailable)

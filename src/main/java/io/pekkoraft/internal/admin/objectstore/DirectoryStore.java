@@ -1,7 +1,7 @@
 package io.pekkoraft.internal.admin.objectstore;
 
-import io.pekkoraft.admin.Bytes;
 import io.pekkoraft.internal.common.files.DataDirectory;
+import io.pekkoraft.internal.common.util.Bytes;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.channels.FileChannel;

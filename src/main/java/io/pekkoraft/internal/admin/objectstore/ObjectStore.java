@@ -1,7 +1,7 @@
 package io.pekkoraft.internal.admin.objectstore;
 
-import io.pekkoraft.admin.Bytes;
 import io.pekkoraft.admin.backup.BackupException;
+import io.pekkoraft.internal.common.util.Bytes;
 import io.pekkoraft.internal.common.util.OptionalDependency;
 import java.io.IOException;
 import java.io.InputStream;

@@ -1,6 +1,6 @@
 package io.pekkoraft.internal.entity.region;
 
-import io.pekkoraft.admin.Bytes;
+import io.pekkoraft.internal.common.util.Bytes;
 import io.pekkoraft.internal.raft.serialization.PekkoCommandCodec;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;

@@ -2,8 +2,8 @@ package io.pekkoraft.internal.entity.region;
 
 import io.pekkoraft.RaftException.CommandRefused;
 import io.pekkoraft.RaftException.ResultLost;
-import io.pekkoraft.admin.Bytes;
 import io.pekkoraft.internal.common.pekko.ReplyProxy;
+import io.pekkoraft.internal.common.util.Bytes;
 import io.pekkoraft.internal.raft.serialization.PekkoCommandCodec;
 import java.nio.ByteBuffer;
 import java.time.Duration;

@@ -3,6 +3,7 @@ package io.pekkoraft.internal.eventstore.client;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.RaftException.OutcomeUnknown;
 import io.pekkoraft.internal.common.pekko.Mailboxes;
+import io.pekkoraft.internal.common.settings.PeerSettings;
 import io.pekkoraft.internal.common.util.Ask;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
 import io.pekkoraft.internal.common.util.Slices;
@@ -12,7 +13,6 @@ import io.pekkoraft.internal.group.GroupPeers;
 import io.pekkoraft.internal.group.client.ClientSetup;
 import io.pekkoraft.internal.placement.Placement;
 import io.pekkoraft.internal.placement.plan.NodeIncarnation;
-import io.pekkoraft.settings.RaftSettings;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -40,7 +40,7 @@ public final class EventRouter implements EventClient {
    * @param writers those of this node, by the numbers of their groups
    */
   public EventRouter(
-      ActorSystem<?> system, Placement placement, RaftSettings raft, List<EventWriter> writers) {
+      ActorSystem<?> system, Placement placement, PeerSettings raft, List<EventWriter> writers) {
     this.ask = Ask.in(system);
     this.placement = placement;
     placement.placed().thenRun(() -> isPlaced = true);
@@ -55,7 +55,7 @@ public final class EventRouter implements EventClient {
     }
   }
 
-  private ClientSetup setupOf(ActorSystem<?> system, int group, RaftSettings raft) {
+  private ClientSetup setupOf(ActorSystem<?> system, int group, PeerSettings raft) {
     var name = Placement.groupName(group);
     return new ClientSetup(
         name,

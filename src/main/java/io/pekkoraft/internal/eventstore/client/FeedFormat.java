@@ -1,6 +1,6 @@
 package io.pekkoraft.internal.eventstore.client;
 
-import io.pekkoraft.admin.Bytes;
+import io.pekkoraft.internal.common.util.Bytes;
 import io.pekkoraft.internal.eventstore.FeedPage;
 import io.pekkoraft.internal.eventstore.FeedPage.Entry;
 import io.pekkoraft.internal.eventstore.Payload;

@@ -4,7 +4,7 @@ import static io.pekkoraft.internal.eventstore.client.MultipartCall.MARK;
 import static io.pekkoraft.internal.eventstore.client.MultipartCall.PART_BYTES;
 
 import io.pekkoraft.RaftException.Overloaded;
-import io.pekkoraft.admin.Bytes;
+import io.pekkoraft.internal.common.util.Bytes;
 import io.pekkoraft.internal.eventstore.RecordInput;
 import io.pekkoraft.internal.eventstore.RecordOutput;
 import io.pekkoraft.internal.eventstore.SizeLimit;

@@ -3,7 +3,7 @@ package io.pekkoraft.internal.eventstore.client;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.RaftException;
 import io.pekkoraft.internal.common.pekko.ResumeOnFailure;
-import io.pekkoraft.internal.common.util.InternalLimits;
+import io.pekkoraft.internal.common.settings.InternalLimits;
 import io.pekkoraft.internal.eventstore.Workload;
 import io.pekkoraft.internal.group.client.ClientEvent.PeerReply;
 import io.pekkoraft.internal.group.client.ClientSetup;

@@ -1,6 +1,6 @@
 package io.pekkoraft.internal.eventstore.replica;
 
-import io.pekkoraft.admin.Bytes;
+import io.pekkoraft.internal.common.util.Bytes;
 import io.pekkoraft.internal.eventstore.RecordInput;
 import io.pekkoraft.internal.eventstore.RecordOutput;
 import java.util.Arrays;

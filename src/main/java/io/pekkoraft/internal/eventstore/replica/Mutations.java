@@ -1,6 +1,6 @@
 package io.pekkoraft.internal.eventstore.replica;
 
-import io.pekkoraft.admin.Bytes;
+import io.pekkoraft.internal.common.util.Bytes;
 import io.pekkoraft.internal.common.util.ClockReading;
 import java.nio.ByteBuffer;
 import java.util.List;

@@ -1,7 +1,7 @@
 package io.pekkoraft.internal.eventstore.replica;
 
-import io.pekkoraft.admin.Bytes;
 import io.pekkoraft.admin.GroupId;
+import io.pekkoraft.internal.common.util.Bytes;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;

@@ -1,8 +1,8 @@
 package io.pekkoraft.internal.eventstore.replica;
 
 import io.pekkoraft.PeerId;
-import io.pekkoraft.admin.Bytes;
 import io.pekkoraft.admin.GroupId;
+import io.pekkoraft.internal.common.util.Bytes;
 import io.pekkoraft.internal.raft.persistence.DiskState;
 import io.pekkoraft.internal.raft.rules.snapshot.CopyCursor;
 import java.io.IOException;

@@ -1,6 +1,6 @@
 package io.pekkoraft.internal.eventstore.replica;
 
-import io.pekkoraft.admin.Bytes;
+import io.pekkoraft.internal.common.util.Bytes;
 
 /**
  * The data of a replica after one batch, to be read once from its first key to its last. Until it

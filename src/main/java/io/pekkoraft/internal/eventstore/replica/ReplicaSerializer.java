@@ -1,10 +1,10 @@
 package io.pekkoraft.internal.eventstore.replica;
 
-import io.pekkoraft.admin.Bytes;
-import io.pekkoraft.admin.LogEntry;
+import io.pekkoraft.internal.common.util.Bytes;
 import io.pekkoraft.internal.eventstore.replica.ReplicaCommand.Batch;
 import io.pekkoraft.internal.eventstore.replica.ReplicaCommand.Claim;
 import io.pekkoraft.internal.eventstore.replica.ReplicaCommand.ReadFence;
+import io.pekkoraft.internal.raft.rules.log.LogEntry;
 import io.pekkoraft.internal.raft.serialization.ManifestSerializer;
 import io.pekkoraft.internal.raft.serialization.PekkoCommandCodec;
 import java.io.IOException;

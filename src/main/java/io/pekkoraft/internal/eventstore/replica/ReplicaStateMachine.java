@@ -6,12 +6,12 @@ import io.pekkoraft.PeerId;
 import io.pekkoraft.QueryHandler;
 import io.pekkoraft.SnapshotFormat;
 import io.pekkoraft.admin.GroupId;
+import io.pekkoraft.internal.common.settings.PeerSettings;
 import io.pekkoraft.internal.eventstore.replica.ReplicaCommand.Batch;
 import io.pekkoraft.internal.eventstore.replica.ReplicaCommand.Claim;
 import io.pekkoraft.internal.eventstore.replica.ReplicaCommand.ReadFence;
 import io.pekkoraft.internal.group.MovableStateMachine;
 import io.pekkoraft.internal.raft.persistence.DiskState;
-import io.pekkoraft.settings.RaftSettings;
 import java.util.Optional;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.serialization.Serialization;
@@ -28,7 +28,7 @@ public final class ReplicaStateMachine extends MovableStateMachine<Fence> {
   private Optional<Quarantine> quarantine;
 
   /** The largest {@link Mutations#size} of a batch. */
-  public static int maxBatchBytes(RaftSettings settings) {
+  public static int maxBatchBytes(PeerSettings settings) {
     var limits = settings.proposals();
     return (int)
             Math.min(

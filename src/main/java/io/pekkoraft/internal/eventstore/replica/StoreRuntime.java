@@ -2,12 +2,12 @@ package io.pekkoraft.internal.eventstore.replica;
 
 import io.pekkoraft.internal.common.files.DataDirectory;
 import io.pekkoraft.internal.common.files.FormatMarker;
+import io.pekkoraft.internal.common.settings.PeerSettings;
 import io.pekkoraft.internal.common.util.OptionalDependency;
 import io.pekkoraft.internal.eventstore.Workload;
 import io.pekkoraft.internal.eventstore.rocksdb.RocksEngine;
 import io.pekkoraft.internal.eventstore.rocksdb.StorageEngine;
 import io.pekkoraft.internal.raft.persistence.MemoryBudget;
-import io.pekkoraft.settings.RaftSettings;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -55,7 +55,7 @@ final class StoreRuntime {
     var config = system.settings().config();
     this.system = system;
     this.directory =
-        JOURNALS_IN_MEMORY.contains(RaftSettings.create(system).wal().journalPluginId())
+        JOURNALS_IN_MEMORY.contains(PeerSettings.create(system).wal().journalPluginId())
             ? Optional.empty()
             : Optional.of(Path.of(DataDirectory.of(system), StorageEngine.DIRECTORY));
     this.minFreeBytes =

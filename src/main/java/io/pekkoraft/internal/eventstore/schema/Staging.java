@@ -1,7 +1,7 @@
 package io.pekkoraft.internal.eventstore.schema;
 
 import io.pekkoraft.RaftException.CommandRefused;
-import io.pekkoraft.admin.Bytes;
+import io.pekkoraft.internal.common.util.Bytes;
 import io.pekkoraft.internal.eventstore.RecordInput;
 import io.pekkoraft.internal.eventstore.RecordOutput;
 import io.pekkoraft.internal.eventstore.replica.Mutations;

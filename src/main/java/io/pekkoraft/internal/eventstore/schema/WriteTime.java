@@ -1,7 +1,7 @@
 package io.pekkoraft.internal.eventstore.schema;
 
-import io.pekkoraft.admin.LogEntry;
 import io.pekkoraft.internal.eventstore.replica.ReplicaSerializer;
+import io.pekkoraft.internal.raft.rules.log.LogEntry;
 import java.util.ArrayList;
 import java.util.Optional;
 

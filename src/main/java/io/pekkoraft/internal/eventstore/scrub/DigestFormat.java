@@ -1,7 +1,7 @@
 package io.pekkoraft.internal.eventstore.scrub;
 
 import io.pekkoraft.PeerId;
-import io.pekkoraft.admin.Bytes;
+import io.pekkoraft.internal.common.util.Bytes;
 import io.pekkoraft.internal.eventstore.RecordInput;
 import io.pekkoraft.internal.eventstore.RecordOutput;
 import io.pekkoraft.internal.eventstore.replica.PinnedView.Digest;

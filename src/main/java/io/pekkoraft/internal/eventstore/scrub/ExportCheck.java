@@ -1,6 +1,6 @@
 package io.pekkoraft.internal.eventstore.scrub;
 
-import io.pekkoraft.admin.Bytes;
+import io.pekkoraft.internal.common.util.Bytes;
 import io.pekkoraft.internal.eventstore.replica.StoreException;
 import io.pekkoraft.internal.eventstore.scrub.ReplicaComparison.Span;
 import java.time.Duration;

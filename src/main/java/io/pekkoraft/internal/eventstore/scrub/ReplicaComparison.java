@@ -2,7 +2,7 @@ package io.pekkoraft.internal.eventstore.scrub;
 
 import io.pekkoraft.PeerId;
 import io.pekkoraft.RaftException;
-import io.pekkoraft.admin.Bytes;
+import io.pekkoraft.internal.common.util.Bytes;
 import io.pekkoraft.internal.common.util.ClusterClock;
 import io.pekkoraft.internal.eventstore.replica.NodeStore;
 import io.pekkoraft.internal.eventstore.replica.PinnedView;

@@ -4,13 +4,13 @@ import io.pekkoraft.PeerId;
 import io.pekkoraft.admin.RaftEvent.RoleChanged;
 import io.pekkoraft.admin.RaftStatus;
 import io.pekkoraft.internal.common.pekko.Mailboxes;
+import io.pekkoraft.internal.common.settings.PeerSettings;
 import io.pekkoraft.internal.common.util.ClusterClock;
 import io.pekkoraft.internal.common.util.LogicalClock;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
 import io.pekkoraft.internal.eventstore.replica.ReplicaStateMachine;
 import io.pekkoraft.internal.placement.plan.Eviction;
 import io.pekkoraft.internal.raft.persistence.MemoryBudget;
-import io.pekkoraft.settings.RaftSettings;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.function.IntSupplier;
@@ -35,7 +35,7 @@ public final class EventWriters {
   public static List<EventWriter> start(
       ActorSystem<?> system,
       List<String> groups,
-      RaftSettings raft,
+      PeerSettings raft,
       ClusterClock time,
       int cores,
       IntSupplier activeFormat,

@@ -1,7 +1,7 @@
 package io.pekkoraft.internal.group.client;
 
 import io.pekkoraft.PeerId;
-import io.pekkoraft.settings.RaftSettings;
+import io.pekkoraft.internal.common.settings.PeerSettings;
 import java.util.List;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
@@ -17,7 +17,7 @@ import java.util.random.RandomGenerator;
 public record ClientSetup(
     String group,
     Supplier<List<PeerId>> peers,
-    RaftSettings settings,
+    PeerSettings settings,
     PeerTransport transport,
     LongSupplier nanoTime,
     RandomGenerator random) {}

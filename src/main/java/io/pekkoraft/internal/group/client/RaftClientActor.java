@@ -1,14 +1,14 @@
 package io.pekkoraft.internal.group.client;
 
 import io.pekkoraft.RaftException.Overloaded;
-import io.pekkoraft.internal.common.util.InternalLimits;
+import io.pekkoraft.internal.common.settings.InternalLimits;
+import io.pekkoraft.internal.common.settings.PeerSettings;
 import io.pekkoraft.internal.group.client.ClientEvent.PeerReply;
 import io.pekkoraft.internal.group.client.ClientEvent.TimerKey;
 import io.pekkoraft.protocol.RaftClientRequest;
 import io.pekkoraft.protocol.RaftClientRequest.Close;
 import io.pekkoraft.protocol.RaftClientRequest.Propose;
 import io.pekkoraft.protocol.RaftClientRequest.Read;
-import io.pekkoraft.settings.RaftSettings;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -32,7 +32,7 @@ public final class RaftClientActor extends AbstractBehavior<Object> {
 
   private final TimerScheduler<Object> timers;
   private final ClientSetup setup;
-  private final RaftSettings.Client settings;
+  private final PeerSettings.Client settings;
   private final int maxPending;
   private final RequestRetrier requests;
   private final ClientSession session;

@@ -4,12 +4,13 @@ import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.admin.RaftStatus;
 import io.pekkoraft.admin.VersionedConfiguration;
 import io.pekkoraft.internal.common.files.DataDirectory;
+import io.pekkoraft.internal.common.settings.PeerSettings;
 import io.pekkoraft.internal.group.GroupPeers;
 import io.pekkoraft.internal.group.PeerRegistry;
 import io.pekkoraft.internal.placement.plan.PlacementTable;
 import io.pekkoraft.internal.transport.PeerLocator;
 import io.pekkoraft.javadsl.RaftGroup;
-import io.pekkoraft.settings.RaftSettings;
+import io.pekkoraft.javadsl.RaftSettings;
 import java.util.Collection;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
@@ -21,16 +22,16 @@ import org.apache.pekko.actor.typed.ActorSystem;
 public final class GroupClients {
   private final ActorSystem<?> system;
   private final PeerLocator locator;
-  private final RaftSettings eventGroupSettings;
-  private final RaftSettings placementSettings;
+  private final PeerSettings eventGroupSettings;
+  private final PeerSettings placementSettings;
   private final ConcurrentMap<String, RaftGroup> groups = new ConcurrentHashMap<>();
 
-  public GroupClients(ActorSystem<?> system, PeerLocator locator, RaftSettings eventGroupSettings) {
+  public GroupClients(ActorSystem<?> system, PeerLocator locator, PeerSettings eventGroupSettings) {
     this.system = system;
     this.locator = locator;
     this.eventGroupSettings = eventGroupSettings;
     this.placementSettings =
-        RaftSettings.create(
+        PeerSettings.create(
             ConfigFactory.parseString("quiescence.after = off")
                 .withFallback(DataDirectory.settingsOf(system)));
   }
@@ -40,7 +41,7 @@ public final class GroupClients {
    * driver runs with that group's leader, so if the leader stopped, no request would wake the
    * group.
    */
-  public RaftSettings settingsOf(String group) {
+  public PeerSettings settingsOf(String group) {
     return group.equals(PlacementTable.GROUP) ? placementSettings : eventGroupSettings;
   }
 
@@ -48,9 +49,9 @@ public final class GroupClients {
     return groups.computeIfAbsent(group, name -> newClient(name, settingsOf(name)));
   }
 
-  private RaftGroup newClient(String group, RaftSettings settings) {
+  private RaftGroup newClient(String group, PeerSettings settings) {
     PeerRegistry.get(system).useLocator(group, locator);
-    return RaftGroup.located(system, group, settings);
+    return RaftGroup.located(system, group, RaftSettings.create(settings.config()));
   }
 
   /**

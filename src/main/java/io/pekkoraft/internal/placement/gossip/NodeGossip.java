@@ -1,6 +1,6 @@
 package io.pekkoraft.internal.placement.gossip;
 
-import io.pekkoraft.admin.Bytes;
+import io.pekkoraft.internal.common.util.Bytes;
 import io.pekkoraft.internal.placement.plan.PlacementSerializable;
 import io.pekkoraft.internal.placement.plan.PlacementTable;
 import io.pekkoraft.internal.raft.serialization.PekkoCommandCodec;

@@ -7,6 +7,7 @@ import io.pekkoraft.Term;
 import io.pekkoraft.admin.GroupId;
 import io.pekkoraft.admin.Incarnation;
 import io.pekkoraft.admin.LogPosition;
+import io.pekkoraft.internal.common.settings.PeerSettings;
 import io.pekkoraft.internal.group.JournalEditor;
 import io.pekkoraft.internal.group.MovableStateMachine;
 import io.pekkoraft.internal.group.NewGroup;
@@ -24,7 +25,6 @@ import io.pekkoraft.internal.raft.rules.snapshot.SnapshotException;
 import io.pekkoraft.internal.raft.rules.snapshot.SnapshotStorage;
 import io.pekkoraft.internal.raft.serialization.PekkoCommandCodec;
 import io.pekkoraft.internal.raft.snapshotfile.SnapshotInputStream;
-import io.pekkoraft.settings.RaftSettings;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.Optional;
@@ -39,7 +39,7 @@ import org.slf4j.LoggerFactory;
  * The rebuild takes effect with one write to the journal, and can be repeated until then.
  */
 record ReplicaRebuild(
-    ActorSystem<?> system, String group, PeerId peer, RaftSettings settings, GroupId newGroup) {
+    ActorSystem<?> system, String group, PeerId peer, PeerSettings settings, GroupId newGroup) {
   private static final Logger LOG = LoggerFactory.getLogger(ReplicaRebuild.class);
 
   /**

@@ -2,7 +2,6 @@ package io.pekkoraft.internal.raft.leader;
 
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.PeerId;
-import io.pekkoraft.admin.LogEntry;
 import io.pekkoraft.internal.raft.peer.Outbox;
 import io.pekkoraft.internal.raft.peer.PeerSnapshots;
 import io.pekkoraft.internal.raft.peer.PeerState;
@@ -11,6 +10,7 @@ import io.pekkoraft.internal.raft.protocol.PeerMessage.EntryMissing;
 import io.pekkoraft.internal.raft.protocol.PeerMessage.RepairReply;
 import io.pekkoraft.internal.raft.protocol.PeerMessage.RepairRequest;
 import io.pekkoraft.internal.raft.protocol.PeerMessage.SnapshotRequest;
+import io.pekkoraft.internal.raft.rules.log.LogEntry;
 import java.util.Map;
 import java.util.TreeMap;
 

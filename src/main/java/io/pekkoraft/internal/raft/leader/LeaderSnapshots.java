@@ -2,7 +2,7 @@ package io.pekkoraft.internal.raft.leader;
 
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.PeerId;
-import io.pekkoraft.admin.Bytes;
+import io.pekkoraft.internal.common.util.Bytes;
 import io.pekkoraft.internal.raft.peer.Outbox;
 import io.pekkoraft.internal.raft.peer.PeerContext;
 import io.pekkoraft.internal.raft.peer.PeerSnapshots;

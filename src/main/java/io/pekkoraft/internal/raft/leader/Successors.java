@@ -4,7 +4,7 @@ import io.pekkoraft.PeerId;
 import io.pekkoraft.internal.raft.peer.LeaderContact;
 import io.pekkoraft.internal.raft.peer.PeerContext;
 import io.pekkoraft.internal.raft.peer.PeerState;
-import io.pekkoraft.settings.RaftSettings.Leadership;
+import io.pekkoraft.internal.common.settings.PeerSettings.Leadership;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;

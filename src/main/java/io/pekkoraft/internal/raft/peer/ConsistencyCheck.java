@@ -1,9 +1,9 @@
 package io.pekkoraft.internal.raft.peer;
 
 import io.pekkoraft.LogIndex;
-import io.pekkoraft.admin.LogEntry;
 import io.pekkoraft.internal.raft.persistence.SnapshotWriter;
 import io.pekkoraft.internal.raft.rules.apply.Applier;
+import io.pekkoraft.internal.raft.rules.log.LogEntry;
 import org.slf4j.event.Level;
 
 /**

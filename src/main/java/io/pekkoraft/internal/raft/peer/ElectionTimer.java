@@ -1,10 +1,10 @@
 package io.pekkoraft.internal.raft.peer;
 
-import io.pekkoraft.admin.PeerDetails.Countdown;
+import io.pekkoraft.internal.common.settings.ElectionTimeout;
+import io.pekkoraft.internal.raft.protocol.PeerDetails.Countdown;
 import io.pekkoraft.internal.raft.protocol.SelfMessage;
 import io.pekkoraft.internal.raft.rules.election.MailboxClock;
 import io.pekkoraft.protocol.RaftMessage;
-import io.pekkoraft.settings.ElectionTimeout;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.function.IntSupplier;

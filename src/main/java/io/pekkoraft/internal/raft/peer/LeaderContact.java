@@ -2,10 +2,10 @@ package io.pekkoraft.internal.raft.peer;
 
 import io.pekkoraft.PeerId;
 import io.pekkoraft.Term;
+import io.pekkoraft.internal.common.settings.ElectionTimeout;
+import io.pekkoraft.internal.common.settings.PeerSettings;
 import io.pekkoraft.internal.raft.rules.election.MailboxClock;
 import io.pekkoraft.internal.raft.rules.election.RecentDelays;
-import io.pekkoraft.settings.ElectionTimeout;
-import io.pekkoraft.settings.RaftSettings;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.function.LongSupplier;
@@ -16,7 +16,7 @@ import java.util.function.LongSupplier;
  */
 public final class LeaderContact {
   private final PeerState state;
-  private final RaftSettings settings;
+  private final PeerSettings settings;
   private final MailboxClock clock;
   private final RecentDelays recentDelays = new RecentDelays();
 
@@ -40,7 +40,7 @@ public final class LeaderContact {
   /**
    * @param grace the usual delay of a timer on an idle machine
    */
-  LeaderContact(PeerState state, RaftSettings settings, LongSupplier nanoTime, Duration grace) {
+  LeaderContact(PeerState state, PeerSettings settings, LongSupplier nanoTime, Duration grace) {
     this.state = state;
     this.settings = settings;
     this.clock = new MailboxClock(nanoTime, grace, this::recordDelay);

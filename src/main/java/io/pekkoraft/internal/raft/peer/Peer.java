@@ -1,7 +1,7 @@
 package io.pekkoraft.internal.raft.peer;
 
 import io.pekkoraft.Term;
-import io.pekkoraft.internal.common.util.InternalLimits;
+import io.pekkoraft.internal.common.settings.InternalLimits;
 import io.pekkoraft.internal.raft.persistence.DiskState;
 import io.pekkoraft.internal.raft.persistence.MemoryBudget;
 import io.pekkoraft.internal.raft.persistence.PeerEventWriter;

@@ -5,13 +5,13 @@ import io.pekkoraft.SnapshotFormat;
 import io.pekkoraft.admin.Configuration;
 import io.pekkoraft.admin.RaftEvent;
 import io.pekkoraft.admin.RaftMetrics;
+import io.pekkoraft.internal.common.settings.PeerSettings;
 import io.pekkoraft.internal.raft.persistence.DiskState;
 import io.pekkoraft.internal.raft.persistence.MemoryBudget;
 import io.pekkoraft.internal.raft.protocol.PeerFailureDetector;
 import io.pekkoraft.internal.raft.protocol.SelfMessage;
 import io.pekkoraft.internal.raft.rules.apply.CommandCodec;
 import io.pekkoraft.protocol.RaftMessage;
-import io.pekkoraft.settings.RaftSettings;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.random.RandomGenerator;
@@ -51,7 +51,7 @@ public final class PeerContext {
     return actor;
   }
 
-  public RaftSettings settings() {
+  public PeerSettings settings() {
     return setup.settings();
   }
 

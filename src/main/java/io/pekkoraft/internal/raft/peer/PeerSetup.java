@@ -6,6 +6,7 @@ import io.pekkoraft.StateMachine;
 import io.pekkoraft.admin.Configuration;
 import io.pekkoraft.admin.RaftEvent;
 import io.pekkoraft.admin.RaftMetrics;
+import io.pekkoraft.internal.common.settings.PeerSettings;
 import io.pekkoraft.internal.raft.persistence.DiskState;
 import io.pekkoraft.internal.raft.persistence.MemoryBudget;
 import io.pekkoraft.internal.raft.persistence.OnDiskStateMachine;
@@ -14,7 +15,6 @@ import io.pekkoraft.internal.raft.protocol.PeerFailureDetector;
 import io.pekkoraft.internal.raft.protocol.PeerNetwork;
 import io.pekkoraft.internal.raft.rules.apply.CommandCodec;
 import io.pekkoraft.internal.raft.rules.snapshot.SnapshotStorage;
-import io.pekkoraft.settings.RaftSettings;
 import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
@@ -36,7 +36,7 @@ public record PeerSetup(
     String group,
     PeerId id,
     Configuration founders,
-    RaftSettings settings,
+    PeerSettings settings,
     StateMachine<?> machine,
     CommandCodec codec,
     SnapshotFormat<?> format,

@@ -1,6 +1,6 @@
 package io.pekkoraft.internal.raft.persistence;
 
-import io.pekkoraft.admin.Bytes;
+import io.pekkoraft.internal.common.util.Bytes;
 import io.pekkoraft.internal.raft.rules.snapshot.Checksum;
 import io.pekkoraft.internal.raft.rules.snapshot.SnapshotException;
 import io.pekkoraft.internal.raft.rules.snapshot.SnapshotMeta;

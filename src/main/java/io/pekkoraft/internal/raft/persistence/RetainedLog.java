@@ -2,12 +2,12 @@ package io.pekkoraft.internal.raft.persistence;
 
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.Term;
-import io.pekkoraft.admin.LogEntry;
 import io.pekkoraft.admin.LogPosition;
 import io.pekkoraft.internal.raft.persistence.PeerEvent.Compacted;
 import io.pekkoraft.internal.raft.persistence.PeerEvent.EntriesAppended;
 import io.pekkoraft.internal.raft.persistence.PeerEvent.GroupForced;
 import io.pekkoraft.internal.raft.persistence.PeerEvent.LogTruncated;
+import io.pekkoraft.internal.raft.rules.log.LogEntry;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Optional;

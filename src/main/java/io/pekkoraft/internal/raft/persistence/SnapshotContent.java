@@ -1,7 +1,7 @@
 package io.pekkoraft.internal.raft.persistence;
 
 import io.pekkoraft.SnapshotFormat;
-import io.pekkoraft.admin.Bytes;
+import io.pekkoraft.internal.common.util.Bytes;
 import io.pekkoraft.internal.raft.protocol.SnapshotProgress.State;
 import io.pekkoraft.internal.raft.rules.apply.Applier.CapturedState;
 import io.pekkoraft.internal.raft.rules.session.SessionTable;

@@ -2,8 +2,8 @@ package io.pekkoraft.internal.raft.persistence;
 
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.SnapshotFormat;
-import io.pekkoraft.admin.Bytes;
 import io.pekkoraft.admin.LogPosition;
+import io.pekkoraft.internal.common.util.Bytes;
 import io.pekkoraft.internal.common.util.Causes;
 import io.pekkoraft.internal.raft.protocol.SelfMessage;
 import io.pekkoraft.internal.raft.protocol.SnapshotProgress.Appended;

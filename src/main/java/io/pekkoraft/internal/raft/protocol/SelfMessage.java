@@ -9,6 +9,7 @@ import io.pekkoraft.internal.raft.rules.membership.PeerIdentity;
 import io.pekkoraft.internal.raft.rules.snapshot.SnapshotMeta;
 import io.pekkoraft.protocol.RaftMessage;
 import java.util.Optional;
+import org.apache.pekko.actor.typed.ActorRef;
 
 /** A message that a peer receives from itself or from another actor of its node. */
 public sealed interface SelfMessage extends RaftMessage
@@ -20,6 +21,7 @@ public sealed interface SelfMessage extends RaftMessage
         SelfMessage.RetryApply,
         SelfMessage.FileDamaged,
         SelfMessage.DiscardLog,
+        SelfMessage.Inspect,
         SelfMessage.RetryDiscovery,
         SelfMessage.PeerDown,
         SelfMessage.Recovered,
@@ -29,6 +31,13 @@ public sealed interface SelfMessage extends RaftMessage
         SnapshotProgress {
   /** Tells the peer to check whether its election timer has expired (§5.2). */
   record ElectionTimeout() implements SelfMessage {}
+
+  /**
+   * Asks for the peer's status and its last log entries.
+   *
+   * @param entries the maximum number of log entries
+   */
+  record Inspect(int entries, ActorRef<PeerDetails> replyTo) implements SelfMessage {}
 
   /** The next heartbeat of a leader is due (§5.2). */
   record HeartbeatTick() implements SelfMessage {}

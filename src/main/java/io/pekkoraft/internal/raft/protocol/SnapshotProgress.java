@@ -1,8 +1,8 @@
 package io.pekkoraft.internal.raft.protocol;
 
 import io.pekkoraft.LogIndex;
-import io.pekkoraft.admin.Bytes;
 import io.pekkoraft.admin.LogPosition;
+import io.pekkoraft.internal.common.util.Bytes;
 import io.pekkoraft.internal.raft.rules.snapshot.CopyCursor;
 import io.pekkoraft.internal.raft.rules.snapshot.SnapshotMeta;
 import io.pekkoraft.internal.raft.rules.snapshot.SnapshotReceiver.Attempt;

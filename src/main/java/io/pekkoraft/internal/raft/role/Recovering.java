@@ -7,7 +7,6 @@ import io.pekkoraft.RaftException.NotLeader;
 import io.pekkoraft.Term;
 import io.pekkoraft.admin.Diagnostic;
 import io.pekkoraft.admin.Explanation;
-import io.pekkoraft.admin.PeerDetails;
 import io.pekkoraft.admin.RaftStatus;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
 import io.pekkoraft.internal.raft.peer.Peer;
@@ -17,6 +16,7 @@ import io.pekkoraft.internal.raft.peer.SnapshotWorkers;
 import io.pekkoraft.internal.raft.persistence.PeerPersistence;
 import io.pekkoraft.internal.raft.persistence.SnapshotWriter;
 import io.pekkoraft.internal.raft.protocol.Envelope;
+import io.pekkoraft.internal.raft.protocol.PeerDetails;
 import io.pekkoraft.internal.raft.protocol.ReadBatch;
 import io.pekkoraft.internal.raft.protocol.SelfMessage;
 import io.pekkoraft.internal.raft.protocol.SelfMessage.Recovered;
@@ -101,7 +101,7 @@ public final class Recovering extends AbstractBehavior<RaftMessage> {
         .onMessage(ClientMessage.Request.class, this::onRequest)
         .onMessage(ReadBatch.class, this::onReadBatch)
         .onMessage(ClientMessage.GetStatus.class, this::onGetStatus)
-        .onMessage(ClientMessage.Inspect.class, this::onInspect)
+        .onMessage(SelfMessage.Inspect.class, this::onInspect)
         .onMessage(ClientMessage.Explain.class, this::onExplain)
         .onMessage(ClientMessage.PrepareToStop.class, this::onPrepareToStop)
         .onAnyMessage(message -> this)
@@ -229,7 +229,7 @@ public final class Recovering extends AbstractBehavior<RaftMessage> {
     return this;
   }
 
-  private Behavior<RaftMessage> onInspect(ClientMessage.Inspect request) {
+  private Behavior<RaftMessage> onInspect(SelfMessage.Inspect request) {
     request
         .replyTo()
         .tell(

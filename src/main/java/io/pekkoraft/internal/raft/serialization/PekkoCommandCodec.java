@@ -1,7 +1,7 @@
 package io.pekkoraft.internal.raft.serialization;
 
-import io.pekkoraft.admin.Bytes;
 import io.pekkoraft.internal.common.util.ApplicationCode;
+import io.pekkoraft.internal.common.util.Bytes;
 import io.pekkoraft.internal.raft.rules.apply.CommandCodec;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;

@@ -2,7 +2,7 @@ package io.pekkoraft.internal.raft.serialization;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.pekkoraft.LogIndex;
-import io.pekkoraft.admin.Bytes;
+import io.pekkoraft.internal.common.util.Bytes;
 import io.pekkoraft.internal.common.util.PrintableText;
 import io.pekkoraft.internal.raft.persistence.PeerEvent;
 import io.pekkoraft.internal.raft.persistence.PeerEvent.EntriesAppended;

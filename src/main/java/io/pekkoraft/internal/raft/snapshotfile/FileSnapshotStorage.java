@@ -1,9 +1,9 @@
 package io.pekkoraft.internal.raft.snapshotfile;
 
-import io.pekkoraft.admin.Bytes;
 import io.pekkoraft.admin.LogPosition;
 import io.pekkoraft.internal.common.files.DataDirectory;
 import io.pekkoraft.internal.common.files.DirectoryLock;
+import io.pekkoraft.internal.common.util.Bytes;
 import io.pekkoraft.internal.raft.rules.snapshot.SnapshotException;
 import io.pekkoraft.internal.raft.rules.snapshot.SnapshotId;
 import io.pekkoraft.internal.raft.rules.snapshot.SnapshotMeta;

@@ -1,7 +1,7 @@
 package io.pekkoraft.internal.raft.snapshotfile;
 
-import io.pekkoraft.admin.Bytes;
 import io.pekkoraft.admin.LogPosition;
+import io.pekkoraft.internal.common.util.Bytes;
 import io.pekkoraft.internal.raft.rules.snapshot.SnapshotMeta;
 import io.pekkoraft.internal.raft.rules.snapshot.SnapshotStorage;
 import java.nio.file.Path;

@@ -2,6 +2,7 @@ package io.pekkoraft.internal.transport.node;
 
 import io.pekkoraft.PeerId;
 import io.pekkoraft.admin.GroupId;
+import io.pekkoraft.internal.common.settings.PeerSettings;
 import io.pekkoraft.internal.common.util.Ask;
 import io.pekkoraft.internal.common.util.ExtensionKey;
 import io.pekkoraft.internal.common.util.LogicalClock;
@@ -31,7 +32,6 @@ import io.pekkoraft.internal.transport.request.OutboundRequests;
 import io.pekkoraft.internal.transport.tcp.TcpSettings;
 import io.pekkoraft.internal.transport.tcp.TcpTransport;
 import io.pekkoraft.protocol.ClientMessage;
-import io.pekkoraft.settings.RaftSettings;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Locale;
@@ -504,7 +504,7 @@ public final class RaftNode implements Extension {
    * @throws IllegalArgumentException when the messages of a group with these settings would be too
    *     large to be sent between nodes, or its heartbeats would be delayed too much
    */
-  public void requireSupported(RaftSettings group) {
+  public void requireSupported(PeerSettings group) {
     settings.requireValidHeartbeatWait(group.heartbeatInterval());
     var maxBytes = nodeTransport.maxContentBytes() - DiskState.COMMAND_ALLOWANCE;
     if (group.proposals().maxCommandBytes() > maxBytes) {

@@ -1,7 +1,7 @@
 package io.pekkoraft.internal.admin.archive;
 
-import io.pekkoraft.admin.Bytes;
 import io.pekkoraft.internal.admin.objectstore.ObjectStore;
+import io.pekkoraft.internal.common.util.Bytes;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.InputStream;

@@ -2,12 +2,12 @@ package io.pekkoraft.internal.admin.archive;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.pekkoraft.admin.Bytes;
 import io.pekkoraft.admin.backup.ArchiveStatus;
 import io.pekkoraft.admin.backup.BackupException;
 import io.pekkoraft.admin.backup.BackupInfo;
 import io.pekkoraft.internal.admin.api.AdminJson;
 import io.pekkoraft.internal.admin.objectstore.ObjectStore;
+import io.pekkoraft.internal.common.util.Bytes;
 import io.pekkoraft.internal.common.util.ClusterClock;
 import io.pekkoraft.internal.common.util.FormatVersions;
 import io.pekkoraft.internal.common.util.LogicalClock;

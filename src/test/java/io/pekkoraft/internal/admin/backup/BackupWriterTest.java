@@ -3,10 +3,10 @@ package io.pekkoraft.internal.admin.backup;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.pekkoraft.admin.Bytes;
 import io.pekkoraft.admin.backup.BackupInfo;
 import io.pekkoraft.internal.admin.api.AdminJson;
 import io.pekkoraft.internal.admin.backup.Frame.Kind;
+import io.pekkoraft.internal.common.util.Bytes;
 import io.pekkoraft.internal.common.util.FormatVersions;
 import io.pekkoraft.store.javadsl.Backups;
 import java.io.ByteArrayInputStream;

@@ -16,7 +16,7 @@ import io.pekkoraft.internal.common.util.ClusterClock;
 import io.pekkoraft.internal.common.util.EpochMicros;
 import io.pekkoraft.internal.eventstore.rocksdb.StorageEngine;
 import io.pekkoraft.javadsl.RaftGroup;
-import io.pekkoraft.settings.RaftSettings;
+import io.pekkoraft.javadsl.RaftSettings;
 import io.pekkoraft.store.javadsl.Backups;
 import io.pekkoraft.store.javadsl.RaftStore;
 import java.nio.file.Files;

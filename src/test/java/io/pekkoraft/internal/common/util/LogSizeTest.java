@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
-import io.pekkoraft.settings.RaftSettings;
+import io.pekkoraft.internal.common.settings.PeerSettings;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -17,7 +17,7 @@ class LogSizeTest {
   @CsvSource({"1, 1024, 2048", "4, 256, 512", "16, 64, 128", "1024, 64, 128"})
   @DisplayName("the groups of the event store share the node's sizes")
   void shared(int groups, long keptMib, long maxMib) {
-    var snapshots = RaftSettings.create(LogSize.sharedAmong(groups, DEFAULTS)).snapshots();
+    var snapshots = PeerSettings.create(LogSize.sharedAmong(groups, DEFAULTS)).snapshots();
 
     assertThat(snapshots.policy().keepBytes()).isEqualTo(keptMib << 20);
     assertThat(snapshots.maxLogBytes()).isEqualTo(maxMib << 20);

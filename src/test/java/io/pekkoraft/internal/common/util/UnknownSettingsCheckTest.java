@@ -6,7 +6,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
-import io.pekkoraft.testkit.SettingsWithLimits;
+import io.pekkoraft.internal.common.settings.InternalLimits;
+import io.pekkoraft.internal.common.settings.PeerSettings;
 import java.nio.file.Path;
 import java.util.Map;
 import org.apache.pekko.actor.typed.ActorSystem;
@@ -88,7 +89,7 @@ class UnknownSettingsCheckTest {
   @DisplayName("a simulation accepts the keys of internal limits, and no other unknown ones")
   void simulation() {
     var section = section("client.resend-after = 1s, journal.dir = data");
-    assertThatThrownBy(() -> SettingsWithLimits.of(section))
+    assertThatThrownBy(() -> PeerSettings.create(InternalLimits.allowedIn(section)))
         .hasMessageContaining("[pekko-raft.journal.dir]");
   }
 }

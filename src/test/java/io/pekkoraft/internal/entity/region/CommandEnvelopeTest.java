@@ -3,7 +3,7 @@ package io.pekkoraft.internal.entity.region;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.GoldenFile;
-import io.pekkoraft.admin.Bytes;
+import io.pekkoraft.internal.common.util.Bytes;
 import java.util.Optional;
 import org.apache.pekko.actor.Address;
 import org.junit.jupiter.api.DisplayName;

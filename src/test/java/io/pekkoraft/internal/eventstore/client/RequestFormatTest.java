@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.pekkoraft.GoldenFile;
 import io.pekkoraft.RaftException.CommandRefused;
-import io.pekkoraft.admin.Bytes;
 import io.pekkoraft.internal.common.util.Ask;
+import io.pekkoraft.internal.common.util.Bytes;
 import io.pekkoraft.internal.eventstore.EventPage;
 import io.pekkoraft.internal.eventstore.EventRequest;
 import io.pekkoraft.internal.eventstore.EventRequest.DeleteEntity;

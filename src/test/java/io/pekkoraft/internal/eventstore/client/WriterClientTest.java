@@ -18,10 +18,11 @@ import io.pekkoraft.RaftException;
 import io.pekkoraft.RaftException.CommandRefused;
 import io.pekkoraft.RaftException.NotLeader;
 import io.pekkoraft.RaftException.OutcomeUnknown;
-import io.pekkoraft.admin.Bytes;
 import io.pekkoraft.admin.Configuration;
 import io.pekkoraft.admin.VersionedConfiguration;
+import io.pekkoraft.internal.common.settings.PeerSettings;
 import io.pekkoraft.internal.common.util.Ask;
+import io.pekkoraft.internal.common.util.Bytes;
 import io.pekkoraft.internal.eventstore.EventRequest;
 import io.pekkoraft.internal.eventstore.EventRequest.Append;
 import io.pekkoraft.internal.eventstore.EventRequest.DeleteEntity;
@@ -45,7 +46,6 @@ import io.pekkoraft.internal.eventstore.schema.InMemoryEventGroup;
 import io.pekkoraft.internal.group.client.ClientSetup;
 import io.pekkoraft.internal.group.client.PeerTransport;
 import io.pekkoraft.protocol.ClientMessage.Request;
-import io.pekkoraft.settings.RaftSettings;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -78,7 +78,7 @@ class WriterClientTest implements EventTransport, PeerTransport {
               new ClientSetup(
                   "g",
                   () -> PEERS,
-                  RaftSettings.create(ConfigFactory.load().getConfig("pekko-raft")),
+                  PeerSettings.create(ConfigFactory.load().getConfig("pekko-raft")),
                   this,
                   this::now,
                   new SplittableRandom(1)),

@@ -3,7 +3,7 @@ package io.pekkoraft.internal.eventstore.replica;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.pekkoraft.admin.Bytes;
+import io.pekkoraft.internal.common.util.Bytes;
 import io.pekkoraft.internal.eventstore.replica.ReplicaCommand.Batch;
 import java.nio.ByteBuffer;
 import java.util.List;

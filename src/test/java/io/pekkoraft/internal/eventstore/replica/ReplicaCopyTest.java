@@ -3,8 +3,8 @@ package io.pekkoraft.internal.eventstore.replica;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.PeerId;
-import io.pekkoraft.admin.Bytes;
 import io.pekkoraft.admin.GroupId;
+import io.pekkoraft.internal.common.util.Bytes;
 import io.pekkoraft.internal.common.util.ClockReading;
 import io.pekkoraft.internal.eventstore.replica.ReplicaCommand.Batch;
 import io.pekkoraft.internal.raft.persistence.DiskState;

@@ -6,7 +6,7 @@ import static io.pekkoraft.internal.eventstore.TestEvents.snapshot;
 import static io.pekkoraft.internal.eventstore.TestEvents.state;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.pekkoraft.admin.Bytes;
+import io.pekkoraft.internal.common.util.Bytes;
 import io.pekkoraft.internal.common.util.Slices;
 import io.pekkoraft.internal.eventstore.EventRequest;
 import io.pekkoraft.internal.eventstore.EventRequest.DeleteEntity;

@@ -10,6 +10,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.RaftException.CommandRefused;
 import io.pekkoraft.RaftException.OutcomeUnknown;
+import io.pekkoraft.internal.common.settings.PeerSettings;
 import io.pekkoraft.internal.common.util.Ask;
 import io.pekkoraft.internal.common.util.ClusterClock;
 import io.pekkoraft.internal.common.util.FormatVersions;
@@ -38,7 +39,6 @@ import io.pekkoraft.internal.group.client.ClientSetup;
 import io.pekkoraft.internal.group.client.PeerTransport;
 import io.pekkoraft.internal.placement.plan.Eviction;
 import io.pekkoraft.protocol.ClientMessage.Request;
-import io.pekkoraft.settings.RaftSettings;
 import io.pekkoraft.testkit.Cluster;
 import io.pekkoraft.testkit.PeerProcess;
 import io.pekkoraft.testkit.Simulation;
@@ -110,7 +110,7 @@ public final class FencingStories {
           EventWriters.start(
                   system,
                   List.of(self.group()),
-                  RaftSettings.create(system),
+                  PeerSettings.create(system),
                   new ClusterClock(
                       () -> 1000 * (1 + cluster.time().toMillis()), () -> cluster.time().toNanos()),
                   /* cores= */ 2,
@@ -145,7 +145,7 @@ public final class FencingStories {
           new ClientSetup(
               process.self.group(),
               () -> peers,
-              RaftSettings.create(system),
+              PeerSettings.create(system),
               this,
               process.self::nanoTime,
               random);

@@ -8,6 +8,8 @@ import io.pekkoraft.LogIndex;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.RaftException;
 import io.pekkoraft.ReadConsistency;
+import io.pekkoraft.internal.common.settings.InternalLimits;
+import io.pekkoraft.internal.common.settings.PeerSettings;
 import io.pekkoraft.internal.group.client.ClientEvent.TimerKey;
 import io.pekkoraft.internal.raft.rules.apply.TextCodec.Text;
 import io.pekkoraft.protocol.ClientMessage.OpenSession;
@@ -15,7 +17,6 @@ import io.pekkoraft.protocol.ClientMessage.ProposeOnce;
 import io.pekkoraft.protocol.ClientMessage.Request;
 import io.pekkoraft.protocol.RaftClientRequest;
 import io.pekkoraft.protocol.SessionId;
-import io.pekkoraft.testkit.SettingsWithLimits;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -54,9 +55,10 @@ final class ClientUnderTest {
    */
   ClientUnderTest(String settings) {
     var config =
-        SettingsWithLimits.of(
-            ConfigFactory.parseString(settings)
-                .withFallback(ConfigFactory.load("in-memory.conf").getConfig("pekko-raft")));
+        PeerSettings.create(
+            InternalLimits.allowedIn(
+                ConfigFactory.parseString(settings)
+                    .withFallback(ConfigFactory.load("in-memory.conf").getConfig("pekko-raft"))));
     var transport =
         new PeerTransport() {
           @Override

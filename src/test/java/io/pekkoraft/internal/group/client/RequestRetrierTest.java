@@ -11,12 +11,12 @@ import io.pekkoraft.RaftException.Overloaded;
 import io.pekkoraft.admin.Configuration;
 import io.pekkoraft.admin.LogPosition;
 import io.pekkoraft.admin.VersionedConfiguration;
+import io.pekkoraft.internal.common.settings.PeerSettings;
 import io.pekkoraft.internal.group.client.PendingRequest.Retry;
 import io.pekkoraft.internal.group.client.PendingRequest.Target;
 import io.pekkoraft.protocol.ClientMessage.GetMembers;
 import io.pekkoraft.protocol.ClientMessage.Request;
 import io.pekkoraft.protocol.ClientMessage.TakeSnapshot;
-import io.pekkoraft.settings.RaftSettings;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -51,7 +51,7 @@ class RequestRetrierTest {
           new ClientSetup(
               "group",
               () -> PEERS,
-              RaftSettings.create(ConfigFactory.load("in-memory.conf").getConfig("pekko-raft")),
+              PeerSettings.create(ConfigFactory.load("in-memory.conf").getConfig("pekko-raft")),
               new Transport(),
               () -> this.now,
               new Random(1)),

@@ -3,9 +3,9 @@ package io.pekkoraft.internal.placement.driver;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.typesafe.config.ConfigFactory;
+import io.pekkoraft.internal.common.settings.PeerSettings;
 import io.pekkoraft.internal.placement.node.PlacementView;
 import io.pekkoraft.internal.placement.plan.PlacementTable;
-import io.pekkoraft.settings.RaftSettings;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.DisplayName;
@@ -24,7 +24,7 @@ class GroupClientsTest {
   @DisplayName("quiescence applies to event groups, but not to the placement group")
   void placementGroupStaysAwake() {
     var system = kit.system();
-    var groups = new GroupClients(system, new PlacementView(), RaftSettings.create(system));
+    var groups = new GroupClients(system, new PlacementView(), PeerSettings.create(system));
 
     assertThat(groups.settingsOf("events-0").quiescence().isOn()).isTrue();
     assertThat(groups.settingsOf(PlacementTable.GROUP).quiescence().isOn()).isFalse();

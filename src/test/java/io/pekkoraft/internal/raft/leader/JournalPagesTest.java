@@ -11,7 +11,6 @@ import static io.pekkoraft.internal.raft.role.SampleGroup.index;
 import static io.pekkoraft.internal.raft.role.SampleGroup.term;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.pekkoraft.admin.LogEntry;
 import io.pekkoraft.admin.LogPosition;
 import io.pekkoraft.internal.raft.persistence.PeerPersistence;
 import io.pekkoraft.internal.raft.protocol.PeerMessage.AppendEntries;
@@ -20,6 +19,7 @@ import io.pekkoraft.internal.raft.protocol.PeerMessage.ReleaseLog;
 import io.pekkoraft.internal.raft.protocol.SelfMessage.EntriesRead;
 import io.pekkoraft.internal.raft.role.PeerUnderTest;
 import io.pekkoraft.internal.raft.rules.log.EntryList;
+import io.pekkoraft.internal.raft.rules.log.LogEntry;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.DisplayName;

@@ -12,11 +12,11 @@ import static io.pekkoraft.internal.raft.role.SampleGroup.term;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.admin.RaftStatus;
+import io.pekkoraft.internal.common.settings.ElectionTimeout;
 import io.pekkoraft.internal.raft.protocol.SelfMessage;
 import io.pekkoraft.internal.raft.protocol.SelfMessage.PeerDown;
 import io.pekkoraft.internal.raft.rules.election.MailboxClock;
 import io.pekkoraft.protocol.RaftMessage;
-import io.pekkoraft.settings.ElectionTimeout;
 import java.time.Duration;
 import java.util.Random;
 import java.util.concurrent.atomic.AtomicLong;

@@ -14,7 +14,6 @@ import static io.pekkoraft.internal.raft.role.SnapshotDsl.state;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.RaftException.ChangeRefused;
-import io.pekkoraft.admin.LogEntry;
 import io.pekkoraft.admin.LogPosition;
 import io.pekkoraft.admin.RaftEvent;
 import io.pekkoraft.internal.raft.persistence.PeerEvent.Compacted;
@@ -23,6 +22,7 @@ import io.pekkoraft.internal.raft.persistence.SnapshotWriter.Take;
 import io.pekkoraft.internal.raft.protocol.SnapshotProgress.NotTaken;
 import io.pekkoraft.internal.raft.protocol.SnapshotProgress.Taken;
 import io.pekkoraft.internal.raft.role.PeerUnderTest;
+import io.pekkoraft.internal.raft.rules.log.LogEntry;
 import io.pekkoraft.internal.raft.rules.membership.ConfigurationFormat;
 import io.pekkoraft.internal.raft.rules.session.SessionTable;
 import io.pekkoraft.internal.raft.rules.snapshot.SnapshotMeta;

@@ -14,7 +14,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.RaftException.Overloaded;
-import io.pekkoraft.admin.Bytes;
+import io.pekkoraft.internal.common.util.Bytes;
 import io.pekkoraft.internal.raft.persistence.MemoryBudget;
 import io.pekkoraft.internal.raft.persistence.SnapshotWriter.Take;
 import io.pekkoraft.internal.raft.protocol.PeerMessage.AppendAccepted;

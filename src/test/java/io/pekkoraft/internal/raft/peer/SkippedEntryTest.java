@@ -13,12 +13,12 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.Term;
-import io.pekkoraft.admin.LogEntry;
 import io.pekkoraft.internal.common.util.SafetyViolation;
 import io.pekkoraft.internal.raft.protocol.PeerMessage.AppendRejected;
 import io.pekkoraft.internal.raft.protocol.SelfMessage.RetryApply;
 import io.pekkoraft.internal.raft.protocol.SnapshotProgress.Taken;
 import io.pekkoraft.internal.raft.role.PeerUnderTest;
+import io.pekkoraft.internal.raft.rules.log.LogEntry;
 import org.apache.pekko.actor.testkit.typed.Effect;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;

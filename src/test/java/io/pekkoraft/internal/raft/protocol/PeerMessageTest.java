@@ -5,11 +5,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.Term;
-import io.pekkoraft.admin.Bytes;
-import io.pekkoraft.admin.LogEntry;
 import io.pekkoraft.admin.LogPosition;
+import io.pekkoraft.internal.common.util.Bytes;
 import io.pekkoraft.internal.raft.protocol.PeerMessage.AppendEntries;
 import io.pekkoraft.internal.raft.rules.log.EntryBatch;
+import io.pekkoraft.internal.raft.rules.log.LogEntry;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 

@@ -17,16 +17,16 @@ import io.pekkoraft.LogIndex;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.ReadConsistency;
 import io.pekkoraft.Term;
-import io.pekkoraft.admin.Bytes;
 import io.pekkoraft.admin.Configuration;
 import io.pekkoraft.admin.Explanation;
 import io.pekkoraft.admin.GroupId;
 import io.pekkoraft.admin.LogPosition;
 import io.pekkoraft.admin.MembershipChange;
-import io.pekkoraft.admin.PeerDetails;
 import io.pekkoraft.admin.RaftStatus;
 import io.pekkoraft.admin.VersionedConfiguration;
+import io.pekkoraft.internal.common.util.Bytes;
 import io.pekkoraft.internal.raft.protocol.Envelope;
+import io.pekkoraft.internal.raft.protocol.PeerDetails;
 import io.pekkoraft.internal.raft.protocol.PeerMessage;
 import io.pekkoraft.internal.raft.protocol.SelfMessage;
 import io.pekkoraft.internal.raft.protocol.SnapshotProgress;
@@ -143,7 +143,7 @@ class EveryMessageTest {
         new SnapshotProgress.ChunkRead(CHUNK_RANGE, Bytes.EMPTY),
         new SnapshotProgress.ChunkNotRead(CHUNK_RANGE, "on purpose"),
         new ClientMessage.Explain(TestInbox.<Explanation>create().getRef()),
-        new ClientMessage.Inspect(9, TestInbox.<PeerDetails>create().getRef()),
+        new SelfMessage.Inspect(9, TestInbox.<PeerDetails>create().getRef()),
         new ClientMessage.GetStatus(TestInbox.<RaftStatus>create().getRef()),
         new SelfMessage.ElectionTimeout(),
         new SelfMessage.HeartbeatTick(),

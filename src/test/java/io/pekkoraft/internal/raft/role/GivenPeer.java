@@ -15,10 +15,11 @@ import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.Term;
 import io.pekkoraft.admin.Configuration;
-import io.pekkoraft.admin.LogEntry;
 import io.pekkoraft.admin.LogPosition;
 import io.pekkoraft.admin.RaftEvent;
 import io.pekkoraft.admin.RaftMetrics;
+import io.pekkoraft.internal.common.settings.InternalLimits;
+import io.pekkoraft.internal.common.settings.PeerSettings;
 import io.pekkoraft.internal.raft.peer.PeerSetup;
 import io.pekkoraft.internal.raft.peer.PeerSetup.PeerEnvironment;
 import io.pekkoraft.internal.raft.persistence.MemoryBudget;
@@ -30,11 +31,11 @@ import io.pekkoraft.internal.raft.protocol.SnapshotProgress.NotLoaded;
 import io.pekkoraft.internal.raft.protocol.SnapshotProgress.State;
 import io.pekkoraft.internal.raft.rules.apply.TextCodec;
 import io.pekkoraft.internal.raft.rules.log.EntryList;
+import io.pekkoraft.internal.raft.rules.log.LogEntry;
 import io.pekkoraft.internal.raft.rules.membership.PeerIdentity;
 import io.pekkoraft.internal.raft.rules.snapshot.SnapshotMeta;
 import io.pekkoraft.internal.raft.rules.snapshot.SnapshotStorage;
 import io.pekkoraft.protocol.RaftMessage;
-import io.pekkoraft.testkit.SettingsWithLimits;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -244,9 +245,10 @@ public final class GivenPeer {
         "group",
         P1,
         founders,
-        SettingsWithLimits.of(
-            ConfigFactory.parseString(settings)
-                .withFallback(ConfigFactory.load("in-memory.conf").getConfig("pekko-raft"))),
+        PeerSettings.create(
+            InternalLimits.allowedIn(
+                ConfigFactory.parseString(settings)
+                    .withFallback(ConfigFactory.load("in-memory.conf").getConfig("pekko-raft")))),
         new Concatenation(),
         new TextCodec(),
         new Concatenation.Format(),

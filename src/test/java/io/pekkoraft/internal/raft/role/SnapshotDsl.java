@@ -7,10 +7,10 @@ import static io.pekkoraft.internal.raft.role.SampleGroup.P3;
 import static io.pekkoraft.internal.raft.role.SampleGroup.withIncarnations;
 
 import io.pekkoraft.Term;
-import io.pekkoraft.admin.Bytes;
 import io.pekkoraft.admin.Configuration;
 import io.pekkoraft.admin.LogPosition;
 import io.pekkoraft.admin.VersionedConfiguration;
+import io.pekkoraft.internal.common.util.Bytes;
 import io.pekkoraft.internal.raft.protocol.PeerMessage.InstallSnapshot;
 import io.pekkoraft.internal.raft.protocol.SnapshotProgress.State;
 import io.pekkoraft.internal.raft.rules.membership.ConfigurationFormat;

@@ -11,8 +11,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.Term;
-import io.pekkoraft.admin.Bytes;
 import io.pekkoraft.admin.LogPosition;
+import io.pekkoraft.internal.common.util.Bytes;
 import io.pekkoraft.internal.raft.rules.snapshot.SampleSnapshots;
 import io.pekkoraft.internal.raft.rules.snapshot.SnapshotException;
 import io.pekkoraft.internal.raft.rules.snapshot.SnapshotMeta;

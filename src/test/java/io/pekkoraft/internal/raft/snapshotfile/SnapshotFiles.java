@@ -4,9 +4,9 @@ import static io.pekkoraft.internal.raft.rules.snapshot.SampleSnapshots.CONFIGUR
 
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.Term;
-import io.pekkoraft.admin.Bytes;
 import io.pekkoraft.admin.LogPosition;
 import io.pekkoraft.internal.common.files.DirectoryLock;
+import io.pekkoraft.internal.common.util.Bytes;
 import io.pekkoraft.internal.raft.rules.snapshot.SnapshotId;
 import io.pekkoraft.internal.raft.rules.snapshot.SnapshotMeta;
 import io.pekkoraft.internal.raft.rules.snapshot.SnapshotStorage;

@@ -126,7 +126,7 @@ class ClientMessageFormatTest {
             .collect(Collectors.toSet());
     var coveredTypes =
         requests().map(request -> request.getClass().getSimpleName()).collect(Collectors.toSet());
-    var localOnlyTypes = Set.of("PrepareToStop", "Inspect");
+    var localOnlyTypes = Set.of("PrepareToStop");
     coveredTypes.addAll(localOnlyTypes);
     assertThat(coveredTypes).isEqualTo(allTypes);
   }

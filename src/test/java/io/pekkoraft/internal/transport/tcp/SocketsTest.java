@@ -15,7 +15,7 @@ import io.pekkoraft.PeerId;
 import io.pekkoraft.SumMachine;
 import io.pekkoraft.SumMachine.Add;
 import io.pekkoraft.javadsl.RaftGroup;
-import io.pekkoraft.settings.RaftSettings;
+import io.pekkoraft.javadsl.RaftSettings;
 import java.io.File;
 import java.util.ArrayList;
 import java.util.List;

@@ -3,7 +3,7 @@ package io.pekkoraft.bench.peers;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.admin.RaftStatus.Role;
 import io.pekkoraft.javadsl.RaftGroup;
-import io.pekkoraft.settings.RaftSettings;
+import io.pekkoraft.javadsl.RaftSettings;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;

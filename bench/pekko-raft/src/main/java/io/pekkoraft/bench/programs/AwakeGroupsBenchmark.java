@@ -9,7 +9,7 @@ import io.pekkoraft.bench.peers.CommandCounter;
 import io.pekkoraft.internal.group.MessageListeners;
 import io.pekkoraft.internal.raft.protocol.PeerMessage;
 import io.pekkoraft.javadsl.RaftGroup;
-import io.pekkoraft.settings.RaftSettings;
+import io.pekkoraft.javadsl.RaftSettings;
 import java.lang.management.ManagementFactory;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -2,8 +2,8 @@ package io.pekkoraft.internal.raft.rules.apply;
 
 import io.pekkoraft.RaftException.CommandFailed;
 import io.pekkoraft.RaftException.ResultLost;
-import io.pekkoraft.admin.Bytes;
 import io.pekkoraft.internal.common.util.ApplicationCode.ApplicationFailure;
+import io.pekkoraft.internal.common.util.Bytes;
 import io.pekkoraft.internal.raft.rules.apply.Applier.CannotApplyException;
 import io.pekkoraft.internal.raft.rules.apply.Applier.Outcome;
 import java.nio.ByteBuffer;

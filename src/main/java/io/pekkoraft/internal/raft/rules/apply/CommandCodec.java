@@ -1,7 +1,7 @@
 package io.pekkoraft.internal.raft.rules.apply;
 
-import io.pekkoraft.admin.Bytes;
 import io.pekkoraft.internal.common.util.ApplicationCode.ApplicationFailure;
+import io.pekkoraft.internal.common.util.Bytes;
 
 /** Serializes the application's objects, such as commands and results. */
 public interface CommandCodec {

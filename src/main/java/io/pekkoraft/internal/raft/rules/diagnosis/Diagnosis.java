@@ -7,8 +7,8 @@ import io.pekkoraft.admin.Diagnostic;
 import io.pekkoraft.admin.Explanation;
 import io.pekkoraft.admin.RaftStatus.FollowerStatus;
 import io.pekkoraft.admin.RaftStatus.FollowerStatus.State;
+import io.pekkoraft.internal.common.settings.PeerSettings;
 import io.pekkoraft.internal.raft.rules.diagnosis.PeerFacts.LeaderFacts;
-import io.pekkoraft.settings.RaftSettings;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -20,10 +20,10 @@ import java.util.TreeSet;
 /** Finds the reasons why a peer makes no progress. */
 public final class Diagnosis {
   private final PeerFacts facts;
-  private final RaftSettings settings;
+  private final PeerSettings settings;
   private final List<Diagnostic> diagnostics = new ArrayList<>();
 
-  private Diagnosis(PeerFacts facts, RaftSettings settings) {
+  private Diagnosis(PeerFacts facts, PeerSettings settings) {
     this.facts = facts;
     this.settings = settings;
   }
@@ -33,7 +33,7 @@ public final class Diagnosis {
    *
    * @param settings the limits and timeouts with which the facts are compared
    */
-  public static Explanation about(PeerFacts facts, RaftSettings settings) {
+  public static Explanation about(PeerFacts facts, PeerSettings settings) {
     var diagnosis = new Diagnosis(facts, settings);
     diagnosis.addPeerDiagnostics();
     facts.leader().ifPresent(diagnosis::addLeaderDiagnostics);

@@ -1,9 +1,8 @@
 package io.pekkoraft.internal.raft.rules.log;
 
 import io.pekkoraft.Term;
-import io.pekkoraft.admin.Bytes;
-import io.pekkoraft.admin.LogEntry;
-import io.pekkoraft.admin.LogEntry.Kind;
+import io.pekkoraft.internal.common.util.Bytes;
+import io.pekkoraft.internal.raft.rules.log.LogEntry.Kind;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.nio.ByteBuffer;

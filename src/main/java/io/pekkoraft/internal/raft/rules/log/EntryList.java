@@ -1,8 +1,7 @@
 package io.pekkoraft.internal.raft.rules.log;
 
 import io.pekkoraft.Term;
-import io.pekkoraft.admin.LogEntry;
-import io.pekkoraft.admin.LogEntry.Kind;
+import io.pekkoraft.internal.raft.rules.log.LogEntry.Kind;
 import java.util.AbstractList;
 import java.util.ArrayList;
 import java.util.Collection;

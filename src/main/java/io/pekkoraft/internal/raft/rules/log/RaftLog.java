@@ -1,7 +1,6 @@
 package io.pekkoraft.internal.raft.rules.log;
 
 import io.pekkoraft.LogIndex;
-import io.pekkoraft.admin.LogEntry;
 import io.pekkoraft.admin.LogPosition;
 import io.pekkoraft.internal.common.util.SafetyViolation;
 import java.util.Optional;

@@ -1,7 +1,6 @@
 package io.pekkoraft.internal.raft.rules.log;
 
 import io.pekkoraft.LogIndex;
-import io.pekkoraft.admin.LogEntry;
 import java.util.List;
 import java.util.Optional;
 import java.util.SortedMap;

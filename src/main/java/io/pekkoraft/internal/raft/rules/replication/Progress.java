@@ -4,7 +4,7 @@ import io.pekkoraft.LogIndex;
 import io.pekkoraft.admin.LogPosition;
 import io.pekkoraft.admin.RaftStatus.FollowerStatus;
 import io.pekkoraft.admin.RaftStatus.FollowerStatus.State;
-import io.pekkoraft.internal.common.util.InternalLimits;
+import io.pekkoraft.internal.common.settings.InternalLimits;
 import io.pekkoraft.internal.raft.rules.log.EntryBatch;
 import io.pekkoraft.internal.raft.rules.log.RaftLog;
 

@@ -1,6 +1,6 @@
 package io.pekkoraft.internal.raft.rules.session;
 
-import io.pekkoraft.admin.Bytes;
+import io.pekkoraft.internal.common.util.Bytes;
 
 /**
  * The cached replies of one session, in a ring buffer that is indexed by sequence number (thesis

@@ -1,11 +1,11 @@
 package io.pekkoraft.internal.raft.rules.session;
 
 import io.pekkoraft.Term;
-import io.pekkoraft.admin.Bytes;
-import io.pekkoraft.admin.LogEntry;
+import io.pekkoraft.internal.common.settings.SessionLimits;
+import io.pekkoraft.internal.common.util.Bytes;
+import io.pekkoraft.internal.raft.rules.log.LogEntry;
 import io.pekkoraft.protocol.SerialNumber;
 import io.pekkoraft.protocol.SessionId;
-import io.pekkoraft.settings.SessionLimits;
 import java.util.Objects;
 
 /**

@@ -1,9 +1,9 @@
 package io.pekkoraft.internal.raft.rules.session;
 
-import io.pekkoraft.admin.Bytes;
+import io.pekkoraft.internal.common.settings.SessionLimits;
+import io.pekkoraft.internal.common.util.Bytes;
 import io.pekkoraft.protocol.SerialNumber;
 import io.pekkoraft.protocol.SessionId;
-import io.pekkoraft.settings.SessionLimits;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.LinkedHashMap;

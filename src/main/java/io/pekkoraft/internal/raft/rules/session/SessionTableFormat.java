@@ -2,11 +2,11 @@ package io.pekkoraft.internal.raft.rules.session;
 
 import com.fasterxml.jackson.annotation.JsonFormat;
 import com.fasterxml.jackson.annotation.JsonFormat.Shape;
-import io.pekkoraft.admin.Bytes;
+import io.pekkoraft.internal.common.settings.SessionLimits;
+import io.pekkoraft.internal.common.util.Bytes;
 import io.pekkoraft.internal.common.util.CborFormat;
 import io.pekkoraft.internal.raft.rules.session.SessionTable.Session;
 import io.pekkoraft.protocol.SessionId;
-import io.pekkoraft.settings.SessionLimits;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,7 +1,7 @@
 package io.pekkoraft.internal.raft.rules.session;
 
 import com.fasterxml.jackson.annotation.JsonFormat;
-import io.pekkoraft.settings.SessionLimits;
+import io.pekkoraft.internal.common.settings.SessionLimits;
 import java.util.Locale;
 import java.util.function.Function;
 

@@ -1,6 +1,6 @@
 package io.pekkoraft.internal.raft.rules.snapshot;
 
-import io.pekkoraft.admin.Bytes;
+import io.pekkoraft.internal.common.util.Bytes;
 import java.util.zip.CRC32C;
 
 /**

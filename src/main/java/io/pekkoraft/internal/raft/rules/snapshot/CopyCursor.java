@@ -1,6 +1,6 @@
 package io.pekkoraft.internal.raft.rules.snapshot;
 
-import io.pekkoraft.admin.Bytes;
+import io.pekkoraft.internal.common.util.Bytes;
 
 /**
  * How far a follower has got with a copy. Any leader can continue from it.

@@ -1,6 +1,6 @@
 package io.pekkoraft.internal.raft.rules.snapshot;
 
-import io.pekkoraft.admin.Bytes;
+import io.pekkoraft.internal.common.util.Bytes;
 
 /**
  * A chunk of a snapshot for a follower (InstallSnapshot, Figure 13 of the Raft paper). A chunk

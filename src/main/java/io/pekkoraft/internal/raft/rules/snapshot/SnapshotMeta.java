@@ -1,7 +1,7 @@
 package io.pekkoraft.internal.raft.rules.snapshot;
 
-import io.pekkoraft.admin.Bytes;
 import io.pekkoraft.admin.LogPosition;
+import io.pekkoraft.internal.common.util.Bytes;
 
 /**
  * The metadata of a snapshot (§7).

@@ -1,6 +1,6 @@
 package io.pekkoraft.internal.raft.rules.snapshot;
 
-import io.pekkoraft.admin.Bytes;
+import io.pekkoraft.internal.common.util.Bytes;
 import io.pekkoraft.internal.raft.rules.snapshot.SnapshotAck.Decision;
 import java.util.Optional;
 import java.util.function.LongSupplier;

@@ -1,6 +1,6 @@
 package io.pekkoraft.internal.raft.rules.snapshot;
 
-import io.pekkoraft.internal.common.util.SnapshotTransferLimits;
+import io.pekkoraft.internal.common.settings.SnapshotTransferLimits;
 import io.pekkoraft.internal.raft.rules.snapshot.SnapshotAck.Decision;
 import java.util.Optional;
 

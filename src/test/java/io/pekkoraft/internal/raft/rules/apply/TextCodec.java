@@ -2,8 +2,8 @@ package io.pekkoraft.internal.raft.rules.apply;
 
 import io.pekkoraft.Command;
 import io.pekkoraft.Query;
-import io.pekkoraft.admin.Bytes;
 import io.pekkoraft.internal.common.util.ApplicationCode;
+import io.pekkoraft.internal.common.util.Bytes;
 import java.nio.charset.StandardCharsets;
 
 /**

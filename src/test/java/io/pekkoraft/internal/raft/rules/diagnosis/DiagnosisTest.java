@@ -15,8 +15,8 @@ import io.pekkoraft.admin.RaftStatus.FollowerStatus;
 import io.pekkoraft.admin.RaftStatus.FollowerStatus.State;
 import io.pekkoraft.admin.RaftStatus.Role;
 import io.pekkoraft.admin.VersionedConfiguration;
+import io.pekkoraft.internal.common.settings.PeerSettings;
 import io.pekkoraft.internal.raft.rules.apply.StateDigestComparison.Difference;
-import io.pekkoraft.settings.RaftSettings;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -36,8 +36,8 @@ class DiagnosisTest {
 
   private static final Duration BELOW_TIMEOUT = Duration.ofMillis(40);
   private static final long FIRST_INDEX_OF_TERM = 90;
-  private static final RaftSettings SETTINGS =
-      RaftSettings.create(
+  private static final PeerSettings SETTINGS =
+      PeerSettings.create(
           ConfigFactory.parseString("monitoring.lag-threshold = 10, proposals.max-pending = 5")
               .withFallback(ConfigFactory.load("in-memory.conf").getConfig("pekko-raft")));
 

@@ -4,8 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.pekkoraft.Term;
-import io.pekkoraft.admin.Bytes;
-import io.pekkoraft.admin.LogEntry;
+import io.pekkoraft.internal.common.util.Bytes;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Set;

@@ -4,8 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.Term;
-import io.pekkoraft.admin.Bytes;
-import io.pekkoraft.admin.LogEntry;
+import io.pekkoraft.internal.common.util.Bytes;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;

@@ -8,7 +8,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.Term;
-import io.pekkoraft.admin.LogEntry;
 import io.pekkoraft.admin.LogPosition;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;

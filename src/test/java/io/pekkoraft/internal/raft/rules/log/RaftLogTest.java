@@ -5,9 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.Term;
-import io.pekkoraft.admin.Bytes;
-import io.pekkoraft.admin.LogEntry;
 import io.pekkoraft.admin.LogPosition;
+import io.pekkoraft.internal.common.util.Bytes;
 import java.util.Arrays;
 import java.util.List;
 import java.util.stream.LongStream;

@@ -5,11 +5,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.PeerId;
-import io.pekkoraft.admin.Bytes;
 import io.pekkoraft.admin.Configuration;
 import io.pekkoraft.admin.GroupId;
 import io.pekkoraft.admin.Incarnation;
 import io.pekkoraft.admin.VersionedConfiguration;
+import io.pekkoraft.internal.common.util.Bytes;
 import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.Map;

@@ -4,12 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.Term;
-import io.pekkoraft.admin.LogEntry;
 import io.pekkoraft.admin.LogPosition;
 import io.pekkoraft.admin.RaftStatus.FollowerStatus.State;
-import io.pekkoraft.internal.common.util.InternalLimits;
+import io.pekkoraft.internal.common.settings.InternalLimits;
 import io.pekkoraft.internal.raft.rules.log.EntryBatch;
 import io.pekkoraft.internal.raft.rules.log.EntryList;
+import io.pekkoraft.internal.raft.rules.log.LogEntry;
 import io.pekkoraft.internal.raft.rules.log.RaftLog;
 import java.util.Collections;
 import org.junit.jupiter.api.DisplayName;

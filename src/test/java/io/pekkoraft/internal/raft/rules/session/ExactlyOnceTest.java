@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 
 import io.pekkoraft.Seeds;
+import io.pekkoraft.internal.common.settings.SessionLimits;
 import io.pekkoraft.internal.raft.rules.session.SessionTable.SessionDecision;
-import io.pekkoraft.settings.SessionLimits;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;

@@ -4,12 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.pekkoraft.Term;
-import io.pekkoraft.admin.Bytes;
-import io.pekkoraft.admin.LogEntry;
+import io.pekkoraft.internal.common.settings.SessionLimits;
+import io.pekkoraft.internal.common.util.Bytes;
 import io.pekkoraft.internal.raft.rules.log.EntryBatch;
+import io.pekkoraft.internal.raft.rules.log.LogEntry;
 import io.pekkoraft.protocol.SerialNumber;
 import io.pekkoraft.protocol.SessionId;
-import io.pekkoraft.settings.SessionLimits;
 import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.stream.Stream;

@@ -3,11 +3,11 @@ package io.pekkoraft.internal.raft.rules.session;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.pekkoraft.admin.Bytes;
+import io.pekkoraft.internal.common.settings.SessionLimits;
+import io.pekkoraft.internal.common.util.Bytes;
 import io.pekkoraft.internal.raft.rules.session.SessionTable.SessionDecision;
 import io.pekkoraft.protocol.SerialNumber;
 import io.pekkoraft.protocol.SessionId;
-import io.pekkoraft.settings.SessionLimits;
 import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.List;

@@ -10,12 +10,12 @@ import static java.time.Duration.ofMillis;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.pekkoraft.admin.Bytes;
+import io.pekkoraft.internal.common.settings.SessionLimits;
+import io.pekkoraft.internal.common.util.Bytes;
 import io.pekkoraft.internal.raft.rules.session.SessionEntry.KeepAlive;
 import io.pekkoraft.internal.raft.rules.session.SessionTable.SessionDecision;
 import io.pekkoraft.protocol.SerialNumber;
 import io.pekkoraft.protocol.SessionId;
-import io.pekkoraft.settings.SessionLimits;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import org.junit.jupiter.api.DisplayName;

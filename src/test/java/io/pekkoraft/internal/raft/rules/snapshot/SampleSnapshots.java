@@ -2,8 +2,8 @@ package io.pekkoraft.internal.raft.rules.snapshot;
 
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.Term;
-import io.pekkoraft.admin.Bytes;
 import io.pekkoraft.admin.LogPosition;
+import io.pekkoraft.internal.common.util.Bytes;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.SplittableRandom;

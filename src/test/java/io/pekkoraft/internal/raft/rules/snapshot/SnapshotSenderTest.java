@@ -8,7 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.pekkoraft.Term;
-import io.pekkoraft.internal.common.util.SnapshotTransferLimits;
+import io.pekkoraft.internal.common.settings.SnapshotTransferLimits;
 import io.pekkoraft.internal.raft.rules.snapshot.SnapshotAck.Decision;
 import io.pekkoraft.internal.raft.rules.snapshot.SnapshotSender.ChunkRange;
 import java.util.ArrayList;

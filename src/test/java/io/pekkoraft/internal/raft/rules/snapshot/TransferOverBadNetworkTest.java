@@ -7,8 +7,8 @@ import static io.pekkoraft.internal.raft.rules.snapshot.SampleSnapshots.transfer
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.Term;
-import io.pekkoraft.admin.Bytes;
-import io.pekkoraft.internal.common.util.SnapshotTransferLimits;
+import io.pekkoraft.internal.common.settings.SnapshotTransferLimits;
+import io.pekkoraft.internal.common.util.Bytes;
 import io.pekkoraft.internal.raft.rules.snapshot.SnapshotReceiver.Attempt;
 import io.pekkoraft.internal.raft.rules.snapshot.SnapshotReceiver.Step;
 import java.io.ByteArrayOutputStream;

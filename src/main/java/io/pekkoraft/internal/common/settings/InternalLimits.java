@@ -1,6 +1,10 @@
-package io.pekkoraft.internal.common.util;
+package io.pekkoraft.internal.common.settings;
 
+import com.typesafe.config.Config;
+import com.typesafe.config.ConfigFactory;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 
 /**
  * Limits of peers and clients that applications cannot set. The simulator and the tests lower them,
@@ -55,24 +59,79 @@ public record InternalLimits(
   private static final int KIB = 1024;
   private static final int MIB = 1024 * KIB;
 
-  public static final InternalLimits DEFAULT =
-      new InternalLimits(
-          /* maxApplyBatch= */ 1024,
-          new Replication(128 * KIB, 64, 4 * MIB),
-          /* maxPendingBytes= */ 64 * MIB,
-          /* maxPendingReads= */ 16_384,
-          /* maxWriteBytes= */ 4 * MIB,
-          /* snapshotMinEntries= */ 1000,
-          /* snapshotRetryAfter= */ Duration.ofSeconds(5),
-          new SnapshotTransferLimits(64 * KIB, MIB, 10),
-          /* pinBytes= */ 1024 * MIB,
-          /* removalNoticeHeartbeats= */ 10,
-          /* sessionMaxInFlight= */ 1024,
-          /* clientMaxInFlight= */ 512,
-          /* clientMaxPending= */ 16_384,
-          /* clientResendAfter= */ Duration.ofSeconds(1),
-          /* maxTimeoutExtension= */ 8,
-          new Backoff(Duration.ofMillis(200), Duration.ofSeconds(2)));
+  /**
+   * The section of {@code pekko-raft} that has the limits of a test. It is no setting, so an actor
+   * system that has it does not start.
+   */
+  static final String SECTION = "limits-for-tests";
+
+  public static final InternalLimits DEFAULT = of(ConfigFactory.empty());
+
+  /**
+   * Moves the limits among {@code settings} to where they take effect, so that one text describes a
+   * peer under test.
+   */
+  public static Config allowedIn(Config settings) {
+    var given = new Given(settings, new ArrayList<>());
+    read(given);
+    var moved = settings;
+    for (var key : given.foundKeys()) {
+      moved = moved.withoutPath(key).withValue(SECTION + "." + key, settings.getValue(key));
+    }
+    return moved;
+  }
+
+  static InternalLimits of(Config settings) {
+    var section = settings.hasPath(SECTION) ? settings.getConfig(SECTION) : ConfigFactory.empty();
+    return read(new Given(section, new ArrayList<>()));
+  }
+
+  private static InternalLimits read(Given given) {
+    return new InternalLimits(
+        given.number("max-apply-batch", 1024),
+        new Replication(
+            given.number("replication.max-batch-size", 128 * KIB),
+            given.number("replication.max-in-flight-messages", 64),
+            given.number("replication.max-in-flight-size", 4 * MIB)),
+        given.number("proposals.max-pending-size", 64 * MIB),
+        given.number("reads.max-pending", 16_384),
+        given.number("wal.max-write-size", 4 * MIB),
+        given.number("snapshots.min-entries", 1000),
+        given.duration("snapshots.retry-after", Duration.ofSeconds(5)),
+        new SnapshotTransferLimits(
+            given.number("snapshots.chunk-size", 64 * KIB),
+            given.number("snapshots.window-size", MIB),
+            given.number("snapshots.resend-after-heartbeats", 10)),
+        given.number("snapshots.pin-size", 1024 * MIB),
+        given.number("membership.removal-notice-heartbeats", 10),
+        given.number("sessions.max-in-flight", 1024),
+        given.number("client.max-in-flight", 512),
+        given.number("client.max-pending", 16_384),
+        given.duration("client.resend-after", Duration.ofSeconds(1)),
+        given.number("election-timeout.max-extension-factor", 8),
+        new Backoff(
+            given.duration("group.restart-backoff.min", Duration.ofMillis(200)),
+            given.duration("group.restart-backoff.max", Duration.ofSeconds(2))));
+  }
+
+  private record Given(Config config, List<String> foundKeys) {
+    /** Reads a count, or a size that may have a unit. */
+    int number(String key, int otherwise) {
+      return has(key) ? Math.toIntExact(config.getBytes(key)) : otherwise;
+    }
+
+    Duration duration(String key, Duration otherwise) {
+      return has(key) ? config.getDuration(key) : otherwise;
+    }
+
+    private boolean has(String key) {
+      if (!config.hasPath(key)) {
+        return false;
+      }
+      foundKeys.add(key);
+      return true;
+    }
+  }
 
   /**
    * Limits for the messages in flight to each follower.

@@ -1,10 +1,9 @@
-package io.pekkoraft;
+package io.pekkoraft.internal.common.settings;
 
 import static java.time.Duration.ofMillis;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.pekkoraft.settings.ElectionTimeout;
 import java.time.Duration;
 import java.util.Random;
 import org.junit.jupiter.api.DisplayName;

@@ -1,9 +1,8 @@
-package io.pekkoraft.settings;
+package io.pekkoraft.internal.common.settings;
 
 import io.pekkoraft.internal.common.util.SettingsReader;
 import java.time.Duration;
 import java.util.random.RandomGenerator;
-import org.apache.pekko.annotation.InternalApi;
 
 /**
  * The range of the election timeout. Each election timeout is drawn at random from this range, so
@@ -41,7 +40,6 @@ public record ElectionTimeout(Duration min, Duration max, int maxExtensionFactor
    * have a higher priority (see {@link LeaderPriorities}). The delay is at most {@code max}, so
    * that a group soon has a leader when its preferred peers are down.
    */
-  @InternalApi
   public Duration priorityDelay(int rank) {
     if (rank == 0) {
       return Duration.ZERO;
@@ -61,7 +59,6 @@ public record ElectionTimeout(Duration min, Duration max, int maxExtensionFactor
    * @param place the number of peers that become candidates before this one
    * @param current the timeout in use, which may be extended on a busy machine
    */
-  @InternalApi
   public Duration staggeredDelay(
       Duration initialWait, int place, ElectionTimeout current, RandomGenerator random) {
     return initialWait
@@ -74,7 +71,6 @@ public record ElectionTimeout(Duration min, Duration max, int maxExtensionFactor
    * {@code min} is extended to twice the silence, but at most by the factor {@code
    * maxExtensionFactor}.
    */
-  @InternalApi
   public ElectionTimeout extendedFor(Duration silence) {
     var required = requiredMin(silence);
     if (required.compareTo(min) <= 0) {
@@ -85,7 +81,6 @@ public record ElectionTimeout(Duration min, Duration max, int maxExtensionFactor
   }
 
   /** Whether {@code maxExtensionFactor} allows a timeout of twice {@code silence}. */
-  @InternalApi
   public boolean canExtendFor(Duration silence) {
     return requiredMin(silence).compareTo(longestMin()) <= 0;
   }
@@ -108,7 +103,6 @@ public record ElectionTimeout(Duration min, Duration max, int maxExtensionFactor
    * Extends {@code min} and {@code max} by the same factor, so that {@code min} is at least {@code
    * lowerBound}.
    */
-  @InternalApi
   public ElectionTimeout atLeast(Duration lowerBound) {
     if (lowerBound.compareTo(min) <= 0) {
       return this;
@@ -119,7 +113,6 @@ public record ElectionTimeout(Duration min, Duration max, int maxExtensionFactor
   }
 
   /** A random timeout between {@code min} and {@code max}. */
-  @InternalApi
   public Duration draw(RandomGenerator random) {
     return Duration.ofNanos(random.nextLong(min.toNanos(), max.toNanos()));
   }

@@ -1,19 +1,18 @@
-package io.pekkoraft;
+package io.pekkoraft.internal.common.settings;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.typesafe.config.ConfigFactory;
-import io.pekkoraft.settings.RaftSettings;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-class RaftSettingsTest {
-  private static RaftSettings settingsWith(String text) {
-    return RaftSettings.create(
+class PeerSettingsTest {
+  private static PeerSettings settingsWith(String text) {
+    return PeerSettings.create(
         ConfigFactory.parseString(text).withFallback(ConfigFactory.load().getConfig("pekko-raft")));
   }
 
@@ -23,12 +22,14 @@ class RaftSettingsTest {
     var kit = ActorTestKit.create(ConfigFactory.load());
     try {
       var text = "client.timeout = 1 minute, leadership.priorities.p1 = 2";
-      assertThat(RaftSettings.create(kit.system(), ConfigFactory.parseString(text)))
+      assertThat(PeerSettings.create(kit.system(), ConfigFactory.parseString(text)))
+          .usingRecursiveComparison()
+          .ignoringFields("config")
           .isEqualTo(settingsWith(text))
           .isNotEqualTo(settingsWith(""));
       assertThatThrownBy(
               () ->
-                  RaftSettings.create(kit.system(), ConfigFactory.parseString("client.time = 1s")))
+                  PeerSettings.create(kit.system(), ConfigFactory.parseString("client.time = 1s")))
           .hasMessageContaining("[pekko-raft.client.time]");
     } finally {
       kit.shutdownTestKit();
@@ -68,7 +69,7 @@ class RaftSettingsTest {
     var config =
         ConfigFactory.parseString(setting)
             .withFallback(ConfigFactory.load("in-memory.conf").getConfig("pekko-raft"));
-    assertThatThrownBy(() -> RaftSettings.create(config))
+    assertThatThrownBy(() -> PeerSettings.create(config))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageContaining("pekko-raft." + setting.split("[. ]")[0]);
   }

@@ -1,30 +1,24 @@
-package io.pekkoraft.settings;
+package io.pekkoraft.internal.common.settings;
 
 import static io.pekkoraft.internal.common.util.SettingsReader.durationOrOff;
 import static io.pekkoraft.internal.common.util.SettingsReader.read;
 
 import com.typesafe.config.Config;
-import com.typesafe.config.ConfigException;
 import com.typesafe.config.ConfigUtil;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.internal.common.files.DataDirectory;
-import io.pekkoraft.internal.common.util.InternalLimits;
 import io.pekkoraft.internal.common.util.LogSize;
 import io.pekkoraft.internal.common.util.SettingsReader;
 import io.pekkoraft.internal.common.util.UnknownSettingsCheck;
-import io.pekkoraft.javadsl.RaftClient;
-import io.pekkoraft.javadsl.RaftGroup;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
 import org.apache.pekko.actor.typed.ActorSystem;
-import org.apache.pekko.annotation.InternalApi;
 
 /**
  * Settings of a peer and its clients. {@code reference.conf} describes each of them under {@code
- * pekko-raft}. {@link #create(ActorSystem, Config)} changes them for one group. Numbers and
- * durations must be positive, unless another range is given.
+ * pekko-raft}. Numbers and durations must be positive, unless another range is given.
  *
  * @param electionTimeout how long a follower waits for its leader before it becomes a pre-candidate
  * @param heartbeatInterval how often a leader sends heartbeats; at most half of the shortest
@@ -35,13 +29,13 @@ import org.apache.pekko.annotation.InternalApi;
  * @param membership settings of membership changes
  * @param snapshots when a peer takes snapshots, and where it keeps them
  * @param wal the journal plugin for the term, the vote and the log
- * @param client timeouts of {@link RaftGroup} and {@link RaftClient}
+ * @param client timeouts of {@code RaftGroup} and {@code RaftClient}
  * @param leadership which peer should lead, and when a leader transfers leadership
  * @param monitoring settings of events and diagnostics
  * @param quiescence when an idle group becomes quiescent
- * @param limits internal API
+ * @param config the section {@code pekko-raft} that these values were read from
  */
-public record RaftSettings(
+public record PeerSettings(
     ElectionTimeout electionTimeout,
     Duration heartbeatInterval,
     Proposals proposals,
@@ -54,7 +48,8 @@ public record RaftSettings(
     Leadership leadership,
     Monitoring monitoring,
     Quiescence quiescence,
-    InternalLimits limits) {
+    InternalLimits limits,
+    Config config) {
 
   /**
    * The minimum number of heartbeats in the shortest election timeout, so that one lost heartbeat
@@ -62,8 +57,7 @@ public record RaftSettings(
    */
   private static final int MIN_HEARTBEATS = 2;
 
-  @InternalApi
-  public RaftSettings {
+  public PeerSettings {
     requirePositive("heartbeat-interval", heartbeatInterval);
     if (heartbeatInterval.multipliedBy(MIN_HEARTBEATS).compareTo(electionTimeout.min()) > 0) {
       throw outOfRange(
@@ -83,41 +77,23 @@ public record RaftSettings(
   }
 
   /** Reads the settings of an actor system. */
-  public static RaftSettings create(ActorSystem<?> system) {
+  public static PeerSettings create(ActorSystem<?> system) {
     Objects.requireNonNull(system, "system must not be null");
     return create(DataDirectory.settingsOf(system));
   }
 
-  /**
-   * Reads the settings of an actor system, with other values for some of them.
-   *
-   * @param overrides settings without the prefix {@code pekko-raft}, such as {@code client.timeout
-   *     = 1 minute}
-   * @throws IllegalArgumentException if a key is unknown or a value is out of range; the message
-   *     names the setting
-   * @throws ConfigException if a value has the wrong type
-   */
-  public static RaftSettings create(ActorSystem<?> system, Config overrides) {
+  /** Reads the settings of an actor system, with other values for some of them. */
+  public static PeerSettings create(ActorSystem<?> system, Config overrides) {
     return create(overrides.withFallback(DataDirectory.settingsOf(system)));
   }
 
-  /**
-   * Reads the settings from a configuration.
-   *
-   * @param config the section {@code pekko-raft}
-   * @throws IllegalArgumentException if a value is out of range; the message names the setting
-   * @throws ConfigException if a value is missing or has the wrong type
-   */
-  public static RaftSettings create(Config config) {
-    return create(config, InternalLimits.DEFAULT);
-  }
-
-  @InternalApi
-  public static RaftSettings create(Config config, InternalLimits limits) {
-    UnknownSettingsCheck.refuseInSection(config);
+  /** Reads the section {@code pekko-raft}. */
+  public static PeerSettings create(Config config) {
+    UnknownSettingsCheck.refuseInSection(config.withoutPath(InternalLimits.SECTION));
+    var limits = InternalLimits.of(config);
     var maxCommandBytes = SettingsReader.intBytes(config, "proposals.max-command-size");
     var maxEntries = config.getLong("snapshots.max-entries");
-    return new RaftSettings(
+    return new PeerSettings(
         new ElectionTimeout(
             config.getDuration("election-timeout.min"),
             config.getDuration("election-timeout.max"),
@@ -157,13 +133,8 @@ public record RaftSettings(
                 : Optional.of(config.getBoolean("leadership.quorum-first"))),
         read(Monitoring.class, config, "monitoring"),
         read(Quiescence.class, config, "quiescence"),
-        limits);
-  }
-
-  @InternalApi
-  @Override
-  public InternalLimits limits() {
-    return limits;
+        limits,
+        config);
   }
 
   private static LeaderPriorities priorities(Config config) {
@@ -215,7 +186,6 @@ public record RaftSettings(
      * The lease duration: after each message from its leader, a follower promises to elect no other
      * leader for this long, measured by the follower's clock; zero if leases are off.
      */
-    @InternalApi
     public Duration leaseDuration(ElectionTimeout timeout) {
       return lease ? timeout.min() : Duration.ZERO;
     }
@@ -262,12 +232,12 @@ public record RaftSettings(
   /**
    * Timeouts of clients.
    *
-   * @param timeout how long a request of a {@link RaftGroup} or a {@link RaftClient} may take
+   * @param timeout how long a request of a {@code RaftGroup} or a {@code RaftClient} may take
    * @param startTimeout extra time, added to {@code timeout}, for requests that are sent after a
-   *     {@link RaftGroup} has spawned its peers and before it knows its first leader
-   * @param changeTimeout how long a membership change of a {@link RaftGroup} may take
-   * @param resendAfter how long a {@link RaftClient} waits for a reply before it sends a request
-   *     again; also how long a {@link RaftClient} or a {@link RaftGroup} waits for each peer while
+   *     {@code RaftGroup} has spawned its peers and before it knows its first leader
+   * @param changeTimeout how long a membership change of a {@code RaftGroup} may take
+   * @param resendAfter how long a {@code RaftClient} waits for a reply before it sends a request
+   *     again; also how long a {@code RaftClient} or a {@code RaftGroup} waits for each peer while
    *     it searches for the leader; 1 s
    */
   public record Client(

@@ -1,8 +1,7 @@
-package io.pekkoraft.settings;
+package io.pekkoraft.internal.common.settings;
 
 import io.pekkoraft.internal.common.util.SettingsReader;
 import java.time.Duration;
-import org.apache.pekko.annotation.InternalApi;
 
 /**
  * Limits of client sessions (thesis §6.3). They decide which sessions expire, so they must be the
@@ -45,13 +44,11 @@ public record SessionLimits(
    * Creates the limits from the values in the log or in a snapshot, where the time is in
    * milliseconds.
    */
-  @InternalApi
   public SessionLimits(
       long expireAfterMillis, int maxSessions, long maxTotalReplyBytes, int maxInFlight) {
     this(Duration.ofMillis(expireAfterMillis), maxSessions, maxTotalReplyBytes, maxInFlight);
   }
 
-  @InternalApi
   public long expireAfterMillis() {
     return expireAfter.toMillis();
   }

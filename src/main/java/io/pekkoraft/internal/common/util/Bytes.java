@@ -1,8 +1,7 @@
-package io.pekkoraft.admin;
+package io.pekkoraft.internal.common.util;
 
 import java.nio.ByteBuffer;
 import java.util.Arrays;
-import org.apache.pekko.annotation.InternalApi;
 
 /**
  * A read-only range of a byte array. Two ranges are equal if their content is equal.
@@ -23,7 +22,6 @@ public record Bytes(byte[] array, int offset, int size) {
     return ByteBuffer.wrap(array, offset, size).slice().asReadOnlyBuffer();
   }
 
-  @InternalApi
   public void copyTo(ByteBuffer target) {
     target.put(array, offset, size);
   }

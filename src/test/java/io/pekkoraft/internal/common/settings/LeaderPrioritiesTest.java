@@ -1,10 +1,9 @@
-package io.pekkoraft;
+package io.pekkoraft.internal.common.settings;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.typesafe.config.ConfigFactory;
-import io.pekkoraft.settings.LeaderPriorities;
-import io.pekkoraft.settings.RaftSettings;
+import io.pekkoraft.PeerId;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Set;
@@ -57,7 +56,7 @@ class LeaderPrioritiesTest {
         ConfigFactory.parseString(
                 "leadership { priorities { p1 = 2, node.b = 1 }, return-leadership-after = 5s }")
             .withFallback(ConfigFactory.load("in-memory.conf").getConfig("pekko-raft"));
-    var leadership = RaftSettings.create(config).leadership();
+    var leadership = PeerSettings.create(config).leadership();
     assertThat(leadership.priorities().byPeer())
         .containsExactly(Map.entry(PeerId.of("node.b"), 1), Map.entry(P1, 2));
     assertThat(leadership.returnLeadershipAfter()).contains(Duration.ofSeconds(5));

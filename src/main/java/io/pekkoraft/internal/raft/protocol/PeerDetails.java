@@ -1,13 +1,15 @@
-package io.pekkoraft.admin;
+package io.pekkoraft.internal.raft.protocol;
 
 import io.pekkoraft.LogIndex;
+import io.pekkoraft.admin.LogPosition;
+import io.pekkoraft.admin.RaftStatus;
+import io.pekkoraft.internal.raft.rules.log.LogEntry;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 
 /**
- * The status of one peer together with its last log entries, for monitoring. New versions may add
- * record components.
+ * The status of one peer together with its last log entries, for monitoring.
  *
  * @param electionTimeout the countdown of the election timer; empty if the timer is not running
  * @param snapshot the last entry that the current snapshot includes; empty without a snapshot
@@ -22,8 +24,6 @@ public record PeerDetails(
     LogIndex first,
     List<LogEntry> tail,
     LogIndex durableIndex) {
-  /** The maximum number of log entries that a peer returns at once. */
-  public static final int MAX_ENTRIES = 256;
 
   public PeerDetails {
     tail = List.copyOf(tail);

@@ -1,9 +1,9 @@
-package io.pekkoraft.admin;
+package io.pekkoraft.internal.raft.rules.log;
 
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.Term;
+import io.pekkoraft.internal.common.util.Bytes;
 import java.nio.ByteBuffer;
-import org.apache.pekko.annotation.InternalApi;
 
 /**
  * One entry of the replicated log (§5.3). Its index follows from its place in the log or in a
@@ -14,7 +14,7 @@ import org.apache.pekko.annotation.InternalApi;
  */
 public record LogEntry(Term term, Kind kind, Bytes payload) {
   /** The size in bytes of an entry without its payload: the term, the kind and the payload size. */
-  @InternalApi public static final int HEADER_BYTES = Long.BYTES + 1 + Integer.BYTES;
+  public static final int HEADER_BYTES = Long.BYTES + 1 + Integer.BYTES;
 
   /**
    * The type of an entry. The codes are stored on disk and sent between nodes, so they must never
@@ -55,12 +55,10 @@ public record LogEntry(Term term, Kind kind, Bytes payload) {
       this.code = (byte) code;
     }
 
-    @InternalApi
     public byte code() {
       return code;
     }
 
-    @InternalApi
     public static Kind ofCode(byte code) {
       return switch (code) {
         case 0 -> NO_OP;
@@ -81,17 +79,14 @@ public record LogEntry(Term term, Kind kind, Bytes payload) {
     }
   }
 
-  @InternalApi
   public static LogEntry noOp(Term term) {
     return new LogEntry(term, Kind.NO_OP, Bytes.EMPTY);
   }
 
-  @InternalApi
   public static LogEntry command(Term term, Bytes payload) {
     return new LogEntry(term, Kind.COMMAND, payload);
   }
 
-  @InternalApi
   public static LogEntry configuration(Term term, Bytes payload) {
     return new LogEntry(term, Kind.CONFIGURATION, payload);
   }
@@ -100,7 +95,6 @@ public record LogEntry(Term term, Kind kind, Bytes payload) {
    * An entry that makes all peers skip the command at {@code index}, which is an earlier entry of
    * the log.
    */
-  @InternalApi
   public static LogEntry skip(Term term, LogIndex index) {
     return new LogEntry(
         term,
@@ -114,7 +108,6 @@ public record LogEntry(Term term, Kind kind, Bytes payload) {
   }
 
   /** The size of this entry in a batch, in bytes. */
-  @InternalApi
   public int packedSize() {
     return HEADER_BYTES + payload.size();
   }

@@ -1,6 +1,4 @@
-package io.pekkoraft.settings;
-
-import org.apache.pekko.annotation.InternalApi;
+package io.pekkoraft.internal.common.settings;
 
 /**
  * Decides when a peer takes a snapshot, and how much of the log it keeps afterwards (§7).
@@ -37,7 +35,6 @@ public record SnapshotPolicy(long maxEntries, long maxBytes, long minEntries, lo
    * The number of entries that a peer has applied since its last snapshot, and their serialized
    * size.
    */
-  @InternalApi
   public record AppliedEntries(long count, long bytes) {}
 
   /**
@@ -46,7 +43,6 @@ public record SnapshotPolicy(long maxEntries, long maxBytes, long minEntries, lo
    * @param lastSnapshotBytes the size of the last snapshot in bytes; 0 if there is none
    * @param mustFreeMemory whether the peer has to free memory
    */
-  @InternalApi
   public boolean isDue(AppliedEntries applied, long lastSnapshotBytes, boolean mustFreeMemory) {
     if (applied.count() < (mustFreeMemory ? 1 : minEntries)) {
       return false;

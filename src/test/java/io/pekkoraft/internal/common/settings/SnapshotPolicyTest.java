@@ -1,10 +1,9 @@
-package io.pekkoraft;
+package io.pekkoraft.internal.common.settings;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.pekkoraft.settings.SnapshotPolicy;
-import io.pekkoraft.settings.SnapshotPolicy.AppliedEntries;
+import io.pekkoraft.internal.common.settings.SnapshotPolicy.AppliedEntries;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;

@@ -1,4 +1,4 @@
-package io.pekkoraft.settings;
+package io.pekkoraft.internal.common.settings;
 
 import io.pekkoraft.PeerId;
 import java.util.Collections;
@@ -6,7 +6,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import org.apache.pekko.annotation.InternalApi;
 
 /**
  * The leader priority of each peer. Priorities influence which peer becomes a candidate first, and
@@ -26,7 +25,6 @@ public record LeaderPriorities(SortedMap<PeerId, Integer> byPeer) {
   }
 
   /** The number of {@code voters} with a higher priority than {@code peer}. */
-  @InternalApi
   public int rank(PeerId peer, Set<PeerId> voters) {
     if (byPeer.isEmpty()) {
       return 0; // Fast path: this method runs for each message from the leader.
@@ -45,7 +43,6 @@ public record LeaderPriorities(SortedMap<PeerId, Integer> byPeer) {
    * The voter with the highest priority; empty if no voter has a higher priority than {@code
    * leader}.
    */
-  @InternalApi
   public Optional<PeerId> preferredTo(PeerId leader, Set<PeerId> voters) {
     var best = leader;
     for (var voter : voters) {
