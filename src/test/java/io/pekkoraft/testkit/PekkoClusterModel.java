@@ -7,6 +7,7 @@ import io.pekkoraft.internal.placement.plan.PlacementTable;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.apache.pekko.actor.Address;
@@ -50,7 +51,7 @@ final class PekkoClusterModel implements PekkoCluster {
     this.address = host.address();
     this.uid = hosts.random().nextLong();
     this.seeds = hosts.seeds();
-    var mayFound = host.table().isEmpty() && !downsByQuorum(); // as RejoinExtension decides
+    var mayFound = host.table().isEmpty() && !hosts.downsByQuorum(); // as RejoinExtension decides
     join(seeds.stream().filter(seed -> mayFound || !seed.equals(address)).toList());
     hosts.later(TICK_INTERVAL, this::tick);
   }
@@ -68,7 +69,7 @@ final class PekkoClusterModel implements PekkoCluster {
       return;
     }
     hosts.later(TICK_INTERVAL, this::tick);
-    if (downsByQuorum() && !members.isEmpty()) {
+    if (hosts.downsByQuorum() && !members.isEmpty()) {
       host.table().filter(table -> table.version() > 0).ifPresent(this::keepLease);
     }
     if (members.isEmpty()) {
@@ -174,18 +175,13 @@ final class PekkoClusterModel implements PekkoCluster {
   }
 
   @Override
-  public boolean hasDowningProvider() {
-    return downsByQuorum();
+  public Provider provider() {
+    return hosts.downsByQuorum() ? Provider.QUORUM : Provider.NONE;
   }
 
   @Override
-  public boolean downsByQuorum() {
-    return hosts.downsByQuorum();
-  }
-
-  @Override
-  public Duration leaseTimeout() {
-    return LEASE;
+  public Optional<Duration> leaseTimeout() {
+    return Optional.of(LEASE).filter(lease -> hosts.downsByQuorum());
   }
 
   @Override

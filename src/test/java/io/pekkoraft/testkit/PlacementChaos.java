@@ -7,8 +7,8 @@ import org.apache.pekko.actor.Address;
 
 /**
  * Injects random faults into a cluster of hosts, while hosts are added and drained, and the number
- * of replicas changes. Faults overlap. With an even seed, the placement group founds the Pekko
- * Cluster. Seeds 0 and 1 of each four have one group, and the others three.
+ * of replicas changes. Faults overlap. With an even seed, the members need leases. Seeds 0 and 1 of
+ * each four have one group, and the others three.
  */
 final class PlacementChaos {
   private static final int FAULTS = 20;

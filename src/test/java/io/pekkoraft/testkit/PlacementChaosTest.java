@@ -120,21 +120,25 @@ class PlacementChaosTest {
   }
 
   @Test
-  @DisplayName("two Pekko Clusters become one when the partition between them ends")
+  @DisplayName(
+      "without leases, a member that was cut off from a restarted majority is evicted, and rejoins")
   void twoClusters() {
     Hosts.run(
         1,
         3,
         hosts -> {
           hosts.found();
+          var survivor = hosts.host(1).process();
           var majority = List.of(hosts.host(2), hosts.host(3));
           hosts.partition(majority);
           majority.forEach(Host::kill);
           majority.forEach(Host::start);
           hosts.runFor(HALF_A_MINUTE);
           assertThat(hosts.host(2).cluster().members()).hasSize(2);
+          assertThat(hosts.table().evictions()).hasSize(3);
 
           hosts.settle();
+          assertThat(survivor.isAlive()).isFalse();
         });
   }
 

@@ -6,6 +6,7 @@ import io.pekkoraft.internal.common.util.UnknownSettingsCheck;
 import io.pekkoraft.internal.placement.ClusterPlacement;
 import io.pekkoraft.internal.placement.Placement;
 import io.pekkoraft.internal.placement.cluster.PekkoCluster;
+import io.pekkoraft.internal.placement.cluster.PekkoCluster.Provider;
 import java.time.Duration;
 import org.apache.pekko.actor.AbstractExtensionId;
 import org.apache.pekko.actor.ExtendedActorSystem;
@@ -52,17 +53,18 @@ public final class RejoinExtension extends AbstractExtensionId<Extension> {
   static boolean restrictsFirstSeed(ActorSystem<?> system) {
     var cluster = PekkoCluster.of(system, "");
     return cluster.seedNodes().indexOf(system.address()) == 0
-        && (cluster.downsByQuorum() && !TestPlugins.areUsedBy(system) || rejoins(system, cluster));
+        && (cluster.provider() == Provider.QUORUM && !TestPlugins.areUsedBy(system)
+            || rejoins(system, cluster));
   }
 
   private static boolean rejoins(ActorSystem<?> system, PekkoCluster cluster) {
     return !TestPlugins.areUsedBy(system)
         && ClusterPlacement.hasSavedTable(system)
-        && !cluster.hasOtherDowningProvider();
+        && cluster.provider() != Provider.OTHER;
   }
 
   private static void leaveFoundingToPlacement(ActorSystem<?> system, PekkoCluster cluster) {
-    cluster.restrictBootstrap(cluster.downsByQuorum());
+    cluster.restrictBootstrap(true);
     system
         .scheduler()
         .scheduleOnce(

@@ -58,11 +58,12 @@ class ConsoleBrowserTest {
   private static final String BUSY_MACHINE =
       "pekko-raft.election-timeout { min = 800ms, max = 1600ms }";
 
-  /** A downing provider would end a second cluster and the last node before the page shows them. */
+  /** With another provider, the library ends neither a second cluster nor the last node. */
   private static final String WITHOUT_DOWNING =
       """
       include "pekko-raft-cluster"
       include "pekko-raft-persistence"
+      pekko.cluster.downing-provider-class = org.apache.pekko.cluster.NoDowning
       pekko.cluster.jmx.multi-mbeans-in-same-jvm = on
       pekko.coordinated-shutdown.run-by-actor-system-terminate = off
       """;

@@ -67,39 +67,35 @@ record ClusterAdapter(ActorSystem<?> system, String role) implements PekkoCluste
   }
 
   @Override
-  public boolean hasDowningProvider() {
-    return !system.settings().config().getString("pekko.cluster.downing-provider-class").isEmpty();
+  public Provider provider() {
+    return switch (system.settings().config().getString("pekko.cluster.downing-provider-class")) {
+      case "" -> Provider.NONE;
+      case "io.pekkoraft.internal.downing.QuorumDowningProvider" -> Provider.QUORUM;
+      default -> Provider.OTHER;
+    };
   }
 
   @Override
-  public boolean downsByQuorum() {
-    return system
-        .settings()
-        .config()
-        .getString("pekko.cluster.downing-provider-class")
-        .equals("io.pekkoraft.internal.downing.QuorumDowningProvider");
-  }
-
-  @Override
-  public Duration leaseTimeout() {
-    var settings = DowningSettings.of(system.settings().config());
-    return Duration.ofNanos(settings.nanosUntilStopped(settings.maxLeaseNanos()));
-  }
-
-  /**
-   * The settings exist only with Bootstrap and Discovery on the class path. Seed nodes switch
-   * Bootstrap off.
-   */
-  @Override
-  public boolean leavesFoundingToBootstrap() {
-    var config = system.settings().config();
-    var mayFound = BOOTSTRAP + "new-cluster-enabled";
-    if (!seedNodes().isEmpty() || !config.hasPath(mayFound) || !config.hasPath("pekko.discovery")) {
-      return false;
+  public Optional<Duration> leaseTimeout() {
+    if (provider() != Provider.QUORUM) {
+      return Optional.empty();
     }
-    var isRestricted =
-        downsByQuorum() && config.getString(BOOTSTRAP + "join-decider.class").equals(DECIDER);
-    return !isRestricted || !config.getBoolean(mayFound);
+    var settings = DowningSettings.of(system.settings().config());
+    return Optional.of(Duration.ofNanos(settings.nanosUntilStopped(settings.maxLeaseNanos())));
+  }
+
+  @Override
+  public boolean mayFound() {
+    var config = system.settings().config();
+    var enabled = BOOTSTRAP + "new-cluster-enabled";
+    // The settings exist only with Bootstrap and Discovery on the class path. Seed nodes switch
+    // Bootstrap off.
+    var usesBootstrap =
+        seedNodes().isEmpty() && config.hasPath(enabled) && config.hasPath("pekko.discovery");
+    return provider() != Provider.OTHER
+        && (!usesBootstrap
+            || config.getBoolean(enabled)
+                && config.getString(BOOTSTRAP + "join-decider.class").equals(DECIDER));
   }
 
   @Override
@@ -114,7 +110,7 @@ record ClusterAdapter(ActorSystem<?> system, String role) implements PekkoCluste
 
   @Override
   public boolean needsMembership() {
-    if (hasDowningProvider()) {
+    if (provider() != Provider.NONE) {
       return true;
     }
     var sharding = system.dynamicAccess().getObjectFor(SHARDING, ClassTag.Object());

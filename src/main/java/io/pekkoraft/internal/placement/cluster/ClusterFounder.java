@@ -56,9 +56,7 @@ final class ClusterFounder {
         && view.directory().self().ledGroups().contains(PlacementTable.GROUP)) {
       var time = System.currentTimeMillis();
       var next =
-          isLost
-              ? rules.withNewCluster(!cluster.leavesFoundingToBootstrap(), time)
-              : rules.withCurrentMembers(time);
+          isLost ? rules.withNewCluster(cluster.mayFound(), time) : rules.withCurrentMembers(time);
       if (!next.equals(table)) {
         replaced = table.members();
         storing = store.apply(next.withVersion(table.version() + 1)).toCompletableFuture();
@@ -68,7 +66,8 @@ final class ClusterFounder {
     if (isFounder) {
       foundingVersion = Math.min(foundingVersion, table.version());
     }
-    var wait = rules.areLeasesVoid(replaced) ? REPORT_TIME : cluster.leaseTimeout();
+    var wait =
+        rules.areLeasesVoid(replaced) ? REPORT_TIME : cluster.leaseTimeout().orElse(REPORT_TIME);
     return leasesRefused.hasHeld(
         wait, foundingVersion, isFounder && rules.hasQuorumWith(foundingVersion), nowNanos);
   }

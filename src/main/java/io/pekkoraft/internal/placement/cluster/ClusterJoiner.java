@@ -2,6 +2,7 @@ package io.pekkoraft.internal.placement.cluster;
 
 import io.pekkoraft.internal.common.util.Stopwatches;
 import io.pekkoraft.internal.placement.cluster.PekkoCluster.ClusterMember;
+import io.pekkoraft.internal.placement.cluster.PekkoCluster.Provider;
 import io.pekkoraft.internal.placement.gossip.NodeDirectory;
 import io.pekkoraft.internal.placement.gossip.NodeReport;
 import io.pekkoraft.internal.placement.gossip.NodeReport.TableSummary;
@@ -17,8 +18,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Applies the {@link ClusterRules} to this node, each when it has held for some time. Not
- * thread-safe.
+ * Brings this node into the one Pekko Cluster of its placement table. If there is none, the {@link
+ * ClusterFounder} decides which node founds it. Not thread-safe.
  */
 public final class ClusterJoiner {
   private static final Logger LOG = LoggerFactory.getLogger(ClusterJoiner.class);
@@ -34,26 +35,12 @@ public final class ClusterJoiner {
   private final PekkoCluster cluster;
   private final Duration downAfter;
   private final ClusterFounder founder;
-  private final Stopwatches<Step> steps = new Stopwatches<>();
+
   private final Stopwatches<Address> unreachable = new Stopwatches<>();
   private List<Address> joinTargets = List.of();
   private boolean areTargetsMembers;
   private Duration pause = FIRST_PAUSE;
   private long lastAttemptNanos;
-
-  /** A step of a node without a downing provider, and for how long its condition has to hold. */
-  private enum Step {
-    FORM_WITH_ALL(2),
-    /** The missing nodes may have a cluster already. */
-    FORM_WITH_MAJORITY(10),
-    LEAVE(30);
-
-    private final Duration delay;
-
-    Step(int seconds) {
-      this.delay = Duration.ofSeconds(seconds);
-    }
-  }
 
   /**
    * @param downAfter how long a member without replicas may be unreachable
@@ -83,7 +70,7 @@ public final class ClusterJoiner {
       if (self.hasJoined()) {
         return Optional.empty();
       }
-      if (cluster.downsByQuorum() && !cluster.seedNodes().isEmpty()) {
+      if (cluster.provider() == Provider.QUORUM && !cluster.seedNodes().isEmpty()) {
         followSeedNodes(directory, nowNanos);
       } else {
         joinSeedNodes(self.address(), nowNanos);
@@ -93,12 +80,13 @@ public final class ClusterJoiner {
               + MembershipView.seedAdvice(cluster));
     }
     var rules = new ClusterRules(directory, table.get(), cluster.seedNodes());
-    if (cluster.downsByQuorum()) {
-      followPlacementGroup(rules, nowNanos);
-    } else if (cluster.hasDowningProvider()) {
+    if (cluster.provider() == Provider.OTHER) {
       followOtherProvider(rules, nowNanos);
     } else {
-      followMajority(rules, nowNanos);
+      followPlacementGroup(rules, nowNanos);
+    }
+    if (cluster.provider() == Provider.NONE && self.hasJoined()) {
+      downMembersWithoutReplicas(rules, nowNanos);
     }
     return new MembershipView(cluster, directory, table.get()).warning();
   }
@@ -131,7 +119,8 @@ public final class ClusterJoiner {
     var eviction = rules.table().evictionOf(self.incarnation());
     if (eviction.isEmpty()) {
       joinOrFound(rules, founder.tick(rules, nowNanos), nowNanos);
-    } else if (!self.hasJoined()) { // The downing provider ends only members.
+    } else if (!self.hasJoined() || cluster.provider() == Provider.NONE) {
+      // The downing provider would end a member.
       LOG.error(
           "Node {} shuts down. It was evicted because {}. Restart it with the same data directory.",
           self.address(),
@@ -147,36 +136,6 @@ public final class ClusterJoiner {
     } else {
       joinOrFound(rules, false, nowNanos);
     }
-  }
-
-  private void followMajority(ClusterRules rules, long nowNanos) {
-    var self = rules.directory().self();
-    var isStepDue =
-        steps.update(nextStep(rules).stream().toList(), nowNanos).entrySet().stream()
-            .anyMatch(step -> step.getValue().compareTo(step.getKey().delay) >= 0);
-    if (!self.hasJoined()) {
-      joinOrFound(rules, isStepDue, nowNanos);
-      return;
-    }
-    if (isStepDue) {
-      LOG.error(
-          "Node {} shuts down, because it is in another Pekko Cluster than the nodes {}, and Pekko"
-              + " can't merge clusters. Restart the node with the same data directory.",
-          self.address(),
-          addresses(rules.mainCluster()));
-      cluster.shutDown();
-    }
-    downMembersWithoutReplicas(rules, nowNanos);
-  }
-
-  private Optional<Step> nextStep(ClusterRules rules) {
-    if (rules.isFounder() && !cluster.leavesFoundingToBootstrap()) {
-      return Optional.of(
-          rules.directory().areAllPresent(rules.table())
-              ? Step.FORM_WITH_ALL
-              : Step.FORM_WITH_MAJORITY);
-    }
-    return rules.mustLeave() ? Optional.of(Step.LEAVE) : Optional.empty();
   }
 
   private void joinOrFound(ClusterRules rules, boolean founds, long nowNanos) {

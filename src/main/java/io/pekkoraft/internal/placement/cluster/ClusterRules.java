@@ -6,12 +6,11 @@ import io.pekkoraft.internal.placement.plan.PlacementTable;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Objects;
 import java.util.stream.Stream;
 import org.apache.pekko.actor.Address;
 
 /**
- * Pure rules that bring the nodes of a placement table into one Pekko Cluster.
+ * Sorts the nodes of a placement table into Pekko Clusters, from their reports. Pure.
  *
  * @param seeds the configured seed nodes
  */
@@ -82,25 +81,6 @@ record ClusterRules(NodeDirectory directory, PlacementTable table, List<Address>
     return nodes.stream().map(NodeReport::address).anyMatch(seeds::contains);
   }
 
-  /**
-   * Whether this node should form a cluster, without a downing provider: no node has one, and a
-   * majority of the data directories chooses this node. Each directory chooses the lowest directory
-   * id that it reaches.
-   */
-  boolean isFounder() {
-    var expected = table.expectedDataDirIds();
-    var votes =
-        expected.stream()
-            .map(directory.present()::get)
-            .filter(Objects::nonNull)
-            .flatMap(
-                node ->
-                    node.presentDataDirs().keySet().stream().filter(expected::contains).limit(1))
-            .filter(directory.self()::hasDataDir)
-            .count();
-    return joined().findAny().isEmpty() && 2 * votes > expected.size();
-  }
-
   /** The nodes in other clusters than the main one. Pekko can't merge clusters. */
   List<NodeReport> strays() {
     var main = mainCluster();
@@ -108,20 +88,6 @@ record ClusterRules(NodeDirectory directory, PlacementTable table, List<Address>
         .filter(node -> main.stream().noneMatch(member -> member.hasMember(node)))
         .sorted(BY_ADDRESS)
         .toList();
-  }
-
-  /**
-   * Whether this node should shut down to leave a second cluster. Nodes with a data directory do so
-   * one at a time and only while all directories are present, so that groups of three keep their
-   * quorum.
-   */
-  boolean mustLeave() {
-    var self = directory.self();
-    var strays = strays();
-    return strays.contains(self)
-        && directory.areAllPresent(table)
-        && (!self.open()
-            || strays.stream().filter(NodeReport::open).limit(1).anyMatch(self::equals));
   }
 
   /**

@@ -10,11 +10,13 @@ import java.util.stream.Stream;
 
 /**
  * Pure rules by which the placement group decides which Pekko Cluster is the only one. They apply
- * with the library's downing provider.
+ * unless the application has the downing provider of another library.
  *
  * <p>The table records the members. If none of them is reachable, one entry evicts them all and
  * records a founder. Once a quorum of the voters has that entry, no former member can renew its
- * lease, so the founder only has to wait until the last lease has expired.
+ * lease, so the founder only has to wait until the last lease has expired. Without leases, a former
+ * member may still run: the event store fences it, and it shuts down when it learns of its
+ * eviction.
  */
 record FoundingRules(ClusterRules rules) {
   private PlacementTable table() {

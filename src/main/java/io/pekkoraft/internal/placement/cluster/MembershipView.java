@@ -1,5 +1,6 @@
 package io.pekkoraft.internal.placement.cluster;
 
+import io.pekkoraft.internal.placement.cluster.PekkoCluster.Provider;
 import io.pekkoraft.internal.placement.gossip.NodeDirectory;
 import io.pekkoraft.internal.placement.gossip.NodeReport;
 import io.pekkoraft.internal.placement.plan.PlacementTable;
@@ -63,14 +64,11 @@ public record MembershipView(PekkoCluster cluster, NodeDirectory directory, Plac
       return "A restarted node rejoins only while all other members are reachable: start or down"
           + " them.";
     }
-    if (cluster.hasOtherDowningProvider() || cluster.leavesFoundingToBootstrap()) {
-      return seedAdvice(cluster);
-    }
-    return cluster.downsByQuorum()
+    return cluster.mayFound()
         ? "A cluster is founded when the group "
             + PlacementTable.GROUP
-            + " has a quorum, and the leases of the former members have expired."
-        : "A cluster forms when most nodes with a data directory run.";
+            + " has a quorum, and any leases of the former members have expired."
+        : seedAdvice(cluster);
   }
 
   static String seedAdvice(PekkoCluster cluster) {
@@ -78,6 +76,6 @@ public record MembershipView(PekkoCluster cluster, NodeDirectory directory, Plac
         ? "Without pekko.cluster.seed-nodes, a new cluster needs Cluster Bootstrap: check its"
             + " new-cluster-enabled and required-contact-point-nr."
         : "Check pekko.cluster.seed-nodes; a new cluster needs "
-            + (cluster.downsByQuorum() ? "all seed nodes." : "the first seed node.");
+            + (cluster.provider() == Provider.QUORUM ? "all seed nodes." : "the first seed node.");
   }
 }

@@ -28,6 +28,16 @@ public interface PekkoCluster {
     static final Discovered NONE = new Discovered(List.of(), List.of());
   }
 
+  /** The application's downing provider. */
+  enum Provider {
+    /** The placement group decides which cluster stays, but its members need no leases. */
+    NONE,
+    /** The provider of {@code include "pekko-raft-downing"}. */
+    QUORUM,
+    /** It decides which members stay, so the library founds no cluster, and ends no node. */
+    OTHER
+  }
+
   /**
    * @param role the cluster role of the nodes with a data directory; empty if all nodes have a data
    *     directory
@@ -49,35 +59,17 @@ public interface PekkoCluster {
   /** The setting {@code pekko.cluster.seed-nodes}. */
   List<Address> seedNodes();
 
-  /** Whether the application has configured a downing provider. */
-  boolean hasDowningProvider();
+  Provider provider();
 
-  /** Whether that provider is the one of {@code include "pekko-raft-downing"}. */
-  default boolean downsByQuorum() {
-    return false;
-  }
+  /** How long a member may still run after its lease was last renewed; empty without leases. */
+  Optional<Duration> leaseTimeout();
 
   /**
-   * Whether another provider decides which members stay. The library then founds no cluster, and
-   * ends no node.
+   * Whether the placement may found a cluster. If not, the first seed node or Cluster Bootstrap
+   * does, unless Bootstrap forbids it.
    */
-  default boolean hasOtherDowningProvider() {
-    return hasDowningProvider() && !downsByQuorum();
-  }
-
-  /**
-   * With {@link #downsByQuorum}: how long a member may still run after its lease was last renewed.
-   */
-  default Duration leaseTimeout() {
-    return Duration.ZERO;
-  }
-
-  /**
-   * Whether Cluster Bootstrap runs on this node, and either forbids a new cluster or founds it
-   * itself.
-   */
-  default boolean leavesFoundingToBootstrap() {
-    return false;
+  default boolean mayFound() {
+    return provider() != Provider.OTHER;
   }
 
   /** Sets whether Cluster Bootstrap only joins clusters, even if its settings let it found one. */
@@ -92,7 +84,7 @@ public interface PekkoCluster {
    * provider.
    */
   default boolean needsMembership() {
-    return hasDowningProvider();
+    return provider() != Provider.NONE;
   }
 
   /** Whether this node is shutting down, or has left the cluster. */

@@ -30,7 +30,7 @@ class ClusterAdapterTest {
   @Test
   @DisplayName("the library founds no cluster where Cluster Bootstrap forbids it")
   void forbidden() {
-    assertThat(cluster.leavesFoundingToBootstrap()).isTrue();
+    assertThat(cluster.mayFound()).isFalse();
   }
 
   @Test

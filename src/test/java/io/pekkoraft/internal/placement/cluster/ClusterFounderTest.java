@@ -5,6 +5,7 @@ import static io.pekkoraft.internal.placement.plan.SamplePlacement.address;
 import static io.pekkoraft.internal.placement.plan.SamplePlacement.tableWithDataDirs;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.pekkoraft.internal.placement.cluster.PekkoCluster.Provider;
 import io.pekkoraft.internal.placement.gossip.NodeDirectory;
 import io.pekkoraft.internal.placement.gossip.SampleNode;
 import io.pekkoraft.internal.placement.plan.Eviction;
@@ -17,6 +18,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
@@ -49,8 +51,12 @@ class ClusterFounderTest {
     return CompletableFuture.completedStage(table);
   }
 
+  @BeforeEach
+  void useLeases() {
+    cluster.provider = Provider.QUORUM;
+  }
+
   private void run(int seconds, NodeDirectory directory) {
-    cluster.downsByQuorum = true;
     for (var second = 0; second < seconds; second++) {
       now += Duration.ofSeconds(1).toNanos();
       joiner.tick(directory, Optional.of(table), now);
@@ -76,6 +82,47 @@ class ClusterFounderTest {
     run(1, leader.seeing(voter));
     assertThat(hasFounded()).isTrue();
     assertThat(table.evictionOf(SURVIVOR)).isPresent();
+  }
+
+  @Test
+  @DisplayName("without a downing provider, a founder waits for the commit, but for no lease")
+  void withoutLeases() {
+    cluster.provider = Provider.NONE;
+    commits = false;
+    run(60, leader.seeing(voter));
+    assertThat(hasFounded()).isFalse();
+
+    commits = true;
+    run(3, leader.seeing(voter));
+    assertThat(hasFounded()).isTrue();
+    assertThat(table.evictionOf(SURVIVOR)).isPresent();
+  }
+
+  @Test
+  @DisplayName("an evicted member shuts down, unless a downing provider decides that")
+  void evictedMember() {
+    table = table.withEviction(incarnation(1), Eviction.Reason.SECOND_CLUSTER, 0);
+    var member = node(1).inCluster(1).seeing(voter);
+    run(1, member);
+    cluster.provider = Provider.OTHER;
+    run(1, member);
+    assertThat(cluster.isStopping).isFalse();
+
+    cluster.provider = Provider.NONE;
+    run(1, member);
+    assertThat(cluster.isStopping).isTrue();
+  }
+
+  @Test
+  @DisplayName("a new member that one node does not know yet is not evicted")
+  void slowGossip() {
+    run(
+        1,
+        leader
+            .inCluster(1, 2, 4)
+            .seeing(voter.inCluster(1, 2, 3, 4), node(3).inCluster(1, 2, 3, 4)));
+
+    assertThat(table.evictions()).isEmpty();
   }
 
   @Test
@@ -112,7 +159,7 @@ class ClusterFounderTest {
   @Test
   @DisplayName("where Cluster Bootstrap forbids a new cluster, nothing is founded or evicted")
   void forbidden() {
-    cluster.leavesFoundingToBootstrap = true;
+    cluster.mayFound = false;
 
     run(60, leader.seeing(voter));
 

@@ -5,6 +5,7 @@ import static io.pekkoraft.internal.placement.plan.SamplePlacement.address;
 import static io.pekkoraft.internal.placement.plan.SamplePlacement.tableWithDataDirs;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.pekkoraft.internal.placement.cluster.PekkoCluster.Provider;
 import io.pekkoraft.internal.placement.gossip.NodeDirectory;
 import io.pekkoraft.internal.placement.plan.PlacementTable;
 import io.pekkoraft.internal.placement.plan.SamplePlacement;
@@ -13,6 +14,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import org.apache.pekko.actor.Address;
 import org.junit.jupiter.api.DisplayName;
@@ -22,12 +24,7 @@ import org.junit.jupiter.api.Test;
 class ClusterJoinerTest {
   private final RecordingCluster cluster = new RecordingCluster();
   private final ClusterJoiner joiner =
-      new ClusterJoiner(
-          cluster,
-          Duration.ofSeconds(20),
-          next -> {
-            throw new AssertionError("The table has changed.");
-          });
+      new ClusterJoiner(cluster, Duration.ofSeconds(20), next -> new CompletableFuture<>());
   private Optional<PlacementTable> table =
       Optional.of(
           tableWithDataDirs(3)
@@ -49,7 +46,7 @@ class ClusterJoinerTest {
   @Test
   @DisplayName("a restarted first seed node that is cut off forms no cluster")
   void firstSeedAlone() {
-    runForAMinute(node(1).reaching(1).seeing());
+    runForAMinute(node(1).seeing());
 
     assertThat(cluster.joins).containsOnly(nodes(2, 3));
   }
@@ -58,13 +55,7 @@ class ClusterJoinerTest {
   @DisplayName("restarted seed nodes join the cluster of the other nodes instead of forming one")
   void seedsRestart() {
     runForAMinute(
-        node(1)
-            .reaching(1, 2, 3)
-            .seeing(
-                node(2).reaching(1, 2, 3),
-                node(3).reaching(1, 2, 3),
-                node(4).inCluster(4, 5),
-                node(5).inCluster(4, 5)));
+        node(1).seeing(node(2), node(3), node(4).inCluster(4, 5), node(5).inCluster(4, 5)));
 
     assertThat(cluster.joins).containsOnly(nodes(4, 5));
   }
@@ -87,35 +78,6 @@ class ClusterJoinerTest {
   }
 
   @Test
-  @DisplayName("without the first seed node, exactly one node of a majority forms the cluster")
-  void firstSeedDead() {
-    runForAMinute(node(3).reaching(2, 3).seeing(node(2).reaching(2, 3)));
-    runForAMinute(node(2).reaching(2, 3).seeing(node(3).reaching(2, 3)));
-
-    assertThat(cluster.joins).contains(nodes(2)).doesNotContain(nodes(3));
-  }
-
-  @Test
-  @DisplayName("restarted nodes leave it to Cluster Bootstrap to form the cluster")
-  void bootstrap() {
-    cluster.leavesFoundingToBootstrap = true;
-
-    runForAMinute(node(2).reaching(2, 3).seeing(node(3).reaching(2, 3)));
-
-    assertThat(cluster.joins).doesNotContain(nodes(2));
-  }
-
-  @Test
-  @DisplayName("of two nodes that reach a majority but not each other, only one forms the cluster")
-  void partialPartition() {
-    var third = node(3).reaching(1, 2, 3);
-    runForAMinute(node(2).reaching(2, 3).seeing(third));
-    runForAMinute(node(1).reaching(1, 3).seeing(third));
-
-    assertThat(cluster.joins).contains(nodes(1)).doesNotContain(nodes(2));
-  }
-
-  @Test
   @DisplayName("a new node contacts the seed nodes repeatedly, unless it is the first of them")
   void newNode() {
     table = Optional.empty();
@@ -129,7 +91,7 @@ class ClusterJoinerTest {
   @Test
   @DisplayName("with downing by a quorum, the first cluster needs all seed nodes to be new")
   void firstCluster() {
-    cluster.downsByQuorum = true;
+    cluster.provider = Provider.QUORUM;
     table = Optional.empty();
     var n1 = node(1).withoutTable();
     var n2 = node(2).withoutTable();
@@ -187,41 +149,20 @@ class ClusterJoinerTest {
             .inCluster(1, 2, 3)
             .seeing(node(2).leading(PlacementTable.GROUP), node(9).withDataDir(3));
 
-    cluster.hasDowningProvider = true;
+    cluster.provider = Provider.OTHER;
     runForAMinute(directory);
     assertThat(cluster.downed).isEmpty();
-    cluster.hasDowningProvider = false;
+    cluster.provider = Provider.NONE;
     runForAMinute(directory);
     assertThat(cluster.downed).containsOnly(address(3));
   }
 
   @Test
-  @DisplayName(
-      "of two clusters, the nodes of the smaller one shut down, one at a time and only while all"
-          + " data directories are present")
-  void secondCluster() {
-    table = Optional.of(tableWithDataDirs(5));
-    var n1 = node(1).inCluster(1, 2);
-    var n2 = node(2).inCluster(1, 2);
-    var n3 = node(3).inCluster(3, 4, 5);
-    var n4 = node(4).inCluster(3, 4, 5);
-    var n5 = node(5).inCluster(3, 4, 5);
-
-    runForAMinute(n3.seeing(n1, n2, n4, n5));
-    runForAMinute(n2.seeing(n1, n3, n4, n5));
-    runForAMinute(n1.seeing(n3, n4, n5));
-    assertThat(cluster.isStopping).isFalse();
-
-    runForAMinute(n1.seeing(n2, n3, n4, n5));
-    assertThat(cluster.isStopping).isTrue();
-  }
-
-  @Test
   @DisplayName("with another downing provider, a restarted majority founds no cluster")
   void otherProviderFounds() {
-    cluster.hasDowningProvider = true;
+    cluster.provider = Provider.OTHER;
 
-    runForAMinute(node(2).reaching(2, 3).seeing(node(3).reaching(2, 3)));
+    runForAMinute(node(2).leading(PlacementTable.GROUP).seeing(node(3)));
 
     assertThat(cluster.joins).containsOnly(nodes(1, 2, 3));
   }
@@ -230,7 +171,7 @@ class ClusterJoinerTest {
   @DisplayName(
       "with another downing provider, a node of a second cluster keeps running, but is not ready")
   void otherProviderDowns() {
-    cluster.hasDowningProvider = true;
+    cluster.provider = Provider.OTHER;
     var directory = node(1).inCluster(1).seeing(node(2).inCluster(2, 3), node(3).inCluster(2, 3));
 
     runForAMinute(directory);
@@ -246,32 +187,7 @@ class ClusterJoinerTest {
     var view = new MembershipView(cluster, node(1).seeing(), table.get());
 
     assertThat(view.readinessProblem()).isEmpty();
-    cluster.hasDowningProvider = true;
+    cluster.provider = Provider.OTHER;
     assertThat(view.readinessProblem().orElseThrow()).contains("has not joined");
-  }
-
-  @Test
-  @DisplayName(
-      "of two clusters, only one leaves, although nodes without a data directory do not reach each"
-          + " other")
-  void onlyOneLeaves() {
-    var n1 = node(1).inCluster(1, 2);
-    var n2 = node(2).inCluster(1, 2);
-    var n3 = node(3).inCluster(3, 4, 5);
-    var n4 = node(4).closed().inCluster(3, 4, 5);
-
-    runForAMinute(n1.seeing(n2, n3, n4, node(5).closed().inCluster(3, 4, 5)));
-    assertThat(cluster.isStopping).isFalse();
-    runForAMinute(n4.seeing(n1, n2, n3));
-    assertThat(cluster.isStopping).isTrue();
-  }
-
-  @Test
-  @DisplayName("a new member that one node does not know yet is not in a second cluster")
-  void slowGossip() {
-    runForAMinute(
-        node(3).inCluster(1, 2, 3).seeing(node(1).inCluster(1, 2), node(2).inCluster(1, 2, 3)));
-
-    assertThat(cluster.isStopping).isFalse();
   }
 }

@@ -55,7 +55,7 @@ class NodeRosterTest {
       "a second cluster differs from a node that has yet to join, and from one that was just"
           + " downed")
   void split() {
-    cluster.hasDowningProvider = true;
+    cluster.provider = PekkoCluster.Provider.OTHER;
 
     var nodes =
         at(

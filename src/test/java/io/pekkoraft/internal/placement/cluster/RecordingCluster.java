@@ -6,6 +6,7 @@ import io.pekkoraft.internal.placement.cluster.PekkoCluster.ClusterMember;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import org.apache.pekko.actor.Address;
 
 /** Records what a node asks of Pekko Cluster. Nodes 1 to 3 are the seed nodes. */
@@ -13,10 +14,9 @@ final class RecordingCluster implements PekkoCluster {
   final List<List<Address>> joins = new ArrayList<>();
   final List<Address> downed = new ArrayList<>();
   List<Address> unreachable = List.of();
-  boolean hasDowningProvider;
-  boolean leavesFoundingToBootstrap;
+  Provider provider = Provider.NONE;
+  boolean mayFound = true;
   boolean isStopping;
-  boolean downsByQuorum;
 
   @Override
   public long selfUid() {
@@ -36,23 +36,18 @@ final class RecordingCluster implements PekkoCluster {
   }
 
   @Override
-  public boolean hasDowningProvider() {
-    return hasDowningProvider || downsByQuorum;
+  public Provider provider() {
+    return provider;
   }
 
   @Override
-  public boolean downsByQuorum() {
-    return downsByQuorum;
+  public Optional<Duration> leaseTimeout() {
+    return Optional.of(Duration.ofSeconds(8)).filter(lease -> provider == Provider.QUORUM);
   }
 
   @Override
-  public Duration leaseTimeout() {
-    return Duration.ofSeconds(8);
-  }
-
-  @Override
-  public boolean leavesFoundingToBootstrap() {
-    return leavesFoundingToBootstrap;
+  public boolean mayFound() {
+    return mayFound;
   }
 
   @Override
