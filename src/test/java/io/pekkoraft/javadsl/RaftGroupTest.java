@@ -88,7 +88,10 @@ class RaftGroupTest {
 
     assertThat(await(admin.status()).keySet()).isEqualTo(PEERS);
     assertThat(await(admin.status(UNKNOWN))).isEmpty();
-    assertThat(await(admin.inspect(UNKNOWN, 1, Duration.ofSeconds(20)))).isEmpty();
+    assertThat(
+            await(
+                GroupPeers.inspect(kit.system(), admin.name(), UNKNOWN, 1, Duration.ofSeconds(20))))
+        .isEmpty();
     assertThatThrownBy(() -> await(admin.transferLeadership(UNKNOWN)))
         .hasCauseInstanceOf(RaftException.ChangeRefused.class);
     assertThatThrownBy(() -> admin.stopPeer(UNKNOWN)).isInstanceOf(IllegalArgumentException.class);
