@@ -2,6 +2,8 @@ package io.pekkoraft;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.pekkoraft.internal.common.util.Bytes;
+import io.pekkoraft.internal.raft.serialization.RaftCbor;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -35,6 +37,12 @@ public final class GoldenFile {
       throw new UncheckedIOException(
           file + " can't be read or written. -Dgolden=write creates a missing file.", e);
     }
+  }
+
+  /** Asserts that a record in CBOR equals the golden file, and is read back from it. */
+  public static void assertRecord(String name, Record value) {
+    var bytes = Bytes.wrap(matching(name, RaftCbor.write(value)));
+    assertThat(RaftCbor.read(bytes, value.getClass())).as(name).isEqualTo(value);
   }
 
   /** Asserts that {@code current} equals the golden file, and returns it. */

@@ -69,7 +69,7 @@ class ShopOperationsTest {
     var backup =
         CompletableFuture.supplyAsync(
             () -> cluster.node(2).ctl("backup", first.toString(), "--rate=1"));
-    awaitUntil(() -> backup.isDone() || Files.exists(first.resolve("events-0.data")));
+    awaitUntil(() -> backup.isDone() || Files.exists(first.resolve("manifest.json")));
     assertThat(backup).isNotDone();
 
     cluster.kill(victim);

@@ -31,6 +31,7 @@ import io.pekkoraft.internal.eventstore.replica.ReplicaStateMachine;
 import io.pekkoraft.internal.eventstore.schema.WriteTime;
 import io.pekkoraft.internal.eventstore.scrub.Scrub;
 import io.pekkoraft.internal.eventstore.scrub.ScrubStatus;
+import io.pekkoraft.internal.eventstore.transfer.ViewService;
 import io.pekkoraft.internal.eventstore.writer.EventWriter;
 import io.pekkoraft.internal.eventstore.writer.EventWriters;
 import io.pekkoraft.internal.group.PeerEvents;
@@ -153,7 +154,9 @@ public final class Node implements Extension {
             ? Optional.of(new Scrub(system, scrubSettings, placement, groupCount))
             : Optional.empty();
 
-    var data = new EventGroups(placement, groups, writers, scrub);
+    var data =
+        new EventGroups(
+            placement, groups, writers, new ViewService(system, placement.node(), writers, scrub));
     BackupNode.get(system).include(data);
     archive.ifPresent(it -> ArchiveNode.get(system).start(it, data, client, ready));
     ClusterMonitor.get(system)

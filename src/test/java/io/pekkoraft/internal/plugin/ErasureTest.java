@@ -249,7 +249,7 @@ class ErasureTest {
 
     serve(node);
     store(node, state(1, secret));
-    var backup = NodeStore.get(node).export("events-0", LocalPlacement.PEER);
+    var backup = NodeStore.get(node).pin("events-0", LocalPlacement.PEER);
     store(node, new EventRequest.DeleteState("State|a", 2, 2));
     awaitUntil(() -> !Erasure.get(node).overdue().isZero());
     awaitValue(() -> ctl("erase --wait 0").exits(1).out(), it -> it.contains("waits for a backup"));

@@ -10,6 +10,7 @@ import io.pekkoraft.internal.admin.objectstore.DirectoryStore;
 import io.pekkoraft.internal.admin.objectstore.ObjectStore;
 import io.pekkoraft.internal.common.util.Bytes;
 import io.pekkoraft.internal.common.util.FormatVersions;
+import io.pekkoraft.internal.raft.serialization.RaftCbor;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -34,7 +35,8 @@ import java.util.zip.GZIPOutputStream;
  *   generation-G/WRITER/base-N/     an ordinary backup, and its positions.json
  * </pre>
  *
- * <p>Index and segment are compressed with gzip, which also gives each a checksum.
+ * <p>The index is JSON, and the segment CBOR. Both are compressed with gzip, which also gives each
+ * a checksum.
  */
 public record Archive(ObjectStore store) implements AutoCloseable {
   static final String POSITIONS = "positions.json";
@@ -128,7 +130,7 @@ public record Archive(ObjectStore store) implements AutoCloseable {
   record Stored(Index index, Segment segment, int size) {}
 
   static byte[] compress(Segment segment) {
-    return compressed(segment.encode());
+    return compressed(RaftCbor.write(segment));
   }
 
   /**
@@ -151,7 +153,8 @@ public record Archive(ObjectStore store) implements AutoCloseable {
         in -> {
           var index = indexIn(in, object);
           var content = in.readAllBytes();
-          return new Stored(index, Segment.decode(decompressed(content, object)), content.length);
+          var segment = RaftCbor.read(Bytes.wrap(decompressed(content, object)), Segment.class);
+          return new Stored(index, segment, content.length);
         });
   }
 

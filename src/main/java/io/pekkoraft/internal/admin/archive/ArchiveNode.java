@@ -2,16 +2,16 @@ package io.pekkoraft.internal.admin.archive;
 
 import io.pekkoraft.admin.backup.ArchiveStatus;
 import io.pekkoraft.admin.backup.BackupException;
-import io.pekkoraft.internal.admin.backup.BackupNode;
 import io.pekkoraft.internal.admin.backup.EventGroups;
 import io.pekkoraft.internal.common.files.DataDirectory;
+import io.pekkoraft.internal.common.util.Causes;
 import io.pekkoraft.internal.common.util.ClusterClock;
 import io.pekkoraft.internal.common.util.ExtensionKey;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
 import io.pekkoraft.internal.common.util.ShutdownPhases;
+import io.pekkoraft.internal.common.util.Throttle;
 import io.pekkoraft.internal.eventstore.client.EventClient;
 import io.pekkoraft.internal.eventstore.replica.BatchPosition;
-import io.pekkoraft.internal.eventstore.replica.CopyThrottle;
 import io.pekkoraft.internal.placement.Placement;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
@@ -126,7 +126,7 @@ public final class ArchiveNode implements Extension {
     var opened =
         new Archiver(own.archive(), own.groups(), bookmark(own, data), interval, environment);
     var throttle =
-        new CopyThrottle(
+        new Throttle(
             system.settings().config().getBytes("pekko-raft.event-store.copy-rate"),
             System::nanoTime,
             this::pause);
@@ -297,7 +297,7 @@ public final class ArchiveNode implements Extension {
         problem = Optional.empty();
         return true;
       } catch (RuntimeException | LinkageError | OutOfMemoryError e) {
-        var reason = BackupNode.reasonOf(e);
+        var reason = Causes.reasonOf(e);
         var isNews =
             problem.isEmpty() || Archive.isRefusal(e) && !problem.equals(Optional.of(reason));
         if (isNews && stopped.getCount() > 0) {

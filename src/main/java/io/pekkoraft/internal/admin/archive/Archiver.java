@@ -2,7 +2,7 @@ package io.pekkoraft.internal.admin.archive;
 
 import io.pekkoraft.admin.backup.BackupException;
 import io.pekkoraft.admin.backup.RestoreDrill;
-import io.pekkoraft.internal.admin.backup.BackupNode;
+import io.pekkoraft.internal.common.util.Causes;
 import io.pekkoraft.internal.common.util.ClockReading;
 import io.pekkoraft.internal.common.util.ClusterClock;
 import java.time.Duration;
@@ -297,8 +297,7 @@ final class Archiver {
       problem = Optional.empty();
       return isBehind;
     } catch (RuntimeException e) {
-      problem =
-          Optional.of(new ArchiveReport.Problem(BackupNode.reasonOf(e), Archive.isRefusal(e)));
+      problem = Optional.of(new ArchiveReport.Problem(Causes.reasonOf(e), Archive.isRefusal(e)));
       throw e;
     }
   }

@@ -1,6 +1,5 @@
 package io.pekkoraft.internal.admin.archive;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.pekkoraft.admin.backup.BackupException;
 import io.pekkoraft.admin.backup.BackupInfo;
@@ -8,7 +7,6 @@ import io.pekkoraft.internal.admin.api.AdminJson;
 import io.pekkoraft.internal.admin.backup.BackupDirectory;
 import io.pekkoraft.internal.common.util.Bytes;
 import io.pekkoraft.internal.common.util.ClusterClock;
-import io.pekkoraft.internal.common.util.Sha256;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Iterator;
@@ -130,12 +128,17 @@ final class BaseBackups {
       Claim claim, Map<String, Iterator<Bytes>> files, BooleanSupplier isWanted) {
     var folder = claim.base(attempts);
     try {
-      var checksums = new StringBuilder();
-      files.forEach(
-          (file, content) ->
-              checksums.append(
-                  BackupDirectory.checksumLine(upload(folder + file, content, isWanted), file)));
-      archive.store().put(folder + BackupDirectory.CHECKSUMS, checksums.toString().getBytes(UTF_8));
+      BackupDirectory.write(
+          archive.store(),
+          folder,
+          files,
+          size -> {
+            if (!isWanted.getAsBoolean()) {
+              throw new CancellationException(
+                  "The base backup is no longer needed from this node.");
+            }
+            throttle.accept(size);
+          });
       var stored = new BackupDirectory(archive.store(), folder);
       stored.verifyFiles(size -> throttle.accept((int) size));
       if (!archive.has(claim)) { // The files may have gone to the disk under a missing mount.
@@ -146,34 +149,6 @@ final class BaseBackups {
       discard(folder, files.keySet(), e);
       throw e;
     }
-  }
-
-  /** Returns the SHA-256 of the content. */
-  private byte[] upload(String object, Iterator<Bytes> content, BooleanSupplier isWanted) {
-    var digest = Sha256.newDigest();
-    archive
-        .store()
-        .put(
-            object,
-            new Iterator<>() {
-              @Override
-              public boolean hasNext() {
-                if (!isWanted.getAsBoolean()) {
-                  throw new CancellationException(
-                      "The base backup is no longer needed from this node.");
-                }
-                return content.hasNext();
-              }
-
-              @Override
-              public Bytes next() {
-                var chunk = content.next();
-                digest.update(chunk.buffer());
-                throttle.accept(chunk.size());
-                return chunk;
-              }
-            });
-    return digest.digest();
   }
 
   /** The manifest stays, because {@link Expiry} finds the rest by it if this fails too. */

@@ -2,36 +2,32 @@ package io.pekkoraft.internal.admin.archive;
 
 import io.pekkoraft.PeerId;
 import io.pekkoraft.admin.RaftStatus;
-import io.pekkoraft.admin.backup.BackupInfo;
-import io.pekkoraft.internal.admin.api.AdminJson;
+import io.pekkoraft.internal.admin.backup.BackupContent;
 import io.pekkoraft.internal.admin.backup.BackupNode;
 import io.pekkoraft.internal.admin.backup.BackupSource;
 import io.pekkoraft.internal.admin.backup.ConsistentCut;
 import io.pekkoraft.internal.admin.backup.EventGroups;
-import io.pekkoraft.internal.common.util.Bytes;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
 import io.pekkoraft.internal.common.util.Slices;
 import io.pekkoraft.internal.eventstore.EventRequest.Watch;
 import io.pekkoraft.internal.eventstore.GroupProgress;
 import io.pekkoraft.internal.eventstore.Offsets;
-import io.pekkoraft.internal.eventstore.RecordInput;
-import io.pekkoraft.internal.eventstore.RecordOutput;
 import io.pekkoraft.internal.eventstore.client.EventClient;
 import io.pekkoraft.internal.eventstore.replica.Backlog;
 import io.pekkoraft.internal.eventstore.replica.BatchPosition;
 import io.pekkoraft.internal.eventstore.replica.Fence;
-import io.pekkoraft.internal.eventstore.replica.Mutations;
 import io.pekkoraft.internal.eventstore.replica.NodeStore;
 import io.pekkoraft.internal.eventstore.replica.ReplicaCommand;
 import io.pekkoraft.internal.placement.Placement;
 import io.pekkoraft.internal.transport.node.RaftNode;
+import io.pekkoraft.internal.transport.node.TypedService;
+import io.pekkoraft.internal.transport.node.TypedService.Empty;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
-import java.util.Iterator;
+import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -44,11 +40,10 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.typed.ActorSystem;
-import org.apache.pekko.pattern.StatusReply;
 
 /** Reaches the groups of a running cluster, and serves this node's backlog to the archiver. */
 final class ClusterGroups implements Groups {
-  private static final String SERVICE = "raft-archive/1";
+
   private static final Duration SURVEY_TIMEOUT = Duration.ofSeconds(2);
   private static final int MAX_IDLE_BYTES = 64 << 10;
   private static final Duration TIMEOUT = Duration.ofSeconds(10);
@@ -58,24 +53,28 @@ final class ClusterGroups implements Groups {
   private final Placement placement;
   private final EventClient client;
 
-  private final Function<Kind, Optional<ArchiveReport>> ownReport;
+  private final TypedService<Kind, Report> reports;
+  private final TypedService<Empty, Replica[]> replicas;
+  private final TypedService<BacklogRead, Backlog.Page> backlogs;
   private volatile boolean isStopping;
 
+  /** Of a request for a node's report. */
   enum Kind {
     REPORT,
     /** Also asks the archiver for a round at once. */
     AWAITED_REPORT,
     /** Also passes on an operator's consent. */
-    CONSENT,
-    SURVEY,
-    BACKLOG
+    CONSENT
   }
 
-  private record Request(Kind kind, Optional<BatchPosition> after, int maxBytes) {
-    Request(Kind kind) {
-      this(kind, Optional.empty(), 0);
-    }
-  }
+  /**
+   * @param report empty until the node has read its bookmark
+   */
+  private record Report(Optional<ArchiveReport> report) {}
+
+  private record BacklogRead(BatchPosition after, int maxBytes) {}
+
+  private record OwnPeer(int group, PeerId peer) {}
 
   /**
    * @param isApplied whether the position includes the whole log of the peer
@@ -92,18 +91,32 @@ final class ClusterGroups implements Groups {
       EventGroups data,
       EventClient client,
       Function<Kind, Optional<ArchiveReport>> ownReport) {
-    this.ownReport = ownReport;
+
     this.system = system;
     this.data = data;
     this.placement = data.placement();
     this.client = client;
-    placement
-        .node()
-        .ifPresent(
-            node ->
-                node.serve(
-                    SERVICE,
-                    (content, timeout) -> Optional.of(serve(content).handle(BackupNode::replyOf))));
+    this.reports =
+        serve("report", Kind.class, Report.class, kind -> new Report(ownReport.apply(kind)));
+    this.replicas = serve("survey", Empty.class, Replica[].class, empty -> ownReplicas());
+    this.backlogs =
+        serve(
+            "backlog",
+            BacklogRead.class,
+            Backlog.Page.class,
+            read -> NodeStore.get(system).backlog(read.after(), read.maxBytes()));
+  }
+
+  private <Q, R> TypedService<Q, R> serve(
+      String name, Class<Q> request, Class<R> reply, Function<Q, R> blockingHandler) {
+    return new TypedService<>(
+        placement.node(),
+        "raft-archive-" + name + "/1",
+        request,
+        reply,
+        it ->
+            CompletableFuture.supplyAsync(
+                () -> blockingHandler.apply(it), RaftDispatchers.blocking(system)));
   }
 
   private IntStream numbers() {
@@ -120,49 +133,39 @@ final class ClusterGroups implements Groups {
     return data.writers().get(0).isLeading();
   }
 
-  private CompletableFuture<byte[]> serve(byte[] content) {
-    return CompletableFuture.supplyAsync(
-        () -> {
-          var request = AdminJson.read(content, Request.class);
-          return switch (request.kind()) {
-            case REPORT, AWAITED_REPORT, CONSENT ->
-                AdminJson.write(ownReport.apply(request.kind()).stream().toList());
-            case SURVEY -> AdminJson.write(replicas());
-            case BACKLOG -> {
-              var page =
-                  NodeStore.get(system).backlog(request.after().orElseThrow(), request.maxBytes());
-              yield Segment.write(new RecordOutput(), page.batches())
-                  .number(page.digest())
-                  .toArray();
-            }
-          };
-        },
-        RaftDispatchers.blocking(system));
+  private boolean isThisNode(Optional<Address> node) {
+    return node.equals(placement.node().map(RaftNode::address));
   }
 
-  /** Reads each position after the status of its peer. Blocks. */
-  private List<Replica> replicas() {
-    record Asked(int group, PeerId peer, CompletableFuture<Optional<RaftStatus>> status) {}
-    var self = placement.node().map(RaftNode::address);
-    var asked = new ArrayList<Asked>();
-    for (var group : numbers().toArray()) {
-      for (var peer : placement.peers(group)) {
-        if (placement.nodeOf(peer).equals(self)) {
-          var status = data.groups().get(group).admin().status(peer).toCompletableFuture();
-          status.completeOnTimeout(
-              Optional.empty(), SURVEY_TIMEOUT.toMillis() / 2, TimeUnit.MILLISECONDS);
-          asked.add(new Asked(group, peer, status));
-        }
-      }
+  private Stream<OwnPeer> ownPeers() {
+    return numbers()
+        .boxed()
+        .flatMap(group -> placement.peers(group).stream().map(peer -> new OwnPeer(group, peer)))
+        .filter(it -> isThisNode(placement.nodeOf(it.peer())));
+  }
+
+  /** Blocks. */
+  private Optional<BatchPosition> positionOf(OwnPeer own) {
+    return NodeStore.ifUsed(system)
+        .flatMap(store -> store.position(Placement.groupName(own.group()), own.peer()));
+  }
+
+  /** Reads each position after the status of its peer, so it has all that was applied. Blocks. */
+  private Replica[] ownReplicas() {
+    var statuses = new LinkedHashMap<OwnPeer, CompletableFuture<Optional<RaftStatus>>>();
+    for (var own : ownPeers().toList()) {
+      var status = data.groups().get(own.group()).admin().status(own.peer()).toCompletableFuture();
+      status.completeOnTimeout(
+          Optional.empty(), SURVEY_TIMEOUT.toMillis() / 2, TimeUnit.MILLISECONDS);
+      statuses.put(own, status);
     }
-    var reports = new ArrayList<Replica>();
-    for (var each : asked) {
-      var isApplied = each.status().join().filter(ClusterGroups::hasAppliedItsLog).isPresent();
-      NodeStore.ifUsed(system)
-          .flatMap(store -> store.position(Placement.groupName(each.group()), each.peer()))
-          .ifPresent(position -> reports.add(new Replica(each.group(), position, isApplied)));
-    }
-    return reports;
+    var found = new ArrayList<Replica>();
+    statuses.forEach(
+        (own, status) -> {
+          var isApplied = status.join().filter(ClusterGroups::hasAppliedItsLog).isPresent();
+          positionOf(own).ifPresent(at -> found.add(new Replica(own.group(), at, isApplied)));
+        });
+    return found.toArray(Replica[]::new);
   }
 
   /**
@@ -174,20 +177,6 @@ final class ClusterGroups implements Groups {
     return (peer.role() == RaftStatus.Role.LEADER || peer.role() == RaftStatus.Role.FOLLOWER)
         && peer.dataLoss().isEmpty()
         && peer.lastApplied().equals(peer.lastIndex());
-  }
-
-  private CompletableFuture<byte[]> call(
-      Optional<Address> node, Request request, Duration timeout) {
-    var content = AdminJson.write(request);
-    return node.map(
-            address ->
-                placement
-                    .node()
-                    .orElseThrow()
-                    .call(address, SERVICE, content, timeout)
-                    .thenApply(StatusReply::getValue))
-        .orElseGet(() -> serve(content))
-        .orTimeout(timeout.toMillis(), TimeUnit.MILLISECONDS);
   }
 
   @Override
@@ -205,18 +194,18 @@ final class ClusterGroups implements Groups {
         otherCandidates()
             .map(
                 node ->
-                    call(node, new Request(kind), SURVEY_TIMEOUT)
-                        .thenApply(reply -> Stream.of(AdminJson.read(reply, ArchiveReport[].class)))
+                    reports
+                        .call(node, kind, SURVEY_TIMEOUT)
+                        .thenApply(reply -> reply.report().stream())
                         .exceptionally(silent -> Stream.empty()))
             .toList();
     return replies.stream().flatMap(CompletableFuture::join).toList();
   }
 
   private Stream<Optional<Address>> otherCandidates() {
-    var self = placement.node().map(RaftNode::address);
     return placement.peers(0).stream()
         .map(placement::nodeOf)
-        .filter(node -> node.isPresent() && !node.equals(self))
+        .filter(node -> node.isPresent() && !isThisNode(node))
         .distinct();
   }
 
@@ -234,16 +223,7 @@ final class ClusterGroups implements Groups {
 
   /** Of the replicas on this node. Blocks. */
   List<BatchPosition> ownPositions() {
-    var self = placement.node().map(RaftNode::address);
-    var positions = new ArrayList<BatchPosition>();
-    for (var group : numbers().toArray()) {
-      placement.peers(group).stream()
-          .filter(peer -> placement.nodeOf(peer).equals(self))
-          .flatMap(
-              peer -> NodeStore.get(system).position(Placement.groupName(group), peer).stream())
-          .forEach(positions::add);
-    }
-    return positions;
+    return ownPeers().flatMap(own -> positionOf(own).stream()).toList();
   }
 
   /** Whether the batches between two sets of positions are known to have no write. Blocks. */
@@ -266,13 +246,12 @@ final class ClusterGroups implements Groups {
 
   @Override
   public List<Survey> survey() {
-    var self = placement.node().map(RaftNode::address);
     var others =
         numbers()
             .boxed()
             .flatMap(group -> placement.peers(group).stream())
             .map(placement::nodeOf)
-            .filter(node -> !node.equals(self));
+            .filter(node -> !isThisNode(node));
     var replies =
         Stream.concat(Stream.of(Optional.<Address>empty()), others)
             .distinct()
@@ -288,10 +267,9 @@ final class ClusterGroups implements Groups {
   }
 
   private CompletableFuture<Stream<Holder>> holdersOn(Optional<Address> node) {
-    return call(node, new Request(Kind.SURVEY), SURVEY_TIMEOUT)
-        .thenApply(
-            reply ->
-                Stream.of(AdminJson.read(reply, Replica[].class)).map(it -> new Holder(node, it)))
+    return replicas
+        .call(node, new Empty(), SURVEY_TIMEOUT)
+        .thenApply(reply -> Stream.of(reply).map(it -> new Holder(node, it)))
         .exceptionally(silent -> Stream.empty());
   }
 
@@ -313,12 +291,8 @@ final class ClusterGroups implements Groups {
   }
 
   private BacklogReader backlogOn(Optional<Address> node) {
-    return (after, maxBytes) -> {
-      var in =
-          new RecordInput(
-              call(node, new Request(Kind.BACKLOG, Optional.of(after), maxBytes), TIMEOUT).join());
-      return new Backlog.Page(Segment.batchesIn(in), in.number());
-    };
+    return (after, maxBytes) ->
+        backlogs.call(node, new BacklogRead(after, maxBytes), TIMEOUT).join();
   }
 
   @Override
@@ -369,34 +343,7 @@ final class ClusterGroups implements Groups {
   }
 
   @Override
-  public Cut openCut() {
-    var node = BackupNode.get(system);
-    var source = new BackupSource(system, node, Optional.of(data), () -> !isArchiver());
-    return new Cut() {
-      @Override
-      public List<Fence> fences() {
-        return source.fences();
-      }
-
-      @Override
-      public Map<String, Iterator<Bytes>> files() {
-        return source.files();
-      }
-
-      @Override
-      public Mutations nextPage(int group) {
-        return source.nextPage(group);
-      }
-
-      @Override
-      public void stored(BackupInfo backup) {
-        node.announce(backup);
-      }
-
-      @Override
-      public void close() {
-        source.close();
-      }
-    };
+  public BackupContent openCut() {
+    return new BackupSource(system, BackupNode.get(system), Optional.of(data), () -> !isArchiver());
   }
 }

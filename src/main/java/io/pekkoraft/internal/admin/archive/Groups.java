@@ -1,14 +1,10 @@
 package io.pekkoraft.internal.admin.archive;
 
-import io.pekkoraft.admin.backup.BackupInfo;
-import io.pekkoraft.internal.common.util.Bytes;
+import io.pekkoraft.internal.admin.backup.BackupContent;
 import io.pekkoraft.internal.eventstore.replica.Backlog;
 import io.pekkoraft.internal.eventstore.replica.BatchPosition;
 import io.pekkoraft.internal.eventstore.replica.Fence;
-import io.pekkoraft.internal.eventstore.replica.Mutations;
-import java.util.Iterator;
 import java.util.List;
-import java.util.Map;
 import java.util.stream.IntStream;
 
 /**
@@ -64,21 +60,5 @@ interface Groups {
   /** Removes archived batches from the backlog of this node. */
   void release(List<BatchPosition> archived);
 
-  Cut openCut();
-
-  /** All groups at one instant, as a backup that has yet to be read. */
-  interface Cut extends AutoCloseable {
-    List<Fence> fences();
-
-    /** The contents by the names of the files. Read them in this order. */
-    Map<String, Iterator<Bytes>> files();
-
-    /** The keys and values of a group, instead of its file; none after the last. */
-    Mutations nextPage(int group);
-
-    void stored(BackupInfo backup);
-
-    @Override
-    void close();
-  }
+  BackupContent openCut();
 }

@@ -1,9 +1,6 @@
 package io.pekkoraft.internal.admin.archive;
 
-import io.pekkoraft.internal.eventstore.RecordInput;
-import io.pekkoraft.internal.eventstore.RecordOutput;
 import io.pekkoraft.internal.eventstore.replica.BatchPosition;
-import io.pekkoraft.internal.eventstore.replica.Mutations;
 import io.pekkoraft.internal.eventstore.replica.Mutations.Stamp;
 import java.util.Comparator;
 import java.util.List;
@@ -86,34 +83,5 @@ record Segment(long from, long to, List<Tail> tails) {
         .filter(it -> it.first() < it.last())
         .sorted(order)
         .toList();
-  }
-
-  byte[] encode() {
-    var out = new RecordOutput().number(from).number(to).number(tails.size());
-    for (var tail : tails) {
-      out.number(tail.start().group()).number(tail.start().batch()).number(tail.start().digest());
-      write(out, tail.batches());
-    }
-    return out.toArray();
-  }
-
-  static Segment decode(byte[] content) {
-    var in = new RecordInput(content);
-    return new Segment(
-        in.number(),
-        in.number(),
-        in.list(
-            tail ->
-                new Tail(
-                    new BatchPosition(tail.number(), tail.number(), tail.number()),
-                    batchesIn(tail))));
-  }
-
-  static RecordOutput write(RecordOutput out, List<Mutations> batches) {
-    return out.list(batches, (each, batch) -> each.bytes(batch.bytes()));
-  }
-
-  static List<Mutations> batchesIn(RecordInput in) {
-    return in.list(each -> new Mutations(each.bytes()).requireWellFormed());
   }
 }

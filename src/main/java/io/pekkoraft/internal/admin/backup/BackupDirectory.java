@@ -1,6 +1,7 @@
 package io.pekkoraft.internal.admin.backup;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.pekkoraft.admin.backup.BackupException;
 import io.pekkoraft.admin.backup.BackupInfo;
@@ -20,19 +21,21 @@ import java.nio.file.Path;
 import java.security.DigestInputStream;
 import java.util.HashMap;
 import java.util.HexFormat;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
+import java.util.function.IntConsumer;
 import java.util.function.LongConsumer;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * Reads a backup: the {@link BackupManifest}, its data files, and {@code SHA256SUMS} in the format
- * of {@code sha256sum}. The methods block, and throw a {@link BackupException}.
+ * Writes and reads a backup: the {@link BackupManifest}, its data files, and {@code SHA256SUMS} in
+ * the format of {@code sha256sum}. The methods block, and throw a {@link BackupException}.
  */
 public final class BackupDirectory {
   public static final String CHECKSUMS = "SHA256SUMS";
@@ -123,8 +126,37 @@ public final class BackupDirectory {
     }
   }
 
-  public static String checksumLine(byte[] sha256, String file) {
-    return HexFormat.of().formatHex(sha256) + "  " + file + "\n";
+  /**
+   * Writes the files of a backup in their order. The checksums come last, and so mark it as
+   * complete.
+   *
+   * @param onChunk gets the size of each chunk, and may pause or throw
+   */
+  public static void write(
+      ObjectStore store, String folder, Map<String, Iterator<Bytes>> files, IntConsumer onChunk) {
+    var lines = new StringBuilder();
+    for (var file : files.entrySet()) {
+      var digest = Sha256.newDigest();
+      var content = file.getValue();
+      store.put(
+          folder + file.getKey(),
+          new Iterator<>() {
+            @Override
+            public boolean hasNext() {
+              return content.hasNext();
+            }
+
+            @Override
+            public Bytes next() {
+              var chunk = content.next();
+              digest.update(chunk.buffer());
+              onChunk.accept(chunk.size());
+              return chunk;
+            }
+          });
+      lines.append(HexFormat.of().formatHex(digest.digest()) + "  " + file.getKey() + "\n");
+    }
+    store.put(folder + CHECKSUMS, lines.toString().getBytes(UTF_8));
   }
 
   /** The directory of the backup, or of its archive; empty in S3. */
@@ -199,7 +231,7 @@ public final class BackupDirectory {
               ? new byte[0]
               : in.readNBytes(Math.max(0, ByteBuffer.wrap(length).getInt()));
         },
-        page -> pages.accept(new Mutations(Bytes.wrap(page)).requireWellFormed()));
+        page -> pages.accept(Mutations.parse(Bytes.wrap(page))));
   }
 
   private void read(String file, Reader reader, Consumer<byte[]> pieces) {

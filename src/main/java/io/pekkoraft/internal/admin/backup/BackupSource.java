@@ -1,6 +1,7 @@
 package io.pekkoraft.internal.admin.backup;
 
 import io.pekkoraft.PeerId;
+import io.pekkoraft.admin.backup.BackupInfo;
 import io.pekkoraft.internal.admin.api.AdminJson;
 import io.pekkoraft.internal.common.files.DataDirectory;
 import io.pekkoraft.internal.common.util.Bytes;
@@ -30,7 +31,7 @@ import java.util.stream.Stream;
 import org.apache.pekko.actor.typed.ActorSystem;
 
 /** The snapshots and views that a backup reads. The methods block. Not thread-safe. */
-public final class BackupSource implements AutoCloseable {
+public final class BackupSource implements BackupContent {
   private static final int CHUNK_BYTES = 256 << 10;
 
   /** For how long a step is repeated, for example during an election. */
@@ -41,6 +42,7 @@ public final class BackupSource implements AutoCloseable {
 
   private static final Duration SNAPSHOT_BACKOFF = Duration.ofMillis(100);
 
+  private final BackupNode node;
   private final BooleanSupplier isCancelled;
   private final List<SnapshotExports.Export> snapshots = new ArrayList<>();
   private final BackupManifest manifest;
@@ -55,6 +57,7 @@ public final class BackupSource implements AutoCloseable {
       BackupNode node,
       Optional<EventGroups> entities,
       BooleanSupplier isCancelled) {
+    this.node = node;
     this.isCancelled = isCancelled;
     var began = ClusterClock.get(system).read().instant();
     var exports = SnapshotExports.get(system);
@@ -72,7 +75,7 @@ public final class BackupSource implements AutoCloseable {
       for (var name : names) {
         plainGroups.add(takeSnapshot(exports, name));
       }
-      cut = entities.map(data -> patiently(() -> takeCut(node, data), CUT_BACKOFF));
+      cut = entities.map(data -> patiently(() -> takeCut(data), CUT_BACKOFF));
     } catch (RuntimeException e) {
       close();
       throw e;
@@ -96,11 +99,11 @@ public final class BackupSource implements AutoCloseable {
   }
 
   /** Before it is placed, this node may be configured for fewer groups than the cluster has. */
-  private static ConsistentCut takeCut(BackupNode node, EventGroups data) {
+  private static ConsistentCut takeCut(EventGroups data) {
     if (!data.placement().placed().toCompletableFuture().isDone()) {
       throw new IllegalStateException("The entities on this node have not started.");
     }
-    return ConsistentCut.take(node, data);
+    return ConsistentCut.take(data);
   }
 
   private BackupManifest.PlainGroup takeSnapshot(SnapshotExports exports, String group) {
@@ -141,14 +144,9 @@ public final class BackupSource implements AutoCloseable {
    */
   Bytes next(int file) {
     if (file < manifest.eventGroups()) {
-      var page = cut.orElseThrow().nextPage(file);
-      return page.length == 0
-          ? Bytes.EMPTY
-          : Bytes.wrap(
-              ByteBuffer.allocate(Integer.BYTES + page.length)
-                  .putInt(page.length)
-                  .put(page)
-                  .array());
+      var page = nextPage(file).bytes();
+      var chunk = ByteBuffer.allocate(Integer.BYTES + page.size()).putInt(page.size());
+      return page.size() == 0 ? Bytes.EMPTY : Bytes.wrap(chunk.put(page.buffer()).array());
     }
     var chunk =
         snapshots.get(file - manifest.eventGroups()).content().read(snapshotOffset, CHUNK_BYTES);
@@ -156,17 +154,17 @@ public final class BackupSource implements AutoCloseable {
     return chunk;
   }
 
-  /** The next keys of an event group, instead of its file; none after the last. */
+  @Override
   public Mutations nextPage(int group) {
-    return new Mutations(Bytes.wrap(cut.orElseThrow().nextPage(group)));
+    return cut.orElseThrow().nextPage(group);
   }
 
-  /** The fence of each event group at the cut. */
+  @Override
   public List<Fence> fences() {
     return cut.orElseThrow().fences();
   }
 
-  /** The contents of the manifest and the data files, by their names. Read them in this order. */
+  @Override
   public Map<String, Iterator<Bytes>> files() {
     var files = new LinkedHashMap<String, Iterator<Bytes>>();
     files.put(BackupManifest.FILE, List.of(Bytes.wrap(AdminJson.write(manifest))).iterator());
@@ -176,6 +174,11 @@ public final class BackupSource implements AutoCloseable {
           name, Stream.generate(() -> next(file)).takeWhile(chunk -> chunk.size() > 0).iterator());
     }
     return files;
+  }
+
+  @Override
+  public void stored(BackupInfo backup) {
+    node.announce(backup);
   }
 
   @Override

@@ -3,6 +3,7 @@ package io.pekkoraft.internal.admin.backup;
 import io.pekkoraft.internal.admin.api.AdminJson;
 import io.pekkoraft.internal.admin.backup.Frame.Kind;
 import io.pekkoraft.internal.common.util.Bytes;
+import io.pekkoraft.internal.common.util.Causes;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
@@ -74,7 +75,7 @@ final class BackupStream extends InputStream {
         frame = (source == null ? open() : nextOfFile()).encode();
       } catch (RuntimeException e) {
         hasEnded = true;
-        var message = "The backup has failed: " + BackupNode.reasonOf(e);
+        var message = "The backup has failed: " + Causes.reasonOf(e);
         LOG.warn("{}", message);
         frame = Frame.failure(message + " See `pekko-raft ctl status`, and try again.").encode();
       }
@@ -107,7 +108,7 @@ final class BackupStream extends InputStream {
       if (++restarts > MAX_RESTARTS) {
         throw e;
       }
-      LOG.warn("The backup begins again: {}", BackupNode.reasonOf(e));
+      LOG.warn("The backup begins again: {}", Causes.reasonOf(e));
       return restart();
     }
     if (content.size() > 0) {

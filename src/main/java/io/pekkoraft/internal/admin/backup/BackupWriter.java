@@ -1,52 +1,46 @@
 package io.pekkoraft.internal.admin.backup;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import io.pekkoraft.admin.backup.BackupException;
 import io.pekkoraft.admin.backup.BackupInfo;
 import io.pekkoraft.admin.backup.BackupProgress;
 import io.pekkoraft.internal.admin.backup.Frame.Kind;
+import io.pekkoraft.internal.admin.objectstore.DirectoryStore;
 import io.pekkoraft.internal.common.files.DataDirectory;
-import io.pekkoraft.internal.common.util.Sha256;
-import io.pekkoraft.internal.eventstore.replica.CopyThrottle;
+import io.pekkoraft.internal.common.util.Bytes;
+import io.pekkoraft.internal.common.util.Throttle;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.io.InputStream;
-import java.nio.ByteBuffer;
-import java.nio.channels.FileChannel;
+import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
-import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
+import java.util.Iterator;
+import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.CancellationException;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
-import java.util.function.DoubleSupplier;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 
-/**
- * Stores a stream of {@link Frame}s as a {@link BackupDirectory}. The checksums are written last,
- * and so mark the backup as complete. For one use.
- */
+/** Stores a stream of {@link Frame}s as a {@link BackupDirectory}. For one use. */
 public final class BackupWriter {
   public static final long MIN_BYTES_PER_SECOND = 1 << 20;
 
-  /** Small enough that a journal on the same disk hardly waits for a sync of the backup. */
-  private static final int SYNC_BYTES = 2 << 20;
-
-  private static final Kind[] FILE_FRAMES = {Kind.DATA, Kind.END_OF_FILE, Kind.RESTART};
-
   private final Path directory;
-  private final CopyThrottle throttle;
+  private final Throttle throttle;
   private final Consumer<BackupProgress> progress;
   private final BooleanSupplier isCancelled;
   private final List<Path> written = new ArrayList<>();
-  private final StringBuilder checksums = new StringBuilder();
   private long bytes;
+
+  /** The node has voided the stream so far. */
+  private static final class Restart extends RuntimeException {
+    private static final long serialVersionUID = 1L;
+  }
 
   /**
    * @throws IllegalArgumentException if the rate is too low
@@ -61,7 +55,7 @@ public final class BackupWriter {
           "The rate of a backup must be at least 1 MiB/s, but was " + bytesPerSecond + " bytes/s.");
     }
     this.directory = directory;
-    this.throttle = new CopyThrottle(bytesPerSecond, System::nanoTime, LockSupport::parkNanos);
+    this.throttle = new Throttle(bytesPerSecond, System::nanoTime, LockSupport::parkNanos);
     this.progress = progress;
     this.isCancelled = isCancelled;
   }
@@ -77,12 +71,13 @@ public final class BackupWriter {
     try {
       DataDirectory.create(directory);
       try (var in = new DataInputStream(source.get())) {
-        var backup = copy(in);
-        while (backup.isEmpty()) {
-          discard();
-          backup = copy(in);
+        while (true) {
+          try {
+            return copy(in);
+          } catch (Restart e) {
+            discard();
+          }
         }
-        return backup.get();
       }
     } catch (IOException e) {
       target.undo(written, e);
@@ -102,73 +97,58 @@ public final class BackupWriter {
 
   private void discard() throws IOException {
     for (var file : written) {
-      Files.delete(file);
+      Files.deleteIfExists(file);
     }
     written.clear();
-    checksums.setLength(0);
+
     bytes = 0;
   }
 
-  /** Returns empty if the stream restarts. */
-  private Optional<BackupInfo> copy(DataInputStream in) throws IOException {
-    var json = next(in, Kind.MANIFEST).content().array();
-    var manifest = BackupManifest.parse(json);
-    writeSmall(BackupManifest.FILE, json);
-    addChecksum(Sha256.newDigest().digest(json), BackupManifest.FILE);
-    var files = manifest.files();
-    for (var file = 0; file < files.size(); file++) {
-      if (!copyFile(in, files.get(file), fractionOf(manifest, file, files.size()))) {
-        return Optional.empty();
-      }
+  private BackupInfo copy(DataInputStream in) throws IOException {
+    var json = next(in, Kind.MANIFEST).content();
+    var manifest = BackupManifest.parse(json.array());
+    var store = new DirectoryStore(directory);
+    // Of two backups into one directory, the second must neither replace nor delete a file.
+    if (!store.create(BackupManifest.FILE, json.array())) {
+      throw new FileAlreadyExistsException(BackupManifest.FILE);
     }
-    var unfinished =
-        writeSmall(BackupDirectory.CHECKSUMS + ".new", checksums.toString().getBytes(UTF_8));
-    DataDirectory.sync(directory);
-    written.add(
-        Files.move(
-            unfinished,
-            directory.resolve(BackupDirectory.CHECKSUMS),
-            StandardCopyOption.ATOMIC_MOVE));
-    DataDirectory.sync(directory);
+    var files = new LinkedHashMap<String, Iterator<Bytes>>();
+    files.put(BackupManifest.FILE, List.of(json).iterator());
+    for (var name : manifest.files()) {
+      files.put(name, chunksOf(in, manifest, files.size() - 1));
+    }
+    written.add(directory.resolve(BackupDirectory.CHECKSUMS));
+    files.keySet().forEach(name -> written.add(directory.resolve(name)));
+    BackupDirectory.write(store, "", files, throttle);
     progress.accept(new BackupProgress(bytes, 1));
-    return Optional.of(manifest.describe(directory, bytes));
+    return manifest.describe(directory, bytes);
+  }
+
+  /** Reads the frames of a file when they are asked for, and reports the progress. */
+  private Iterator<Bytes> chunksOf(DataInputStream in, BackupManifest manifest, int file) {
+    var fileBytes = new AtomicLong();
+    return Stream.generate(() -> next(in, Kind.DATA, Kind.END_OF_FILE))
+        .takeWhile(frame -> frame.kind() == Kind.DATA)
+        .map(
+            frame -> {
+              bytes += frame.content().size();
+              var fraction =
+                  fractionOf(manifest, file, fileBytes.addAndGet(frame.content().size()));
+              progress.accept(new BackupProgress(bytes, fraction));
+              return frame.content();
+            })
+        .iterator();
   }
 
   /** Assumes that an event group is as large as the average of those before it. */
-  private DoubleSupplier fractionOf(BackupManifest manifest, int file, int files) {
-    var start = bytes;
+  private double fractionOf(BackupManifest manifest, int file, long fileBytes) {
     var plain = file - manifest.eventGroups();
     double expected =
-        plain >= 0 ? manifest.plainGroups().get(plain).bytes() : start / Math.max(1, file);
-    return () -> (file + (expected == 0 ? 0 : Math.min(0.99, (bytes - start) / expected))) / files;
-  }
-
-  /** Returns false if the stream restarts. */
-  private boolean copyFile(DataInputStream in, String name, DoubleSupplier fraction)
-      throws IOException {
-    var digest = Sha256.newDigest();
-    try (var channel = create(name)) {
-      var syncedBytes = bytes;
-      for (var frame = next(in, FILE_FRAMES);
-          frame.kind() != Kind.END_OF_FILE;
-          frame = next(in, FILE_FRAMES)) {
-        if (frame.kind() == Kind.RESTART) {
-          return false;
-        }
-        digest.update(frame.content().buffer());
-        writeFully(channel, frame.content().buffer());
-        bytes += frame.content().size();
-        if (bytes - syncedBytes >= SYNC_BYTES) {
-          syncedBytes = bytes;
-          channel.force(false);
-        }
-        progress.accept(new BackupProgress(bytes, fraction.getAsDouble()));
-        throttle.accept(frame.content().size());
-      }
-      channel.force(true);
-    }
-    addChecksum(digest.digest(), name);
-    return true;
+        plain >= 0
+            ? manifest.plainGroups().get(plain).bytes()
+            : (bytes - fileBytes) / Math.max(1, file);
+    var share = expected == 0 ? 0 : Math.min(0.99, fileBytes / expected);
+    return (file + share) / manifest.files().size();
   }
 
   private Frame next(DataInputStream in, Kind... expected) {
@@ -176,36 +156,13 @@ public final class BackupWriter {
       var frame = Frame.read(in);
       if (List.of(expected).contains(frame.kind())) {
         return frame;
+      } else if (frame.kind() == Kind.RESTART) {
+        throw new Restart();
       } else if (frame.kind() != Kind.WAITING) {
         throw new BackupException(
             BackupException.Reason.FAILED, "The node has sent an unexpected " + frame.kind() + ".");
       }
     }
     throw new CancellationException("The backup was cancelled.");
-  }
-
-  private void addChecksum(byte[] sha256, String name) {
-    checksums.append(BackupDirectory.checksumLine(sha256, name));
-  }
-
-  private Path writeSmall(String name, byte[] content) throws IOException {
-    try (var channel = create(name)) {
-      writeFully(channel, ByteBuffer.wrap(content));
-      channel.force(true);
-    }
-    return directory.resolve(name);
-  }
-
-  private FileChannel create(String name) throws IOException {
-    var file = directory.resolve(name);
-    var channel = FileChannel.open(file, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE);
-    written.add(file);
-    return channel;
-  }
-
-  private static void writeFully(FileChannel channel, ByteBuffer content) throws IOException {
-    while (content.hasRemaining()) {
-      channel.write(content);
-    }
   }
 }

@@ -2,26 +2,26 @@ package io.pekkoraft.internal.admin.backup;
 
 import io.pekkoraft.PeerId;
 import io.pekkoraft.admin.RaftStatus;
-import io.pekkoraft.internal.admin.backup.BackupRequest.Kind;
+import io.pekkoraft.internal.common.util.Causes;
 import io.pekkoraft.internal.eventstore.replica.Fence;
+import io.pekkoraft.internal.eventstore.replica.Mutations;
 import io.pekkoraft.internal.eventstore.replica.ReplicaCommand;
+import io.pekkoraft.internal.eventstore.transfer.ViewService;
+import io.pekkoraft.internal.eventstore.transfer.ViewService.RemoteView;
 import io.pekkoraft.internal.placement.Placement;
-import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
-import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.IntFunction;
 import java.util.stream.IntStream;
-import org.apache.pekko.actor.Address;
 
 /**
  * Views of all event groups that show one instant, held by the nodes of their leaders.
@@ -36,43 +36,27 @@ import org.apache.pekko.actor.Address;
  */
 public final class ConsistentCut implements AutoCloseable {
   private static final Duration LOCATE_TIMEOUT = Duration.ofSeconds(10);
-  private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(20);
 
-  private final String id = UUID.randomUUID().toString();
-  private final BackupNode node;
-  private final List<Holder> holders;
+  private final Map<Integer, CompletableFuture<RemoteView>> views = new ConcurrentHashMap<>();
   private final Map<Integer, Fence> fences = new ConcurrentSkipListMap<>();
   private long renewedNanos;
 
-  /**
-   * @param address empty without a cluster
-   */
-  private record Holder(PeerId peer, Optional<Address> address) {
-    @Override
-    public String toString() {
-      return address.map(known -> "node " + known.hostPort()).orElse("this node");
-    }
-  }
-
-  private ConsistentCut(BackupNode node, List<Holder> holders) {
-    this.node = node;
-    this.holders = holders;
-  }
+  private ConsistentCut() {}
 
   /**
    * Makes one attempt. No writer pauses unless all groups have a leader.
    *
    * @throws IllegalStateException with the reason if the attempt fails
    */
-  static ConsistentCut take(BackupNode node, EventGroups data) {
+  static ConsistentCut take(EventGroups data) {
     var count = data.groups().size();
-    var holders =
+    var leaders =
         forAll(count, group -> locate(data, group), deadline(LOCATE_TIMEOUT), "has no leader");
-    var cut = new ConsistentCut(node, holders);
+    var cut = new ConsistentCut();
     try {
       collectTwice(
           count,
-          cut::hold,
+          group -> cut.hold(data, group, leaders.get(group)),
           group -> readFence(data, group).thenApply(fence -> cut.note(group, fence)));
       cut.renew();
       return cut;
@@ -89,7 +73,7 @@ public final class ConsistentCut implements AutoCloseable {
    */
   static void collectTwice(
       int count, IntFunction<CompletionStage<Long>> hold, IntFunction<CompletionStage<Long>> read) {
-    var deadline = deadline(HeldViews.MAX_PAUSE);
+    var deadline = deadline(ViewService.MAX_PAUSE);
     var views = forAll(count, hold, deadline, "did not pause");
     var latest = forAll(count, read, deadline, "did not answer");
     for (var group = 0; group < count; group++) {
@@ -113,17 +97,17 @@ public final class ConsistentCut implements AutoCloseable {
     return data.groups().get(group).read(new ReplicaCommand.ReadFence());
   }
 
-  /** The read waits for a leader, and wakes a quiescent group. */
-  private static CompletionStage<Holder> locate(EventGroups data, int group) {
+  /**
+   * The read waits for a leader, and wakes a quiescent group. The first peer that claims to lead is
+   * taken, because a silent one would delay the cut. If it is deposed, the second pass shows that.
+   */
+  private static CompletionStage<PeerId> locate(EventGroups data, int group) {
     return readFence(data, group)
         .thenCompose(
             fence -> {
-              var leader = new CompletableFuture<Holder>();
+              var leader = new CompletableFuture<PeerId>();
               var admin = data.groups().get(group).admin();
-              Consumer<RaftStatus> found =
-                  status ->
-                      leader.complete(
-                          new Holder(status.id(), data.placement().nodeOf(status.id())));
+              Consumer<RaftStatus> found = status -> leader.complete(status.id());
               CompletableFuture.allOf(
                       admin.peers().stream()
                           .map(admin::status)
@@ -141,11 +125,10 @@ public final class ConsistentCut implements AutoCloseable {
             });
   }
 
-  private CompletionStage<Long> hold(int group) {
-    var holder = holders.get(group);
-    return node.call(
-            holder.address(), BackupRequest.hold(id, group, holder.peer()), REQUEST_TIMEOUT)
-        .thenApply(reply -> ByteBuffer.wrap(reply).getLong());
+  private CompletionStage<Long> hold(EventGroups data, int group, PeerId leader) {
+    var view = data.views().open(group, leader, data.placement().nodeOf(leader));
+    views.put(group, view);
+    return view.thenApply(RemoteView::lastBatch);
   }
 
   private static long deadline(Duration timeout) {
@@ -172,56 +155,29 @@ public final class ConsistentCut implements AutoCloseable {
       } catch (CompletionException e) {
         var group = Placement.groupName(results.size());
         throw new IllegalStateException(
-            "Group " + group + " " + problem + " (" + BackupNode.reasonOf(e) + ").", e);
+            "Group " + group + " " + problem + " (" + Causes.reasonOf(e) + ").", e);
       }
     }
     return results;
   }
 
-  /**
-   * The next page of a group; empty after the last.
-   *
-   * @throws IllegalStateException with the reason if the view is lost
-   */
-  byte[] nextPage(int group) {
-    keepAlive();
-    var holder = holders.get(group);
-    try {
-      return node.call(holder.address(), BackupRequest.read(id, group), REQUEST_TIMEOUT).join();
-    } catch (CompletionException e) {
-      throw new IllegalStateException(
-          "Group "
-              + Placement.groupName(group)
-              + " can't be read from "
-              + holder
-              + " ("
-              + BackupNode.reasonOf(e)
-              + ").",
-          e);
-    }
-  }
-
-  /** Keeps the views of the groups whose turn comes later. */
-  private void keepAlive() {
-    if (System.nanoTime() - renewedNanos > HeldViews.LEASE.toNanos() / 6) {
+  /** See {@link RemoteView#nextPage}. */
+  Mutations nextPage(int group) {
+    // Keeps the views of the groups whose turn comes later.
+    if (System.nanoTime() - renewedNanos > ViewService.LEASE.toNanos() / 6) {
       renew();
     }
+    return views.get(group).join().nextPage();
   }
 
   private void renew() {
     renewedNanos = System.nanoTime();
-    tellAll(Kind.RESUME);
+    views.values().forEach(view -> view.join().renew());
   }
 
-  private void tellAll(Kind kind) {
-    holders.stream()
-        .map(Holder::address)
-        .distinct()
-        .forEach(address -> node.call(address, BackupRequest.of(kind, id), REQUEST_TIMEOUT));
-  }
-
+  /** A view that opens only after the attempt has failed is closed then. */
   @Override
   public void close() {
-    tellAll(Kind.RELEASE);
+    views.values().forEach(view -> view.thenAccept(RemoteView::close));
   }
 }

@@ -1,11 +1,10 @@
 package io.pekkoraft.internal.admin.backup;
 
-import io.pekkoraft.internal.eventstore.scrub.Scrub;
+import io.pekkoraft.internal.eventstore.transfer.ViewService;
 import io.pekkoraft.internal.eventstore.writer.EventWriter;
 import io.pekkoraft.internal.placement.Placement;
 import io.pekkoraft.javadsl.RaftGroup;
 import java.util.List;
-import java.util.Optional;
 
 /**
  * The event groups as a backup needs them.
@@ -14,7 +13,4 @@ import java.util.Optional;
  * @param writers the writers on this node, by the numbers of their groups
  */
 public record EventGroups(
-    Placement placement,
-    List<RaftGroup> groups,
-    List<EventWriter> writers,
-    Optional<Scrub> scrub) {}
+    Placement placement, List<RaftGroup> groups, List<EventWriter> writers, ViewService views) {}

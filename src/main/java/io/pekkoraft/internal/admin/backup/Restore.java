@@ -134,7 +134,7 @@ public final class Restore {
               && known.reason() != BackupException.Reason.FAILED)) {
         throw new BackupException(
             BackupException.Reason.FAILED,
-            "The restore has stopped. Repeat it to resume. The cause: " + BackupNode.reasonOf(e),
+            "The restore has stopped. Repeat it to resume. The cause: " + Causes.reasonOf(e),
             e);
       }
       Collections.reverse(written); // The marks of the unfinished restore go last.

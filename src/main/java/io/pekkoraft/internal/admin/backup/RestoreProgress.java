@@ -1,11 +1,7 @@
 package io.pekkoraft.internal.admin.backup;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import io.pekkoraft.admin.backup.BackupException;
 import io.pekkoraft.admin.backup.RestoreResult;
-import io.pekkoraft.internal.admin.api.AdminJson;
-import io.pekkoraft.internal.common.files.ChecksummedFile;
 import io.pekkoraft.internal.common.files.DataDirectory;
 import io.pekkoraft.internal.common.files.DirectoryLock;
 import io.pekkoraft.internal.common.files.FormatMarker;
@@ -75,13 +71,13 @@ final class RestoreProgress implements AutoCloseable {
             + ", or empty all directories.");
   }
 
-  private static ChecksummedFile fileIn(Path directory) {
-    return new ChecksummedFile(directory.resolve(DIRECTORY).resolve("note"));
+  private static NodeFile<Note> fileIn(Path directory) {
+    return NodeFile.in(directory.resolve(DIRECTORY).toString(), "note", Note.class);
   }
 
   private static Optional<Note> read(Path directory) {
     try {
-      return fileIn(directory).read().map(text -> AdminJson.read(text.getBytes(UTF_8), Note.class));
+      return fileIn(directory).read();
     } catch (IOException e) {
       return Optional.empty(); // The directory is then refused, because it has data.
     }
@@ -134,7 +130,7 @@ final class RestoreProgress implements AutoCloseable {
     flush.run();
     try {
       for (var directory : staged) {
-        fileIn(directory).write(AdminJson.tree(note).toString());
+        fileIn(directory).write(note);
       }
     } catch (IOException e) {
       throw new UncheckedIOException(e);

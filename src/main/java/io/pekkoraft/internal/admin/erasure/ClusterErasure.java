@@ -2,14 +2,13 @@ package io.pekkoraft.internal.admin.erasure;
 
 import io.pekkoraft.PeerId;
 import io.pekkoraft.admin.PlacementStatus;
-import io.pekkoraft.internal.admin.api.AdminJson;
 import io.pekkoraft.internal.admin.api.ErasureApi.ErasureReport;
 import io.pekkoraft.internal.admin.api.ErasureApi.ErasureRequest;
 import io.pekkoraft.internal.admin.api.ErasureApi.NodeProgress;
 import io.pekkoraft.internal.admin.api.ErasureApi.Progress;
-import io.pekkoraft.internal.admin.backup.BackupNode;
 import io.pekkoraft.internal.common.util.Causes;
 import io.pekkoraft.internal.placement.Placement;
+import io.pekkoraft.internal.transport.node.TypedService;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -22,17 +21,17 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.apache.pekko.Done;
-import org.apache.pekko.pattern.StatusReply;
 
 /** Asks all nodes with a data directory to erase, and answers for this one. Thread-safe. */
 public final class ClusterErasure {
-  private static final String SERVICE = "raft-erasure/1";
+
   private static final Duration TIMEOUT = Duration.ofSeconds(5);
   private static final long POLL_MILLIS = 250;
   private static final Progress SILENT = Progress.absent("It does not answer.");
 
   private final Placement placement;
   private final Optional<Erasure> own;
+  private final TypedService<Call, Progress> service;
 
   private record Call(String id, boolean begins) {}
 
@@ -42,9 +41,13 @@ public final class ClusterErasure {
   public ClusterErasure(Placement placement, Optional<Erasure> own) {
     this.placement = placement;
     this.own = own;
-    placement
-        .node()
-        .ifPresent(node -> node.serve(SERVICE, (content, timeout) -> Optional.of(serve(content))));
+    this.service =
+        new TypedService<>(
+            placement.node(),
+            "raft-erasure/2",
+            Call.class,
+            Progress.class,
+            call -> CompletableFuture.completedStage(answer(call)));
   }
 
   public CompletionStage<ErasureReport> begin(ErasureRequest request) {
@@ -99,12 +102,6 @@ public final class ClusterErasure {
                     " ", "", " A running node erases by itself; repeat this call to be sure.")));
   }
 
-  private CompletionStage<StatusReply<byte[]>> serve(byte[] content) {
-    return CompletableFuture.completedStage(content)
-        .thenApply(json -> AdminJson.write(answer(AdminJson.read(json, Call.class))))
-        .handle(BackupNode::replyOf);
-  }
-
   private Progress answer(Call call) {
     if (call.begins()) {
       own.ifPresent(it -> it.request(call.id()));
@@ -139,19 +136,14 @@ public final class ClusterErasure {
   }
 
   private CompletableFuture<Progress> ask(PlacementStatus.DataDir dataDir, Call call) {
-    var node = placement.node().orElseThrow();
+
     var address = placement.nodeOf(PeerId.of(dataDir.peer()));
     // A node with another directory may have taken over the address of one that is away.
     if (address.isEmpty()
         || dataDir.state() == PlacementStatus.State.DOWN
         || dataDir.state() == PlacementStatus.State.LOST) {
       return CompletableFuture.completedFuture(SILENT);
-    } else if (address.get().equals(node.address())) {
-      return CompletableFuture.completedFuture(answer(call));
     }
-    return node.call(address.get(), SERVICE, AdminJson.write(call), TIMEOUT)
-        .thenApply(reply -> AdminJson.read(reply.getValue(), Progress.class))
-        .orTimeout(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
-        .exceptionally(failure -> SILENT);
+    return service.call(address, call, TIMEOUT).exceptionally(failure -> SILENT);
   }
 }

@@ -1,7 +1,7 @@
 package io.pekkoraft.internal.admin.erasure;
 
 import io.pekkoraft.internal.admin.api.ErasureApi;
-import io.pekkoraft.internal.admin.backup.BackupNode;
+import io.pekkoraft.internal.common.util.Causes;
 import io.pekkoraft.internal.common.util.ClusterClock;
 import io.pekkoraft.internal.common.util.ExtensionKey;
 import io.pekkoraft.internal.eventstore.client.EventClient;
@@ -119,7 +119,7 @@ public final class Erasure implements Extension {
         }
         backoff = MIN_PAUSE_MILLIS;
       } catch (IOException | RuntimeException | OutOfMemoryError e) {
-        report(BackupNode.reasonOf(e));
+        report(Causes.reasonOf(e));
         backoff = Math.min(2 * backoff, deadline.checkInterval().toMillis());
         pause(backoff);
       }

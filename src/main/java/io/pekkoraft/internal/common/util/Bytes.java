@@ -22,6 +22,11 @@ public record Bytes(byte[] array, int offset, int size) {
     return ByteBuffer.wrap(array, offset, size).slice().asReadOnlyBuffer();
   }
 
+  /** A copy of the bytes of this range. */
+  public byte[] toArray() {
+    return Arrays.copyOfRange(array, offset, offset + size);
+  }
+
   public void copyTo(ByteBuffer target) {
     target.put(array, offset, size);
   }

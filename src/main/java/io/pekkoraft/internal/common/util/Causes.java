@@ -3,6 +3,7 @@ package io.pekkoraft.internal.common.util;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.TimeoutException;
 import java.util.stream.Stream;
 
 /** Finds the causes of an exception. */
@@ -27,6 +28,14 @@ public final class Causes {
     return failure instanceof CompletionException && failure.getCause() != null
         ? failure.getCause()
         : failure;
+  }
+
+  /** The failure as a phrase for an operator. */
+  public static String reasonOf(Throwable failure) {
+    var cause = unwrapped(failure);
+    return cause instanceof TimeoutException
+        ? "no answer in time"
+        : Objects.requireNonNullElse(cause.getMessage(), cause.toString());
   }
 
   /** The last cause; the exception itself if it has none. */

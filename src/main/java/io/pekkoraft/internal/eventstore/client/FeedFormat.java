@@ -6,7 +6,6 @@ import io.pekkoraft.internal.eventstore.FeedPage.Entry;
 import io.pekkoraft.internal.eventstore.Payload;
 import io.pekkoraft.internal.eventstore.RecordInput;
 import io.pekkoraft.internal.eventstore.RecordOutput;
-import java.nio.ByteBuffer;
 
 /** A page of a feed between nodes. */
 final class FeedFormat {
@@ -47,8 +46,8 @@ final class FeedFormat {
   /** Copies the bytes, so that one entry does not keep its whole page in memory. */
   private static Payload readPayload(RecordInput in) {
     var shared = in.payload();
-    var copy = ByteBuffer.allocate(shared.bytes().size());
-    shared.bytes().copyTo(copy);
-    return new Payload(shared.serializerId(), shared.manifest(), Bytes.wrap(copy.array()));
+
+    return new Payload(
+        shared.serializerId(), shared.manifest(), Bytes.wrap(shared.bytes().toArray()));
   }
 }

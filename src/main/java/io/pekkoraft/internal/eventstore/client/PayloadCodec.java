@@ -97,8 +97,7 @@ public final class PayloadCodec {
 
   /** Like {@link #decode}, but does not wait for an {@code AsyncSerializer}, and does not throw. */
   public CompletableFuture<Object> decodeAsync(Payload payload) {
-    var bytes = new byte[payload.bytes().size()];
-    payload.bytes().buffer().get(bytes);
+    var bytes = payload.bytes().toArray();
     var serializer = serialization.serializerByIdentity().get(payload.serializerId());
     return start(
         () ->
@@ -135,8 +134,7 @@ public final class PayloadCodec {
 
   /** The payload as JSON, with all digits of its numbers; empty unless Jackson has written it. */
   public Optional<JsonNode> json(Payload payload) {
-    var bytes = new byte[payload.bytes().size()];
-    payload.bytes().buffer().get(bytes);
+    var bytes = payload.bytes().toArray();
     return OptionConverters.toJava(serialization.serializerByIdentity().get(payload.serializerId()))
         .flatMap(JacksonSerializers::mapperOf)
         .map(

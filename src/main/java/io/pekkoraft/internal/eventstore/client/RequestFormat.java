@@ -1,15 +1,20 @@
 package io.pekkoraft.internal.eventstore.client;
 
-import com.fasterxml.jackson.annotation.JsonAutoDetect.Visibility;
-import com.fasterxml.jackson.annotation.PropertyAccessor;
+import com.fasterxml.jackson.core.JsonGenerator;
+import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.databind.DeserializationContext;
 import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.JavaType;
+import com.fasterxml.jackson.databind.JsonDeserializer;
+import com.fasterxml.jackson.databind.JsonSerializer;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.SerializerProvider;
+import com.fasterxml.jackson.databind.module.SimpleModule;
 import io.pekkoraft.RaftException.CommandRefused;
 import io.pekkoraft.internal.common.util.Bytes;
 import io.pekkoraft.internal.common.util.PrintableText;
-import io.pekkoraft.internal.eventstore.EventPage;
+import io.pekkoraft.internal.eventstore.EventRecord;
 import io.pekkoraft.internal.eventstore.EventRequest;
 import io.pekkoraft.internal.eventstore.EventRequest.Append;
 import io.pekkoraft.internal.eventstore.EventRequest.DeleteEntity;
@@ -30,18 +35,15 @@ import io.pekkoraft.internal.eventstore.EventRequest.SaveSnapshot;
 import io.pekkoraft.internal.eventstore.EventRequest.SaveState;
 import io.pekkoraft.internal.eventstore.EventRequest.Undelete;
 import io.pekkoraft.internal.eventstore.EventRequest.Watch;
-import io.pekkoraft.internal.eventstore.Loaded;
+import io.pekkoraft.internal.eventstore.Payload;
 import io.pekkoraft.internal.eventstore.RecordInput;
 import io.pekkoraft.internal.eventstore.RecordOutput;
 import io.pekkoraft.internal.eventstore.Sender;
 import io.pekkoraft.internal.eventstore.SequenceConflict;
-import io.pekkoraft.internal.eventstore.SnapshotRecord;
-import io.pekkoraft.internal.eventstore.StateRecord;
 import io.pekkoraft.internal.raft.serialization.RaftCbor;
 import io.pekkoraft.internal.transport.request.SerializedRaftException;
 import java.io.IOException;
 import java.util.List;
-import java.util.Optional;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
 import org.apache.pekko.Done;
@@ -49,20 +51,23 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Requests and their results between nodes. A request begins with the manifest of its kind, whose
- * format never changes, and with its sender. Whatever has payloads is coded by hand, so that they
- * are not copied; all else is CBOR.
+ * format never changes, and with its sender. An append and the page of a fetch are coded by hand,
+ * because they are the hot paths. All else is CBOR.
+ *
+ * <p>Events and payloads are not part of the CBOR. They follow it as <em>attachments</em>, in their
+ * order, because Jackson would copy them, and a snapshot may have 72 MiB.
  */
 public final class RequestFormat {
   private static final ObjectMapper CBOR =
-      RaftCbor.mapper()
+      RaftCbor.recordMapper()
           .enable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
-          .setVisibility(PropertyAccessor.IS_GETTER, Visibility.NONE);
+          .registerModule(attached(Payload.class, RecordOutput::payload, RecordInput::payload))
+          .registerModule(attached(EventRecord.class, RecordOutput::event, RecordInput::event));
 
-  private record Format<T>(BiConsumer<RecordOutput, T> write, Function<RecordInput, T> read) {
-    Format<Optional<T>> optional() {
-      return new Format<>((out, value) -> out.optional(value, write), in -> in.optional(read));
-    }
-  }
+  /** The Jackson attribute with the output or input of the attachments. */
+  private static final String ATTACHMENTS = "attachments";
+
+  private record Format<T>(BiConsumer<RecordOutput, T> write, Function<RecordInput, T> read) {}
 
   private record Kind<Q extends EventRequest<R>, R>(
       String manifest, Class<Q> type, Format<Q> request, Format<R> result) {
@@ -98,109 +103,26 @@ public final class RequestFormat {
                   in.flag(),
                   in.list(RecordInput::number)));
 
-  private static final Format<EventPage> PAGE =
-      new Format<>(
-          (out, page) ->
-              out.list(page.events(), RecordOutput::event)
-                  .list(page.offsets(), RecordOutput::number)
-                  .flag(page.hasMore())
-                  .number(page.highestSequenceNr())
-                  .number(page.deletedTo())
-                  .number(page.erasedAt()),
-          in ->
-              new EventPage(
-                  in.list(RecordInput::event),
-                  in.list(RecordInput::number),
-                  in.flag(),
-                  in.number(),
-                  in.number(),
-                  in.number()));
-
-  private static final Format<SnapshotRecord> SNAPSHOT =
-      new Format<>(
-          (out, snapshot) ->
-              out.number(snapshot.sequenceNr())
-                  .number(snapshot.timestamp())
-                  .payload(snapshot.payload())
-                  .optional(snapshot.metadata(), RecordOutput::payload),
-          in ->
-              new SnapshotRecord(
-                  in.number(), in.number(), in.payload(), in.optional(RecordInput::payload)));
-
-  private static final Format<Loaded> LOADED =
-      new Format<>(
-          (out, loaded) ->
-              PAGE.write.accept(out.optional(loaded.snapshot(), SNAPSHOT.write), loaded.page()),
-          in -> new Loaded(in.optional(SNAPSHOT.read), PAGE.read.apply(in)));
-
-  private static final Format<SaveSnapshot> SAVE_SNAPSHOT =
-      new Format<>(
-          (out, save) -> {
-            SNAPSHOT.write.accept(out.text(save.persistenceId()), save.snapshot());
-            out.number(save.requiredSequenceNr());
-          },
-          in -> new SaveSnapshot(in.text(), SNAPSHOT.read.apply(in), in.number()));
-
-  private static final Format<StateRecord> STATE =
-      new Format<>(
-          (out, state) ->
-              out.number(state.revision())
-                  .number(state.timestamp())
-                  .number(state.writeId())
-                  .optional(state.payload(), RecordOutput::payload)
-                  .text(state.tag()),
-          in ->
-              new StateRecord(
-                  in.number(),
-                  in.number(),
-                  in.number(),
-                  in.optional(RecordInput::payload),
-                  in.text()));
-
-  private static final Format<SaveState> SAVE_STATE =
-      new Format<>(
-          (out, save) -> {
-            STATE.write.accept(out.text(save.persistenceId()), save.state());
-            out.number(save.importedOffset());
-          },
-          in -> new SaveState(in.text(), STATE.read.apply(in), in.number()));
-
-  private static final Format<Undelete> UNDELETE =
-      new Format<>(
-          (out, undelete) -> {
-            out.text(undelete.persistenceId()).number(undelete.expectedSequenceNr());
-            PAGE.write.accept(out, undelete.history());
-            out.optional(undelete.snapshot(), SNAPSHOT.write)
-                .optional(undelete.state(), STATE.write);
-          },
-          in ->
-              new Undelete(
-                  in.text(),
-                  in.number(),
-                  PAGE.read.apply(in),
-                  in.optional(SNAPSHOT.read),
-                  in.optional(STATE.read)));
-
   /** The requests that leave their node. The others come only from beside the writer. */
   private static final List<Kind<?, ?>> KINDS =
       List.of(
           new Kind<>("append/1", Append.class, APPEND, DONE),
-          new Kind<>("recover/1", Recover.class, LOADED),
-          new Kind<>("replay/1", Replay.class, PAGE),
+          new Kind<>("recover/2", Recover.class),
+          new Kind<>("replay/2", Replay.class),
           new Kind<>(
               "fetch/1", Fetch.class, new Format<>(FeedFormat::writePage, FeedFormat::readPage)),
           new Kind<>("find-time/1", FindTime.class),
           new Kind<>("watch/1", Watch.class),
           new Kind<>("describe/1", Describe.class),
-          new Kind<>("load-snapshot/2", LoadSnapshot.class, SNAPSHOT.optional()),
-          new Kind<>("save-snapshot/2", SaveSnapshot.class, SAVE_SNAPSHOT, DONE),
+          new Kind<>("load-snapshot/3", LoadSnapshot.class),
+          new Kind<>("save-snapshot/3", SaveSnapshot.class, DONE),
           new Kind<>("delete-snapshots/1", DeleteSnapshots.class, DONE),
           new Kind<>("delete-events/1", DeleteEvents.class, DONE),
           new Kind<>("delete-entity/1", DeleteEntity.class),
-          new Kind<>("undelete/1", Undelete.class, UNDELETE, DONE),
+          new Kind<>("undelete/2", Undelete.class, DONE),
           new Kind<>("purge/1", Purge.class),
-          new Kind<>("load-state/2", LoadState.class, STATE.optional()),
-          new Kind<>("save-state/2", SaveState.class, SAVE_STATE, DONE),
+          new Kind<>("load-state/3", LoadState.class),
+          new Kind<>("save-state/3", SaveState.class, DONE),
           new Kind<>("delete-state/1", DeleteState.class, DONE),
           new Kind<>("list-ids/1", ListIds.class),
           new Kind<>("list-types/1", ListTypes.class));
@@ -260,12 +182,16 @@ public final class RequestFormat {
   }
 
   private static <T> Format<T> cbor(JavaType type) {
-    return new Format<>((out, value) -> out.bytes(toCbor(value)), in -> fromCbor(in.bytes(), type));
+    return new Format<>(
+        RequestFormat::writeCbor,
+        in -> RaftCbor.read(CBOR.readerFor(type).withAttribute(ATTACHMENTS, in), in.bytes()));
   }
 
-  private static Bytes toCbor(Object value) {
+  private static void writeCbor(RecordOutput out, Object value) {
+    var attachments = new RecordOutput();
     try {
-      return Bytes.wrap(CBOR.writeValueAsBytes(value));
+      var cbor = CBOR.writer().withAttribute(ATTACHMENTS, attachments).writeValueAsBytes(value);
+      out.bytes(Bytes.wrap(cbor)).append(attachments);
     } catch (JsonProcessingException e) {
       throw new CommandRefused(
           CommandRefused.Reason.NOT_SERIALIZABLE,
@@ -273,13 +199,30 @@ public final class RequestFormat {
     }
   }
 
-  private static <T> T fromCbor(Bytes bytes, JavaType type) {
-    try {
-      return CBOR.readValue(bytes.array(), bytes.offset(), bytes.size(), type);
-    } catch (IOException e) {
-      throw new IllegalArgumentException(
-          PrintableText.line("Malformed request or result: " + e), e);
-    }
+  /** Makes the values of a type attachments. The CBOR has {@code true} in their place. */
+  private static <T> SimpleModule attached(
+      Class<T> type, BiConsumer<RecordOutput, T> write, Function<RecordInput, T> read) {
+    return new SimpleModule(type.getName())
+        .addSerializer(
+            type,
+            new JsonSerializer<T>() {
+              @Override
+              public void serialize(T value, JsonGenerator cbor, SerializerProvider context)
+                  throws IOException {
+                write.accept((RecordOutput) context.getAttribute(ATTACHMENTS), value);
+                cbor.writeBoolean(true);
+              }
+            })
+        .addDeserializer(
+            type,
+            new JsonDeserializer<T>() {
+              @Override
+              public T deserialize(JsonParser cbor, DeserializationContext context)
+                  throws IOException {
+                cbor.getBooleanValue(); // Refuses anything but a placeholder.
+                return read.apply((RecordInput) context.getAttribute(ATTACHMENTS));
+              }
+            });
   }
 
   @SuppressWarnings("unchecked") // The kind is that of the request's class.

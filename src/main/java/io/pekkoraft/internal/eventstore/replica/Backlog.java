@@ -60,14 +60,12 @@ public final class Backlog {
   }
 
   void load(StorageEngine store) {
-    try (var view = store.view()) {
-      view.scan(range, new byte[0], Optional.empty(), this::found);
-    }
+    store.forEach(range, this::found);
   }
 
   /** Counts a batch that was kept before the store was opened. */
-  boolean found(byte[] key, byte[] value) {
-    return count(ByteBuffer.wrap(key).getLong(), batchOf(key), value.length);
+  void found(byte[] key, byte[] value) {
+    count(ByteBuffer.wrap(key).getLong(), batchOf(key), value.length);
   }
 
   int range() {

@@ -4,7 +4,6 @@ import io.pekkoraft.internal.eventstore.rocksdb.StorageEngine;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.LongSupplier;
 import org.slf4j.Logger;
@@ -44,20 +43,15 @@ final class CopyBacklog {
   }
 
   void load(StorageEngine store) {
-    try (var view = store.view()) {
-      view.scan(
-          RANGE,
-          new byte[0],
-          Optional.empty(),
-          (key, value) -> {
-            if (key.length == Long.BYTES) {
-              keep(ByteBuffer.wrap(key).getLong(), 0);
-            } else {
-              batches.found(key, value);
-            }
-            return true;
-          });
-    }
+    store.forEach(
+        RANGE,
+        (key, value) -> {
+          if (key.length == Long.BYTES) {
+            keep(ByteBuffer.wrap(key).getLong(), 0);
+          } else {
+            batches.found(key, value);
+          }
+        });
   }
 
   boolean isKeeping(long group) {

@@ -1,9 +1,8 @@
 package io.pekkoraft.internal.eventstore.replica;
 
 import io.pekkoraft.internal.common.util.Bytes;
-import io.pekkoraft.internal.eventstore.RecordInput;
-import io.pekkoraft.internal.eventstore.RecordOutput;
-import java.util.Arrays;
+import io.pekkoraft.internal.raft.rules.snapshot.CopyCursor;
+import io.pekkoraft.internal.raft.serialization.RaftCbor;
 import java.util.List;
 
 /**
@@ -29,56 +28,16 @@ record CopyPart(
   record Position(BatchPosition history, Bytes nextKey) {
     static final Position START = new Position(new BatchPosition(0, 0, 0), Bytes.EMPTY);
 
-    RecordOutput writeTo(RecordOutput out) {
-      return out.number(history.group())
-          .number(history.batch())
-          .number(history.digest())
-          .bytes(nextKey);
-    }
-
-    static Position read(RecordInput in) {
-      return new Position(new BatchPosition(in.number(), in.number(), in.number()), own(in));
-    }
-
+    /** The position in a {@link CopyCursor}, which the Raft layer passes on without reading it. */
     Bytes encode() {
-      return Bytes.wrap(writeTo(new RecordOutput()).toArray());
+      return Bytes.wrap(RaftCbor.write(this));
     }
 
     static Position decode(Bytes bytes) {
-      return bytes.size() == 0 ? START : read(new RecordInput(array(bytes)));
-    }
-
-    /** A position outlives its part, so it must not share the part's array. */
-    private static Bytes own(RecordInput in) {
-      return Bytes.wrap(array(in.bytes()));
+      return bytes.size() == 0 ? START : RaftCbor.read(bytes, Position.class);
     }
   }
 
   /** Changes that are stored atomically with the position to which they lead. */
   record Step(Mutations changes, Position to) {}
-
-  Bytes encode() {
-    var out = new RecordOutput().bytes(checkpoint).number(checkpointBatch);
-    from.writeTo(out.bytes(Bytes.wrap(source.encode())).number(totalBytes));
-    out.list(steps, (it, step) -> step.to().writeTo(it.bytes(step.changes().bytes())));
-    return Bytes.wrap(out.flag(isLast).toArray());
-  }
-
-  static CopyPart decode(Bytes bytes) {
-    var in = new RecordInput(array(bytes));
-    return new CopyPart(
-        in.bytes(),
-        in.number(),
-        StoredReplica.decode(array(in.bytes())),
-        in.number(),
-        Position.read(in),
-        in.list(it -> new Step(new Mutations(it.bytes()).requireWellFormed(), Position.read(it))),
-        in.flag());
-  }
-
-  static byte[] array(Bytes bytes) {
-    return bytes.size() == bytes.array().length
-        ? bytes.array()
-        : Arrays.copyOfRange(bytes.array(), bytes.offset(), bytes.offset() + bytes.size());
-  }
 }

@@ -527,8 +527,9 @@ final class Database {
     }
   }
 
-  synchronized PinnedView pin(ReplicaBinding source) {
-    var view = new PinnedView(source, source.view(true));
+  /** The monitor lets no batch be stored between the view and the start of its recording. */
+  synchronized PinnedView pinAndRecord(ReplicaBinding source) {
+    var view = source.pin();
     pinned.add(view);
     return view;
   }

@@ -37,18 +37,12 @@ final class ErasureMarks {
   }
 
   void load(StorageEngine store) {
-    try (var view = store.view()) {
-      view.scan(
-          RANGE,
-          new byte[0],
-          Optional.empty(),
-          (key, value) -> {
+    store.forEach(
+        RANGE,
+        (key, value) ->
             stored.put(
                 ByteBuffer.wrap(key).getInt(),
-                Instant.ofEpochMilli(ByteBuffer.wrap(value).getLong()));
-            return true;
-          });
-    }
+                Instant.ofEpochMilli(ByteBuffer.wrap(value).getLong())));
   }
 
   /**

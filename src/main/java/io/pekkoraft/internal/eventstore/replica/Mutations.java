@@ -1,5 +1,7 @@
 package io.pekkoraft.internal.eventstore.replica;
 
+import com.fasterxml.jackson.annotation.JsonCreator;
+import com.fasterxml.jackson.annotation.JsonValue;
 import io.pekkoraft.internal.common.util.Bytes;
 import io.pekkoraft.internal.common.util.ClockReading;
 import java.nio.ByteBuffer;
@@ -47,6 +49,18 @@ public record Mutations(Bytes bytes) {
     private void writeTo(ByteBuffer buffer) {
       buffer.putLong(first).putLong(last).putLong(time.millis() << 1 | (time.isCertain() ? 1 : 0));
     }
+  }
+
+  /** Jackson reads mutations with this method, so that no malformed ones get in. */
+  @JsonCreator(mode = JsonCreator.Mode.DELEGATING)
+  public static Mutations parse(Bytes bytes) {
+    return new Mutations(bytes).requireWellFormed();
+  }
+
+  @JsonValue
+  @Override
+  public Bytes bytes() {
+    return bytes;
   }
 
   public static Builder builder() {

@@ -165,12 +165,18 @@ public final class NodeStore implements Extension, AutoCloseable {
   }
 
   /**
-   * Pins the data of a replica for a comparison. Blocks.
+   * Pins the data of a replica after all batches that its peer has applied. Blocks.
    *
    * @throws StoreException if the replica does not run on this node, or the disk fails
    */
   public PinnedView pin(String group, PeerId peer) {
-    return find(group, peer).pin();
+    return find(group, peer).binding().pin();
+  }
+
+  /** Like {@link #pin}, but the view also records the following batches, for a comparison. */
+  public PinnedView pinAndRecord(String group, PeerId peer) {
+    var binding = find(group, peer).binding();
+    return binding.database().pinAndRecord(binding);
   }
 
   /**
@@ -195,15 +201,6 @@ public final class NodeStore implements Extension, AutoCloseable {
 
   public ReplicaStore replica(String group, PeerId peer) {
     return find(group, peer);
-  }
-
-  /**
-   * Fixes the data of a replica after all batches that its peer has applied. Blocks.
-   *
-   * @throws StoreException if the replica does not run on this node, or the disk fails
-   */
-  public ReplicaExport export(String group, PeerId peer) {
-    return find(group, peer).export();
   }
 
   /** Turns the {@link Backlog} on. Call it before the store opens, which otherwise drops it. */

@@ -1,8 +1,8 @@
 package io.pekkoraft.internal.eventstore.replica;
 
-import io.pekkoraft.internal.eventstore.RecordInput;
-import io.pekkoraft.internal.eventstore.RecordOutput;
+import io.pekkoraft.internal.common.util.Bytes;
 import io.pekkoraft.internal.eventstore.replica.CopyPart.Position;
+import io.pekkoraft.internal.raft.serialization.RaftCbor;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -19,6 +19,9 @@ final class PartialCopies {
   private static final int PARTS_PER_FLUSH = 16;
 
   private final Map<String, Copy> copies = new TreeMap<>();
+
+  /** The value of the first key. */
+  private record Mark(String replica, Position position) {}
 
   static final class Copy {
     final int range;
@@ -46,7 +49,7 @@ final class PartialCopies {
     byte[] moveTo(Position next) {
       position = next;
       timeout = new CopyTimeout();
-      return next.writeTo(new RecordOutput().text(name)).toArray();
+      return RaftCbor.write(new Mark(name, next));
     }
 
     /** Counts a part, and returns whether the copy must be flushed. */
@@ -60,9 +63,9 @@ final class PartialCopies {
   }
 
   void load(int range, byte[] firstValue) {
-    var in = new RecordInput(firstValue);
-    var copy = begin(in.text(), range);
-    copy.position = Position.read(in);
+    var mark = RaftCbor.read(Bytes.wrap(firstValue), Mark.class);
+    var copy = begin(mark.replica(), range);
+    copy.position = mark.position();
     copy.flushed(copy.position);
   }
 

@@ -2,7 +2,7 @@ package io.pekkoraft.internal.eventstore.replica;
 
 import io.pekkoraft.admin.GroupId;
 import io.pekkoraft.internal.common.util.Bytes;
-import java.nio.ByteBuffer;
+import io.pekkoraft.internal.raft.rules.snapshot.Checksum;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
@@ -11,13 +11,20 @@ import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
-import java.util.zip.CRC32C;
 
 /**
- * A view of a replica, and the batches that were stored after it. Together they give the data at
- * any later batch, so replicas can be compared at the same batch while no write waits. Thread-safe.
+ * The data of a replica after one batch, to be read in pages. Backups, bases of the archive, copies
+ * and the scrub all read through it. While it is open, the engine keeps the values that later
+ * batches replace, and an erasure waits. Thread-safe.
+ *
+ * <p>A view may also <em>record</em> the batches that are stored after it. It can then be read at
+ * any of them, so replicas can be compared at the same batch while no write waits.
  */
 public final class PinnedView implements AutoCloseable {
+  /** With its last value, a page fits the smallest {@code max-frame-size}. */
+  public static final int PAGE_BYTES = 256 << 10;
+
+  /** The view stops recording there, and a comparison at a later batch is repeated. */
   private static final long MAX_RECORDED_BYTES = 16 << 20;
 
   /** Reading a key takes about as long as reading so many more bytes. */
@@ -30,17 +37,31 @@ public final class PinnedView implements AutoCloseable {
   /** Guarded by the monitor of the database. */
   private long recordedBytes;
 
+  private boolean isClosed;
+
   /**
-   * Describes consecutive keys and their values. Equal data has equal digests.
+   * Consecutive keys with their values.
    *
-   * @param cost their bytes, and an allowance for each key
-   * @param nextKey the first key after them; empty at the end of the data
+   * @param puts at least one key, even if that exceeds the limit; none after the last key
+   * @param nextKey where the next page begins: the smallest key after those of this page
+   */
+  public record Page(Mutations puts, Bytes nextKey) {}
+
+  /**
+   * Describes a page. Equal data has equal digests.
+   *
+   * @param cost its bytes, and an allowance for each key
+   * @param nextKey where the next page begins; empty at the end of the data
    */
   public record Digest(int checksum, int cost, Optional<Bytes> nextKey) {}
 
   PinnedView(ReplicaBinding source, ReplicaView view) {
     this.source = source;
     this.view = view;
+  }
+
+  StoredReplica stored() {
+    return view.stored();
   }
 
   public GroupId group() {
@@ -65,6 +86,7 @@ public final class PinnedView implements AutoCloseable {
     return view.lastBatch();
   }
 
+  /** Ignores the batches of other replicas and other runs, and all after a gap. */
   void record(BatchQueue.Queued batch) {
     if (batch.source() == source
         && batch.fence().lastBatch() == lastBatch() + recorded.size() + 1
@@ -80,27 +102,54 @@ public final class PinnedView implements AutoCloseable {
   }
 
   /**
-   * Reads the data as it was after {@code batch}, from a key until the cost is reached. Blocks.
+   * Reads from a key on until the page has {@code maxBytes}, without displacing cached data.
+   * Blocks.
+   *
+   * @throws StoreException if the disk fails
+   */
+  public Page page(Bytes from, int maxBytes) {
+    return read(lastBatch(), from, maxBytes).build();
+  }
+
+  /**
+   * Like {@link #page}, but describes the page, as it was after {@code batch}.
    *
    * @throws StoreException if that batch was not recorded, or the disk fails
    */
-  public synchronized Digest digest(long batch, byte[] from, int maxCost) {
-    var changes = changesThrough(batch).tailMap(from, true);
-    var sum = new Sum(maxCost);
+  public Digest digest(long batch, Bytes from, int maxBytes) {
+    var read = read(batch, from, maxBytes);
+    var page = read.build();
+    return new Digest(
+        Checksum.of(page.puts().bytes()),
+        page.puts().size() + read.keys * KEY_COST,
+        read.isFull() ? Optional.of(page.nextKey()) : Optional.empty());
+  }
+
+  /**
+   * Merges the recorded changes into the keys of the view. Only the merged keys count towards the
+   * limit, so replicas that were pinned at different batches end their pages at the same key.
+   */
+  private synchronized PageBuilder read(long batch, Bytes from, int maxBytes) {
+    if (isClosed) {
+      throw new StoreException("The view of " + source.replica().name() + " is closed.");
+    }
+    var first = from.toArray();
+    var changes = changesThrough(batch).tailMap(first, true);
+    var page = new PageBuilder(first, maxBytes);
     view.scan(
-        from,
+        first,
         Optional.empty(),
         (key, value) -> {
           if (changes.floorKey(key) == null) {
-            sum.add(key, value);
+            page.add(key, value);
           } else {
-            changes.putIfAbsent(key, Optional.of(value));
-            sum.takeAll(changes.headMap(key, true));
+            changes.putIfAbsent(key, Optional.of(value)); // A recorded change is newer.
+            page.takeAll(changes.headMap(key, true));
           }
-          return sum.nextKey.isEmpty();
+          return !page.isFull();
         });
-    sum.takeAll(changes);
-    return new Digest((int) sum.crc.getValue(), sum.cost, sum.nextKey);
+    page.takeAll(changes);
+    return page;
   }
 
   /** A deleted key has an empty value. */
@@ -119,26 +168,36 @@ public final class PinnedView implements AutoCloseable {
     return changes;
   }
 
+  /** See {@link ReplicaView#keptForCopies}. */
+  List<Mutations> keptForCopies(BatchPosition after) {
+    return view.keptForCopies(after);
+  }
+
   Database database() {
     return source.database();
   }
 
   @Override
   public synchronized void close() {
+    isClosed = true;
     source.database().unpin(this);
     view.close();
     recorded.clear();
   }
 
-  private static final class Sum {
-    private final CRC32C crc = new CRC32C();
-    private final ByteBuffer sizes = ByteBuffer.allocate(2 * Integer.BYTES);
-    private final int maxCost;
-    private int cost;
-    private Optional<Bytes> nextKey = Optional.empty();
+  private static final class PageBuilder {
+    private final Mutations.Builder puts = Mutations.builder();
+    private final int maxBytes;
+    private byte[] lastKey;
+    private int keys;
 
-    Sum(int maxCost) {
-      this.maxCost = maxCost;
+    PageBuilder(byte[] from, int maxBytes) {
+      this.lastKey = from;
+      this.maxBytes = maxBytes;
+    }
+
+    boolean isFull() {
+      return puts.size() >= maxBytes;
     }
 
     void takeAll(NavigableMap<byte[], Optional<byte[]>> entries) {
@@ -150,14 +209,15 @@ public final class PinnedView implements AutoCloseable {
     }
 
     void add(byte[] key, byte[] value) {
-      if (cost < maxCost) {
-        crc.update(sizes.clear().putInt(key.length).putInt(value.length).array());
-        crc.update(key);
-        crc.update(value);
-        cost += key.length + value.length + KEY_COST;
-      } else if (nextKey.isEmpty()) {
-        nextKey = Optional.of(Bytes.wrap(key));
+      if (!isFull()) {
+        puts.put(key, value);
+        lastKey = key;
+        keys++;
       }
+    }
+
+    Page build() {
+      return new Page(puts.build(), Bytes.wrap(Arrays.copyOf(lastKey, lastKey.length + 1)));
     }
   }
 }

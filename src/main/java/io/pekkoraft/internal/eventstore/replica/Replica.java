@@ -52,7 +52,7 @@ final class Replica implements ReplicaStore {
         .execute(
             () -> {
               T value;
-              try (var view = attachment.orElseThrow(this::absent).view(lastStored < minBatch)) {
+              try (var view = binding().view(lastStored < minBatch)) {
                 if (view.lastBatch() < minBatch) {
                   throw new StoreException(
                       "Replica "
@@ -73,13 +73,11 @@ final class Replica implements ReplicaStore {
     return result;
   }
 
-  ReplicaExport export() {
-    return new ReplicaExport(attachment.orElseThrow(this::absent).view(true));
-  }
-
-  PinnedView pin() {
-    var binding = attachment.orElseThrow(this::absent);
-    return binding.database().pin(binding);
+  /**
+   * @throws StoreException if the replica does not run on this node
+   */
+  ReplicaBinding binding() {
+    return attachment.orElseThrow(this::absent);
   }
 
   private StoreException absent() {

@@ -5,6 +5,7 @@ import io.pekkoraft.admin.GroupId;
 import io.pekkoraft.internal.common.util.Bytes;
 import io.pekkoraft.internal.raft.persistence.DiskState;
 import io.pekkoraft.internal.raft.rules.snapshot.CopyCursor;
+import io.pekkoraft.internal.raft.serialization.RaftCbor;
 import java.io.IOException;
 import java.util.Optional;
 import java.util.Set;
@@ -180,6 +181,11 @@ final class ReplicaBinding implements DiskState {
     return view;
   }
 
+  /** A view of all batches that the peer has applied. */
+  PinnedView pin() {
+    return new PinnedView(this, view(true));
+  }
+
   private void readFailed(StoreException cause) {
     fail(cause);
     if (cause.isDamage()) {
@@ -239,25 +245,24 @@ final class ReplicaBinding implements DiskState {
   @Override
   public Bytes readPart(Bytes checkpoint, Optional<CopyCursor> cursor, int newBytes) {
     ReplicaCopy copy;
-    Bytes part;
-    try (var view = view(true)) {
+    CopyPart part;
+    try (var view = pin()) {
       copy = new ReplicaCopy(view);
       cursor.ifPresent(
           it -> copy.readAfter(replica.name(), CopyPart.Position.decode(it.position()), newBytes));
-      part =
-          copy.toPart(checkpoint, checkpointBatch, database.size(view.stored().range())).encode();
+      part = copy.toPart(checkpoint, checkpointBatch, database.size(view.stored().range()));
     }
     copyCredit = cursor.isEmpty() ? 0 : copyCredit - copy.gainedBytes();
     if (copyCredit < 0) {
       environment.copyThrottle().accept((int) -copyCredit);
       copyCredit = 0;
     }
-    return part;
+    return Bytes.wrap(RaftCbor.write(part));
   }
 
   @Override
   public Copy storePart(Bytes content) {
-    var part = CopyPart.decode(content);
+    var part = RaftCbor.read(content, CopyPart.class);
     if (stored().lastBatch() < part.checkpointBatch()) {
       var cursor = database.receive(replica, part);
       if (cursor.isPresent()) {

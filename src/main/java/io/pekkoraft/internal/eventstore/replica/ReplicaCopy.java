@@ -23,7 +23,7 @@ final class ReplicaCopy {
   /** A receiver that is further behind gets parts without new keys. */
   private static final int MAX_BATCH_BYTES = 8 << 20;
 
-  private final ReplicaView view;
+  private final PinnedView view;
   private final BatchPosition target;
   private final List<Step> steps = new ArrayList<>();
   private Position from;
@@ -35,7 +35,7 @@ final class ReplicaCopy {
   private int pageBytes;
 
   /** A part without steps, to which the receiver answers with its position. */
-  ReplicaCopy(ReplicaView view) {
+  ReplicaCopy(PinnedView view) {
     this.view = view;
     this.target = BatchPosition.of(view.stored().group().value(), view.stored().fence());
     this.from = Position.START;
@@ -87,7 +87,7 @@ final class ReplicaCopy {
   }
 
   private Mutations changesOfCopiedKeys(List<Mutations> batches) {
-    var nextKey = CopyPart.array(from.nextKey());
+    var nextKey = from.nextKey().toArray();
     var changes = Mutations.builder();
     for (var batch : batches) {
       var before = changes.size();
@@ -125,9 +125,9 @@ final class ReplicaCopy {
   private void addPages(int newBytes) {
 
     for (var left = newBytes + skippedBytes; left > 0 && !isLast; ) {
-      var page = view.page(CopyPart.array(position().nextKey()), left);
+      var page = view.page(position().nextKey(), Math.min(left, PinnedView.PAGE_BYTES));
       var size = page.puts().size();
-      steps.add(new Step(page.puts(), new Position(target, Bytes.wrap(page.nextKey()))));
+      steps.add(new Step(page.puts(), new Position(target, page.nextKey())));
       isLast = size == 0;
       left -= size;
       pageBytes += size;

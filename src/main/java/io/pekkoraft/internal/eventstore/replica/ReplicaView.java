@@ -1,7 +1,6 @@
 package io.pekkoraft.internal.eventstore.replica;
 
 import io.pekkoraft.internal.eventstore.rocksdb.StorageEngine;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.BiPredicate;
@@ -9,7 +8,6 @@ import java.util.function.Consumer;
 
 /** One replica's part of a view of the key-value store. */
 final class ReplicaView implements StoreView, AutoCloseable {
-  private static final int PAGE_BYTES = 256 * 1024;
 
   private final StorageEngine.View view;
   private final Consumer<StoreException> onFailure;
@@ -83,35 +81,10 @@ final class ReplicaView implements StoreView, AutoCloseable {
     }
   }
 
-  /**
-   * @param puts empty after the last key
-   * @param nextKey the smallest key that the next page can have
-   */
-  record Page(Mutations puts, byte[] nextKey) {}
-
-  /** Reads about 256 KiB of keys and values, without displacing cached data. */
-  Page page(byte[] from) {
-    return page(from, PAGE_BYTES);
-  }
-
-  /** The page has at least one key, even if that exceeds {@code maxBytes}. */
-  Page page(byte[] from, int maxBytes) {
-    var puts = Mutations.builder();
-    var last = new byte[][] {from};
-    scan(
-        from,
-        Optional.empty(),
-        (key, value) -> {
-          last[0] = key;
-          return puts.put(key, value).size() < Math.min(maxBytes, PAGE_BYTES);
-        });
-    return new Page(puts.build(), Arrays.copyOf(last[0], last[0].length + 1));
-  }
-
-  /** About 256 KiB of the batches in the {@link CopyBacklog}; empty if it lacks the next one. */
+  /** About one page of the batches in the {@link CopyBacklog}; empty if it lacks the next one. */
   List<Mutations> keptForCopies(BatchPosition after) {
     try {
-      return Backlog.read(view, CopyBacklog.RANGE, after, PAGE_BYTES).batches();
+      return Backlog.read(view, CopyBacklog.RANGE, after, PinnedView.PAGE_BYTES).batches();
     } catch (StorageEngine.Failure e) {
       throw report(e);
     }

@@ -4,6 +4,7 @@ import io.pekkoraft.internal.common.files.DataDirectory;
 import io.pekkoraft.internal.common.files.FormatMarker;
 import io.pekkoraft.internal.common.settings.PeerSettings;
 import io.pekkoraft.internal.common.util.OptionalDependency;
+import io.pekkoraft.internal.common.util.Throttle;
 import io.pekkoraft.internal.eventstore.Workload;
 import io.pekkoraft.internal.eventstore.rocksdb.RocksEngine;
 import io.pekkoraft.internal.eventstore.rocksdb.StorageEngine;
@@ -88,7 +89,7 @@ final class StoreRuntime {
                 readers::get,
                 Math.min(budget / 32, 4 * MIB),
                 () -> spareBytes,
-                new CopyThrottle(copyRate, System::nanoTime, LockSupport::parkNanos)));
+                new Throttle(copyRate, System::nanoTime, LockSupport::parkNanos)));
     repeat("space", this::measureSpace);
     repeat("reclaimer", () -> reclaimSpace(store));
     system

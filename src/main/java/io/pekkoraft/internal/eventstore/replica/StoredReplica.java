@@ -5,7 +5,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.pekkoraft.admin.GroupId;
 import io.pekkoraft.internal.eventstore.rocksdb.StorageEngine;
 import java.nio.ByteBuffer;
-import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
@@ -28,16 +27,7 @@ public record StoredReplica(int range, GroupId group, Fence fence, boolean isCop
   /** All replicas of a store by their names, which are {@code group/peer}. */
   public static SortedMap<String, StoredReplica> listAll(StorageEngine store) {
     var replicas = new TreeMap<String, StoredReplica>();
-    try (var view = store.view()) {
-      view.scan(
-          CATALOG,
-          new byte[0],
-          Optional.empty(),
-          (name, value) -> {
-            replicas.put(new String(name, UTF_8), decode(value));
-            return true;
-          });
-    }
+    store.forEach(CATALOG, (name, value) -> replicas.put(new String(name, UTF_8), decode(value)));
     return replicas;
   }
 

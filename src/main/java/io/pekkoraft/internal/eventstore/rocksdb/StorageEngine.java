@@ -4,6 +4,7 @@ import io.pekkoraft.internal.common.util.Waiter;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.BiConsumer;
 import java.util.function.BiPredicate;
 import java.util.function.Consumer;
 import java.util.function.IntConsumer;
@@ -25,6 +26,20 @@ public interface StorageEngine extends AutoCloseable {
 
   /** The current content, which later writes do not change. */
   View view();
+
+  /** Visits all keys of a range with their values, in ascending order. */
+  default void forEach(int range, BiConsumer<byte[], byte[]> visitor) {
+    try (var view = view()) {
+      view.scan(
+          range,
+          new byte[0],
+          Optional.empty(),
+          (key, value) -> {
+            visitor.accept(key, value);
+            return true;
+          });
+    }
+  }
 
   /** The ranges that have a key, in ascending order. */
   List<Integer> ranges();

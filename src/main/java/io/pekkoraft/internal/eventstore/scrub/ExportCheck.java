@@ -67,13 +67,6 @@ public final class ExportCheck {
   }
 
   private static boolean isAfter(Bytes one, Bytes other) {
-    return Arrays.compareUnsigned(
-            one.array(),
-            one.offset(),
-            one.offset() + one.size(),
-            other.array(),
-            other.offset(),
-            other.offset() + other.size())
-        > 0;
+    return Arrays.compareUnsigned(one.toArray(), other.toArray()) > 0;
   }
 }

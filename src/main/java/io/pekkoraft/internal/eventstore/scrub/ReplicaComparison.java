@@ -1,24 +1,20 @@
 package io.pekkoraft.internal.eventstore.scrub;
 
 import io.pekkoraft.PeerId;
-import io.pekkoraft.RaftException;
 import io.pekkoraft.internal.common.util.Bytes;
 import io.pekkoraft.internal.common.util.ClusterClock;
+import io.pekkoraft.internal.eventstore.replica.HeldViews;
 import io.pekkoraft.internal.eventstore.replica.NodeStore;
 import io.pekkoraft.internal.eventstore.replica.PinnedView;
 import io.pekkoraft.internal.eventstore.replica.PinnedView.Digest;
-import io.pekkoraft.internal.eventstore.scrub.DigestFormat.Pin;
-import io.pekkoraft.internal.eventstore.scrub.DigestFormat.Pinned;
-import io.pekkoraft.internal.eventstore.scrub.DigestFormat.Read;
 import io.pekkoraft.internal.eventstore.scrub.Verdict.Answer;
 import io.pekkoraft.internal.group.PeerRegistry;
 import io.pekkoraft.internal.placement.Placement;
 import io.pekkoraft.internal.transport.node.RaftNode;
-import io.pekkoraft.internal.transport.request.NodeService;
+import io.pekkoraft.internal.transport.node.TypedService;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.HashMap;
@@ -29,23 +25,20 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
-import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.IntConsumer;
 import java.util.function.Predicate;
 import org.apache.pekko.actor.typed.ActorSystem;
-import org.apache.pekko.pattern.StatusReply;
 
 /**
  * Compares the data of this node's replicas with that of the others, one span of keys at a time.
  * All replicas pin a view, and then read the span at the newest of the pinned batches. A node
  * judges only its own replica, so no request changes another node.
  */
-final class ReplicaComparison implements NodeService {
+final class ReplicaComparison {
   /** Part of the wire format: with another value, equal data has other digests. */
-  private static final int SPAN_COST = 1 << 20;
+  private static final int SPAN_BYTES = 512 << 10;
 
   private static final Duration TIMEOUT = Duration.ofSeconds(5);
   private static final Duration VIEW_LIFETIME = TIMEOUT.multipliedBy(2);
@@ -56,8 +49,21 @@ final class ReplicaComparison implements NodeService {
   private final RaftNode node;
   private final NodeStore store;
   private final Executor readers;
-  private final Map<Long, PinnedView> views = new ConcurrentHashMap<>();
+  private final HeldViews<PinnedView> views;
+  private final TypedService<Pin, Pinned> pinService;
+  private final TypedService<Read, Digest> digestService;
 
+  record Pin(String group, PeerId peer) {}
+
+  record Pinned(long view, long groupId, long lastBatch, boolean isCopy) {}
+
+  /** Asks for the digest of a span, and closes the view. */
+  record Read(long view, long batch, Bytes from) {}
+
+  /**
+   * @param cost what the throttle charges for the span
+   * @param nextKey where the next span begins; empty after the last
+   */
   record Span(Verdict verdict, int cost, Optional<Bytes> nextKey) {}
 
   ReplicaComparison(ActorSystem<?> system, Placement placement, RaftNode node, Executor readers) {
@@ -66,7 +72,12 @@ final class ReplicaComparison implements NodeService {
     this.node = node;
     this.store = NodeStore.get(system);
     this.readers = readers;
-    node.serve(DigestFormat.SERVICE, this);
+    this.views = new HeldViews<>(VIEW_LIFETIME, PinnedView::close, readers);
+    var own = Optional.of(node);
+    this.pinService =
+        new TypedService<>(own, "raft-scrub-pin/1", Pin.class, Pinned.class, this::onPin);
+    this.digestService =
+        new TypedService<>(own, "raft-scrub-digest/1", Read.class, Digest.class, this::onRead);
   }
 
   /** The peer of a group on this node. */
@@ -115,14 +126,8 @@ final class ReplicaComparison implements NodeService {
   Span compareSpan(int group, PeerId own, Bytes from) {
     var name = Placement.groupName(group);
     var others = placement.peers(group).stream().filter(peer -> !peer.equals(own)).toList();
-    try (var view = store.pin(name, own)) {
-      var pins =
-          await(
-              ask(
-                  others,
-                  peer -> DigestFormat.write(new Pin(name, peer)),
-                  (peer, reply) -> DigestFormat.pinned(reply)),
-              some -> false);
+    try (var view = store.pinAndRecord(name, own)) {
+      var pins = await(ask(others, pinService, peer -> new Pin(name, peer)), some -> false);
       if (view.lastBatch() == 0) {
         var isEmpty = pins.values().stream().allMatch(pin -> pin.lastBatch() == 0);
         return new Span(isEmpty ? Verdict.SOUND : Verdict.UNKNOWN, 0, Optional.empty());
@@ -135,13 +140,13 @@ final class ReplicaComparison implements NodeService {
           digest(view, batch, from)
               .thenApply(Optional::of)
               .exceptionally(lagging -> Optional.empty());
-      var calls =
-          ask(
-              pins.keySet(),
-              peer -> DigestFormat.write(new Read(pins.get(peer).view(), batch, from)),
-              (peer, reply) -> new Answer<>(DigestFormat.digest(reply), pins.get(peer).isCopy()));
+      var calls = new HashMap<PeerId, CompletableFuture<Answer<Digest>>>();
+      ask(pins.keySet(), digestService, peer -> new Read(pins.get(peer).view(), batch, from))
+          .forEach(
+              (peer, call) ->
+                  calls.put(peer, call.thenApply(it -> new Answer<>(it, pins.get(peer).isCopy()))));
       if (reading.join().isEmpty()) {
-        return new Span(Verdict.UNKNOWN, SPAN_COST, Optional.empty());
+        return new Span(Verdict.UNKNOWN, SPAN_BYTES, Optional.empty());
       }
       var digest = reading.join().get();
       Function<Collection<Answer<Digest>>, Verdict> judge =
@@ -168,19 +173,16 @@ final class ReplicaComparison implements NodeService {
     }
   }
 
-  private <R> Map<PeerId, CompletableFuture<R>> ask(
-      Collection<PeerId> peers,
-      Function<PeerId, byte[]> request,
-      BiFunction<PeerId, byte[], R> parser) {
+  /** Leaves unreachable nodes out, so that a dead one does not delay each span. */
+  private <Q, R> Map<PeerId, CompletableFuture<R>> ask(
+      Collection<PeerId> peers, TypedService<Q, R> service, Function<PeerId, Q> request) {
     var calls = new HashMap<PeerId, CompletableFuture<R>>();
     for (var peer : peers) {
       placement
           .nodeOf(peer)
           .filter(address -> node.uidOf(address).isPresent())
-          .map(address -> node.call(address, DigestFormat.SERVICE, request.apply(peer), TIMEOUT))
-          .map(call -> call.thenApply(reply -> parser.apply(peer, reply.getValue())))
-          .ifPresent(
-              call -> calls.put(peer, call.orTimeout(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)));
+          .map(address -> service.call(Optional.of(address), request.apply(peer), TIMEOUT))
+          .ifPresent(call -> calls.put(peer, call));
     }
     return calls;
   }
@@ -208,55 +210,30 @@ final class ReplicaComparison implements NodeService {
   }
 
   private CompletableFuture<Digest> digest(PinnedView view, long batch, Bytes from) {
-    var key = Arrays.copyOfRange(from.array(), from.offset(), from.offset() + from.size());
+
     return view.whenStored(batch)
         .orTimeout(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
-        .thenApplyAsync(stored -> view.digest(batch, key, SPAN_COST), readers);
+        .thenApplyAsync(stored -> view.digest(batch, from, SPAN_BYTES), readers);
   }
 
   // The requests of other nodes.
 
-  @Override
-  public Optional<CompletionStage<StatusReply<byte[]>>> call(byte[] content, Duration timeout) {
-    var request = DigestFormat.request(content);
-    var reply = request instanceof Pin pin ? onPin(pin) : onRead((Read) request);
-    return reply.map(
-        it ->
-            it.thenApply(StatusReply::success)
-                .exceptionally(
-                    failure ->
-                        StatusReply.error(
-                            new RaftException.OutcomeUnknown(
-                                "The replica was not read: " + failure))));
+  private CompletionStage<Pinned> onPin(Pin request) {
+    // The store still has the view of a peer that has stopped, but it would reach no later batch.
+    if (PeerRegistry.get(system).find(request.group(), request.peer()).isEmpty()) {
+      throw new IllegalStateException("The peer does not run on this node.");
+    }
+    return CompletableFuture.supplyAsync(
+        () -> {
+          var view = store.pinAndRecord(request.group(), request.peer());
+          return new Pinned(
+              views.hold(view), view.group().value(), view.lastBatch(), view.isCopy());
+        },
+        readers);
   }
 
-  private Optional<CompletableFuture<byte[]>> onPin(Pin request) {
-    return PeerRegistry.get(system)
-        .find(request.group(), request.peer())
-        .map(
-            running ->
-                CompletableFuture.supplyAsync(() -> DigestFormat.write(pin(request)), readers));
-  }
-
-  private Pinned pin(Pin request) {
-    var id = ThreadLocalRandom.current().nextLong();
-    var view = store.pin(request.group(), request.peer());
-    views.put(id, view);
-    CompletableFuture.delayedExecutor(VIEW_LIFETIME.toMillis(), TimeUnit.MILLISECONDS, readers)
-        .execute(() -> take(id).ifPresent(PinnedView::close));
-    return new Pinned(id, view.group().value(), view.lastBatch(), view.isCopy());
-  }
-
-  private Optional<PinnedView> take(long id) {
-    return Optional.ofNullable(views.remove(id));
-  }
-
-  private Optional<CompletableFuture<byte[]>> onRead(Read request) {
-    return take(request.view())
-        .map(
-            view ->
-                digest(view, request.batch(), request.from())
-                    .whenCompleteAsync((digest, failure) -> view.close(), readers)
-                    .thenApply(DigestFormat::write));
+  private CompletionStage<Digest> onRead(Read request) {
+    return digest(views.use(request.view()), request.batch(), request.from())
+        .whenCompleteAsync((digest, failure) -> views.release(request.view()), readers);
   }
 }

@@ -2,7 +2,7 @@ package io.pekkoraft.internal.eventstore.scrub;
 
 import io.pekkoraft.PeerId;
 import io.pekkoraft.internal.common.util.SettingsReader;
-import io.pekkoraft.internal.eventstore.replica.CopyThrottle;
+import io.pekkoraft.internal.common.util.Throttle;
 import io.pekkoraft.internal.eventstore.replica.NodeStore;
 import io.pekkoraft.internal.group.SnapshotExports;
 import io.pekkoraft.internal.placement.Placement;
@@ -81,7 +81,7 @@ public final class Scrub {
   public Scrub(ActorSystem<?> system, Settings settings, Placement placement, int groups) {
     this.system = system;
     this.status = ScrubStatus.get(system);
-    this.throttle = new CopyThrottle(settings.rate(), System::nanoTime, this::pause);
+    this.throttle = new Throttle(settings.rate(), System::nanoTime, this::pause);
     this.threads = Executors.newScheduledThreadPool(THREADS, this::newThread);
     checks.addAll(List.of(this::checkEngine, this::checkWal, this::checkSnapshots));
     this.comparison =

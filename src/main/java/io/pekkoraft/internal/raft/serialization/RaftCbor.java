@@ -1,19 +1,25 @@
 package io.pekkoraft.internal.raft.serialization;
 
+import com.fasterxml.jackson.annotation.JsonAutoDetect.Visibility;
 import com.fasterxml.jackson.annotation.JsonCreator;
 import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
+import com.fasterxml.jackson.annotation.JsonSetter;
 import com.fasterxml.jackson.annotation.JsonValue;
+import com.fasterxml.jackson.annotation.Nulls;
+import com.fasterxml.jackson.annotation.PropertyAccessor;
 import com.fasterxml.jackson.core.JsonGenerator;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.databind.DeserializationContext;
 import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.MapperFeature;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.ObjectReader;
 import com.fasterxml.jackson.databind.SerializerProvider;
 import com.fasterxml.jackson.databind.deser.std.StdDeserializer;
 import com.fasterxml.jackson.databind.module.SimpleModule;
 import com.fasterxml.jackson.databind.ser.std.StdSerializer;
 import com.fasterxml.jackson.datatype.jdk8.Jdk8Module;
+import com.fasterxml.jackson.datatype.jsr310.JavaTimeModule;
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.Term;
@@ -22,9 +28,12 @@ import io.pekkoraft.admin.GroupId;
 import io.pekkoraft.admin.Incarnation;
 import io.pekkoraft.internal.common.util.Bytes;
 import io.pekkoraft.internal.common.util.CborFormat;
+import io.pekkoraft.internal.common.util.PrintableText;
 import io.pekkoraft.internal.raft.rules.log.EntryBatch;
 import io.pekkoraft.internal.raft.rules.membership.ConfigurationFormat;
 import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.util.List;
 import java.util.function.Function;
 
 /**
@@ -36,6 +45,8 @@ import java.util.function.Function;
  * message, its own name in {@code ClientMessageFormat}.
  */
 public final class RaftCbor {
+  private static final ObjectMapper RECORDS = recordMapper();
+
   private RaftCbor() {}
 
   /** Creates a mapper. The caller may change its configuration. */
@@ -52,6 +63,47 @@ public final class RaftCbor {
         .disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
         .enable(MapperFeature.SORT_PROPERTIES_ALPHABETICALLY)
         .build();
+  }
+
+  /** Like {@link #mapper}, for records of which exactly the components are stored. */
+  public static ObjectMapper recordMapper() {
+    var mapper =
+        mapper()
+            .registerModule(new JavaTimeModule())
+            .setVisibility(PropertyAccessor.IS_GETTER, Visibility.NONE);
+    mapper.configOverride(List.class).setSetterInfo(JsonSetter.Value.forContentNulls(Nulls.FAIL));
+    return mapper;
+  }
+
+  /** Writes a record. The bytes do not name its type, so the reader must know it. */
+  public static byte[] write(Object value) {
+    try {
+      return RECORDS.writeValueAsBytes(value);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  /**
+   * @throws IllegalArgumentException if the bytes are no value of this type
+   */
+  public static <T> T read(Bytes bytes, Class<T> type) {
+    return read(RECORDS.readerFor(type), bytes);
+  }
+
+  /**
+   * @throws IllegalArgumentException if the bytes are no value of the reader's type
+   */
+  public static <T> T read(ObjectReader reader, Bytes bytes) {
+    try {
+      T value = reader.readValue(bytes.array(), bytes.offset(), bytes.size());
+      if (value == null) {
+        throw new IOException("The content is null.");
+      }
+      return value;
+    } catch (IOException e) {
+      throw new IllegalArgumentException(PrintableText.line("Malformed record: " + e), e);
+    }
   }
 
   abstract static class LongValueMixIn {

@@ -1,8 +1,6 @@
 package io.pekkoraft.internal.transport.request;
 
-import com.fasterxml.jackson.annotation.JsonAutoDetect.Visibility;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
-import com.fasterxml.jackson.annotation.PropertyAccessor;
 import com.fasterxml.jackson.core.JsonGenerator;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.databind.DeserializationContext;
@@ -15,7 +13,6 @@ import com.fasterxml.jackson.databind.annotation.JsonDeserialize;
 import com.fasterxml.jackson.databind.annotation.JsonSerialize;
 import com.fasterxml.jackson.databind.jsontype.NamedType;
 import com.fasterxml.jackson.databind.module.SimpleModule;
-import com.fasterxml.jackson.datatype.jsr310.JavaTimeModule;
 import io.pekkoraft.Command;
 import io.pekkoraft.IndexedResult;
 import io.pekkoraft.LogIndex;
@@ -288,10 +285,8 @@ public final class ClientMessageFormat {
       module.addDeserializer(Query.class, new ApplicationObjectDeserializer<>());
       module.addKeyDeserializer(PeerId.class, new PeerIdKeyDeserializer());
       var mapper =
-          RaftCbor.mapper()
-              .registerModule(new JavaTimeModule())
+          RaftCbor.recordMapper()
               .registerModule(module)
-              .setVisibility(PropertyAccessor.IS_GETTER, Visibility.NONE)
               .addMixIn(Diagnostic.class, WithTypeProperty.class)
               .addMixIn(ReadConsistency.class, WithTypeProperty.class)
               .addMixIn(Propose.class, WithCommand.class)

@@ -6,6 +6,7 @@ import io.pekkoraft.admin.backup.ArchiveStatus;
 import io.pekkoraft.admin.backup.BackupException;
 import io.pekkoraft.admin.backup.BackupInfo;
 import io.pekkoraft.internal.admin.api.AdminJson;
+import io.pekkoraft.internal.admin.backup.BackupContent;
 import io.pekkoraft.internal.admin.objectstore.ObjectStore;
 import io.pekkoraft.internal.common.util.Bytes;
 import io.pekkoraft.internal.common.util.ClusterClock;
@@ -291,14 +292,14 @@ final class ModelCluster {
     }
 
     @Override
-    public Cut openCut() {
+    public BackupContent openCut() {
       var fences = fences();
       return new ModelCut(
           fences, each(group -> keysOf(data().get(group), "")).stream().map(pages).toList());
     }
   }
 
-  private final class ModelCut implements Groups.Cut {
+  private final class ModelCut implements BackupContent {
     final List<Fence> fences;
     final List<Mutations> unread;
 

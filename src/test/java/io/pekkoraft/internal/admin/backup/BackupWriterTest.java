@@ -6,15 +6,21 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.pekkoraft.admin.backup.BackupInfo;
 import io.pekkoraft.internal.admin.api.AdminJson;
 import io.pekkoraft.internal.admin.backup.Frame.Kind;
+import io.pekkoraft.internal.admin.objectstore.DirectoryStore;
 import io.pekkoraft.internal.common.util.Bytes;
 import io.pekkoraft.internal.common.util.FormatVersions;
+import io.pekkoraft.internal.raft.serialization.RaftCbor;
 import io.pekkoraft.store.javadsl.Backups;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Optional;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
@@ -91,6 +97,32 @@ class BackupWriterTest {
     assertThat(directory).isEmptyDirectory();
     assertThat(write(concat(unfinished, restart, stream(30))))
         .isEqualTo(Backups.verify(directory.resolve("backup")));
+  }
+
+  @Test
+  @DisplayName("a backup fails if another has begun in its directory, and leaves that one alone")
+  void sameDirectory() throws IOException {
+    var manifest = directory.resolve(BackupManifest.FILE);
+    Supplier<InputStream> overtaken =
+        () -> {
+          new DirectoryStore(directory).put(BackupManifest.FILE, new byte[] {1});
+          return new ByteArrayInputStream(stream(20));
+        };
+
+    assertThatThrownBy(
+            () -> new BackupWriter(directory, MIB, it -> {}, () -> false).write(overtaken))
+        .hasMessageContaining("can't be written");
+    assertThat(NewDirectory.entriesOf(directory)).containsExactly(manifest);
+    assertThat(manifest).hasBinaryContent(new byte[] {1});
+  }
+
+  @Test
+  @DisplayName("the last backup reaches another node as it is")
+  void lastBackup() {
+    var known = new BackupNode.Known(Optional.of(write(stream(20))));
+
+    assertThat(RaftCbor.read(Bytes.wrap(RaftCbor.write(known)), BackupNode.Known.class))
+        .isEqualTo(known);
   }
 
   private static byte[] concat(byte[]... parts) {

@@ -33,6 +33,7 @@ import io.pekkoraft.internal.eventstore.SnapshotCriteria;
 import io.pekkoraft.internal.eventstore.TestEvents;
 import io.pekkoraft.internal.eventstore.TimeRanges;
 import io.pekkoraft.internal.eventstore.schema.InMemoryEventGroup;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -111,6 +112,20 @@ class RequestFormatTest {
     var result = new CompletableFuture<Object>();
     RequestFormat.readOutcome(new RecordInput(reply), request, Ask.completing(result));
     return result.join();
+  }
+
+  @Test
+  @DisplayName("a payload is read without a copy, and a request that is cut short is refused")
+  void attachments() {
+    var sent = bytesOf(new SaveSnapshot("A|1", TestEvents.snapshot(1, 3)));
+
+    var received = (SaveSnapshot) RequestFormat.readRequest(new RecordInput(sent)).request();
+    assertThat(received.snapshot().payload().bytes().array()).isSameAs(sent);
+    for (var size = 0; size < sent.length; size++) {
+      var part = new RecordInput(Arrays.copyOf(sent, size));
+      assertThatThrownBy(() -> RequestFormat.readRequest(part))
+          .isInstanceOf(RuntimeException.class);
+    }
   }
 
   @Test

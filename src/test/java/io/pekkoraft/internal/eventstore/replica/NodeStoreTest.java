@@ -252,23 +252,43 @@ class NodeStoreTest {
   @DisplayName("views that are pinned at different batches have equal digests at the same batch")
   void pinnedViews() {
     var run = new Run("p1").put("b", 1).put("c", 1).put("d", 1);
-    try (var early = store.pin("g", PeerId.of("p1"))) {
+    try (var early = store.pinAndRecord("g", PeerId.of("p1"))) {
       var deletion = Mutations.builder().delete("c".getBytes(UTF_8)).build();
       run.fence = run.fence.after(new Batch(0, 4, deletion));
       run.disk.enqueue(run.fence, deletion);
       new Run("p2").put("x", 1);
       run.put("a", 1).put("d", 2).put("e", 1);
-      try (var late = store.pin("g", PeerId.of("p1"))) {
+      try (var late = store.pinAndRecord("g", PeerId.of("p1"))) {
         run.put("d", 3).content();
-        for (var from : List.of(new byte[0], "c".getBytes(UTF_8))) {
-          for (var cost : List.of(1, 300, 600, 10_000)) {
-            assertThat(early.digest(7, from, cost)).isEqualTo(late.digest(7, from, cost));
+        for (var from : List.of(Bytes.EMPTY, Bytes.wrap("c".getBytes(UTF_8)))) {
+          for (var size : List.of(1, 15, 25, 10_000)) {
+            assertThat(early.digest(7, from, size)).isEqualTo(late.digest(7, from, size));
           }
           assertThat(early.digest(8, from, 10_000)).isNotEqualTo(late.digest(7, from, 10_000));
           assertThatThrownBy(() -> late.digest(9, from, 1)).hasMessageContaining("not recorded");
         }
       }
     }
+  }
+
+  @Test
+  @DisplayName("the pages of a view have each key once and no later write, until it is closed")
+  void pages() {
+    var run = new Run("p1").put("a", 100).put("b", 1).put("c", 1);
+    var view = store.pin("g", PeerId.of("p1"));
+    run.put("bb", 1).content();
+
+    var keys = new ArrayList<String>();
+    for (var page = view.page(Bytes.EMPTY, 50);
+        page.puts().size() > 0;
+        page = view.page(page.nextKey(), 50)) {
+      page.puts().forEach((key, value) -> keys.add(new String(key, UTF_8)), key -> {});
+      keys.add("|");
+    }
+    view.close();
+
+    assertThat(keys).containsExactly("a", "|", "b", "c", "|");
+    assertThatThrownBy(() -> view.page(Bytes.EMPTY, 50)).hasMessageContaining("is closed");
   }
 
   @ParameterizedTest
@@ -286,14 +306,14 @@ class NodeStoreTest {
       var p1 = new Run("p1").put("a", 10_000).put("b", 5_000_000);
       var p2 = new Run("p2").put("a", 1);
       new Run("p3").put("a", 1).disk.flush();
-      var backup = store.export("g", PeerId.of("p2"));
+      var backup = store.pin("g", PeerId.of("p2"));
       BitFlips.flipMiddle(BitFlips.files(directory, ".*sst").get(0));
       store.erase("g", PeerId.of("p3"));
 
       assertThatThrownBy(finder.equals("read") ? p1::content : () -> store.reclaimSpace(() -> 0))
           .hasMessageContaining("is damaged");
       assertThat(p2.notifications).singleElement().asString().contains("is damaged");
-      assertThatThrownBy(backup::nextPage).hasMessageContaining("is damaged");
+      assertThatThrownBy(() -> backup.page(Bytes.EMPTY, 1)).hasMessageContaining("is damaged");
       assertThatThrownBy(store::open).hasMessageContainingAll("No other node", "Restore a backup");
       assertThat(quarantine.names()).isEmpty();
 

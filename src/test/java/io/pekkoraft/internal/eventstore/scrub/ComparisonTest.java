@@ -64,18 +64,12 @@ class ComparisonTest {
   @DisplayName("the messages keep their format")
   void format() {
     var key = Bytes.wrap(new byte[] {1, 2});
-    var pin = new DigestFormat.Pin("g", PeerId.of("s1"));
-    var pinned = new DigestFormat.Pinned(-1, -2, 3, true);
-    var read = new DigestFormat.Read(-1, 4, key);
-    var digest = new PinnedView.Digest(-5, 6, Optional.of(key));
-    assertThat(DigestFormat.request(GoldenFile.matching("scrub/pin", DigestFormat.write(pin))))
-        .isEqualTo(pin);
-    assertThat(DigestFormat.pinned(GoldenFile.matching("scrub/pinned", DigestFormat.write(pinned))))
-        .isEqualTo(pinned);
-    assertThat(DigestFormat.request(GoldenFile.matching("scrub/read", DigestFormat.write(read))))
-        .isEqualTo(read);
-    assertThat(DigestFormat.digest(GoldenFile.matching("scrub/digest", DigestFormat.write(digest))))
-        .isEqualTo(digest);
+    Map.of(
+            "scrub/pin", new ReplicaComparison.Pin("g", PeerId.of("s1")),
+            "scrub/pinned", new ReplicaComparison.Pinned(-1, -2, 3, true),
+            "scrub/read", new ReplicaComparison.Read(-1, 4, key),
+            "scrub/digest", new PinnedView.Digest(-5, 6, Optional.of(key)))
+        .forEach(GoldenFile::assertRecord);
   }
 
   @Test

@@ -8,7 +8,6 @@ import io.pekkoraft.internal.raft.rules.apply.Applier.CannotApplyException;
 import io.pekkoraft.internal.raft.rules.apply.Applier.Outcome;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
-import java.util.Arrays;
 
 /**
  * The binary format in which a session caches the outcome of a command, so that a repeated command
@@ -106,8 +105,7 @@ final class CachedReply {
   }
 
   private static String decodeText(Bytes padded) {
-    var bytes =
-        Arrays.copyOfRange(padded.array(), padded.offset(), padded.offset() + padded.size());
+    var bytes = padded.toArray();
     var end = bytes.length;
     while (end > 0 && bytes[end - 1] == 0) {
       end--;

@@ -1,12 +1,15 @@
-package io.pekkoraft.internal.eventstore.replica;
+package io.pekkoraft.internal.common.util;
 
 import java.time.Duration;
 import java.util.function.IntConsumer;
 import java.util.function.LongConsumer;
 import java.util.function.LongSupplier;
 
-/** Limits the rate at which copies, or a backup, read from the store. Thread-safe. */
-public final class CopyThrottle implements IntConsumer {
+/**
+ * Limits bulk reads to a rate: it gets the size of each read, and pauses the caller. Copies,
+ * backups, the archive and the scrub each have one. Thread-safe.
+ */
+public final class Throttle implements IntConsumer {
   /** Unused time is saved up to this limit, so that the work between two pauses counts too. */
   private static final long MAX_CREDIT_NANOS = Duration.ofMillis(50).toNanos();
 
@@ -15,7 +18,10 @@ public final class CopyThrottle implements IntConsumer {
   private final LongConsumer sleep;
   private long busyUntil;
 
-  public CopyThrottle(long bytesPerSecond, LongSupplier nanoTime, LongConsumer sleep) {
+  /**
+   * @param sleep pauses for a number of nanoseconds, and may throw to end the task
+   */
+  public Throttle(long bytesPerSecond, LongSupplier nanoTime, LongConsumer sleep) {
     this.bytesPerSecond = bytesPerSecond;
     this.nanoTime = nanoTime;
     this.sleep = sleep;

@@ -1,4 +1,4 @@
-package io.pekkoraft.internal.eventstore.replica;
+package io.pekkoraft.internal.common.util;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -7,13 +7,13 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
-class CopyThrottleTest {
+class ThrottleTest {
   private long now;
 
   @Test
   @DisplayName("copies keep their rate, also after a long time without one")
   void rate() {
-    var throttle = new CopyThrottle(1000, () -> now, nanos -> now += nanos);
+    var throttle = new Throttle(1000, () -> now, nanos -> now += nanos);
     now = Duration.ofHours(1).toNanos();
 
     IntStream.range(0, 100).forEach(page -> throttle.accept(100));

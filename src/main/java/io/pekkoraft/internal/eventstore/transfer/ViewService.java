@@ -1,0 +1,201 @@
+package io.pekkoraft.internal.eventstore.transfer;
+
+import io.pekkoraft.PeerId;
+import io.pekkoraft.internal.common.util.Bytes;
+import io.pekkoraft.internal.common.util.Causes;
+import io.pekkoraft.internal.common.util.RaftDispatchers;
+import io.pekkoraft.internal.eventstore.replica.HeldViews;
+import io.pekkoraft.internal.eventstore.replica.Mutations;
+import io.pekkoraft.internal.eventstore.replica.NodeStore;
+import io.pekkoraft.internal.eventstore.replica.PinnedView;
+import io.pekkoraft.internal.eventstore.replica.PinnedView.Page;
+import io.pekkoraft.internal.eventstore.scrub.ExportCheck;
+import io.pekkoraft.internal.eventstore.scrub.Scrub;
+import io.pekkoraft.internal.eventstore.writer.EventWriter;
+import io.pekkoraft.internal.placement.Placement;
+import io.pekkoraft.internal.transport.node.RaftNode;
+import io.pekkoraft.internal.transport.node.TypedService;
+import io.pekkoraft.internal.transport.node.TypedService.Empty;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import org.apache.pekko.actor.Address;
+import org.apache.pekko.actor.typed.ActorSystem;
+
+/** Opens views on any node, and holds those of this node for their readers. Thread-safe. */
+public final class ViewService {
+  /** The longest pause of a writer. It ends by a local timer, because the reader may die. */
+  public static final Duration MAX_PAUSE = Duration.ofMillis(800);
+
+  /** A view is closed when it has had no request for this long. */
+  public static final Duration LEASE = Duration.ofSeconds(60);
+
+  private static final Duration TIMEOUT = Duration.ofSeconds(20);
+
+  private final ActorSystem<?> system;
+  private final List<EventWriter> writers;
+  private final Optional<Scrub> scrub;
+  private final Executor blocking;
+  private final HeldViews<Export> exports;
+  private final TypedService<Open, Opened> opening;
+  private final TypedService<Read, Page> reading;
+  private final TypedService<Long, Empty> renewal;
+  private final TypedService<Long, Empty> closing;
+
+  private record Open(int group, PeerId peer) {}
+
+  private record Opened(long view, long lastBatch) {}
+
+  private record Read(long view, Bytes from) {}
+
+  /**
+   * @param check empty without other replicas to compare with
+   */
+  private record Export(PinnedView view, Runnable resumeWriter, Optional<ExportCheck> check) {
+    void close() {
+      resumeWriter.run();
+      view.close();
+    }
+  }
+
+  /**
+   * @param node empty without a cluster
+   * @param writers those of this node, by the numbers of their groups
+   * @param scrub empty on a node without a data directory
+   */
+  public ViewService(
+      ActorSystem<?> system,
+      Optional<RaftNode> node,
+      List<EventWriter> writers,
+      Optional<Scrub> scrub) {
+    this.system = system;
+    this.writers = writers;
+    this.scrub = scrub;
+    this.blocking = RaftDispatchers.blocking(system);
+    this.exports = new HeldViews<>(LEASE, Export::close, blocking);
+    this.opening =
+        new TypedService<>(node, "raft-view-open/1", Open.class, Opened.class, this::onOpen);
+    this.reading =
+        new TypedService<>(node, "raft-view-read/1", Read.class, Page.class, this::onRead);
+    this.renewal =
+        new TypedService<>(node, "raft-view-renew/1", Long.class, Empty.class, this::onRenew);
+    this.closing =
+        new TypedService<>(node, "raft-view-close/1", Long.class, Empty.class, this::onClose);
+  }
+
+  /**
+   * Pauses the writer on the node of a group's leader, and pins that replica once no batch is in
+   * flight. The pause lasts until the view is renewed or closed, at most {@link #MAX_PAUSE}.
+   *
+   * @param node that of {@code leader}; empty without a cluster
+   */
+  public CompletableFuture<RemoteView> open(int group, PeerId leader, Optional<Address> node) {
+    return opening
+        .call(node, new Open(group, leader), TIMEOUT)
+        .thenApply(opened -> new RemoteView(group, node, opened));
+  }
+
+  /** A view that a node holds, as its one reader sees it. Close it in any case. */
+  public final class RemoteView implements AutoCloseable {
+    private final int group;
+    private final Optional<Address> node;
+    private final Opened opened;
+    private Bytes nextKey = Bytes.EMPTY;
+    private boolean hasEnded;
+
+    private RemoteView(int group, Optional<Address> node, Opened opened) {
+      this.group = group;
+      this.node = node;
+      this.opened = opened;
+    }
+
+    public long lastBatch() {
+      return opened.lastBatch();
+    }
+
+    /**
+     * The next keys with their values; none after the last, which also closes the view. Blocks.
+     *
+     * @throws IllegalStateException if the view is lost, or a majority of the replicas has other
+     *     data
+     */
+    public Mutations nextPage() {
+      try {
+        var page = reading.call(node, new Read(opened.view(), nextKey), TIMEOUT).join();
+        nextKey = page.nextKey();
+        hasEnded = page.puts().size() == 0;
+        if (hasEnded) {
+          close();
+        }
+        return page.puts();
+      } catch (CompletionException e) {
+        var name = Placement.groupName(group);
+        var holder = node.map(address -> "node " + address.hostPort()).orElse("this node");
+        throw new IllegalStateException(
+            "Group " + name + " can't be read from " + holder + " (" + Causes.reasonOf(e) + ").",
+            e);
+      }
+    }
+
+    /** Ends the writer's pause, and keeps the view for another {@link #LEASE}. Does not block. */
+    public void renew() {
+      if (!hasEnded) {
+        renewal.call(node, opened.view(), TIMEOUT);
+      }
+    }
+
+    @Override
+    public void close() {
+      closing.call(node, opened.view(), TIMEOUT);
+    }
+  }
+
+  // The requests of readers.
+
+  private CompletionStage<Opened> onOpen(Open request) {
+    var drained = new CompletableFuture<Void>();
+    var resume = writers.get(request.group()).pause(MAX_PAUSE, () -> drained.complete(null));
+    return drained
+        .orTimeout(MAX_PAUSE.toMillis(), TimeUnit.MILLISECONDS)
+        .thenApplyAsync(done -> pin(request, resume), blocking)
+        .whenComplete(
+            (opened, failure) -> {
+              if (failure != null) {
+                resume.run();
+              }
+            });
+  }
+
+  private Opened pin(Open request, Runnable resumeWriter) {
+    var check = scrub.flatMap(it -> it.exportCheck(request.group(), request.peer()));
+    var view = NodeStore.get(system).pin(Placement.groupName(request.group()), request.peer());
+    return new Opened(exports.hold(new Export(view, resumeWriter, check)), view.lastBatch());
+  }
+
+  /** The comparison precedes the reply, so that a replica that is outvoted fails its reader. */
+  private CompletionStage<Page> onRead(Read request) {
+    var export = exports.use(request.view());
+    return CompletableFuture.supplyAsync(
+        () -> {
+          var page = export.view().page(request.from(), PinnedView.PAGE_BYTES);
+          export.check().ifPresent(check -> check.compareThrough(page.nextKey()));
+          return page;
+        },
+        blocking);
+  }
+
+  private CompletionStage<Empty> onRenew(long view) {
+    exports.use(view).resumeWriter().run();
+    return CompletableFuture.completedStage(new Empty());
+  }
+
+  private CompletionStage<Empty> onClose(long view) {
+    return CompletableFuture.runAsync(() -> exports.release(view), blocking)
+        .thenApply(done -> new Empty());
+  }
+}
