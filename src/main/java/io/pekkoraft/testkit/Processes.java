@@ -245,8 +245,7 @@ final class Processes {
   }
 
   /**
-   * Changes the disk of a stopped peer in the same way as the command {@code journal
-   * force-new-group}.
+   * Changes the disk of a stopped peer in the same way as the command {@code recover --new-group}.
    */
   void forceNewGroup(PeerId id, GroupId group) {
     var disk = disks.get(id);

@@ -34,7 +34,9 @@ class RaftEntityKillTest {
       cluster.poll(
           () -> cluster.node(3).admin("/raft/placement").json(),
           placement -> !placement.path("withoutQuorum").isEmpty());
-      ctlOnceAccepted(cluster, "recover", "n1", "n2", "--yes");
+      cluster.poll(
+          () -> cluster.node(3).run("recover", "n1", "n2", "--yes"),
+          outcome -> outcome.exitCode() == 0);
       load.auditProducts();
       cluster.awaitBalanced();
 

@@ -271,7 +271,12 @@ final class ShopNode {
   }
 
   Shell.Outcome ctl(String... arguments) {
-    var command = new ArrayList<>(List.of("ctl"));
+    return run("ctl", arguments);
+  }
+
+  /** Runs a command that sends its requests to this node. */
+  Shell.Outcome run(String name, String... arguments) {
+    var command = new ArrayList<>(List.of(name));
     command.addAll(List.of(arguments));
     command.addAll(List.of("--endpoint=http://" + ip() + ":" + adminPort, "--token=" + TOKEN));
     return Shell.run(command.toArray(String[]::new));

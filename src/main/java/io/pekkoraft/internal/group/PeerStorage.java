@@ -134,8 +134,7 @@ public final class PeerStorage {
               + group
               + " is not founded, because the journal has lost acknowledged writes, which may"
               + " include the whole group. Restore a backup. To start with an empty group, stop"
-              + " the node and run `pekko-raft journal accept-loss --actors` on its data"
-              + " directory.");
+              + " the node and run `pekko-raft recover --data DIR --actors`.");
     }
   }
 

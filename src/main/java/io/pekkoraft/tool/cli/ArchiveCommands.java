@@ -88,7 +88,7 @@ final class ArchiveCommands {
   }
 
   /** Repeats a request until the node has read what it needs. */
-  static Reply ask(CtlCommand ctl, BackupCommand.Progress progress, String action, Object request) {
+  static Reply ask(CtlCommand ctl, ProgressBar progress, String action, Object request) {
     return progress.of(
         listener -> {
           while (true) {
@@ -111,7 +111,7 @@ final class ArchiveCommands {
     @Option(names = "--verify", description = "Lets the node read and check the whole archive.")
     private boolean verifies;
 
-    @Mixin private BackupCommand.Progress progress;
+    @Mixin private ProgressBar progress;
 
     @Override
     public Integer call() {
@@ -159,7 +159,7 @@ final class ArchiveCommands {
         description = "A time before the deletion, such as 2027-01-31T14:05:00Z.")
     private Instant time;
 
-    @Mixin private BackupCommand.Progress progress;
+    @Mixin private ProgressBar progress;
 
     @Override
     public Integer call() {

@@ -1,9 +1,7 @@
 package io.pekkoraft.tool.cli;
 
 import io.pekkoraft.PeerId;
-import io.pekkoraft.admin.backup.BackupException;
 import io.pekkoraft.admin.backup.BackupInfo;
-import io.pekkoraft.admin.backup.BackupProgress;
 import io.pekkoraft.admin.backup.RestoreResult;
 import io.pekkoraft.admin.backup.RestoreTarget;
 import io.pekkoraft.internal.admin.archive.Archive;
@@ -19,17 +17,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
-import java.util.concurrent.CancellationException;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
-import java.util.function.Consumer;
-import java.util.function.Function;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.Spec;
 
 /** Verifies and restores backups. {@link Create}, which needs a running cluster, is part of ctl. */
 @Command(
@@ -43,69 +34,23 @@ import picocli.CommandLine.Spec;
 final class BackupCommand {
   private static final int MIB = 1 << 20;
 
-  private static final String LOCATION =
-      "The directory of a backup or archive, or s3://BUCKET/PREFIX.";
-
   private BackupCommand() {}
 
-  private static boolean isArchive(String location) {
-    try {
-      return Archive.isAt(location);
-    } catch (IllegalArgumentException e) {
-      throw new CommandException(ExitCode.USAGE, e.getMessage());
-    }
-  }
+  /** A subcommand that reads a backup or an archive. */
+  abstract static class Subcommand extends CliCommand implements Runnable {
+    @Parameters(
+        index = "0",
+        paramLabel = "BACKUP",
+        description = "The directory of a backup or archive, or s3://BUCKET/PREFIX.")
+    String location;
 
-  /** Shows the progress of an operation, and lets it clean up after Ctrl-C. */
-  static final class Progress {
-    private static final Duration CLEANUP_TIMEOUT = Duration.ofSeconds(5);
+    @Mixin ProgressBar progress;
 
-    @Spec(Spec.Target.MIXEE)
-    private CommandSpec spec;
-
-    @Option(names = "--progress", description = "Shows a progress bar even without a terminal.")
-    private boolean isForced;
-
-    private volatile boolean isCancelled;
-    private long shownMib = -1;
-    private int shownPercent;
-
-    <T> T of(Function<Consumer<BackupProgress>, T> operation) {
-      var ended = new CompletableFuture<Void>();
-      var hook =
-          new Thread(
-              () -> {
-                isCancelled = true;
-                ended
-                    .completeOnTimeout(null, CLEANUP_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
-                    .join();
-              });
-      Runtime.getRuntime().addShutdownHook(hook);
-      try (var bar =
-          new ProgressBar(spec.commandLine().getErr(), isForced || StandardOutput.isTerminal())) {
-        return operation.apply(progress -> show(bar, progress));
-      } catch (BackupException e) {
-        throw new CommandException(
-            e.reason() == BackupException.Reason.DAMAGED ? ExitCode.DAMAGED : ExitCode.FAILED,
-            e.getMessage());
-      } finally {
-        ended.complete(null);
-        if (!isCancelled) {
-          Runtime.getRuntime().removeShutdownHook(hook);
-        }
-      }
-    }
-
-    private void show(ProgressBar bar, BackupProgress progress) {
-      if (isCancelled) {
-        throw new CancellationException("The command was interrupted.");
-      }
-      var mib = progress.bytes() / MIB;
-      var percent = (int) (100 * progress.fraction());
-      if (mib != shownMib || percent != shownPercent) {
-        shownMib = mib;
-        shownPercent = percent;
-        bar.show(percent, mib == 0 ? "" : mib + " MiB");
+    final boolean isArchive() {
+      try {
+        return Archive.isAt(location);
+      } catch (IllegalArgumentException e) {
+        throw new CommandException(ExitCode.USAGE, e.getMessage());
       }
     }
   }
@@ -148,7 +93,7 @@ final class BackupCommand {
         description = "Limits the bandwidth, in MiB per second. Default: ${DEFAULT-VALUE}.")
     private int rate = (int) (Backups.DEFAULT_BYTES_PER_SECOND / MIB);
 
-    @Mixin private Progress progress;
+    @Mixin private ProgressBar progress;
 
     @Override
     public Integer call() {
@@ -160,8 +105,7 @@ final class BackupCommand {
       var backup =
           progress.of(
               listener ->
-                  new BackupWriter(
-                          directory, (long) rate * MIB, listener, () -> progress.isCancelled)
+                  new BackupWriter(directory, (long) rate * MIB, listener, progress::isCancelled)
                       .write(() -> endpoints.download("/raft/backup", BackupNode.MEDIA_TYPE)));
 
       try {
@@ -180,24 +124,13 @@ final class BackupCommand {
   }
 
   @Command(name = "list", description = "Lists the times that an archive or backup can restore.")
-  static final class Ranges implements Runnable {
-    @Spec private CommandSpec spec;
-
-    @Parameters(paramLabel = "BACKUP", description = LOCATION)
-    private String location;
-
-    @Mixin private Progress progress;
-
+  static final class Ranges extends Subcommand {
     @Override
     public void run() {
-      var out = spec.commandLine().getOut();
-      if (isArchive(location)) {
-        ArchiveCommands.print(progress.of(listener -> Backups.listArchive(location)), false, out);
+      if (isArchive()) {
+        ArchiveCommands.print(Backups.listArchive(location), false, out());
       } else {
-        out.println(
-            "Restorable: "
-                + describe(
-                    progress.of(listener -> BackupDirectory.open(Path.of(location)).info())));
+        println("Restorable: " + describe(BackupDirectory.open(Path.of(location)).info()));
       }
     }
   }
@@ -205,28 +138,16 @@ final class BackupCommand {
   @Command(
       name = "verify",
       description = "Checks that a backup or archive is complete and matches its checksums.")
-  static final class Verify implements Runnable {
-    @Spec private CommandSpec spec;
-
-    @Parameters(paramLabel = "BACKUP", description = LOCATION)
-    private String location;
-
-    @Mixin private Progress progress;
-
+  static final class Verify extends Subcommand {
     @Override
     public void run() {
-      if (isArchive(location)) {
-        ArchiveCommands.print(
-            progress.of(listener -> Backups.verifyArchive(location, listener)),
-            true,
-            spec.commandLine().getOut());
-        return;
+      if (isArchive()) {
+        var ranges = progress.of(listener -> Backups.verifyArchive(location, listener));
+        ArchiveCommands.print(ranges, true, out());
+      } else {
+        var backup = progress.of(listener -> Backups.verify(Path.of(location), listener));
+        println("The backup in [" + location + "] is intact: " + describe(backup) + ".");
       }
-      var directory = Path.of(location);
-      var backup = progress.of(listener -> Backups.verify(directory, listener));
-      spec.commandLine()
-          .getOut()
-          .println("The backup in [" + directory + "] is intact: " + describe(backup) + ".");
     }
   }
 
@@ -237,11 +158,7 @@ final class BackupCommand {
         "A damaged backup, or a directory with data, is refused, and nothing is changed.",
         "If the restore of an archive is interrupted, the same command resumes it."
       })
-  static final class Restore implements Runnable {
-    @Spec private CommandSpec spec;
-
-    @Parameters(index = "0", paramLabel = "BACKUP", description = LOCATION)
-    private String location;
+  static final class Restore extends Subcommand {
 
     @Parameters(
         index = "1..*",
@@ -286,22 +203,15 @@ final class BackupCommand {
         paramLabel = "ID",
         split = ",",
         description = "The peers of plain groups, one for each DIR. Default: the former voters.")
-    private List<String> peers = new ArrayList<>();
-
-    @Mixin private Progress progress;
+    private List<PeerId> peers = new ArrayList<>();
 
     @Override
     public void run() {
       var target =
-          new RestoreTarget(
-              targets,
-              groups,
-              replicas,
-              Optional.ofNullable(isCluster),
-              peers.stream().map(PeerId::of).toList());
+          new RestoreTarget(targets, groups, replicas, Optional.ofNullable(isCluster), peers);
       if (time != null && offset != null) {
         throw new CommandException(ExitCode.USAGE, "Give either --time or --offset, not both.");
-      } else if (isArchive(location)) {
+      } else if (isArchive()) {
         var result =
             progress.of(
                 listener ->
@@ -310,14 +220,10 @@ final class BackupCommand {
                             location, Optional.ofNullable(time), target, listener)
                         : Backups.restoreArchiveToOffset(location, offset, target, listener));
         print(result);
-        var out = spec.commandLine().getOut();
-        result
-            .peers()
-            .keySet()
-            .forEach(
-                group ->
-                    out.println("Group " + group + " is older: it is that of the base backup."));
-        out.println("Give the new cluster a new pekko-raft.archive.location.");
+        for (var group : result.peers().keySet()) {
+          println("Group " + group + " is older: it is that of the base backup.");
+        }
+        println("Give the new cluster a new pekko-raft.archive.location.");
       } else if (time == null && offset == null) {
         print(progress.of(listener -> Backups.restore(Path.of(location), target, listener)));
       } else {
@@ -331,9 +237,9 @@ final class BackupCommand {
     }
 
     private void print(RestoreResult result) {
-      var out = spec.commandLine().getOut();
-      out.println("Restored " + describe(result.backup()) + ".");
-      out.println(
+
+      println("Restored " + describe(result.backup()) + ".");
+      println(
           "Stop the former cluster. Then start "
               + (targets.size() == 1 ? "the node on " : "one node on each of ")
               + targets
@@ -342,11 +248,11 @@ final class BackupCommand {
           .peers()
           .forEach(
               (group, ids) ->
-                  out.println("Group " + group + " has the peers " + ids + ", in this order."));
+                  println("Group " + group + " has the peers " + ids + ", in this order."));
       if (result.groups() == 0) {
         return;
       }
-      out.println(
+      println(
           "Run the entities "
               + (result.cluster() ? "on" : "without")
               + " Pekko Cluster, with pekko-raft.event-store { groups = "
@@ -354,7 +260,7 @@ final class BackupCommand {
               + ", replicas = "
               + result.replicas()
               + " }.");
-      out.println(
+      println(
           "Projections continue from their offsets. An offset that is newer than the backup"
               + " is refused.");
     }

@@ -4,7 +4,7 @@ import io.pekkoraft.internal.common.util.PrintableText;
 import java.util.function.Supplier;
 import picocli.CommandLine.Option;
 
-/** The consent to a {@code ctl} command that destroys data: {@code --yes}, or a typed answer. */
+/** The consent to a command that destroys data: {@code --yes}, or a typed answer. */
 final class Confirmation {
   @Option(names = "--yes", description = "Makes the change without asking.")
   private boolean yes;
@@ -15,7 +15,7 @@ final class Confirmation {
    * @param effect continues the sentence "The command ..."
    * @throws CommandException without consent
    */
-  void require(CtlCommand ctl, Supplier<String> effect) {
+  void require(HttpCommand ctl, Supplier<String> effect) {
     if (yes) {
       return;
     }

@@ -1,26 +1,23 @@
 package io.pekkoraft.tool.cli;
 
 import io.pekkoraft.PeerId;
-import io.pekkoraft.admin.WalException;
 import io.pekkoraft.internal.common.files.ChecksummedFile;
+import io.pekkoraft.internal.raft.persistence.PeerEvent;
 import io.pekkoraft.internal.raft.rules.snapshot.SnapshotException;
-import io.pekkoraft.internal.raft.rules.snapshot.SnapshotId;
 import io.pekkoraft.internal.raft.snapshotfile.SnapshotDirectory;
 import io.pekkoraft.internal.raft.snapshotfile.SnapshotDirectory.Item;
-import io.pekkoraft.internal.raft.wal.ReadOnlyWal;
 import io.pekkoraft.internal.raft.wal.ReadOnlyWal.Event;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.Optional;
-import java.util.function.ToIntFunction;
 
 /** Reads a data directory and reports its content and damage. */
 final class DataVerifier {
-  private final Path snapshots;
-  private final ProgressBar progress;
+  private final ReadOnlyDataDir data;
   private final List<String> damages = new ArrayList<>();
   private final List<Peer> peers = new ArrayList<>();
   private final EventStoreVerifier eventStore = new EventStoreVerifier();
@@ -53,7 +50,7 @@ final class DataVerifier {
    * @param damages descriptions of damage that belongs to no peer
    * @param otherActors the number of persistence ids that belong to no peer
    */
-  record Report(List<Peer> peers, List<String> damages, int otherActors) {
+  record Report(Path directory, List<Peer> peers, List<String> damages, int otherActors) {
     boolean isIntact() {
       return isReadable() && peers.stream().noneMatch(Peer::isIncomplete);
     }
@@ -64,57 +61,47 @@ final class DataVerifier {
     }
   }
 
-  private DataVerifier(Path snapshots, ProgressBar progress) {
-    this.snapshots = snapshots;
-    this.progress = progress;
+  private DataVerifier(ReadOnlyDataDir data) {
+    this.data = data;
   }
 
-  /**
-   * @param snapshots the directory with the peers' snapshot directories
-   * @param onReport receives the report while the directory is still locked, so that no node can
-   *     start in it
-   * @return the result of {@code onReport}
-   * @throws WalException.NotOpened when {@code directory} is not a data directory, or is in use
-   */
-  static int verify(
-      Path directory, Path snapshots, ProgressBar progress, ToIntFunction<Report> onReport) {
-    var dataVerifier = new DataVerifier(snapshots, progress);
-    try (var journal = ReadOnlyWal.open(directory)) {
-      dataVerifier.eventStore.read(directory).ifPresent(dataVerifier.damages::add);
-      dataVerifier.read(journal);
-      dataVerifier.readSmallFiles(directory.resolve("sharding"));
-      return onReport.applyAsInt(dataVerifier.report());
+  static Report verify(ReadOnlyDataDir data, ProgressBar progress) {
+    try {
+      return new DataVerifier(data).read(progress);
     } catch (IOException e) {
       throw new UncheckedIOException(
-          "The files in ["
-              + directory
-              + "] or ["
-              + snapshots
-              + "] can't be read: "
-              + e
-              + ". Check the permissions and the disk.",
+          String.format(
+              Locale.ROOT,
+              "The files in [%s] or [%s] can't be read: %s. Check the permissions and the disk.",
+              data.path(),
+              data.snapshots(),
+              e),
           e);
+    } finally {
+      progress.end();
     }
   }
 
-  private Report report() {
-    return new Report(peers, damages, otherActorCount);
-  }
-
-  private void read(ReadOnlyWal journal) throws IOException {
+  private Report read(ProgressBar progress) throws IOException {
+    var journal = data.wal();
+    progress.begin("verifying", journal.persistenceIds().size());
+    eventStore.read(data.path()).ifPresent(damages::add);
     damages.addAll(journal.damages());
     journal.lostEnd().ifPresent(damages::add);
     for (var id : journal.persistenceIds()) {
+      var collector = new EventCollector();
+      journal.read(id, collector);
       var name = PeerName.of(id);
       if (name.isPresent()) {
-        peers.add(verifyPeer(journal, id, name.get()));
+        peers.add(verifyPeer(name.get(), collector));
       } else {
         otherActorCount++;
-        var collector = new EventCollector();
-        journal.read(id, collector);
         collector.damages.forEach(damage -> damages.add("[" + id + "] " + damage));
       }
+      progress.advance();
     }
+    readSmallFiles(data.path().resolve("sharding"));
+    return new Report(data.path(), peers, damages, otherActorCount);
   }
 
   private void readSmallFiles(Path directory) throws IOException {
@@ -127,43 +114,25 @@ final class DataVerifier {
     }
   }
 
-  private Peer verifyPeer(ReadOnlyWal journal, String id, PeerName name) throws IOException {
-    var collector = new EventCollector();
-    journal.read(id, collector);
-    var recovered = collector.recovered(journal.lastLoss());
-    var files = SnapshotDirectory.list(directoryOf(name));
-    var currentSnapshot = recovered.flatMap(JournalVerifier.Summary::snapshot);
-    currentSnapshot.ifPresent(meta -> verifySnapshot(name, meta.id(), meta.length(), collector));
-    if (collector.damages.isEmpty() && recovered.isPresent()) {
-      eventStore
-          .compare(name.toString(), recovered.get(), directoryOf(name))
-          .ifPresent(collector::damage);
+  private Peer verifyPeer(PeerName name, EventCollector collector) throws IOException {
+    var snapshots = name.directoryIn(data.snapshots());
+    var recovered = collector.recovered(data.wal().lastLoss());
+    try {
+      recovered
+          .flatMap(JournalVerifier.Summary::snapshot)
+          .ifPresent(meta -> SnapshotDirectory.check(snapshots, meta.id()));
+    } catch (SnapshotException e) {
+      collector.damage(e.getMessage());
     }
-    var snapshotBytes = files.stream().mapToLong(Item::bytes).sum();
+    if (collector.damages.isEmpty() && recovered.isPresent()) {
+      eventStore.compare(name.toString(), recovered.get(), snapshots).ifPresent(collector::damage);
+    }
+    var snapshotBytes = SnapshotDirectory.list(snapshots).stream().mapToLong(Item::bytes).sum();
     return new Peer(
         name, recovered, collector.events, collector.bytes, snapshotBytes, collector.damages);
   }
 
-  private Path directoryOf(PeerName name) {
-    return snapshots.resolve(name.group()).resolve(name.peer());
-  }
-
-  private void verifySnapshot(PeerName name, SnapshotId id, long length, EventCollector collector) {
-    progress.addToTotal(length);
-    try {
-      SnapshotDirectory.check(directoryOf(name), id);
-    } catch (SnapshotException e) {
-      collector.damage(e.getMessage());
-    }
-    progress.addToCompleted(length, "snapshot of " + name);
-  }
-
-  /** The value of {@code --snapshots}, or the default directory if that value is null. */
-  static Path snapshotsDirectory(Path directory, Path snapshotsOption) {
-    return snapshotsOption == null ? directory.resolve("snapshots") : snapshotsOption;
-  }
-
-  private static final class EventCollector implements ReadOnlyWal.Listener {
+  private static final class EventCollector implements PeerEventListener {
     private final JournalVerifier journalVerifier = new JournalVerifier();
     private final List<String> damages = new ArrayList<>();
     private long events;
@@ -174,12 +143,13 @@ final class DataVerifier {
       events++;
       bytes += event.bytes().length;
       if (damages.isEmpty() && PeerName.of(event.persistenceId()).isPresent()) {
-        try {
-          journalVerifier.apply(PeerEventReader.read(event.manifest(), event.bytes()));
-        } catch (IllegalArgumentException | IllegalStateException e) {
-          damage("event " + event.sequenceNr() + ": " + e.getMessage());
-        }
+        PeerEventListener.super.event(event);
       }
+    }
+
+    @Override
+    public void apply(PeerEvent event) {
+      journalVerifier.apply(event);
     }
 
     @Override
@@ -213,6 +183,10 @@ final class DataVerifier {
                   persistenceId.substring(PREFIX.length(), slash),
                   persistenceId.substring(slash + 1)))
           : Optional.empty();
+    }
+
+    Path directoryIn(Path snapshots) {
+      return snapshots.resolve(group).resolve(peer);
     }
 
     PeerId id() {

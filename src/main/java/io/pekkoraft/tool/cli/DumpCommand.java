@@ -8,7 +8,6 @@ import io.pekkoraft.LogIndex;
 import io.pekkoraft.Term;
 import io.pekkoraft.admin.Configuration;
 import io.pekkoraft.admin.Incarnation;
-import io.pekkoraft.admin.WalException;
 import io.pekkoraft.internal.admin.api.AdminJson;
 import io.pekkoraft.internal.common.util.Bytes;
 import io.pekkoraft.internal.eventstore.replica.ReplicaSerializer;
@@ -18,7 +17,6 @@ import io.pekkoraft.internal.raft.rules.membership.ConfigurationFormat;
 import io.pekkoraft.internal.raft.rules.session.SessionEntry;
 import io.pekkoraft.internal.raft.rules.snapshot.SnapshotMeta;
 import io.pekkoraft.internal.raft.serialization.PekkoCommandCodec;
-import io.pekkoraft.internal.raft.wal.ReadOnlyWal;
 import io.pekkoraft.tool.cli.DataVerifier.PeerName;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -28,7 +26,6 @@ import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.ParentCommand;
 
 @Command(
     name = "dump",
@@ -37,7 +34,7 @@ import picocli.CommandLine.ParentCommand;
       "The events include terms, votes and entries, even those that were replaced later. With"
           + " --from or --to, only entries are printed."
     })
-final class DumpCommand implements Callable<Integer> {
+final class DumpCommand extends CliCommand implements Callable<Integer> {
   private static final ObjectMapper CBOR = new ObjectMapper(new CBORFactory());
   private static final ObjectMapper JSON =
       AdminJson.builder()
@@ -51,8 +48,6 @@ final class DumpCommand implements Callable<Integer> {
   private record Line(String group, String peer, String event, Object details) {}
 
   private record Entry(LogIndex index, Term term, LogEntry.Kind kind, int bytes, String content) {}
-
-  @ParentCommand private JournalCommand journal;
 
   @Parameters(paramLabel = "DIR", description = "pekko-raft.data-dir of the node.")
   private Path directory;
@@ -90,15 +85,8 @@ final class DumpCommand implements Callable<Integer> {
 
   @Override
   public Integer call() {
-    try (var readOnlyJournal = ReadOnlyWal.open(directory)) {
-      for (var id : readOnlyJournal.persistenceIds()) {
-        var name = PeerName.of(id);
-        if (name.isPresent() && isSelected(name.get())) {
-          readOnlyJournal.read(id, new Printer(name.get()));
-        }
-      }
-    } catch (WalException.NotOpened e) {
-      throw JournalCommand.notOpened(directory, e);
+    try (var data = ReadOnlyDataDir.open(directory, null)) {
+      data.peers().stream().filter(this::isSelected).forEach(it -> data.read(it, new Printer(it)));
     }
     return isDamaged ? ExitCode.DAMAGED : ExitCode.OK;
   }
@@ -112,20 +100,11 @@ final class DumpCommand implements Callable<Integer> {
     return from > 0 || to < Long.MAX_VALUE;
   }
 
-  private final class Printer implements ReadOnlyWal.Listener {
+  private final class Printer implements PeerEventListener {
     private final PeerName name;
 
     private Printer(PeerName name) {
       this.name = name;
-    }
-
-    @Override
-    public void event(ReadOnlyWal.Event stored) {
-      try {
-        print(PeerEventReader.read(stored.manifest(), stored.bytes()));
-      } catch (IllegalArgumentException e) {
-        damage("event " + stored.sequenceNr() + ": " + e.getMessage());
-      }
     }
 
     @Override
@@ -134,7 +113,8 @@ final class DumpCommand implements Callable<Integer> {
       print("Damage", "DAMAGED: " + reason, Map.of("reason", reason));
     }
 
-    private void print(PeerEvent event) {
+    @Override
+    public void apply(PeerEvent event) {
       if (event instanceof PeerEvent.EntriesAppended appended) {
         print(appended);
       } else if (!hasIndexRange()) {
@@ -173,9 +153,9 @@ final class DumpCommand implements Callable<Integer> {
     private void print(String type, String text, Object details) {
       if (json) {
         var line = new Line(name.group(), name.peer(), type, details);
-        journal.out().println(JSON.valueToTree(line).toString());
+        out().println(JSON.valueToTree(line).toString());
       } else {
-        journal.println((name + "  " + text).stripTrailing());
+        println((name + "  " + text).stripTrailing());
       }
     }
   }

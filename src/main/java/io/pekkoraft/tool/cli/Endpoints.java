@@ -98,19 +98,14 @@ final class Endpoints {
   }
 
   <T> Response<T> get(String path, Class<T> result) {
-    return ask(new EndpointRequest(Method.GET, path, new byte[0]), result);
+    return ask(new Request(false, path, new byte[0]), result);
   }
 
   <T> Response<T> post(String path, Object body, Class<T> result) {
-    return ask(new EndpointRequest(Method.POST, path, AdminJson.write(body)), result);
+    return ask(new Request(true, path, AdminJson.write(body)), result);
   }
 
-  enum Method {
-    GET,
-    POST
-  }
-
-  record EndpointRequest(Method method, String path, byte[] body) {}
+  private record Request(boolean isPost, String path, byte[] body) {}
 
   /** The failure of a request to one endpoint. */
   private static final class NoResponseException extends Exception {
@@ -132,13 +127,13 @@ final class Endpoints {
    * @throws CommandException when no node responds, or when the request may have taken effect
    *     without a response
    */
-  <T> Response<T> ask(EndpointRequest endpointRequest, Class<T> result) {
+  private <T> Response<T> ask(Request request, Class<T> result) {
     var failures = new ArrayList<String>();
     var mayHaveTakenEffect = false;
     var unavailable = Optional.<Response<T>>empty();
     for (var endpoint : endpoints) {
       try {
-        var response = send(endpoint, endpointRequest, result);
+        var response = send(endpoint, request, result);
         if (response.status() != UNAVAILABLE) {
           return response;
         }
@@ -157,13 +152,13 @@ final class Endpoints {
     throw noResponse(failures, mayHaveTakenEffect);
   }
 
-  private <T> Response<T> send(URI endpoint, EndpointRequest endpointRequest, Class<T> result)
+  private <T> Response<T> send(URI endpoint, Request request, Class<T> result)
       throws NoResponseException {
-    var isChange = endpointRequest.method() != Method.GET;
+    var isChange = request.isPost();
     try {
       var response =
           Response.of(
-              client.send(request(endpoint, endpointRequest), BodyHandlers.ofByteArray()), result);
+              client.send(httpRequest(endpoint, request), BodyHandlers.ofByteArray()), result);
       if (response.isFromNode()) {
         return response;
       }
@@ -185,7 +180,7 @@ final class Endpoints {
    * @throws CommandException when no node responds, or a node refuses the request
    */
   InputStream download(String path, String mediaType) {
-    var request = new EndpointRequest(Method.POST, path, new byte[0]);
+    var request = new Request(true, path, new byte[0]);
     var failures = new ArrayList<String>();
     for (var endpoint : endpoints) {
       var download = new Download(timeout);
@@ -193,7 +188,7 @@ final class Endpoints {
         var response =
             new Response<>(
                 client.send(
-                    request(endpoint, request),
+                    httpRequest(endpoint, request),
                     head ->
                         head.headers().allValues("Content-Type").contains(mediaType)
                             ? download.subscriber()
@@ -220,15 +215,13 @@ final class Endpoints {
         + " does not come from a Pekko Raft node of a version that this ctl knows";
   }
 
-  private HttpRequest request(URI endpoint, EndpointRequest endpointRequest) {
-    var request =
-        HttpRequest.newBuilder(resolve(endpoint, endpointRequest.path()))
+  private HttpRequest httpRequest(URI endpoint, Request request) {
+    var builder =
+        HttpRequest.newBuilder(resolve(endpoint, request.path()))
             .timeout(timeout)
-            .method(
-                endpointRequest.method().name(),
-                BodyPublishers.ofByteArray(endpointRequest.body()));
-    token.ifPresent(secret -> request.header("Authorization", "Bearer " + secret));
-    return request.build();
+            .method(request.isPost() ? "POST" : "GET", BodyPublishers.ofByteArray(request.body()));
+    token.ifPresent(secret -> builder.header("Authorization", "Bearer " + secret));
+    return builder.build();
   }
 
   /**

@@ -144,7 +144,7 @@ final class EntityCommands {
             "Reads the entity from the archive, as it was at a time such as 2027-01-31T14:05:00Z.")
     private Instant time;
 
-    @Mixin private BackupCommand.Progress progress;
+    @Mixin private ProgressBar progress;
 
     @Override
     public Integer call() throws InterruptedException {

@@ -1,6 +1,8 @@
 package io.pekkoraft.tool.cli;
 
 import io.pekkoraft.PeerId;
+import io.pekkoraft.admin.backup.BackupException;
+import io.pekkoraft.internal.common.util.Causes;
 import io.pekkoraft.internal.common.util.PrintableText;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -25,22 +27,13 @@ import picocli.CommandLine.ScopeType;
 /** The command line. Without a subcommand it runs the demo. */
 @Command(
     name = "pekko-raft",
-    subcommands = {
-      DemoCommand.class,
-      NodeCommand.class,
-      CtlCommand.class,
-      BackupCommand.class,
-      JournalCommand.class,
-      MigrateCommand.class,
-      AutoComplete.GenerateCompletion.class
-    },
     versionProvider = Main.Version.class,
     mixinStandardHelpOptions = true,
     scope = ScopeType.INHERIT,
     description = {
       "A Raft library for Apache Pekko: demo, nodes and administration.%n",
       "  pekko-raft              runs the demo on http://127.0.0.1:8080",
-      "  pekko-raft ctl --help   lists the commands for a running group",
+      "  pekko-raft ctl --help   lists the commands for a running cluster",
       "  source <(pekko-raft generate-completion)   enables completion for bash and zsh"
     },
     synopsisSubcommandLabel = "[COMMAND]",
@@ -59,7 +52,13 @@ import picocli.CommandLine.ScopeType;
       "7:The output could not be written; the request may have taken effect."
     })
 public final class Main implements Runnable {
-  private final DemoCommand defaultCommand = new DemoCommand();
+  private static final List<CommandGroup> GROUPS =
+      List.of(
+          new CommandGroup("Try it", DemoCommand.class, NodeCommand.class),
+          new CommandGroup("Operate a cluster", CtlCommand.class),
+          new CommandGroup("Restore and move data", BackupCommand.class, MigrateCommand.class),
+          new CommandGroup("Examine and repair", JournalCommand.class, RecoverCommand.class),
+          new CommandGroup("Set up a shell", AutoComplete.GenerateCompletion.class));
 
   private UnaryOperator<String> terminal = Main::askOnConsole;
 
@@ -106,8 +105,10 @@ public final class Main implements Runnable {
   }
 
   static CommandLine commandLine() {
-    return new CommandLine(new Main())
-        .setCaseInsensitiveEnumValuesAllowed(true)
+    var main = new CommandLine(new Main());
+    CommandGroup.addAll(main, GROUPS);
+    CommandGroup.addAll(main.getSubcommands().get("ctl"), CtlCommand.GROUPS);
+    return main.setCaseInsensitiveEnumValuesAllowed(true)
         .registerConverter(PeerId.class, Main::peerId)
         .setUsageHelpAutoWidth(true)
         .setExpandAtFiles(false) // A value may begin with @.
@@ -138,20 +139,23 @@ public final class Main implements Runnable {
     if (!message.isEmpty()) {
       commandLine.getErr().println(commandLine.getColorScheme().errorText(message));
     }
-    return failure instanceof CommandException commandException
-        ? commandException.exitCode()
+    if (failure instanceof CommandException own) {
+      return own.exitCode();
+    }
+    return failure instanceof BackupException backup
+            && backup.reason() == BackupException.Reason.DAMAGED
+        ? ExitCode.DAMAGED
         : ExitCode.FAILED;
   }
 
   private static String messageOf(Exception failure) {
-    return failure instanceof CommandException || failure.getMessage() != null
-        ? failure.getMessage()
-        : failure.toString();
+    var cause = Causes.unwrapped(failure);
+    return Objects.requireNonNullElse(cause.getMessage(), cause.toString());
   }
 
   @Override
   public void run() {
-    defaultCommand.run();
+    new DemoCommand().run();
   }
 
   /** The versions of this program and of Java, and the name of the operating system. */

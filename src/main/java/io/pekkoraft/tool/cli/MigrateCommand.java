@@ -13,7 +13,6 @@ import io.pekkoraft.tool.migration.Passes;
 import io.pekkoraft.tool.migration.RaftStorage;
 import io.pekkoraft.tool.migration.RequiredIncludes;
 import java.io.File;
-import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
 import java.util.List;
@@ -23,11 +22,9 @@ import java.util.Objects;
 import java.util.Scanner;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletionException;
-import java.util.function.Supplier;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Spec;
 
 /** Copies an application's data between pekko-persistence-jdbc and the replicated journal. */
 @Command(
@@ -50,8 +47,7 @@ final class MigrateCommand {
   private static final String CHECKED = "Everything can be copied. Nothing was changed.";
   private static final String EQUAL = "Both sides are equal. ";
 
-  abstract static class Subcommand implements Callable<Integer> {
-    @Spec CommandSpec spec;
+  abstract static class Subcommand extends CliCommand implements Callable<Integer> {
 
     @Option(
         names = "--config",
@@ -72,10 +68,6 @@ final class MigrateCommand {
           .withFallback(ConfigFactory.defaultOverrides())
           .withFallback(RequiredIncludes.parse(config));
     }
-
-    final void report(String line) {
-      spec.commandLine().getErr().println(line);
-    }
   }
 
   @Command(
@@ -95,14 +87,12 @@ final class MigrateCommand {
         while (!node.system().getWhenTerminated().toCompletableFuture().isDone()) {
           var status = guard(journal);
           if (!status.equals(reported)) {
-            report(status);
+            warn(status);
             reported = status;
           }
           Thread.sleep(250);
         }
         return ExitCode.FAILED;
-      } catch (CompletionException e) {
-        throw new CommandException(ExitCode.FAILED, e.getCause().getMessage());
       }
     }
 
@@ -155,7 +145,7 @@ final class MigrateCommand {
       }
       var answers = new Scanner(System.in, StandardCharsets.UTF_8);
       do {
-        report(run(source, journal, passes, /* isFinal= */ false));
+        warn(run(source, journal, passes, /* isFinal= */ false));
         if (!answers.hasNextLine()) {
           throw new CommandException(
               ExitCode.FAILED, "The input has ended before the final copy. " + RUN_AGAIN);
@@ -166,7 +156,7 @@ final class MigrateCommand {
 
     private String run(JdbcSource source, RaftStorage journal, Passes passes, boolean isFinal) {
       var copy = Import.plan(source, journal, passes);
-      report("New or changed persistence ids: " + copy.changedIds() + ".");
+      warn("New or changed persistence ids: " + copy.changedIds() + ".");
       var skipped =
           skipsOutdatedSnapshots
               ? " Outdated snapshots left out: " + source.skippedSnapshots() + "."
@@ -243,8 +233,7 @@ final class MigrateCommand {
     @Option(names = "--dry-run", description = "Only checks that everything can be copied.")
     boolean isDryRun;
 
-    @Option(names = "--progress", description = "Shows a progress bar even without a terminal.")
-    private boolean showsProgress;
+    @Mixin private ProgressBar progress;
 
     /** Returns the result to print. */
     abstract String between(JdbcStorage tables, RaftStorage journal, Passes passes);
@@ -268,8 +257,6 @@ final class MigrateCommand {
         var tables = new JdbcStorage(database, tableNames);
         copyWith(tables, Namespace.named(Objects.requireNonNullElse(namespace, "")));
         return ExitCode.OK;
-      } catch (CompletionException e) {
-        throw new CommandException(ExitCode.FAILED, e.getCause().getMessage());
       }
     }
 
@@ -283,44 +270,12 @@ final class MigrateCommand {
                 : NO_CLUSTER + " If the application runs in one JVM, add --no-cluster.");
       }
       try (var node = MigrationNode.startForCopy(settings)) {
-        report("Waiting for the groups. On a cluster, run `migrate serve` on the other nodes.");
+        warn("Waiting for the groups. On a cluster, run `migrate serve` on the other nodes.");
         var journal = new RaftStorage(node.system(), tenant);
-        report("The replicated journal is " + node.awaitAllNodes() + ".");
+        warn("The replicated journal is " + node.awaitAllNodes() + ".");
         journal.guardDirectory();
-        var bars =
-            new Bars(spec.commandLine().getErr(), showsProgress || StandardOutput.isTerminal());
-        spec.commandLine().getOut().println(between(tables, journal, new Passes(bars)));
+        out().println(between(tables, journal, new Passes(progress)));
       }
-    }
-  }
-
-  /** One progress bar for each pass. */
-  private static final class Bars implements Passes.Progress {
-    private final Supplier<ProgressBar> newBar;
-    private ProgressBar bar;
-    private String pass = "";
-
-    Bars(PrintWriter out, boolean isShown) {
-      newBar = () -> new ProgressBar(out, isShown);
-      bar = newBar.get();
-    }
-
-    @Override
-    public void begin(String newPass, long ids) {
-      pass = newPass;
-      bar = newBar.get();
-      bar.addToTotal(ids);
-      bar.addToCompleted(0, pass);
-    }
-
-    @Override
-    public void advance() {
-      bar.addToCompleted(1, pass);
-    }
-
-    @Override
-    public void end() {
-      bar.close();
     }
   }
 }

@@ -4,19 +4,19 @@ import io.pekkoraft.admin.PlacementStatus;
 import io.pekkoraft.admin.PlacementStatus.State;
 import io.pekkoraft.internal.admin.api.AdminJson;
 import io.pekkoraft.internal.admin.api.ClusterApi.NodeRequest;
+import io.pekkoraft.internal.admin.api.ClusterApi.ReplicasRequest;
 import io.pekkoraft.internal.placement.plan.PlacementTable;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 import java.util.function.ToIntFunction;
 import java.util.stream.IntStream;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.ParentCommand;
 
 /** Commands that show and control the placement of the replicas of entities. */
 final class PlacementCommands {
@@ -30,6 +30,8 @@ final class PlacementCommands {
    * reasons why no replica moves.
    */
   private static final int IDLE_POLLS_BEFORE_HINT = 20;
+
+  private static final long POLL_MILLIS = 500;
 
   private PlacementCommands() {}
 
@@ -53,11 +55,19 @@ final class PlacementCommands {
     return valueOf(ctl.endpoints().get(PATH + "/" + part, result));
   }
 
-  static <T> T post(CtlCommand ctl, String action, Object body, Class<T> result) {
+  static <T> T post(HttpCommand ctl, String action, Object body, Class<T> result) {
     return valueOf(ctl.endpoints(TIMEOUT).post(PATH + "/" + action, body, result));
   }
 
-  static void print(CtlCommand ctl, PlacementStatus placement) {
+  static PlacementStatus change(HttpCommand ctl, String action, Object body) {
+    return post(ctl, action, body, PlacementStatus.class);
+  }
+
+  private static int show(CtlCommand ctl, PlacementStatus placement) {
+    return ctl.show(placement, () -> print(ctl, placement));
+  }
+
+  private static void print(CtlCommand ctl, PlacementStatus placement) {
     var table = new Table("NODE", "STATE", "ZONE", "REPLICAS", "LEADERS");
     for (var dir : placement.dataDirs()) {
       var isReplaced =
@@ -119,56 +129,71 @@ final class PlacementCommands {
         : "The placement is not balanced yet.";
   }
 
-  /**
-   * Waits until no replica is left to move, and shows the progress.
-   *
-   * @param countLeft counts the replicas that are left to move
-   */
-  static PlacementStatus awaitMoves(
-      CtlCommand ctl, PlacementStatus initialPlacement, ToIntFunction<PlacementStatus> countLeft)
-      throws InterruptedException {
-    var bar = new ProgressBar(ctl);
-    var placement = initialPlacement;
-    var idlePolls = 0;
-    for (var left = countLeft.applyAsInt(placement);
-        left > 0;
-        left = countLeft.applyAsInt(placement)) {
-      bar.show(left);
-      idlePolls = placement.moves().isEmpty() ? idlePolls + 1 : 0;
-      if (idlePolls == IDLE_POLLS_BEFORE_HINT) {
-        bar.printHint(
-            placement.paused()
-                ? "No replica is being moved, because the placement is paused. Continue with `ctl"
-                    + " placement resume`."
-                : "No replica is being moved. Too few other nodes may be running, or groups may"
-                    + " have no leader. `ctl explain` prints why a group has no leader. The"
-                    + " replicas of a dead node move after `ctl declare-lost`.");
-      }
-      TimeUnit.MILLISECONDS.sleep(ProgressBar.INTERVAL_MILLIS);
-      placement = poll(ctl);
-    }
-    bar.end();
-    return placement;
-  }
+  /** A subcommand that can wait for moves. */
+  abstract static class Waiting extends CtlCommand.Subcommand {
+    @Mixin private ProgressBar progress;
 
-  private static PlacementStatus poll(CtlCommand ctl) {
-    try {
-      return fetchPlacement(ctl);
-    } catch (CommandException e) {
-      throw new CommandException(
-          ExitCode.UNKNOWN,
-          "The progress is unknown. The moves do not depend on this command; repeat it to wait for"
-              + " them.\n"
-              + e.getMessage());
+    /**
+     * Waits until no replica is left to move, and shows the progress.
+     *
+     * @param countLeft counts the replicas that are left to move
+     */
+    final PlacementStatus awaitMoves(
+        PlacementStatus initial, ToIntFunction<PlacementStatus> countLeft)
+        throws InterruptedException {
+      var placement = initial;
+      var idlePolls = 0;
+      var mostLeft = 0;
+      var shownLeft = 0;
+      for (var left = countLeft.applyAsInt(placement);
+          left > 0;
+          left = countLeft.applyAsInt(placement)) {
+        mostLeft = Math.max(mostLeft, left);
+        var text = BackupCommand.count(left, "replica") + " left to move";
+        progress.show(1 - (double) left / mostLeft, text);
+        if (!progress.isShown() && left != shownLeft) {
+          ctl.warn(text);
+          shownLeft = left;
+        }
+        idlePolls = placement.moves().isEmpty() ? idlePolls + 1 : 0;
+        if (idlePolls == IDLE_POLLS_BEFORE_HINT) {
+          progress.end();
+          ctl.warn(whyIdle(placement));
+        }
+        TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);
+        placement = poll();
+      }
+      progress.end();
+      return placement;
+    }
+
+    private static String whyIdle(PlacementStatus placement) {
+      return placement.paused()
+          ? "No replica is being moved, because the placement is paused. Continue with `ctl"
+              + " placement resume`."
+          : "No replica is being moved. Too few other nodes may be running, or groups may have no"
+              + " leader. `ctl explain` prints why a group has no leader. The replicas of a dead"
+              + " node move after `ctl declare-lost`.";
+    }
+
+    private PlacementStatus poll() {
+      try {
+        return fetchPlacement(ctl);
+      } catch (CommandException e) {
+        throw new CommandException(
+            ExitCode.UNKNOWN,
+            "The progress is unknown. The moves do not depend on this command; repeat it to wait"
+                + " for them.\n"
+                + e.getMessage());
+      }
     }
   }
 
   @Command(
       name = "placement",
       description =
-          "Prints the number of replicas and leaders on each node, and the moves in progress.",
-      subcommands = {Pause.class, Resume.class})
-  static final class Placement extends CtlCommand.Subcommand {
+          "Prints the number of replicas and leaders on each node, and the moves in progress.")
+  static final class Placement extends Waiting {
     @Option(
         names = "--wait",
         description =
@@ -178,11 +203,18 @@ final class PlacementCommands {
 
     @Override
     public Integer call() throws InterruptedException {
-      var placement =
-          waits
-              ? awaitMoves(ctl, fetchPlacement(ctl), Placement::estimateReplicasLeft)
-              : fetchPlacement(ctl);
-      return ctl.show(placement, () -> print(ctl, placement));
+      var placement = fetchPlacement(ctl);
+      return show(ctl, waits ? awaitMoves(placement, Placement::estimateReplicasLeft) : placement);
+    }
+
+    @Command(name = "pause", description = "Pauses the moving of replicas and leaders.")
+    int pause() {
+      return show(ctl, change(ctl, "pause", Map.of()));
+    }
+
+    @Command(name = "resume", description = "Resumes the moving of replicas and leaders.")
+    int resume() {
+      return show(ctl, change(ctl, "resume", Map.of()));
     }
 
     /**
@@ -205,35 +237,37 @@ final class PlacementCommands {
     }
   }
 
-  @Command(name = "pause", description = "Pauses the moving of replicas and leaders.")
-  static final class Pause extends PlacementAction {
-    Pause() {
-      super("pause");
-    }
-  }
+  @Command(
+      name = "replicas",
+      description = {
+        "Changes the number of replicas of all groups, and waits until they have it.",
+        "Ctrl-C only stops waiting; the change continues."
+      })
+  static final class Replicas extends Waiting {
+    @Parameters(
+        paramLabel = "NUMBER",
+        description = "From 1 to 9. Three tolerate the failure of one node, and five that of two.")
+    private int replicas;
 
-  @Command(name = "resume", description = "Resumes the moving of replicas and leaders.")
-  static final class Resume extends PlacementAction {
-    Resume() {
-      super("resume");
-    }
-  }
+    @Option(names = "--no-wait", description = "Returns before the groups have changed.")
+    private boolean noWait;
 
-  /** A subcommand of {@code placement} that posts an action and prints the resulting placement. */
-  abstract static class PlacementAction implements Callable<Integer> {
-    private final String action;
-
-    @ParentCommand private Placement parent;
-
-    private PlacementAction(String action) {
-      this.action = action;
-    }
+    @Mixin private Confirmation confirmation;
 
     @Override
-    public Integer call() {
-      var ctl = parent.ctl;
-      var placement = post(ctl, action, Map.of(), PlacementStatus.class);
-      return ctl.show(placement, () -> print(ctl, placement));
+    public Integer call() throws InterruptedException {
+      if (replicas == 1 || replicas == 2) {
+        confirmation.require(
+            ctl,
+            () ->
+                "leaves so few replicas that the failure of one node stops groups or loses their"
+                    + " data");
+      }
+      var stored = change(ctl, "replicas", new ReplicasRequest(replicas));
+      // Another endpoint may answer, which does not know of the change yet.
+      ToIntFunction<PlacementStatus> countLeft =
+          latest -> (latest.version() < stored.version() ? stored : latest).replicasToChange();
+      return show(ctl, noWait ? stored : awaitMoves(stored, countLeft));
     }
   }
 
@@ -244,7 +278,7 @@ final class PlacementCommands {
             + " stopped permanently.",
         "Ctrl-C only stops waiting; the node keeps draining."
       })
-  static final class Drain extends CtlCommand.Subcommand {
+  static final class Drain extends Waiting {
     @Parameters(paramLabel = "NODE", description = "Name of the node.")
     private String name;
 
@@ -253,13 +287,13 @@ final class PlacementCommands {
 
     @Override
     public Integer call() throws InterruptedException {
-      var placement = post(ctl, "drain", new NodeRequest(name), PlacementStatus.class);
+      var placement = change(ctl, "drain", new NodeRequest(name));
       if (noWait) {
         return ctl.show(
             placement,
             () -> ctl.println(name + " is draining. `ctl placement` shows the progress."));
       }
-      var finalPlacement = awaitMoves(ctl, placement, this::replicasLeft);
+      var finalPlacement = awaitMoves(placement, this::replicasLeft);
       return ctl.show(finalPlacement, () -> ctl.println(name + " can be stopped permanently."));
     }
 
@@ -282,8 +316,7 @@ final class PlacementCommands {
 
     @Override
     public Integer call() {
-      var placement = post(ctl, "undrain", new NodeRequest(name), PlacementStatus.class);
-      return ctl.show(placement, () -> print(ctl, placement));
+      return show(ctl, change(ctl, "undrain", new NodeRequest(name)));
     }
   }
 
@@ -301,54 +334,7 @@ final class PlacementCommands {
             ExitCode.FAILED,
             "The group that stores the placement has no quorum. " + RecoverCommand.ADVICE);
       }
-      var placement = post(ctl, "declare-lost", new NodeRequest(name), PlacementStatus.class);
-      return ctl.show(placement, () -> print(ctl, placement));
-    }
-  }
-
-  /** The progress of moves: a bar on a terminal, otherwise a line for each change. */
-  private static final class ProgressBar {
-    private static final long INTERVAL_MILLIS = 500;
-    private static final int WIDTH = 30;
-
-    private final CtlCommand ctl;
-    private final boolean isTerminal = StandardOutput.isTerminal();
-    private int maxLeft;
-    private int lastShown = -1;
-
-    private ProgressBar(CtlCommand ctl) {
-      this.ctl = ctl;
-    }
-
-    private void show(int left) {
-      maxLeft = Math.max(maxLeft, left);
-      if (ctl.isJson() || left == lastShown) {
-        return;
-      }
-      lastShown = left;
-      var text = left + (left == 1 ? " replica" : " replicas") + " left to move";
-      if (isTerminal) {
-        var filled = WIDTH * (maxLeft - left) / maxLeft;
-        ctl.out()
-            .print("\r[" + "#".repeat(filled) + "-".repeat(WIDTH - filled) + "] " + text + "  ");
-      } else {
-        ctl.out().println(text);
-      }
-      ctl.out().flush();
-    }
-
-    private void printHint(String hint) {
-      if (!ctl.isJson()) {
-        end();
-        ctl.println(hint);
-        ctl.out().flush();
-      }
-    }
-
-    private void end() {
-      if (isTerminal && lastShown >= 0 && !ctl.isJson()) {
-        ctl.out().println();
-      }
+      return show(ctl, change(ctl, "declare-lost", new NodeRequest(name)));
     }
   }
 }

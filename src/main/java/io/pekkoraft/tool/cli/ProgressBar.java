@@ -1,70 +1,107 @@
 package io.pekkoraft.tool.cli;
 
-import java.io.PrintWriter;
+import io.pekkoraft.admin.backup.BackupProgress;
+import io.pekkoraft.tool.migration.Passes;
+import java.time.Duration;
 import java.util.Locale;
+import java.util.concurrent.CancellationException;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Spec;
 
-/** A progress bar on standard error. */
-final class ProgressBar implements AutoCloseable {
+/** A progress bar on standard error, with its option. */
+final class ProgressBar implements Passes.Progress {
   private static final int BAR_WIDTH = 30;
+  private static final int MIB = 1 << 20;
+  private static final Duration CLEANUP_TIMEOUT = Duration.ofSeconds(5);
 
-  /** The width of the whole line in characters: the bar, the percentage and the name. */
-  private static final int LINE_WIDTH = BAR_WIDTH + 34;
+  @Spec(Spec.Target.MIXEE)
+  private CommandSpec spec;
 
-  private final PrintWriter out;
-  private final boolean isShown;
-  private long total;
-  private long completed;
-  private int shownPercent = -1;
+  @Option(names = "--progress", description = "Shows a progress bar even without a terminal.")
+  private boolean isForced;
 
-  ProgressBar(PrintWriter out, boolean isShown) {
-    this.out = out;
-    this.isShown = isShown;
-  }
+  private String shown = "";
+  private String pass = "";
+  private long steps;
+  private long completedSteps;
+  private volatile boolean isCancelled;
 
-  /** Adds to the total amount of work, in any unit. */
-  void addToTotal(long amount) {
-    total += amount;
+  boolean isShown() {
+    return isForced || StandardOutput.isTerminal();
   }
 
   /**
-   * Adds to the completed work.
-   *
-   * @param name the name of the completed part, which is shown next to the bar
+   * @param fraction from 0 to 1
    */
-  void addToCompleted(long amount, String name) {
-    completed += amount;
-    var percent = (int) Math.min(100, total == 0 ? 100 : completed * 100 / total);
-    if (percent != shownPercent) {
-      show(percent, name);
-    }
+  void show(double fraction, String text) {
+    var filled = (int) (BAR_WIDTH * fraction);
+    var bar = "#".repeat(filled) + " ".repeat(BAR_WIDTH - filled);
+    draw(String.format(Locale.ROOT, "[%s] %3d %%  %-28.28s", bar, (int) (100 * fraction), text));
   }
 
-  /** Draws the bar, for work whose total is not known. */
-  void show(int percent, String name) {
-    if (isShown) {
-      shownPercent = percent;
-      var filled = BAR_WIDTH * percent / 100;
-      out.printf(
-          Locale.ROOT,
-          "\r[%s%s] %3d %%  %-24.24s",
-          "#".repeat(filled),
-          " ".repeat(BAR_WIDTH - filled),
-          percent,
-          name);
-      out.flush();
-    }
-  }
-
-  void clear() {
-    if (shownPercent >= 0) {
-      shownPercent = -1;
-      out.print("\r" + " ".repeat(LINE_WIDTH) + "\r");
-      out.flush();
+  private void draw(String line) {
+    if (isShown() && !line.equals(shown)) {
+      var text = line.isEmpty() ? " ".repeat(shown.length()) + "\r" : line;
+      spec.commandLine().getErr().append('\r').append(text).flush();
+      shown = line;
     }
   }
 
   @Override
-  public void close() {
-    clear();
+  public void begin(String newPass, long ids) {
+    pass = newPass;
+    steps = ids;
+    completedSteps = 0;
+    show(0, pass);
+  }
+
+  @Override
+  public void advance() {
+    completedSteps++;
+    show((double) completedSteps / steps, pass);
+  }
+
+  /** Removes the bar. */
+  @Override
+  public void end() {
+    draw("");
+  }
+
+  /** Shows the progress of an operation on a backup, and lets it clean up after Ctrl-C. */
+  <T> T of(Function<Consumer<BackupProgress>, T> operation) {
+    var ended = new CompletableFuture<Void>();
+    var hook = new Thread(() -> cancel(ended));
+    Runtime.getRuntime().addShutdownHook(hook);
+    try {
+      return operation.apply(this::show);
+    } finally {
+      end();
+      ended.complete(null);
+      if (!isCancelled) {
+        Runtime.getRuntime().removeShutdownHook(hook);
+      }
+    }
+  }
+
+  private void cancel(CompletableFuture<Void> ended) {
+    isCancelled = true;
+    ended.completeOnTimeout(null, CLEANUP_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS).join();
+  }
+
+  boolean isCancelled() {
+    return isCancelled;
+  }
+
+  private void show(BackupProgress progress) {
+    if (isCancelled) {
+      throw new CancellationException("The command was interrupted.");
+    }
+    var mib = progress.bytes() / MIB;
+    show(progress.fraction(), mib == 0 ? "" : mib + " MiB");
   }
 }

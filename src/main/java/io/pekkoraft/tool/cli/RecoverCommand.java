@@ -1,6 +1,5 @@
 package io.pekkoraft.tool.cli;
 
-import io.pekkoraft.admin.PlacementStatus;
 import io.pekkoraft.admin.RecoveryPlan;
 import io.pekkoraft.internal.admin.api.ClusterApi.PlanRequest;
 import io.pekkoraft.internal.admin.api.ClusterApi.RecoverRequest;
@@ -8,67 +7,102 @@ import io.pekkoraft.internal.placement.plan.PlacementTable;
 import java.time.temporal.ChronoUnit;
 import java.util.Comparator;
 import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Set;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.ArgGroup;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
-/** Shows the plan of a loss-of-quorum recovery, asks, and carries it out. */
+/** Recovers from a lost quorum: shows the plan and what may be lost, asks, and carries it out. */
 @Command(
     name = "recover",
     description = {
-      "Restores the event groups that have lost their quorum permanently, each from its best"
-          + " remaining replica. Other groups are not changed.",
-      "Acknowledged writes that these replicas lack are lost. The command prints its plan, and asks"
-          + " before it changes anything."
+      "Continues after a quorum is lost permanently, from the data that is left.",
+      "Acknowledged writes may be lost. The command prints its plan, and asks before it changes"
+          + " anything.%n",
+      "For the event store, it asks a running node. Each group without a quorum continues from its"
+          + " best remaining replica; other groups are not changed.%n",
+      "For plain groups, it changes the data directory of a stopped node: see --data."
     })
-final class RecoverCommand extends CtlCommand.Subcommand {
+final class RecoverCommand extends HttpCommand implements Callable<Integer> {
   static final String ADVICE =
-      "Start the nodes that are down. If the data of a quorum is gone permanently, only `ctl"
+      "Start the nodes that are down. If the data of a quorum is gone permanently, only `pekko-raft"
           + " recover` or a backup helps.";
 
   @Parameters(
       paramLabel = "NODE",
       arity = "0..*",
-      description = "The nodes whose data is gone permanently.")
+      description = "For the event store: the nodes whose data is gone permanently.")
   private Set<String> lost = new LinkedHashSet<>();
 
+  @ArgGroup(exclusive = false, heading = "%nFor plain groups:%n")
+  private DirectoryRecovery directory;
+
   @Mixin private Confirmation confirmation;
+  @Mixin private ProgressBar progress;
 
   @Override
   public Integer call() {
+    return directory == null ? recoverCluster() : recoverDirectory();
+  }
 
+  private int recoverCluster() {
     var plan =
-        PlacementCommands.post(ctl, "recovery-plan", new PlanRequest(lost), RecoveryPlan.class);
-    ctl.show(plan, () -> print(plan));
+        PlacementCommands.post(this, "recovery-plan", new PlanRequest(lost), RecoveryPlan.class);
     if (plan.groups().isEmpty()) {
-      return ExitCode.OK;
+      var advice =
+          "Every group still has a quorum, so nothing was changed. To replace a dead node, use `ctl"
+              + " declare-lost`.";
+      return show(plan, () -> println(advice));
     }
-    confirmation.require(ctl, () -> "carries this plan out");
-    PlacementCommands.post(
-        ctl, "recover", new RecoverRequest(lost, plan.id()), PlacementStatus.class);
-    if (!ctl.isJson()) {
-      ctl.println(
-          "The groups are being restored. `ctl placement --wait` waits until they have all their"
-              + " replicas again.");
+    var warning = "The nodes " + lost + " must never run with their data directories again.";
+    var recovery =
+        new Recovery(
+            plan,
+            lost.isEmpty() ? List.of() : List.of(warning),
+            () -> PlacementCommands.change(this, "recover", new RecoverRequest(lost, plan.id())),
+            "The groups are being restored. `ctl placement --wait` waits until they have all their"
+                + " replicas again.");
+    confirm(recovery);
+    return carryOut(recovery);
+  }
+
+  private int recoverDirectory() {
+    if (!lost.isEmpty()) {
+      throw new CommandException(ExitCode.USAGE, "Give either the lost nodes or --data, not both.");
+    }
+    Recovery recovery;
+    // The lock keeps the node from starting, and the plan from ageing, while the operator decides.
+    try (var data = directory.open()) {
+      recovery = directory.plan(data, DataVerifier.verify(data, progress), this);
+      confirm(recovery);
+    }
+    return carryOut(recovery);
+  }
+
+  private void confirm(Recovery recovery) {
+    show(recovery.plan(), () -> print(recovery.plan()));
+    recovery.notes().forEach(isJson() ? this::warn : this::println);
+    confirmation.require(this, () -> "carries this plan out");
+  }
+
+  private int carryOut(Recovery recovery) {
+    recovery.change().run();
+    if (!isJson()) {
+      println(recovery.nextStep());
     }
     return ExitCode.OK;
   }
 
   private void print(RecoveryPlan plan) {
-    if (plan.groups().isEmpty()) {
-      ctl.println(
-          "Every group still has a quorum, so nothing was changed. To replace a dead node, use `ctl"
-              + " declare-lost`.");
-      return;
-    }
     var table = new Table("GROUP", "CONTINUES ON", "MAY LOSE");
     plan.groups().stream()
         .sorted(Comparator.comparing(group -> group.name().length()))
         .forEach(group -> table.row(group.name(), group.node(), loss(group)));
-    table.print(ctl.out());
-    if (!lost.isEmpty()) {
-      ctl.println("The nodes " + lost + " must never run with their data directories again.");
+    if (!plan.groups().isEmpty()) {
+      table.print(out());
     }
   }
 

@@ -17,7 +17,7 @@ import java.util.Optional;
  * the beginning of the log, up to the first lost event. A lost event may have replaced entries
  * (§5.3), so the entries after it are not used even if their indexes fit.
  */
-final class SalvagedLog {
+final class SalvagedLog implements PeerEventListener {
   private static final int ENTRIES_PER_EVENT = 64;
 
   private final Optional<SnapshotMeta> snapshot;
@@ -34,8 +34,8 @@ final class SalvagedLog {
     this.base = snapshot.map(SnapshotMeta::position).orElse(LogPosition.ORIGIN);
   }
 
-  /** Applies the next readable event. */
-  void apply(PeerEvent event) {
+  @Override
+  public void apply(PeerEvent event) {
     if (event instanceof PeerEvent.EntriesAppended appended) {
       truncateFrom(appended.first());
       appended.entries().forEach(this::append);
@@ -47,8 +47,8 @@ final class SalvagedLog {
     }
   }
 
-  /** Notes that the next events of the journal are lost. */
-  void skipLostEvents() {
+  @Override
+  public void damage(String reason) {
     isAfterGap = !entries.isEmpty();
   }
 

@@ -1,16 +1,22 @@
 package io.pekkoraft.tool.cli;
 
-import io.pekkoraft.PeerId;
+import io.pekkoraft.admin.Configuration;
+import io.pekkoraft.admin.Incarnation;
 import io.pekkoraft.admin.LogPosition;
-import io.pekkoraft.internal.raft.persistence.PeerPersistence;
+import io.pekkoraft.internal.common.files.DataDirectory;
+import io.pekkoraft.internal.group.NewGroup;
+import io.pekkoraft.internal.group.OfflineNode;
+import io.pekkoraft.internal.raft.rules.membership.PeerIdentity;
 import io.pekkoraft.internal.raft.rules.snapshot.SnapshotException;
 import io.pekkoraft.internal.raft.rules.snapshot.SnapshotMeta;
 import io.pekkoraft.internal.raft.snapshotfile.SnapshotDirectory;
-import io.pekkoraft.internal.raft.wal.ReadOnlyWal;
 import io.pekkoraft.tool.cli.DataVerifier.PeerName;
 import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -25,18 +31,27 @@ record SalvagedPeer(PeerName name, Optional<Path> snapshotFile, SalvagedLog log)
   private record Snapshot(Path file, SnapshotMeta meta) {}
 
   /** Reads each peer that has events or a snapshot directory. Changes no file. */
-  static List<SalvagedPeer> readAll(Path directory, Path snapshots) throws IOException {
-    try (var journal = ReadOnlyWal.open(directory)) {
+  static List<SalvagedPeer> readAll(ReadOnlyDataDir data) {
+    try {
       var names = new TreeSet<>(Comparator.comparing(PeerName::toString));
-      journal.persistenceIds().forEach(id -> PeerName.of(id).ifPresent(names::add));
-      names.addAll(peersIn(snapshots));
+      names.addAll(data.peers());
+      names.addAll(peersIn(data.snapshots()));
       var peers = new ArrayList<SalvagedPeer>();
       for (var name : names) {
-        peers.add(
-            read(
-                journal, name, newestIntact(snapshots.resolve(name.group()).resolve(name.peer()))));
+        var snapshot = newestIntact(name.directoryIn(data.snapshots()));
+        var log = new SalvagedLog(snapshot.map(Snapshot::meta));
+        data.read(name, log);
+        peers.add(new SalvagedPeer(name, snapshot.map(Snapshot::file), log));
       }
       return peers;
+    } catch (IOException e) {
+      throw new UncheckedIOException(
+          "The snapshots in ["
+              + data.snapshots()
+              + "] can't be read: "
+              + e
+              + ". Check the permissions and the disk.",
+          e);
     }
   }
 
@@ -69,49 +84,51 @@ record SalvagedPeer(PeerName name, Optional<Path> snapshotFile, SalvagedLog log)
     return intact.stream().max(Comparator.comparing(each -> each.meta().position().index()));
   }
 
-  private static SalvagedPeer read(
-      ReadOnlyWal journal, PeerName name, Optional<Snapshot> snapshot) {
-    var log = new SalvagedLog(snapshot.map(Snapshot::meta));
-    journal.read(
-        PeerPersistence.persistenceId(name.group(), PeerId.of(name.peer())),
-        new ReadOnlyWal.Listener() {
-          @Override
-          public void event(ReadOnlyWal.Event event) {
-            try {
-              log.apply(PeerEventReader.read(event.manifest(), event.bytes()));
-            } catch (IllegalArgumentException unreadable) {
-              log.skipLostEvents();
-            }
-          }
+  /** Writes the data to a new directory, as that of the only peer of a new group. */
+  void writeTo(OfflineNode node, Path dataDir) {
+    snapshotFile.ifPresent(file -> copySnapshot(file, dataDir));
+    // The event with the former group's id may be lost, so the new id takes its place.
+    var id = NewGroup.randomId();
+    var before = new PeerIdentity(Incarnation.of(id.value()), id, Configuration.NONE);
+    var group = NewGroup.ofSurvivor(name.group(), id, name.id(), before);
+    node.append(name.group(), name.id(), log.toEvents(group.identityOf(name.id())));
+  }
 
-          @Override
-          public void damage(String reason) {
-            log.skipLostEvents();
-          }
-        });
-    return new SalvagedPeer(name, snapshot.map(Snapshot::file), log);
+  private void copySnapshot(Path file, Path dataDir) {
+    var directory = name.directoryIn(ReadOnlyDataDir.defaultSnapshots(dataDir));
+    try {
+      DataDirectory.create(directory);
+      var copy = Files.copy(file, directory.resolve(file.getFileName()));
+      try (var channel = FileChannel.open(copy, StandardOpenOption.WRITE)) {
+        channel.force(true);
+      }
+      DataDirectory.sync(directory);
+    } catch (IOException e) {
+      throw new UncheckedIOException(
+          "The salvage has failed: "
+              + e
+              + ". Check the permissions and the disks, delete ["
+              + dataDir
+              + "], and repeat the command.",
+          e);
+    }
   }
 
   boolean hasData() {
     return !log.last().equals(LogPosition.ORIGIN);
   }
 
-  /** Says what is kept and what is lost. */
-  String describe() {
+  /** The loss that the directory itself shows. */
+  Optional<String> knownLoss() {
+    var last = log.last().index();
     if (!hasData()) {
-      return name
-          + " has neither an intact snapshot nor the beginning of its log. All its data is lost.";
+      return Optional.of(
+          name
+              + " has neither an intact snapshot nor the beginning of its log. All its data is"
+              + " lost.");
     }
-    var last = log.last();
-    return name
-        + " keeps its data up to index "
-        + last.index()
-        + ", term "
-        + last.term()
-        + ". "
-        + (log.lastSeen().isAfter(last.index())
-            ? "The entries " + last.index().next() + " to " + log.lastSeen() + " and any later ones"
-            : "Any later entries")
-        + " are lost, including acknowledged ones.";
+    return log.lastSeen().isAfter(last)
+        ? Optional.of(name + " loses its entries " + last.next() + " to " + log.lastSeen() + ".")
+        : Optional.empty();
   }
 }

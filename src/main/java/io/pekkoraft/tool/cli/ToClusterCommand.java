@@ -15,14 +15,12 @@ import io.pekkoraft.tool.migration.MigrationNode;
 import java.io.File;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.UUID;
-import java.util.concurrent.CompletionException;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Help.Ansi;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
 /** Backs up the data directory of a stopped JVM, and restores it as a cluster. */
@@ -40,33 +38,26 @@ final class ToClusterCommand extends JournalCommand.DirectoryCommand {
       description = "A new or empty data directory for each node.")
   private List<Path> targets;
 
-  @Mixin private BackupCommand.Progress progress;
-
-  private int groups;
-
   @Override
   public Integer call() {
-    var exitCode = verify(Ansi.AUTO.enabled(), this::examine);
-    if (exitCode == ExitCode.OK) {
-      var result = progress.of(this::convert);
-      journal.println(
-          "Start one node on each of "
-              + targets
-              + ", with pekko-raft.event-store { groups = "
-              + result.groups()
-              + ", replicas = "
-              + result.replicas()
-              + " }. Projections continue from their offsets. Later writes to ["
-              + directory
-              + "] do not reach the cluster.");
-    }
-    return exitCode;
+    var groups = countGroups(verify());
+    var result = progress.of(listener -> convert(groups, listener));
+    println(
+        String.format(
+            Locale.ROOT,
+            "Start one node on each of %s, with pekko-raft.event-store { groups = %d, replicas = %d"
+                + " }. Projections continue from their offsets. Later writes to [%s] do not reach"
+                + " the cluster.",
+            targets,
+            result.groups(),
+            result.replicas(),
+            directory));
+    return ExitCode.OK;
   }
 
-  private int examine(DataVerifier.Report report) {
+  private int countGroups(DataVerifier.Report report) {
     if (!report.isIntact()) {
-      VerifyCommand.print(journal.out(), directory, report);
-      return ExitCode.DAMAGED;
+      throw VerifyCommand.damaged(this, report, "");
     }
     var names =
         report.peers().stream()
@@ -82,8 +73,7 @@ final class ToClusterCommand extends JournalCommand.DirectoryCommand {
           "also has plain groups, or actors on the local journal, which this command would leave"
               + " behind. Use `ctl backup` and `backup restore`; they include plain groups.");
     }
-    groups = names.size();
-    return ExitCode.OK;
+    return names.size();
   }
 
   private CommandException refusal(String problem) {
@@ -91,10 +81,10 @@ final class ToClusterCommand extends JournalCommand.DirectoryCommand {
         ExitCode.FAILED, "[" + directory + "] " + problem + " Nothing was changed.");
   }
 
-  private RestoreResult convert(Consumer<BackupProgress> listener) {
+  private RestoreResult convert(int groups, Consumer<BackupProgress> listener) {
     var backup = directory.resolve("to-cluster-" + UUID.randomUUID());
     try {
-      backUp(backup, listener);
+      backUp(groups, backup, listener);
       return Backups.restore(backup, RestoreTarget.of(targets).withCluster(true), listener);
     } finally {
       Stream.ofNullable(backup.toFile().listFiles()).flatMap(Stream::of).forEach(File::delete);
@@ -102,21 +92,19 @@ final class ToClusterCommand extends JournalCommand.DirectoryCommand {
     }
   }
 
-  private void backUp(Path backup, Consumer<BackupProgress> listener) {
+  private void backUp(int groups, Path backup, Consumer<BackupProgress> listener) {
     var settings =
         Map.of(
             "data-dir",
             directory.toString(),
             "snapshots.dir",
-            DataVerifier.snapshotsDirectory(directory, snapshots).toString(),
+            snapshots().toString(),
             "event-store.groups",
             groups);
     try (var node = MigrationNode.start(ConfigFactory.parseMap(settings).atKey("pekko-raft"))) {
       Node.get(node.system()).ready().toCompletableFuture().join();
       new BackupWriter(backup, Long.MAX_VALUE, listener, () -> false)
           .write(BackupNode.get(node.system())::stream);
-    } catch (CompletionException e) {
-      throw new CommandException(ExitCode.FAILED, e.getCause().getMessage());
     }
   }
 }

@@ -2,15 +2,12 @@ package io.pekkoraft.tool.cli;
 
 import io.pekkoraft.internal.placement.UpgradeStatus;
 import java.util.Map;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.ParentCommand;
 
 /** Shows and finalizes a rolling upgrade of the library. */
 @Command(
     name = "upgrade",
-    description = "Prints the active format version, and the versions that each node supports.",
-    subcommands = UpgradeCommand.Finalize.class)
+    description = "Prints the active format version, and the versions that each node supports.")
 final class UpgradeCommand extends CtlCommand.Subcommand {
   @Override
   public Integer call() {
@@ -46,13 +43,7 @@ final class UpgradeCommand extends CtlCommand.Subcommand {
       description =
           "Activates the newest format version, if all nodes support it. Releases without that"
               + " version can never run again.")
-  static final class Finalize implements Callable<Integer> {
-    @ParentCommand private UpgradeCommand parent;
-
-    @Override
-    public Integer call() {
-      return parent.show(
-          PlacementCommands.post(parent.ctl, "finalize", Map.of(), UpgradeStatus.class));
-    }
+  int finalizeUpgrade() {
+    return show(PlacementCommands.post(ctl, "finalize", Map.of(), UpgradeStatus.class));
   }
 }

@@ -11,11 +11,9 @@ import io.pekkoraft.tool.cli.DataVerifier.Peer;
 import io.pekkoraft.tool.cli.DataVerifier.Report;
 import io.pekkoraft.tool.cli.JournalVerifier.Summary;
 import java.io.PrintWriter;
-import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Help.Ansi;
 import picocli.CommandLine.Option;
 
 @Command(
@@ -38,30 +36,30 @@ final class VerifyCommand extends JournalCommand.DirectoryCommand {
         4. pekko-raft ctl add PEER         the leader sends it all data
       A node with entities on a Pekko Cluster needs only steps 1 and 3.
       If the other peers are not healthy, or are in this directory too, restore the whole directory from a backup.
-      If this is the last copy, `pekko-raft journal force-new-group --salvage-to` keeps its usable part, except entities.\
+      If this is the last copy, `pekko-raft recover --data DIR --salvage-to NEW-DIR` keeps its usable part, except entities.\
       """;
 
   @Option(names = "--json", description = "Prints JSON.")
   private boolean json;
 
-  @Option(names = "--progress", description = "Shows a progress bar even without a terminal.")
-  private boolean progress;
-
   @Override
   public Integer call() {
-    return verify(progress || Ansi.AUTO.enabled(), this::show);
-  }
-
-  private int show(Report report) {
+    var report = verify();
     if (json) {
-      journal.out().println(AdminJson.tree(Result.of(report)).toPrettyString());
+      out().println(AdminJson.tree(Result.of(report)).toPrettyString());
     } else {
-      print(journal.out(), directory, report);
+      print(out(), report);
     }
     return report.isIntact() ? ExitCode.OK : ExitCode.DAMAGED;
   }
 
-  static void print(PrintWriter out, Path directory, Report report) {
+  /** Prints the report, and returns the failure of a command that needs sound data. */
+  static CommandException damaged(CliCommand command, Report report, String advice) {
+    print(command.out(), report);
+    return new CommandException(ExitCode.DAMAGED, ("Nothing was changed. " + advice).strip());
+  }
+
+  private static void print(PrintWriter out, Report report) {
     var table =
         new Table(
             "GROUP", "PEER", "TERM", "VOTE", "FIRST", "LAST", "SNAPSHOT", "EVENTS", "BYTES", "");
@@ -88,7 +86,7 @@ final class VerifyCommand extends JournalCommand.DirectoryCommand {
     }
 
     var verdict = report.isIntact() ? "intact." : "damaged.\n" + DAMAGE_ADVICE;
-    out.println("The data directory [" + directory + "] is " + verdict);
+    out.println("The data directory [" + report.directory() + "] is " + verdict);
   }
 
   private static String verdictOn(Peer peer, Report report) {

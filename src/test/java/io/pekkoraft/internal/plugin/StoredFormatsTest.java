@@ -173,7 +173,7 @@ class StoredFormatsTest {
         List.of(
             "journal verify @data",
             "journal dump @data",
-            "journal accept-loss --actors @data",
+            "recover --actors --data @data",
             "backup verify @backup",
             "backup restore @backup @new")) {
       var outcome =

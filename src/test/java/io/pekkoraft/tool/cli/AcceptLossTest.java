@@ -58,14 +58,18 @@ class AcceptLossTest {
           .eventStream()
           .subscribe(Adapter.toClassic(events.getRef()), RaftEvent.DataLost.class);
       spawn(kit);
-      assertThat(events.receiveMessage(TIMEOUT).description()).contains("accept-loss");
+      assertThat(events.receiveMessage(TIMEOUT).description()).contains("pekko-raft recover");
     } finally {
       kit.shutdownTestKit();
     }
   }
 
-  private Shell.Outcome journal(String command, String... options) {
-    return Shell.run(new String[] {"journal", command, data.toString()}, options);
+  private Shell.Outcome verify() {
+    return Shell.run("journal", "verify", data.toString());
+  }
+
+  private Shell.Outcome recover(String... options) {
+    return Shell.run(new String[] {"recover", "--data", data.toString()}, options);
   }
 
   @Test
@@ -73,23 +77,23 @@ class AcceptLossTest {
       "a sole voter that has lost writes stays incomplete until an operator accepts the loss")
   void soleVoter() throws Exception {
     startAndPut("lost-key");
-    journal("accept-loss", "--yes").exits(ExitCode.FAILED);
+    recover("--yes").exits(ExitCode.FAILED);
     CutJournal.at("lost-key", data);
-    assertThat(journal("verify").exits(ExitCode.DAMAGED).out()).doesNotContain("intact");
-    journal("accept-loss", "--yes").exits(ExitCode.DAMAGED);
+    assertThat(verify().exits(ExitCode.DAMAGED).out()).doesNotContain("intact");
+    recover("--yes").exits(ExitCode.DAMAGED);
     startAndAwaitReport();
 
-    assertThat(journal("accept-loss").exits(ExitCode.OK).out()).contains("kv/p1 is incomplete");
-    journal("accept-loss", "--group", "other", "--yes").exits(ExitCode.FAILED);
+    assertThat(recover().exits(ExitCode.FAILED).out()).containsPattern("kv +p1 .* has lost data");
+    recover("--group", "other", "--yes").exits(ExitCode.FAILED);
     var eventStore = Files.createDirectory(data.resolve("state"));
-    journal("accept-loss", "--yes").exits(ExitCode.FAILED);
+    recover("--yes").exits(ExitCode.FAILED);
     Files.delete(eventStore);
-    journal("accept-loss", "--actors", "--yes").exits(ExitCode.OK);
-    assertThat(journal("verify").exits(ExitCode.DAMAGED).out()).contains("INCOMPLETE: kv/p1");
+    recover("--actors", "--yes").exits(ExitCode.OK);
+    assertThat(verify().exits(ExitCode.DAMAGED).out()).contains("INCOMPLETE: kv/p1");
 
-    journal("accept-loss", "--yes").exits(ExitCode.OK);
+    recover("--yes").exits(ExitCode.OK);
     startAndPut("later-key");
-    journal("verify").exits(ExitCode.OK);
+    verify().exits(ExitCode.OK);
   }
 
   @Test
@@ -99,14 +103,14 @@ class AcceptLossTest {
     CutJournal.at(PeerPersistence.persistenceId("kv", PeerId.of("p1")), data);
     var kit = startNode();
     try {
-      assertThatThrownBy(() -> spawn(kit)).hasMessageContaining("accept-loss --actors");
+      assertThatThrownBy(() -> spawn(kit)).hasMessageContaining("recover --data DIR --actors");
       var peer = kit.spawn(Raft.create("kv", PeerId.of("p1"), PeerId.setOf("p1"), KeyValue::new));
       kit.createTestProbe().expectTerminated(peer, TIMEOUT);
     } finally {
       kit.shutdownTestKit();
     }
 
-    journal("accept-loss", "--actors", "--yes").exits(ExitCode.OK);
+    recover("--actors", "--yes").exits(ExitCode.OK);
     startAndPut("later-key");
   }
 }

@@ -3,8 +3,6 @@ package io.pekkoraft.tool.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
-import io.pekkoraft.tool.cli.Endpoints.EndpointRequest;
-import io.pekkoraft.tool.cli.Endpoints.Method;
 import io.pekkoraft.tool.cli.Endpoints.Response;
 import java.io.IOException;
 import java.net.URI;
@@ -47,13 +45,19 @@ class EndpointsTest {
 
   record Result(Boolean done) {}
 
+  private enum Method {
+    GET,
+    POST
+  }
+
   private static Response<Result> send(Method method, URI... endpoints) {
-    return new Endpoints(
+    var nodes =
+        new Endpoints(
             HttpClient.newHttpClient(),
             List.of(endpoints),
             Duration.ofSeconds(30),
-            Optional.empty())
-        .ask(new EndpointRequest(method, "/", new byte[0]), Result.class);
+            Optional.empty());
+    return method == Method.GET ? nodes.get("/", Result.class) : nodes.post("/", "", Result.class);
   }
 
   private static int exitCodeOf(Method method, URI... endpoints) {

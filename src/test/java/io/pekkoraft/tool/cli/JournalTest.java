@@ -189,24 +189,25 @@ class JournalTest {
   }
 
   @Test
-  @DisplayName("force-new-group refuses a directory with several peers of one group")
+  @DisplayName("recover --new-group refuses a directory with several peers of one group")
   void forceNewGroupRefusesSeveralPeers() {
-    var refused = Shell.run("journal", "force-new-group", data.toString(), "--yes");
+    var refused = Shell.run("recover", "--new-group", "--data", data.toString(), "--yes");
     assertThat(refused.exits(ExitCode.FAILED).err()).contains("several peers of group kv");
   }
 
   @Test
-  @DisplayName("force-new-group gives the surviving peer a new group id only with --yes")
+  @DisplayName("recover --new-group gives the surviving peer a new group id only with --yes")
   void forceNewGroupNeedsConfirmation() throws Exception {
     var directory = temporary.resolve("survivor");
     var formerGroupId = writeWithSinglePeer(directory);
-    var preview = Shell.run("journal", "force-new-group", directory.toString()).exits(ExitCode.OK);
-    assertThat(preview.out())
-        .contains("kv/n1", formerGroupId.toString(), "Nothing was changed", "--yes");
+    var preview = Shell.run("recover", "--new-group", "--data", directory.toString());
+    assertThat(preview.exits(ExitCode.FAILED).out()).contains("kv/n1", formerGroupId.toString());
+    // Without --new-group, a sound directory has nothing to recover.
+    Shell.run("recover", "--data", directory.toString(), "--yes").exits(ExitCode.FAILED);
     assertThat(writeWithSinglePeer(directory)).isEqualTo(formerGroupId);
 
-    var forced = Shell.run("journal", "force-new-group", directory.toString(), "--yes");
-    assertThat(forced.exits(ExitCode.OK).out()).contains("the only peer of the new group");
+    var forced = Shell.run("recover", "--new-group", "--data", directory.toString(), "--yes");
+    assertThat(forced.exits(ExitCode.OK).out()).contains("the only peer of a new group");
     assertThat(writeWithSinglePeer(directory)).isNotEqualTo(formerGroupId);
     Shell.run("journal", "verify", directory.toString()).exits(ExitCode.OK);
     assertThat(Shell.run("journal", "dump", directory.toString()).exits(ExitCode.OK).out())
@@ -214,13 +215,13 @@ class JournalTest {
   }
 
   @Test
-  @DisplayName("force-new-group refuses the directory of a node with entities")
+  @DisplayName("recover --new-group refuses the directory of a node with entities")
   void forceNewGroupRefusesEntities() throws Exception {
     var directory = temporary.resolve("entities");
     var groupId = writeWithSinglePeer(directory);
     Files.createDirectory(directory.resolve("sharding"));
-    var refused = Shell.run("journal", "force-new-group", directory.toString(), "--yes");
-    assertThat(refused.exits(ExitCode.FAILED).err()).contains("entities", "Nothing was changed");
+    var refused = Shell.run("recover", "--new-group", "--data", directory.toString(), "--yes");
+    assertThat(refused.exits(ExitCode.FAILED).err()).contains("event store", "Nothing was changed");
     assertThat(writeWithSinglePeer(directory)).isEqualTo(groupId);
   }
 

@@ -20,7 +20,7 @@ class MainTest {
         "journal",
         "journal verify",
         "journal dump",
-        "journal repair"
+        "recover"
       })
   @DisplayName("the help fits in 80 columns and lists the exit codes")
   void printsHelp(String command) {
@@ -29,6 +29,39 @@ class MainTest {
     assertThat(help.out()).startsWith("Usage: pekko-raft").contains("Exit codes:");
     assertThat(help.out().lines()).allMatch(line -> line.length() <= 80);
     assertThat(help.err()).isEmpty();
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"--help", "ctl --help"})
+  @DisplayName("the help lists each command once, under the heading of a task")
+  void groupsCommands(String arguments) {
+    var main = Main.commandLine();
+    var parent = arguments.startsWith("ctl") ? main.getSubcommands().get("ctl") : main;
+    var help = Shell.run(arguments.split(" ")).exits(ExitCode.OK).out();
+    assertThat(help).doesNotContain("Commands:");
+    for (var name : parent.getSubcommands().keySet()) {
+      assertThat(help.lines())
+          .filteredOn(line -> line.startsWith("  " + name + "  "))
+          .as(name)
+          .hasSize(1);
+    }
+  }
+
+  @Test
+  @DisplayName("a command with subcommands of its own lists them, and needs one")
+  void listsOwnSubcommands() {
+    assertThat(Shell.run("ctl", "placement", "--help").out())
+        .contains("pause", "resume", "--endpoint");
+    assertThat(Shell.run("journal").exits(ExitCode.USAGE).err()).contains("verify", "dump");
+    Shell.run("ctl").exits(ExitCode.USAGE);
+  }
+
+  @Test
+  @DisplayName("recover takes either lost nodes or a directory, and one recovery at a time")
+  void recoverHasOneMeaning() {
+    Shell.run("recover", "n1", "--data=data").exits(ExitCode.USAGE);
+    Shell.run("recover", "--new-group").exits(ExitCode.USAGE);
+    Shell.run("recover", "--data=data", "--new-group", "--actors").exits(ExitCode.USAGE);
   }
 
   @Test

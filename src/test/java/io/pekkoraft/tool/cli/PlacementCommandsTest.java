@@ -44,7 +44,7 @@ class PlacementCommandsTest {
               return 200;
             },
             plan)) {
-      var recover = new String[] {"ctl", "-e", server.endpoint(), "recover", "n2", "n3"};
+      var recover = new String[] {"recover", "-e", server.endpoint(), "n2", "n3"};
 
       assertThat(Shell.run(recover).exits(ExitCode.FAILED).out())
           .contains("writes after 2026-03-02T09:15:42Z, index 7, term 2", "EVERYTHING");
@@ -66,7 +66,7 @@ class PlacementCommandsTest {
         .containsPattern("n1 +lost");
     declareLostWithout("events-0", 200, 400).exits(ExitCode.FAILED);
     assertThat(declareLostWithout("raft-placement", 200).exits(ExitCode.FAILED).err())
-        .contains("ctl recover");
+        .contains("pekko-raft recover");
   }
 
   @Test

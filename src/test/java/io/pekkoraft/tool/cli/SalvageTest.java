@@ -64,13 +64,14 @@ class SalvageTest {
         Files.readString(segment, ISO_8859_1).replace("apple", "APPLE").replace("cherry", "CHERRY");
     Files.writeString(segment, damaged, ISO_8859_1);
 
-    assertThat(force("--yes").exits(ExitCode.DAMAGED).out()).contains("--salvage-to");
-    assertThat(force("--salvage-to=" + target()).exits(ExitCode.OK).out())
-        .contains("words/n1 keeps its data up to index 3", "entries 4 to 5", "Nothing was changed");
+    assertThat(recover("--new-group", "--yes").exits(ExitCode.DAMAGED).out())
+        .contains("--salvage-to");
+    assertThat(recover("--salvage-to=" + target()).exits(ExitCode.FAILED).out())
+        .contains("writes after index 3", "words/n1 loses its entries 4 to 5");
     assertThat(target()).doesNotExist();
-    force("--salvage-to=" + data, "--yes").exits(ExitCode.FAILED);
+    recover("--salvage-to=" + data, "--yes").exits(ExitCode.FAILED);
 
-    force("--salvage-to=" + target(), "--yes").exits(ExitCode.OK);
+    recover("--salvage-to=" + target(), "--yes").exits(ExitCode.OK);
     Shell.run("journal", "verify", target().toString()).exits(ExitCode.OK);
     assertThat(append(target(), "elder")).isEqualTo("apple banana elder");
     assertThat(segment).hasBinaryContent(damaged.getBytes(ISO_8859_1));
@@ -82,7 +83,7 @@ class SalvageTest {
     append(data, "apple", "banana");
     Files.delete(data.resolve("journal.manifest"));
 
-    force("--salvage-to=" + target(), "--yes").exits(ExitCode.OK);
+    recover("--salvage-to=" + target(), "--yes").exits(ExitCode.OK);
 
     assertThat(append(target(), "cherry")).isEqualTo("apple banana cherry");
   }
@@ -91,8 +92,8 @@ class SalvageTest {
     return temporary.resolve("salvaged");
   }
 
-  private Shell.Outcome force(String... options) {
-    return Shell.run(new String[] {"journal", "force-new-group", data.toString()}, options);
+  private Shell.Outcome recover(String... options) {
+    return Shell.run(new String[] {"recover", "--data", data.toString()}, options);
   }
 
   /** Runs a group of one peer in the directory, and returns its text after the last word. */

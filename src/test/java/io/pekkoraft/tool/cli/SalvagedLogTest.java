@@ -25,7 +25,7 @@ class SalvagedLogTest {
   @DisplayName("lost entries that the snapshot includes cost nothing")
   void gapBeforeSnapshot() {
     append(5, 1, 1);
-    log.skipLostEvents();
+    log.damage("lost events");
     append(9, 2, 2, 2, 3);
     assertThat(log.last()).hasToString("12@3");
   }
@@ -34,7 +34,7 @@ class SalvagedLogTest {
   @DisplayName("entries after a lost event are dropped even if their indexes fit (§5.3)")
   void gapAfterSnapshot() {
     append(11, 2, 2);
-    log.skipLostEvents();
+    log.damage("lost events");
     append(13, 3);
     assertThat(log.last()).hasToString("12@2");
     assertThat(log.lastSeen()).isEqualTo(LogIndex.of(13));
@@ -44,7 +44,7 @@ class SalvagedLogTest {
   @DisplayName("entries that were replaced are dropped even if the truncation is lost")
   void lostTruncation() {
     append(11, 2, 2, 2);
-    log.skipLostEvents();
+    log.damage("lost events");
     append(12, 3);
     assertThat(log.last()).hasToString("11@2");
   }

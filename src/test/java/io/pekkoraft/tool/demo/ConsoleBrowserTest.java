@@ -322,6 +322,6 @@ class ConsoleBrowserTest {
     awaitText("#subline", "17 of 17 groups are unavailable.");
     assertSaysFirst("unavailable", "2 of 4 nodes are down: n2, n3");
     assertThat(Shell.run("ctl", "-e", proxy.url(), "explain").exits(1).out())
-        .contains("No progress in events-0 and 16 other groups.", "`ctl recover`");
+        .contains("No progress in events-0 and 16 other groups.", "`pekko-raft recover`");
   }
 }

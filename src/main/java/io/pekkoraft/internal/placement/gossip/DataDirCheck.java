@@ -54,7 +54,7 @@ public final class DataDirCheck {
       return new Decision.Refuse(
           "Data directory "
               + dataDir.id()
-              + " was given up by `pekko-raft ctl recover`. Keep a copy of its data directory,"
+              + " was given up by `pekko-raft recover`. Keep a copy of its data directory,"
               + " which may have lost writes, and start this node with an empty one.");
     }
     var hasSearched = searched.compareTo(SEARCH_TIME) >= 0;

@@ -22,8 +22,7 @@ public final class DataLoss {
   private static final String INCOMPLETE =
       "its journal may lack writes that it has acknowledged, so it does not vote. The repair needs"
           + " a quorum of other voters that have lost nothing: start them. If there are too few,"
-          + " see `pekko-raft journal accept-loss --help` or, for entities on a Pekko Cluster,"
-          + " `pekko-raft ctl recover --help`";
+          + " see `pekko-raft recover --help`";
 
   private final Consumer<PeerEvent> stage;
   private final RaftEventLog events;

@@ -119,7 +119,7 @@ public final class OtherGroupDetector {
 
   /**
    * Whether this peer's group was founded by other peers than the configured founders. False for a
-   * group that an operator has created with {@code force-new-group}.
+   * group that an operator has created with {@code recover --new-group}.
    */
   private boolean wasFoundedByOthers() {
     var initialConfiguration = state.identity().initialConfiguration();

@@ -77,7 +77,7 @@ public final class SnapshotWriter extends AbstractBehavior<SnapshotWriter.Comman
    * Reads the snapshot to which the journal refers.
    *
    * @param deletesOthers false if the journal has lost its end, which may have named a newer
-   *     snapshot. {@code force-new-group} can still use that
+   *     snapshot. {@code recover --new-group} can still use that
    */
   public record Load(SnapshotMeta meta, boolean deletesOthers) implements Command {}
 

@@ -78,7 +78,7 @@ final class EmbeddedJournal extends DirectJournal {
                 "the journal has lost acknowledged writes, possibly of persistence id ["
                     + persistenceId
                     + "]. To continue with the remaining events, stop the node and run"
-                    + " `pekko-raft journal accept-loss --actors` on its data directory",
+                    + " `pekko-raft recover --data DIR --actors`",
                 null);
           }
           return wal.highestSequenceNr(persistenceId);

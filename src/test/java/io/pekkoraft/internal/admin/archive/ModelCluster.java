@@ -120,7 +120,7 @@ final class ModelCluster {
     Arrays.setAll(leaders, group -> members.get(group % nodes));
   }
 
-  /** Gives the groups new ids while the nodes run, as {@code ctl recover} does. */
+  /** Gives the groups new ids while the nodes run, as {@code pekko-raft recover} does. */
   void recover() {
     id += groupCount;
     positions.forEach(List::clear);

@@ -166,8 +166,8 @@ class RecoveryOverNodesTest {
       await(RaftManagement.bind(nodes.system("n1"), "127.0.0.1", port));
       var endpoint = "http://127.0.0.1:" + port;
       assertThat(Shell.run("ctl", "-e", endpoint, "explain", "--group", "events-0").out())
-          .contains("only `ctl recover`");
-      assertThat(Shell.run("ctl", "-e", endpoint, "recover", "--yes").exits(0).out())
+          .contains("only `pekko-raft recover`");
+      assertThat(Shell.run("recover", "-e", endpoint, "--yes").exits(0).out())
           .contains("events-1", "this replica has lost data");
 
       nodes.depositInEachAccount("n2", 3);

@@ -504,7 +504,7 @@ class PeerPersistenceTest {
   }
 
   @Test
-  @DisplayName("the entries of the group before force-new-group are not retained")
+  @DisplayName("the entries of the group before a new group was forced are not retained")
   void entriesOfFormerGroup() {
     var compacted = compacted(LogIndex.of(3));
     writeAndRetain(

@@ -86,7 +86,7 @@ class RepairTest {
 
     assertThat(peer.role()).isEqualTo(Role.FOLLOWER);
     assertThat(explanation.receiveMessage().diagnostics().get(0).description())
-        .contains("has lost data", "accept-loss");
+        .contains("has lost data", "pekko-raft recover");
   }
 
   @Test

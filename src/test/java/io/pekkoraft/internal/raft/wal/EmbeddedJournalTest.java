@@ -79,7 +79,8 @@ class EmbeddedJournalTest {
     LostEndTest.Loss.CUT.inflictOn(directory);
     start();
     testKit.spawn(WordList.of("list", probe.ref()));
-    assertThat(probe.receiveMessage()).contains("has lost acknowledged writes", "accept-loss");
+    assertThat(probe.receiveMessage())
+        .contains("has lost acknowledged writes", "pekko-raft recover");
 
     WalExtension.acceptLoss(testKit.system());
     testKit.shutdownTestKit();

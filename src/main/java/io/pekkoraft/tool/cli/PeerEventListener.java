@@ -3,18 +3,31 @@ package io.pekkoraft.tool.cli;
 import io.pekkoraft.internal.common.util.PrintableText;
 import io.pekkoraft.internal.raft.persistence.PeerEvent;
 import io.pekkoraft.internal.raft.serialization.RaftSerializer;
+import io.pekkoraft.internal.raft.wal.ReadOnlyWal;
 import java.io.IOException;
 
-/** Reads the events of a peer's journal without an actor system. */
-final class PeerEventReader {
-  private PeerEventReader() {}
+/** Receives the events of a peer's journal, which it deserializes without an actor system. */
+interface PeerEventListener extends ReadOnlyWal.Listener {
+  /**
+   * @throws IllegalStateException if the event contradicts earlier ones, which counts as damage
+   */
+  void apply(PeerEvent event);
+
+  @Override
+  default void event(ReadOnlyWal.Event stored) {
+    try {
+      apply(read(stored.manifest(), stored.bytes()));
+    } catch (IllegalArgumentException | IllegalStateException e) {
+      damage("event " + stored.sequenceNr() + ": " + e.getMessage());
+    }
+  }
 
   /**
    * Reads an event that {@link RaftSerializer} has written.
    *
    * @throws IllegalArgumentException if the manifest is unknown or the bytes are malformed
    */
-  static PeerEvent read(String manifest, byte[] bytes) {
+  private static PeerEvent read(String manifest, byte[] bytes) {
     var type = RaftSerializer.typeOf(manifest);
     if (type == null || !PeerEvent.class.isAssignableFrom(type)) {
       throw new IllegalArgumentException(

@@ -1,0 +1,251 @@
+package io.pekkoraft.tool.cli;
+
+import io.pekkoraft.Term;
+import io.pekkoraft.admin.LogPosition;
+import io.pekkoraft.admin.RecoveryPlan;
+import io.pekkoraft.internal.eventstore.rocksdb.StorageEngine;
+import io.pekkoraft.internal.group.JournalEditor;
+import io.pekkoraft.internal.group.NewGroup;
+import io.pekkoraft.internal.group.OfflineNode;
+import io.pekkoraft.internal.raft.persistence.PeerEvent;
+import io.pekkoraft.internal.raft.rules.membership.PeerIdentity;
+import io.pekkoraft.internal.raft.wal.WalExtension;
+import io.pekkoraft.tool.cli.DataVerifier.Peer;
+import io.pekkoraft.tool.cli.DataVerifier.PeerName;
+import io.pekkoraft.tool.cli.DataVerifier.Report;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+import picocli.CommandLine.ArgGroup;
+import picocli.CommandLine.Option;
+
+/** The options of {@code recover} for the data directory of a stopped node, and their plans. */
+final class DirectoryRecovery {
+  private static final String COPY_FIRST = "Copy this directory first.";
+  private static final String ADD_NODES =
+      "Then add the other nodes, each with an empty data directory.";
+
+  @Option(
+      names = {"-d", "--data"},
+      required = true,
+      paramLabel = "DIR",
+      description =
+          "pekko-raft.data-dir of the node. By default, its peers that have lost the end of their"
+              + " journal vote again without a repair.")
+  private Path directory;
+
+  @Option(names = "--snapshots", paramLabel = "DIR", description = ReadOnlyDataDir.SNAPSHOTS_HELP)
+  private Path snapshots;
+
+  @ArgGroup private Choice choice = new Choice();
+
+  /** At most one of these options is allowed. */
+  static final class Choice {
+    @Option(
+        names = "--group",
+        paramLabel = "NAME",
+        description = "Lets only the peers of this group vote again.")
+    private String group;
+
+    @Option(
+        names = "--actors",
+        description =
+            "Changes no peer. Lets the other persistent actors recover from their remaining events,"
+                + " and groups without any events start empty.")
+    private boolean actors;
+
+    @Option(
+        names = "--new-group",
+        description =
+            "If the disks of the other nodes are lost: makes each peer the only peer of a new"
+                + " group. It keeps its data.")
+    private boolean newGroup;
+
+    @Option(
+        names = "--salvage-to",
+        paramLabel = "NEW-DIR",
+        description =
+            "Like --new-group, for a damaged last copy: writes its usable part to this new"
+                + " directory. The damaged one is not changed.")
+    private Path salvageTo;
+  }
+
+  ReadOnlyDataDir open() {
+    return ReadOnlyDataDir.open(directory, snapshots);
+  }
+
+  /**
+   * Changes nothing. The change of the result must run after {@code data} is closed.
+   *
+   * @param output prints the damage that prevents a recovery
+   * @throws CommandException if the directory does not allow the chosen recovery
+   */
+  Recovery plan(ReadOnlyDataDir data, Report report, CliCommand output) {
+    if (choice.newGroup || choice.salvageTo != null) {
+      refuseIfPresent(
+          "sharding",
+          "A node has only some of its groups, so starting again from it would destroy healthy"
+              + " groups.");
+      if (choice.newGroup && !report.isReadable()) {
+        throw VerifyCommand.damaged(output, report, "");
+      }
+      return choice.newGroup ? newGroups(report) : salvage(data, report);
+    }
+    if (!report.damages().isEmpty()) {
+      throw VerifyCommand.damaged(
+          output, report, "A loss can be accepted after the node has started with it.");
+    }
+    return choice.actors ? releaseActors(report) : voteAgain(report);
+  }
+
+  private Recovery releaseActors(Report report) {
+    return new Recovery(
+        planOf(Stream.empty()),
+        List.of(
+            "Persistent actors that may have lost events: " + report.otherActors() + ".",
+            COPY_FIRST),
+        () -> edit(directory, node -> WalExtension.acceptLoss(node.system())),
+        "The loss is accepted. Start the node.");
+  }
+
+  private Recovery voteAgain(Report report) {
+    refuseIfPresent(
+        StorageEngine.DIRECTORY, "It may contain the lost writes, and would then ignore new ones.");
+    var peers =
+        report.peers().stream()
+            .filter(Peer::isIncomplete)
+            .filter(peer -> choice.group == null || choice.group.equals(peer.name().group()))
+            .toList();
+    if (peers.isEmpty()) {
+      throw refusal(
+          "has no incomplete peer"
+              + (choice.group == null ? "." : " of group " + choice.group + "."),
+          "If the disks of the other nodes are lost permanently, use --new-group.");
+    }
+    return new Recovery(
+        planOf(peers.stream().map(DirectoryRecovery::row)),
+        List.of(
+            "Do this only on as many nodes as a quorum needs: those whose logs end latest.",
+            COPY_FIRST),
+        () -> edit(directory, node -> peers.forEach(peer -> skipTerms(node, peer))),
+        "The loss is accepted. Start the node.");
+  }
+
+  private static void skipTerms(OfflineNode node, Peer peer) {
+    var term = Term.of(peer.recovered().orElseThrow().term().value() + JournalEditor.SKIPPED_TERMS);
+    node.append(peer.name().group(), peer.name().id(), List.of(new PeerEvent.TermStarted(term)));
+  }
+
+  private Recovery newGroups(Report report) {
+    var peers = report.peers().stream().filter(peer -> identityOf(peer).isPresent()).toList();
+    if (peers.isEmpty()) {
+      throw refusal(
+          "has no peer that belongs to a group.", "Check that it is the node's data directory.");
+    }
+    var notes = new ArrayList<String>();
+    for (var peer : peers) {
+      notes.add(peer.name() + " leaves the group " + identityOf(peer).orElseThrow().group() + ".");
+    }
+    notes.add("Make sure that no quorum is left, and that no other node is running. " + COPY_FIRST);
+    return new Recovery(
+        requireOnePeerPerGroup(planOf(peers.stream().map(DirectoryRecovery::row))),
+        notes,
+        () -> edit(directory, node -> peers.forEach(peer -> foundGroup(node, peer))),
+        "Each peer is the only peer of a new group. Start the node. " + ADD_NODES);
+  }
+
+  private static Optional<PeerIdentity> identityOf(Peer peer) {
+    return peer.recovered()
+        .flatMap(JournalVerifier.Summary::identity)
+        .filter(PeerIdentity::hasGroup);
+  }
+
+  private static void foundGroup(OfflineNode node, Peer peer) {
+    var name = peer.name();
+    var before = identityOf(peer).orElseThrow();
+    var group = NewGroup.ofSurvivor(name.group(), NewGroup.randomId(), name.id(), before);
+    node.append(name.group(), name.id(), List.of(group.fromLog(name.id())));
+  }
+
+  private Recovery salvage(ReadOnlyDataDir data, Report report) {
+    var target = choice.salvageTo;
+    if (Files.exists(target)) {
+      throw new CommandException(
+          ExitCode.FAILED,
+          "[" + target + "] exists already. Nothing was changed. Choose a new directory.");
+    }
+    var found = SalvagedPeer.readAll(data);
+    var peers = found.stream().filter(SalvagedPeer::hasData).toList();
+    if (peers.isEmpty()) {
+      throw new CommandException(
+          ExitCode.DAMAGED, "[" + directory + "] has no usable data. Restore a backup.");
+    }
+    var notes = new ArrayList<String>();
+    found.forEach(peer -> peer.knownLoss().ifPresent(notes::add));
+    notes.add(
+        "Peers that are not listed are lost. Other persistent actors are not salvaged; their number"
+            + " is "
+            + report.otherActors()
+            + ". Make sure that no better copy exists.");
+    return new Recovery(
+        requireOnePeerPerGroup(
+            planOf(peers.stream().map(it -> row(it.name(), it.log().last(), false)))),
+        notes,
+        () -> edit(target, node -> peers.forEach(peer -> peer.writeTo(node, target))),
+        "Start the node with the data directory ["
+            + target
+            + "], which also has the snapshots. "
+            + ADD_NODES);
+  }
+
+  private static void edit(Path dataDir, Consumer<OfflineNode> change) {
+    try (var node = new OfflineNode(dataDir)) {
+      change.accept(node);
+    }
+  }
+
+  private static RecoveryPlan.Group row(Peer peer) {
+    return row(peer.name(), peer.recovered().orElseThrow().last(), peer.isIncomplete());
+  }
+
+  private static RecoveryPlan.Group row(PeerName name, LogPosition last, boolean hasLostData) {
+    return new RecoveryPlan.Group(
+        name.group(), name.peer(), Optional.of(last), Optional.empty(), hasLostData);
+  }
+
+  /** It needs no id, because the lock of the directory keeps it from becoming outdated. */
+  private static RecoveryPlan planOf(Stream<RecoveryPlan.Group> rows) {
+    return new RecoveryPlan("", List.of(), rows.toList());
+  }
+
+  private RecoveryPlan requireOnePeerPerGroup(RecoveryPlan plan) {
+    var names = new HashSet<String>();
+    for (var group : plan.groups()) {
+      if (!names.add(group.name())) {
+        throw refusal(
+            "has several peers of group " + group.name() + ".",
+            "A new group must start from a single peer.");
+      }
+    }
+    return plan;
+  }
+
+  private void refuseIfPresent(String partOfEventStore, String danger) {
+    if (Files.isDirectory(directory.resolve(partOfEventStore))) {
+      throw refusal(
+          "belongs to a node of the event store. " + danger,
+          "Start all nodes that have their data, and run `pekko-raft recover` without --data."
+              + " Without a Pekko Cluster, restore a backup.");
+    }
+  }
+
+  private CommandException refusal(String problem, String remedy) {
+    return new CommandException(
+        ExitCode.FAILED, "[" + directory + "] " + problem + " Nothing was changed. " + remedy);
+  }
+}

@@ -1,0 +1,57 @@
+package io.pekkoraft.tool.cli;
+
+import io.pekkoraft.admin.WalException;
+import io.pekkoraft.internal.raft.persistence.PeerPersistence;
+import io.pekkoraft.internal.raft.wal.ReadOnlyWal;
+import io.pekkoraft.tool.cli.DataVerifier.PeerName;
+import java.nio.file.Path;
+import java.util.List;
+
+/**
+ * The data directory of a stopped node. No node can start in it until it is closed.
+ *
+ * @param snapshots the directory with the peers' snapshot directories
+ */
+record ReadOnlyDataDir(Path path, Path snapshots, ReadOnlyWal wal) implements AutoCloseable {
+  static final String SNAPSHOTS_HELP =
+      "pekko-raft.snapshots.dir of the node. Default: snapshots in the data directory.";
+
+  /**
+   * @param snapshots null for the default
+   * @throws CommandException if the directory has no journal, or is in use
+   */
+  static ReadOnlyDataDir open(Path path, Path snapshots) {
+    try {
+      return new ReadOnlyDataDir(
+          path, snapshots == null ? defaultSnapshots(path) : snapshots, ReadOnlyWal.open(path));
+    } catch (WalException.NotOpened e) {
+      var subdirectory = path.resolve("journal");
+      var hint = ReadOnlyWal.exists(subdirectory) ? " Did you mean [" + subdirectory + "]?" : "";
+      throw new CommandException(ExitCode.FAILED, sentence(e.getMessage()) + hint);
+    }
+  }
+
+  static Path defaultSnapshots(Path dataDir) {
+    return dataDir.resolve("snapshots");
+  }
+
+  private static String sentence(String text) {
+    return Character.toUpperCase(text.charAt(0))
+        + text.substring(1)
+        + (text.endsWith(".") ? "" : ".");
+  }
+
+  /** The peers that have events. */
+  List<PeerName> peers() {
+    return wal.persistenceIds().stream().flatMap(id -> PeerName.of(id).stream()).toList();
+  }
+
+  void read(PeerName peer, PeerEventListener listener) {
+    wal.read(PeerPersistence.persistenceId(peer.group(), peer.id()), listener);
+  }
+
+  @Override
+  public void close() {
+    wal.close();
+  }
+}
