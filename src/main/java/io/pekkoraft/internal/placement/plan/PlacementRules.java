@@ -107,7 +107,8 @@ public record PlacementRules(Duration lostAfter, int movesPerNode) {
       throw new IllegalArgumentException(
           "These groups have no reachable quorum, which a change of their replicas needs: "
               + withoutQuorum
-              + ". Nothing was changed. Start the nodes that are down, or see `pekko-raft recover`.");
+              + ". Nothing was changed. Start the nodes that are down, or see `pekko-raft"
+              + " recover`.");
     }
     return table.withReplicas(replicas);
   }
