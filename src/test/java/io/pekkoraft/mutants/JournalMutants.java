@@ -23,7 +23,7 @@ final class JournalMutants {
             Story.WRITER,
             edit(
                 "internal/eventstore/writer/WriterSession.java",
-                "fence.epoch() != number",
+                "fence.epoch() != epoch",
                 "false")),
         mutant(
             "the writer repeats a write whose outcome is unknown",

@@ -39,9 +39,14 @@ public final class RecoveryPrefetch {
   private static final class Prefetch {
     final String id;
     final ActorRef actor;
+
+    /** Null while the request is under way. */
     @Nullable EventPage page;
+
     long fromSequenceNr;
     long bytes;
+
+    /** Whether the actor has claimed the page. Only then may a replay take it. */
     boolean isHighestTaken;
 
     Prefetch(String id, ActorRef actor) {
@@ -65,6 +70,7 @@ public final class RecoveryPrefetch {
     return loaded -> fill(prefetch, loaded);
   }
 
+  /** A result whose entry was discarded meanwhile may lack a write, and is dropped. */
   private synchronized void fill(Prefetch prefetch, Loaded loaded) {
     if (byId.get(prefetch.id) == prefetch) {
       prefetch.page = loaded.page();

@@ -8,7 +8,18 @@ import io.pekkoraft.internal.eventstore.schema.Topic;
 import java.util.Deque;
 import java.util.LinkedList;
 
-/** The position of a reader in one group, and the entries that it has read ahead. */
+/**
+ * The position of a reader in one group, and the entries that it has read ahead.
+ *
+ * <pre>
+ *   delivered │ buffer │ to be fetched │ no entries │ unknown
+ *  ───────────┴────────┴───────────────┴────────────┴─────────▶ offset
+ *                   readTo         changedTo    watermark
+ * </pre>
+ *
+ * <p>The cursor fetches only while {@code readTo < changedTo}. Otherwise it is complete up to the
+ * watermark, which moves without a request of this cursor.
+ */
 final class Cursor {
   /** Pages double from this size, so a reader that stalls early has fetched little. */
   private static final int FIRST_PAGE_BYTES = 8 << 10;
@@ -19,19 +30,34 @@ final class Cursor {
   private final Readers readers;
   private final Deque<Entry> buffer = new LinkedList<>(); // It shrinks when it is cleared.
 
-  /** The entries up to this offset are delivered or in the buffer. */
+  /**
+   * The entries up to this offset are delivered or in the buffer. It falls only when the buffer is
+   * dropped.
+   */
   private long readTo;
 
   /** The feed has no entry between this offset and the group's watermark. */
   private long changedTo;
 
+  /** Each fetch names it, so that the group can tell if its history no longer has this offset. */
   private long lastDelivered;
+
+  /** The sequence numbers that a feed of one id has still to deliver. */
   private SequenceRange numbers;
+
   private int pageBytes = FIRST_PAGE_BYTES;
   private int lastPageEntries;
+
+  /** The size of the entry after {@link #readTo} if it did not fit or was dropped; otherwise 0. */
   private int nextBytes;
+
+  /** From queueing a fetch until its answer. With one at a time, the pages arrive in order. */
   private boolean isFetching;
+
+  /** Whether that fetch still waits in its {@link FetchQueue}. */
   private boolean isQueued;
+
+  /** Reading ahead again would only displace the pages of another reader. */
   private boolean wasDropped;
 
   Cursor(Readers readers, FeedReader reader, GroupWatch group) {
@@ -47,7 +73,10 @@ final class Cursor {
     return Topic.of(reader.query().feed()).hash();
   }
 
-  /** Call it before the group's watermark moves. */
+  /**
+   * Records a write that may concern the feed. Call it before the group's watermark moves: the
+   * cursor skips to the old watermark here, and with the new one it would skip that write.
+   */
   void changedUpTo(long offset) {
     readTo = completeTo();
     changedTo = Math.max(changedTo, offset);

@@ -27,6 +27,11 @@ import org.jspecify.annotations.Nullable;
 public final class FeedReader {
 
   private static final long CAUGHT_UP = Long.MAX_VALUE;
+
+  /**
+   * If the first cursor has an entry, no group can deliver an earlier one. If it has none, the
+   * merge waits for it. Of equal bounds, that of an entry is first: offsets are unique.
+   */
   private static final Comparator<Cursor> NEXT_FIRST =
       Comparator.comparingLong(Cursor::bound).thenComparing(cursor -> !cursor.hasEntry());
 
@@ -38,11 +43,16 @@ public final class FeedReader {
   /** The requests that must be answered before the first entry. */
   private int checks;
 
+  /**
+   * The last offset to deliver. For a current query it is the highest last offset of its groups,
+   * and is final when no check is left.
+   */
   private long end;
 
   /** The end about which the groups were last asked. */
   private long alignedEnd;
 
+  /** The open call of {@link #next}; null while the consumer works on a chunk. */
   private @Nullable CompletableFuture<List<Entry>> demand;
 
   /** The cursor that held up the merge when it last stopped. */
@@ -109,6 +119,7 @@ public final class FeedReader {
             });
       }
     }
+    // An empty fetch, which only asks the group of that offset whether it is of this history.
     var seen = query.seen();
     if (!Offsets.isImported(seen)) {
       check(
@@ -129,6 +140,7 @@ public final class FeedReader {
             new Watch(group.slice, group.lastOffset(), asked, true),
             progress -> {
               if (progress.watermark() < asked) {
+                // The writer has not held the watch long enough: ask again.
                 alignedEnd = 0;
               }
               end = Math.max(end, progress.boundary());
@@ -220,6 +232,7 @@ public final class FeedReader {
     behindSinceMillis = Math.min(behindSinceMillis, readers.host.currentTimeMillis());
     for (var cursor : cursors) {
       cursor.refill(cursor == next);
+      // Only for entries that exist, because raising a watermark may cost the group a write.
       if (cursor.group.watermark() < pendingTo) {
         cursor.group.raiseWatermark(pendingTo, this);
       }

@@ -26,10 +26,20 @@ final class GroupWatch {
   private final Map<Integer, Set<Cursor>> byTopic = new LinkedHashMap<>();
   private final Set<FeedReader> awaitingWatermark = new LinkedHashSet<>();
   private int liveCursors;
+
+  /**
+   * The topics of the writes up to this offset are known, so the next watch asks for later ones.
+   */
   private long lastOffset;
+
   private long watermark;
+
+  /** The highest that any reader has asked for. One request at a time serves them all. */
   private long wantedWatermark;
+
+  /** Also true during the pause between two watches, so that a new reader starts no second one. */
   private boolean isAwaitingWrite;
+
   private boolean isRaising;
 
   GroupWatch(Readers readers, int slice, int maxFetches) {
@@ -112,12 +122,14 @@ final class GroupWatch {
   boolean learn(GroupProgress progress) {
     var woken = new LinkedHashSet<>(awaitingWatermark);
     awaitingWatermark.clear();
+    // Without topics, any feed may have changed. The cursors learn it before the watermark moves.
     for (var topic : progress.topics().orElseGet(() -> List.copyOf(byTopic.keySet()))) {
       for (var cursor : byTopic.getOrDefault(topic, Set.of())) {
         cursor.changedUpTo(progress.lastOffset());
         woken.add(cursor.reader);
       }
     }
+    // The promise of a deposed writer holds too, so neither number ever has to fall.
     lastOffset = Math.max(lastOffset, progress.lastOffset());
     watermark = Math.max(watermark, progress.watermark());
     woken.forEach(FeedReader::wake);

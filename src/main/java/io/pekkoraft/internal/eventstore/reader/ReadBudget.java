@@ -13,6 +13,8 @@ final class ReadBudget {
   private static final int MIN_CHUNK_BYTES = 16 << 10;
 
   private final long maxBufferedBytes;
+
+  /** So small that the most fetches that can be under way fit their half. */
   private final int maxPageBytes;
 
   /** The least recently used first. */

@@ -73,6 +73,7 @@ public final class RocksEngine implements StorageEngine {
         NativeLibrary.load();
       }
       NativeLibrary.requireVersion();
+      // Before RocksDB opens: with a damaged MANIFEST it would delete tables that are sound.
       files.checkBeforeOpening();
       created = new RocksOptions(memoryBytes, mode == Mode.IN_MEMORY);
       created.database.setCreateIfMissing(mode != Mode.READ_ONLY);
@@ -126,6 +127,7 @@ public final class RocksEngine implements StorageEngine {
     void run() throws RocksDBException;
   }
 
+  /** Every use of the database passes here, so that none follows its closing or known damage. */
   private <T> T call(Call<T> call) {
     usage.readLock().lock();
     try {
@@ -189,6 +191,7 @@ public final class RocksEngine implements StorageEngine {
               ranges.add(range);
               iterator.seek(key(range + 1, FIRST));
             }
+            // An error also ends the iteration, and would pass for the last range.
             iterator.status();
           }
           return ranges;
@@ -237,6 +240,10 @@ public final class RocksEngine implements StorageEngine {
     }
   }
 
+  /**
+   * The order matters. A compaction keeps a value while an older view can see it. It works on
+   * files, so the deletions are flushed first. The replaced files disappear some time after it.
+   */
   @Override
   public void eraseDeleted(Set<Integer> ranges, Waiter waiter) {
     var older = List.copyOf(views);
@@ -270,11 +277,14 @@ public final class RocksEngine implements StorageEngine {
     if (closed) {
       return;
     }
+    // A running compaction holds the read lock, and could delay the closing for long.
     options.compact.setCanceled(true);
     options.rewrite.setCanceled(true);
     usage.writeLock().lock();
     try {
       closed = true;
+      // A view refers to the database, and the database to its options. The directory is unlocked
+      // last, so that no other process opens it while RocksDB still writes.
       views.forEach(RocksView::close);
       db.close();
       options.close();
@@ -324,6 +334,7 @@ public final class RocksEngine implements StorageEngine {
     @Override
     public void scan(
         int range, byte[] from, Optional<byte[]> to, BiPredicate<byte[], byte[]> visitor) {
+      // A scan to the end of a range reads each block once, so it does not fill the cache.
       var end = to.isPresent() ? key(range, to.get()) : key(range + 1, FIRST);
       scan(new RocksScan(key(range, from), end, to.isPresent(), RocksScan.NO_LIMIT), visitor);
     }

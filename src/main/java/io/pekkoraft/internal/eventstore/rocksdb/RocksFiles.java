@@ -73,7 +73,10 @@ public final class RocksFiles {
     }
   }
 
-  /** Marks the directory. The first reason stays. */
+  /**
+   * Marks the directory. The first reason stays. The mark is a file, because after a restart
+   * RocksDB would serve the store until it met the damage again.
+   */
   synchronized Damaged damaged(String reason) {
     var isFirst = damage.isEmpty();
     damage = damage.or(() -> Optional.of(reason));
@@ -172,6 +175,7 @@ public final class RocksFiles {
     }
   }
 
+  /** If the whole directory is gone, the missing files say nothing about the data. */
   private boolean isMounted() {
     return Files.isDirectory(directory);
   }

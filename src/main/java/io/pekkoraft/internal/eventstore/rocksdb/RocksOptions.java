@@ -28,9 +28,14 @@ final class RocksOptions implements AutoCloseable {
   /** The size that the files of the store aim at. */
   private static final long FILE_BYTES = 32 * MIB;
 
+  /** The newest first, so that each is closed before those that it refers to. */
   private final Deque<AbstractNativeReference> owned = new ArrayDeque<>();
+
   final Options database;
+
+  /** Raft's log has each batch until a flush, so RocksDB needs no log of its own. */
   final WriteOptions write = own(new WriteOptions()).setDisableWAL(true);
+
   final FlushOptions flush = own(new FlushOptions()).setWaitForFlush(true).setAllowWriteStall(true);
   final CompactRangeOptions compact =
       own(new CompactRangeOptions()).setExclusiveManualCompaction(false).setCanceled(false);
@@ -64,6 +69,7 @@ final class RocksOptions implements AutoCloseable {
             .setPartitionFilters(true)
             .setPinTopLevelIndexAndFilter(true);
     var env = isInMemory ? own(new RocksMemEnv(Env.getDefault())) : Env.getDefault();
+    // Charges the write buffers to the cache, so that one limit covers both.
     var buffers = own(new WriteBufferManager(3 * bufferBytes, cache));
     // Block checksums leave parts of a table out. Java has no setter for checksums of whole files.
     var checksums = new Properties();
@@ -81,6 +87,7 @@ final class RocksOptions implements AutoCloseable {
             .setWriteBufferManager(buffers)
             .setWriteBufferSize(bufferBytes)
             .setMaxWriteBufferNumber(3)
+            // RocksDB does not use the hints for concurrent inserts.
             .setAllowConcurrentMemtableWrite(false)
             // A Bloom filter spares lookups of older keys the search of the write buffers.
             .setMemtableWholeKeyFiltering(true)

@@ -60,6 +60,7 @@ record Blob(Payload inline, int slice, long number, int pieces) {
       return inline;
     }
     var keys = pieceKeys();
+    // The last piece gives the size, so the memory is reserved before the rest is read.
     var last = piece(keys.get(pieces - 1), view);
     var size = (pieces - 1) * PIECE_BYTES + last.length;
     view.reserve(size);

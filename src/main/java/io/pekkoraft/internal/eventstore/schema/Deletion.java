@@ -21,6 +21,8 @@ final class Deletion {
   private final StoreView view;
   private final Garbage garbage = new Garbage();
   private final boolean isMarked;
+
+  /** Becomes the new head while the deletion is decided. */
   private Head head;
 
   Deletion(String persistenceId, Head head, StoreView view) {
@@ -45,6 +47,7 @@ final class Deletion {
     };
   }
 
+  /** Leaves a tombstone, whose number makes an actor with the old state fail at its next write. */
   Decision<Long> ofEntity(long expectedSequenceNr) {
     head.requireHighest(id, expectedSequenceNr);
     if (!head.exists()) {
@@ -52,6 +55,7 @@ final class Deletion {
     }
     var state = erase();
     return change -> {
+      // The same for a durable state. Its readers also learn of the deletion by the tombstone.
       if (head.revision() > 0) {
         head = head.withRevision(head.revision() + 1);
         States.put(States.tombstone(id, head.revision(), States.ADMIN_WRITE_ID), state, change);
@@ -63,6 +67,7 @@ final class Deletion {
 
   Decision<Boolean> purge() {
     erase();
+    // The head goes last, because it hides the keys that are left.
     head = garbage.hasMore() ? head.withRevision(0) : Head.NONE;
     return change -> {
       change.delete(keys.state());
@@ -74,6 +79,8 @@ final class Deletion {
   /** Returns the durable state, whose own key the caller replaces or deletes. */
   private Optional<States.Stored> erase() {
     var state = States.find(id, head, view);
+    // First, because only the first record is certain to be accepted, and no later sweep would find
+    // these keys.
     garbage.offer(
         Keys.indexEntry(Index.IDS, Index.name(id, ""), head.firstOffset()),
         0,
@@ -85,6 +92,8 @@ final class Deletion {
 
   private void collect() {
     if (head.sweptTo() < head.deletedTo()) {
+      // Not from the first event: the store would have to pass all keys that are already deleted.
+      // If the batch fills up, collectEvent lowers sweptTo again.
       var from = keys.event(head.sweptTo() + 1);
       head = head.withSweptTo(head.deletedTo());
       view.scan(from, Keys.after(keys.event(head.deletedTo())), this::collectEvent);

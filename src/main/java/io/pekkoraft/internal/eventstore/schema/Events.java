@@ -49,6 +49,10 @@ final class Events {
           in.hasMore() ? Optional.of(Blob.read(in)) : Optional.empty());
     }
 
+    /**
+     * The last two fields are left out while they have their usual values, which saves their bytes
+     * in nearly every event.
+     */
     byte[] encode() {
       var out = new RecordOutput().number(offset).event(event);
       if (skipped != 0 || blob.isPresent()) {
@@ -91,6 +95,7 @@ final class Events {
     }
   }
 
+  /** False for a repetition and for a conflict. Only the stored events tell these apart. */
   static boolean follows(Append request, Head head) {
     return request.events().get(0).sequenceNr() > head.highest();
   }
@@ -131,6 +136,8 @@ final class Events {
       MutationBuilder change,
       BiFunction<Integer, Supplier<Mutations>, Staging.Part> toPart) {
     var id = request.persistenceId();
+    // Numbers may be skipped, so only this check shows that the store has lost events which the
+    // caller has seen stored.
     if (request.expectedSequenceNr() != Append.ANY) {
       head.requireHighest(id, request.expectedSequenceNr());
     }
@@ -159,7 +166,12 @@ final class Events {
     return Done.done();
   }
 
-  /** Accepts a request that does not follow the head only if it repeats a successful one. */
+  /**
+   * Accepts a request that does not follow the head only if it repeats a successful one. A client
+   * repeats an append whose reply was lost. The events are compared in full, with their writer, so
+   * that those of another actor do not pass. Timestamps are left out, because the store may have
+   * set them.
+   */
   static Done requireRepetition(Append request, Head head, StoreView view) {
     var keys = new Keys(request.persistenceId());
     Predicate<EventRecord> isStored =
@@ -217,6 +229,7 @@ final class Events {
       this.max = max;
     }
 
+    /** A full page still gets the next event, which tells it that it has more. */
     boolean offer(Stored stored, int size) {
       hasMore |= events.size() >= max || bytes >= PAGE_BYTES || endsPage.test(stored);
       if (!hasMore) {

@@ -18,7 +18,12 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 
-/** Reads one page of a feed: first a stretch of its index, then the records that it refers to. */
+/**
+ * Reads one page of a feed: first a stretch of its index, then the records that it refers to.
+ *
+ * <p>A page must have each entry up to its {@code readTo}, because the reader continues after that
+ * offset. So every limit below ends the page by lowering {@code readTo}; none drops an entry.
+ */
 final class FeedScan {
   /** Also counts the index entries of other slices. */
   static final int MAX_INDEX_ENTRIES = 512;
@@ -44,7 +49,10 @@ final class FeedScan {
   private final StoreView view;
   private final long end;
   private final Map<String, Head> heads = new LinkedHashMap<>();
+
+  /** By offset, which merges the indexes of several names. */
   private final TreeMap<Long, Reference> references = new TreeMap<>();
+
   private final List<Entry> entries = new ArrayList<>();
   private boolean mayHideEvents;
   private long readTo;
@@ -84,7 +92,10 @@ final class FeedScan {
     return new FeedPage(entries, readTo, end, nextBytes);
   }
 
-  /** Adds an entry, or ends the page before it. */
+  /**
+   * Adds an entry, or ends the page before it. The first entry may exceed a small page, so that the
+   * reader advances.
+   */
   private boolean offer(Entry entry) {
     bytes += entry.bytes();
     if (bytes > Math.max(request.maxBytes(), entries.isEmpty() ? FeedPage.MAX_BYTES : 0)) {
@@ -198,7 +209,10 @@ final class FeedScan {
     }
   }
 
-  /** How many further records the page needs if they are like the earlier ones. */
+  /**
+   * How many further records the page needs if they are like the earlier ones. A lookup beyond the
+   * end of the page would be wasted.
+   */
   private int likelyToFit() {
     var room = Math.max(0, request.maxBytes() - bytes);
     return entries.isEmpty() ? 1 : (int) Math.min(MAX_LOOKUPS, 1 + room * entries.size() / bytes);

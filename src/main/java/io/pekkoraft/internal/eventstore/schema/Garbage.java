@@ -14,6 +14,8 @@ final class Garbage {
   private final List<byte[]> keys = new ArrayList<>();
   private int keyBytes;
   private int valueBytes;
+
+  /** Never false again, because the sums only grow. So the accepted records have no gaps. */
   private boolean hasMore;
 
   /**

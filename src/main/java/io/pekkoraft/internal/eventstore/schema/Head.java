@@ -121,7 +121,10 @@ public record Head(
         highest, deletedTo, sequenceNr, erasedAt, firstOffset, revision, exists, mayHaveSnapshots);
   }
 
-  /** An application that uses only the snapshot store has snapshots above {@link #highest}. */
+  /**
+   * An application that uses only the snapshot store has snapshots above {@link #highest}. An
+   * entity that does not exist is unchanged, so a repeated deletion uses up no further number.
+   */
   Head erased(long newestSnapshot) {
     var tombstone = Math.max(highest, newestSnapshot) + 1;
     return exists

@@ -15,7 +15,10 @@ final class IndexScan {
   private final Index index;
   private final String name;
   private long position;
+
+  /** How many offsets the next step tries: a quarter after a failure, double after a success. */
   private long stride = Long.MAX_VALUE;
+
   private boolean isStopped;
 
   IndexScan(StoreView view, Index index, String name, long after) {
@@ -39,6 +42,7 @@ final class IndexScan {
           view.tryScan(
               Keys.indexEntry(index, name, position + 1),
               Keys.indexEntry(index, name, last + 1),
+              // The range can't shrink further, so this step must not give up.
               stride == 1 ? Integer.MAX_VALUE : MAX_SKIPPED,
               (key, value) -> {
                 position = Keys.numberOf(key);

@@ -92,6 +92,9 @@ final class Keys {
     };
   }
 
+  /**
+   * Without the length, the keys of an id could lie between those of another that is its prefix.
+   */
   private byte[] numbered(char kind, long number) {
     return begin(kind, slice, Short.BYTES + id.length + Long.BYTES)
         .putShort((short) id.length)

@@ -17,9 +17,15 @@ public final class MutationBuilder {
   private final long now;
   private final int maxBytes;
 
+  /** What makes the change visible, such as the head. It all goes into the last step. */
   private final Mutations.Builder atomic = Mutations.builder();
+
+  /** The floor until the first offset is taken. */
   private long lastOffset;
+
+  /** What may be written before the last step; null until there is any. */
   private @Nullable Staging staging;
+
   private Optional<Head> head = Optional.empty();
   private FollowUp followUp = FollowUp.NONE;
 
@@ -112,6 +118,10 @@ public final class MutationBuilder {
     return staging;
   }
 
+  /**
+   * An offset numbers the pieces. Offsets are unique, so they never replace those of the record
+   * that readers still see.
+   */
   Blob putBlob(Keys keys, Payload payload) {
     var pieces = Blob.piecesOf(payload);
     if (pieces == 0) {

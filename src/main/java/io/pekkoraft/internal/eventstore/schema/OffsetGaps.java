@@ -68,6 +68,10 @@ public final class OffsetGaps {
     return Mutations.builder().put(Keys.refusedOffset(offset), new byte[0]).build();
   }
 
+  /**
+   * Gaps are sorted with the latest first. Those of one slice don't overlap, so only the first that
+   * begins below the offset can contain it.
+   */
   static boolean contain(StoreView view, long offset) {
     var slice = Offsets.sliceOf(offset);
     var latest = new ArrayList<Gap>();

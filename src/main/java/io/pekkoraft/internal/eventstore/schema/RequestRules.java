@@ -42,13 +42,22 @@ import java.util.function.IntFunction;
 import java.util.function.LongConsumer;
 import org.apache.pekko.Done;
 
-/** Decides the requests. The caller ensures that no other request of the same id is under way. */
+/**
+ * Decides the requests. The caller ensures that no other request of the same id is under way.
+ *
+ * <p>A rule has two halves. The first reads the store, on a reader thread, and returns a {@link
+ * Decision}. The second, that decision, runs in the writer: only there are offsets assigned in the
+ * order of the commits. It reads nothing, so the writer never waits for the disk.
+ */
 public final class RequestRules {
   private static final int MAX_BYTES_PER_READ = 1 << 20;
 
   private RequestRules() {}
 
-  /** Decides a request that needs nothing but the head; empty for the others. */
+  /**
+   * Decides a request that needs nothing but the head; empty for the others. The writer calls it on
+   * its own thread, so a large append, which takes long to measure, is not among them.
+   */
   public static Optional<Decision<?>> decideFromHead(IdRequest<?> request, Head head) {
     if (request instanceof Append append
         && Events.follows(append, head)
@@ -141,6 +150,7 @@ public final class RequestRules {
     public boolean tryScan(
         byte[] from, byte[] to, int maxSkipped, BiPredicate<byte[], byte[]> visitor) {
       var isComplete = view.tryScan(from, to, maxSkipped, metered(visitor));
+      // Passing deleted keys returns no bytes, but takes time.
       bytes += isComplete ? 0 : (long) maxSkipped * from.length;
       return isComplete;
     }
@@ -176,6 +186,7 @@ public final class RequestRules {
     } catch (SequenceConflict | CommandRefused | Overloaded refusal) {
       return new Decided(refusal(refusal), Optional.empty());
     } catch (StoreException diskFailure) {
+      // It says nothing about the request, which another attempt or leader may serve.
       throw diskFailure;
     } catch (RuntimeException e) { // An unreadable record must not fail the requests of other ids.
       return new Decided(

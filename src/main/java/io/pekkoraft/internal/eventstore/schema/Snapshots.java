@@ -39,6 +39,7 @@ final class Snapshots {
     SequenceConflict.requireReached(
         request.persistenceId(), head.highest(), request.requiredSequenceNr());
     var snapshot = request.snapshot();
+    // A save that was delayed must not bring the state of a deleted entity back.
     if (snapshot.sequenceNr() < head.erasedAt()) {
       throw new SequenceConflict(
           "Snapshot "
@@ -79,6 +80,7 @@ final class Snapshots {
       return Optional.empty();
     }
     return newest(new Keys(persistenceId), criteria, view)
+        // Older ones are deleted, but may not be swept yet.
         .filter(stored -> stored.sequenceNr() >= head.erasedAt())
         .map(
             stored ->
@@ -106,6 +108,7 @@ final class Snapshots {
     return found.stream().findFirst();
   }
 
+  /** No head hides the selected snapshots, so the reply waits until all their keys are gone. */
   static Decision<Done> delete(DeleteSnapshots request, StoreView view) {
     var garbage = new Garbage();
     collect(new Keys(request.persistenceId()), request.criteria(), view, garbage);

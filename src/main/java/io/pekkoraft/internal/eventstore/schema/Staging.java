@@ -69,7 +69,10 @@ final class Staging {
     }
   }
 
-  /** Returns the steps of the change. The list encodes a step when it is read. */
+  /**
+   * Returns the steps of the change. The list encodes a step when it is read. A change that fits
+   * one step is atomic by itself, and needs no mark.
+   */
   List<Mutations> stepsEndingWith(Mutations.Builder last) {
     if (bytes + last.size() <= maxStepBytes) {
       add(Part.of(last.build()));
@@ -78,6 +81,7 @@ final class Staging {
     var mark =
         new RecordOutput()
             .list(blobs, (out, blob) -> out.number(blob.number()).number(blob.pieces()));
+    // First, so that no key of the change can be stored without the mark that leads to it.
     parts.add(0, Part.of(Mutations.builder().put(keys.stagingMark(), mark.toArray()).build()));
     add(Part.of(last.delete(keys.stagingMark()).build()));
     var steps = packed();
@@ -127,7 +131,11 @@ final class Staging {
     }
   }
 
-  /** The steps that delete all unfinished changes. A mark goes last, so they may be interrupted. */
+  /**
+   * The steps that delete all unfinished changes. A mark goes last, so they may be interrupted.
+   * They must precede any append, whose head would otherwise make the leftover events and their
+   * index entries visible.
+   */
   static List<Mutations> cleanup(StoreView view) {
     var steps = new ArrayList<Mutations>();
     view.scan(

@@ -79,6 +79,7 @@ final class States {
     var persistenceId = request.persistenceId();
     var state = request.state();
     var old = read(persistenceId, head, view);
+    // The repetition of a write whose reply was lost.
     if (state.revision() == head.revision()
         && old.filter(stored -> stored.writeId() == state.writeId()).isPresent()) {
       return change -> Done.done();
@@ -96,6 +97,7 @@ final class States {
               + " lost.");
     }
     return change -> {
+      // A state has one entry in each index, which moves to the offset of its last change.
       old.ifPresent(stored -> stored.dependentKeys(persistenceId).forEach(change::delete));
       put(request, old, change);
       change.putHead(new Keys(persistenceId), head.existing().withRevision(state.revision()));

@@ -21,6 +21,7 @@ final class Undeletion {
       throw new SequenceConflict(id + " exists. To replace it, delete it first.");
     }
     head.requireHighest(id, request.expectedSequenceNr());
+    // No number is used twice, so an actor from before the deletion still fails at its next write.
     var shift = head.highest();
     var history = request.history();
     var begun = head.continuedAt(shift + history.deletedTo(), shift + history.erasedAt());
@@ -45,6 +46,8 @@ final class Undeletion {
                         shift + it.sequenceNr(), it.timestamp(), it.payload(), it.metadata()));
     var events =
         history.events().stream().map(it -> it.withSequenceNr(shift + it.sequenceNr())).toList();
+    // Each part writes a head, and the last one wins. So each begins with the head that the part
+    // before it leaves.
     var parts = new ArrayList<Decision<Done>>();
     state.ifPresent(it -> parts.add(States.save(new SaveState(id, it), begun, view)));
     snapshot.ifPresent(it -> parts.add(Snapshots.save(new SaveSnapshot(id, it), withState, view)));

@@ -16,6 +16,9 @@ import org.jspecify.annotations.Nullable;
  * The batches of one epoch whose outcome is open. The fence accepts batches only in the order of
  * their numbers, so the committed ones are always a prefix.
  *
+ * <p>The writer therefore knows a batch's number before it proposes the batch, and need not wait
+ * for one commit to send the next. A step is never divided, and steps keep their order.
+ *
  * @param <W> a write that waits for its batch
  */
 final class BatchPipeline<W> {
@@ -26,10 +29,21 @@ final class BatchPipeline<W> {
   static final int BUSY_WRITES = 3;
 
   private final long epoch;
+
+  /** Leaves room in each batch for the last offset, which {@link #send} adds. */
   private final int maxStepBytes;
+
+  /** They will get the numbers after {@link #lastSent}. Only the last one takes further steps. */
   private final Deque<Unsent<W>> unsent = new ArrayDeque<>();
+
+  /** Proposed, and not known to be committed or refused; the oldest first. */
   private final Deque<Sent<W>> sent = new ArrayDeque<>();
+
   private long lastSent;
+
+  /**
+   * At most {@link #lastSent}. Batches are numbered over all epochs, so both begin at the claim.
+   */
   private long lastCommitted;
 
   private static final class Unsent<W> {
@@ -81,6 +95,7 @@ final class BatchPipeline<W> {
   /** Adds a write, which is committed with the last of its steps. */
   void add(W write, List<Mutations> steps, Mutations.Stamp offsets) {
     for (var i = 0; i < steps.size() - 1; i++) {
+      // Reading a step from the list encodes it, so that waits until its batch is proposed.
       var index = i;
       unsent.add(new Unsent<>());
       unsent.getLast().reservedFor = () -> steps.get(index);
@@ -98,6 +113,7 @@ final class BatchPipeline<W> {
       if (batch.reservedFor != null) {
         batch.mutations.addAll(batch.reservedFor.get());
       }
+      // In the same batch as the writes, so that no successor begins below a committed offset.
       if (batch.lastOffset > 0) {
         WriterHandover.putLastOffset(batch.mutations, batch.lastOffset);
       }
@@ -144,6 +160,7 @@ final class BatchPipeline<W> {
     return writes;
   }
 
+  /** Removes and returns the writes that were not proposed, and so have certainly had no effect. */
   List<W> takeUnsent() {
     var writes = new ArrayList<W>();
     while (!unsent.isEmpty()) {

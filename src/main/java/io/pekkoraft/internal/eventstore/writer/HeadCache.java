@@ -5,7 +5,11 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
 
-/** The committed heads of the latest ids. A write to one of them reads nothing from the store. */
+/**
+ * The committed heads of the latest ids. A write to one of them reads nothing from the store. A
+ * cache belongs to one session, in which no other writer changes a head, so no entry has to be
+ * invalidated.
+ */
 final class HeadCache {
   /** An estimate for a head, its entry, and an empty id. */
   private static final int ENTRY_BYTES = 160;

@@ -18,14 +18,25 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The unanswered requests of a group. A request is ready when the one before it for the same
- * persistence id has ended, so it is always decided on committed data.
+ * persistence id has ended, so it is always decided on committed data. The queue outlives the
+ * sessions of its writer, so a request that one of them leaves keeps its place among those of its
+ * id.
  */
 final class JobQueue {
+
+  /** After so many sessions have ended under a request, its client gets the error. */
   private static final int MAX_ATTEMPTS = 3;
+
   private static final Logger LOG = LoggerFactory.getLogger(JobQueue.class);
 
   private final Deque<WriterRequest> ready = new ArrayDeque<>();
+
+  /**
+   * The end of each id's chain of {@link WriterRequest#next}. Only the first of a chain is ready or
+   * under way. An id without requests has no entry.
+   */
   private final Map<String, WriterRequest> lastById = new LinkedHashMap<>();
+
   private final Map<Workload, QueueBudget.Account> accounts;
 
   /** The ids that wait for their turn to sweep. One sweeps at a time, so that writes pass. */
@@ -66,6 +77,7 @@ final class JobQueue {
     if (isSweeping) {
       var id = unswept.iterator().next();
       unswept.remove(id);
+      // Not through offer: a full queue must not refuse the sweep.
       add(new WriterRequest(Sender.LOCAL, new Sweep(id), (done, failure) -> sweepNext()));
     }
   }
@@ -113,6 +125,7 @@ final class JobQueue {
     }
   }
 
+  /** Call it exactly once for each job: it releases the memory, and the next request of the id. */
   void end(WriterRequest job, @Nullable Object result, @Nullable Throwable failure) {
     accounts.get(job.workload).add(-job.bytes);
     if (job.next != null) {

@@ -11,6 +11,8 @@ import java.util.function.Consumer;
  * between them. A snapshot is in no feed, so only its last step needs a place in the order.
  */
 final class LargeSnapshots {
+
+  /** Half of the batches that may be in flight, which leaves the other half to other writes. */
   static final int MAX_UNCOMMITTED = 2;
 
   private final BatchPipeline<?> pipeline;
@@ -47,7 +49,10 @@ final class LargeSnapshots {
     }
   }
 
-  /** Lets nothing pass the snapshots any more, if one of them comes from one of these nodes. */
+  /**
+   * Lets nothing pass the snapshots any more, if one of them comes from one of these nodes.
+   * Otherwise a snapshot of an evicted node could be stored after the fencing.
+   */
   void finishBeforeFencing(List<Long> evicted) {
     while (pending.stream().anyMatch(snapshot -> evicted.contains(snapshot.job().sender.uid()))) {
       finishFirst();

@@ -25,6 +25,8 @@ public final class QueueBudget {
 
   private static final class Pool {
     final long ownBytes;
+
+    /** Negative if the last admitted requests were larger than the room that was left. */
     volatile long spareBytes;
 
     Pool(long bytes, int queues) {

@@ -6,7 +6,10 @@ import java.util.Deque;
 import java.util.List;
 import java.util.function.Consumer;
 
-/** Items that are served together, by few operations at a time. */
+/**
+ * Items that are served together, by few operations at a time. The items that arrive while these
+ * are under way share the next operation, so batches grow with the load and need no timer.
+ */
 final class Stage<T> {
   /** One operation is served while the next is on its way. */
   static final int MIN_IN_FLIGHT = 2;
@@ -30,7 +33,10 @@ final class Stage<T> {
     }
   }
 
-  /** False if the items were drained meanwhile. */
+  /**
+   * Ends the operation that got this very list. Returns false if the items were drained meanwhile:
+   * the result must then be dropped, because they may already be served again.
+   */
   boolean finish(List<T> items) {
     return inFlight.removeIf(started -> started == items);
   }

@@ -10,7 +10,11 @@ import java.util.Map;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 
-/** Decides requests on the threads that read the store, with a queue for each {@link Workload}. */
+/**
+ * Decides requests on the threads that read the store, with a queue for each {@link Workload}. A
+ * decision stays valid while it travels back, because {@link JobQueue} lets no other request of its
+ * id begin meanwhile.
+ */
 final class StoreReads {
   private static final int MAX_JOBS_PER_READ = 32;
 

@@ -39,7 +39,11 @@ final class Watches {
   /** The newest first. */
   private final Deque<Change> changes = new ArrayDeque<>();
 
-  /** The changes above this offset are remembered: none, until a reader asks. */
+  /**
+   * The changes above this offset are remembered: none, until a reader asks. It rises when the
+   * oldest change is dropped. A reader that is further behind learns no topics, and fetches all its
+   * feeds.
+   */
   private long rememberedAfter = Long.MAX_VALUE;
 
   private boolean isTimerSet;
@@ -67,6 +71,7 @@ final class Watches {
     }
   }
 
+  /** One timer serves all watches, so a watch may be held for less than {@link #MAX_HOLD}. */
   void answerAll() {
     isTimerSet = false;
     drain(this::answer);
@@ -115,6 +120,10 @@ final class Watches {
         topicsAfter(watch.after()));
   }
 
+  /**
+   * Empty if a write above the offset may be forgotten. An incomplete list would make readers skip
+   * its entries.
+   */
   private Optional<List<Integer>> topicsAfter(long offset) {
     return offset < Math.min(rememberedAfter, watermark.lastCommitted())
         ? Optional.empty()

@@ -22,6 +22,7 @@ final class Watermark {
   /** How far a new ceiling is ahead. A longer lead saves batches, and delays a successor. */
   static final long LEAD_MICROS = 250_000;
 
+  /** Bounds the memory. A forgotten span only moves the end of a current query further on. */
   private static final int MAX_SPANS = 1024;
 
   private final HybridClock clock;
@@ -32,11 +33,21 @@ final class Watermark {
   /** The floors of the latest committed writes with several offsets, by their last offsets. */
   private final TreeMap<Long, Long> spans = new TreeMap<>();
 
+  /** Above this offset, {@link #spans} is complete. It is itself the end of a write. */
   private long spansKnownAfter;
+
+  /** Of the last write in the pipeline; equal to {@link #lastCommitted} if there is none. */
   private long lastAssigned;
+
+  /** A successor reads it from the store, so promises up to it need no ceiling. */
   private long lastCommitted;
+
+  /** The committed ceiling. A proposed one must not count: its batch may be lost. */
   private long ceiling;
+
+  /** Above {@link #ceiling} exactly while the batch {@link #ceilingBatch} is uncommitted. */
   private long proposedCeiling;
+
   private long ceilingBatch;
 
   Watermark(HybridClock clock, WriterHandover handover) {
@@ -113,9 +124,11 @@ final class Watermark {
     return lastCommitted;
   }
 
+  /** The watermark: the lower of what this writer can keep, and what its successors will keep. */
   long promise() {
     var kept = uncommitted.isEmpty() ? clock.now() : uncommitted.getFirst();
     var promised = Math.min(kept, Math.max(lastCommitted, ceiling));
+    // The next write takes its floor from the clock, and so stays above the promise.
     clock.observe(promised);
     return promised;
   }
@@ -127,6 +140,7 @@ final class Watermark {
    */
   void raiseTo(long offset, ToLongFunction<Mutations> propose) {
     clock.observe(offset);
+    // Up to the last assigned offset, the commits of the writes move the watermark anyway.
     if (offset > Math.max(lastAssigned, ceiling) && proposedCeiling == ceiling) {
       proposedCeiling = Math.max(offset, Offsets.at(Offsets.microsOf(clock.now()) + LEAD_MICROS));
       ceilingBatch = propose.applyAsLong(WriterHandover.raiseCeiling(proposedCeiling));

@@ -77,7 +77,9 @@ final class WriterActor {
   /** The session that has ended last. Its batches may be in doubt. */
   private Optional<WriterSession> ended = Optional.empty();
 
+  /** Numbers this actor's claims, so that the late replies of an abandoned one are recognized. */
   private long lastClaim;
+
   private boolean isFlushQueued;
 
   private WriterActor(WriterSetup setup, WriterMailbox mailbox) {
@@ -140,6 +142,7 @@ final class WriterActor {
                 LeadershipLost.class, lost -> end(session, new NotLeader(Optional.empty()))));
   }
 
+  /** Each reply names its session, so that one that has ended still learns of its batches. */
   private Behavior<WriterMessage> withCommonRules(BehaviorBuilder<WriterMessage> state) {
     return state
         .onMessage(Submit.class, thenFlush(submit -> submit.requests().forEach(jobs::offer)))
@@ -171,6 +174,7 @@ final class WriterActor {
     };
   }
 
+  /** The flush queues behind the messages in the mailbox, so that their writes share a batch. */
   private void requestFlush() {
     if (!isFlushQueued) {
       isFlushQueued = true;
@@ -206,6 +210,7 @@ final class WriterActor {
     return claiming(claim);
   }
 
+  /** No earlier writer can add a batch now, so the handover that is read next stays true. */
   private Behavior<WriterMessage> onClaimed(Claimed claimed) {
     var fence = claimed.fence();
     ended.ifPresent(session -> session.learn(fence));
@@ -343,6 +348,7 @@ final class WriterActor {
 
   // Pauses.
 
+  /** The timer ends a pause whose owner never resumes it. */
   private void onPause(Pause pause) {
     pauses.add(pause);
     undrained.add(pause);
@@ -357,6 +363,7 @@ final class WriterActor {
 
   private Behavior<WriterMessage> flushWithoutSession() {
     isFlushQueued = false;
+    // A batch in doubt may still be committed, so the group is not at rest yet.
     if (ended.filter(WriterSession::isInDoubt).isEmpty()) {
       reportDrained();
     }

@@ -47,15 +47,24 @@ import org.jspecify.annotations.Nullable;
  * write proves this by passing the fence. A read or refusal waits for a linearizable read of the
  * fence that begins after it was decided; one such read confirms many requests. A {@link Load} does
  * not wait.
+ *
+ * <p>Each request that the session has taken is in exactly one place, from which {@link #end} or
+ * {@link #learn} settles it:
+ *
+ * <pre>
+ * jobs ─┬─ head is cached ─┬─▶ Write ───────────▶ pipeline ──────▶ reply after the commit
+ *       ├─▶ reads ─────────┴─▶ Answer, Refusal ─▶ confirmations ─▶ reply
+ *       └─▶ watches                (a Write may first wait in deferred or in snapshots)
+ * </pre>
  */
 final class WriterSession {
 
-  private final long number;
+  private final long epoch;
   private final LocalReplica replica;
   private final WriterMailbox mailbox;
   private final HybridClock clock;
   private final JobQueue jobs;
-  private final BatchPipeline<Write> pipeline;
+  private final BatchPipeline<PendingWrite> pipeline;
 
   private final HeadCache heads;
 
@@ -69,12 +78,27 @@ final class WriterSession {
   private final List<WriterRequest> deferred = new ArrayList<>();
 
   private final IntSupplier activeFormat;
+
+  /**
+   * The newest format that the group has, or that a step in the pipeline begins. It never falls.
+   */
   private int storedFormat;
+
+  /** Whether a backup holds the writes back, so that it copies a prefix of the order. */
   private boolean isPaused;
+
+  /** False until the first write has recorded the {@linkplain OffsetGaps gap} before it. */
   private boolean hasWritten;
+
   private Optional<TimeMark> timeMark;
+
+  /** Null until the session ends. Only requests that had no effect get this error. */
   private @Nullable RaftException endReason;
+
+  /** Compared by identity, because each turn of the writer checks for new evictions. */
   private List<Eviction> knownEvictions = List.of();
+
+  /** Includes the nodes whose fencing is still in the pipeline, so their refusal begins at once. */
   private FencedNodes fenced;
 
   /** The batch that stores {@link #fenced}. No request begins until it is committed. */
@@ -91,7 +115,7 @@ final class WriterSession {
   /**
    * @param floor the offsets of the change are above it
    */
-  private record Change(
+  private record Write(
       Object result,
       MutationBuilder mutations,
       List<Mutations> steps,
@@ -100,8 +124,8 @@ final class WriterSession {
       int format)
       implements Outcome {}
 
-  /** A change that waits for the commit of its batch. */
-  private record Write(
+  /** A write that waits for the commit of its batch. Only then may its head enter the cache. */
+  private record PendingWrite(
       WriterRequest job,
       Object result,
       Optional<Head> head,
@@ -118,7 +142,7 @@ final class WriterSession {
       LocalReplica replica,
       WriterMailbox mailbox,
       JobQueue jobs) {
-    this.number = claimed.epoch();
+    this.epoch = claimed.epoch();
     this.replica = replica;
     this.mailbox = mailbox;
     this.clock = setup.clock();
@@ -163,7 +187,11 @@ final class WriterSession {
     }
   }
 
-  /** Fences the incarnations that are not fenced yet, and returns whether that is committed. */
+  /**
+   * Fences the incarnations that are not fenced yet, and returns whether that is committed. A
+   * recovery must not read before that: a write of the evicted node could be committed after the
+   * read, and the entity's new actor would not know of it.
+   */
   private boolean ensureFenced(List<Long> evicted) {
     if (!fenced.containsAll(evicted)) {
       snapshots.finishBeforeFencing(evicted);
@@ -189,6 +217,8 @@ final class WriterSession {
     }
     while (jobs.hasReady() && ensureFenced(jobs.peekReady().sender.evicted())) {
       var job = jobs.takeReady();
+      // A held watch never touches the fence. So it is not held by a stopped peer, which reports no
+      // loss of leadership, nor for an evicted node, which has to be refused.
       if (job.request.waits()
           && replica.isRunning()
           && !fenced.containsAll(List.of(job.sender.uid()))) {
@@ -202,9 +232,11 @@ final class WriterSession {
     if (mayWrite) {
       snapshots.advance();
     }
+    // A pause waits for the writes that already have offsets, so these still leave.
     if (mayWrite || watermark.hasUncommitted()) {
       pipeline.send(this::propose);
     }
+    // The store gets a batch some time after its commit, so a read names the batch that it needs.
     reads.start(pipeline.lastCommitted());
     confirmations.start(Integer.MAX_VALUE, this::confirm);
   }
@@ -235,10 +267,10 @@ final class WriterSession {
 
   private void execute(WriterRequest job, Decision<?> decision) {
     var outcome = outcomeOf(job, decision);
-    if (outcome instanceof Change change) {
-      write(job, change);
-    } else if (outcome instanceof Answer answer) {
+    if (outcome instanceof Answer answer) {
       answer(job, answer.result());
+    } else if (outcome instanceof Write write) {
+      write(job, write);
     } else {
       refuse(job, ((Refusal) outcome).reason());
     }
@@ -260,17 +292,19 @@ final class WriterSession {
       if (steps.isEmpty()) {
         return new Answer(result);
       }
+      // A deletion passes, because it frees the disk.
       if (job.request instanceof Insertion) {
         requireDiskSpace();
       }
-      return new Change(result, change, steps, floor, time, format);
+      return new Write(result, change, steps, floor, time, format);
     } catch (RuntimeException reason) {
       return new Refusal(reason);
     }
   }
 
   /**
-   * A load is proven by the write that follows it, and a page with all it has asked for is final.
+   * The answer of a deposed writer may be outdated, so it waits for the fence. Two need not wait: a
+   * load is proven by the write that follows it, and a page with all it has asked for is final.
    */
   private void answer(WriterRequest job, Object result) {
     if (job.request instanceof Load
@@ -281,6 +315,7 @@ final class WriterSession {
     }
   }
 
+  /** A refusal waits for the fence too: it may rest on data that another writer has changed. */
   private void refuse(WriterRequest job, RuntimeException reason) {
     if (job.request instanceof Fetch fetch && reason instanceof SequenceConflict) {
       addStep(OffsetGaps.refusal(fetch.seen()));
@@ -288,32 +323,37 @@ final class WriterSession {
     confirmations.waiting.add(new Reply(job, null, reason));
   }
 
-  private void write(WriterRequest job, Change change) {
+  private void write(WriterRequest job, Write write) {
     if (isPaused) {
       deferred.add(job);
       return;
     }
-    beginFormat(change.format());
-    var mutations = change.mutations();
-    LongFunction<Write> endingAt =
-        last -> new Write(job, change.result(), mutations.head(), mutations.followUp(), last);
-    if (job.request instanceof SaveSnapshot && change.steps().size() > 1) {
+    beginFormat(write.format());
+    var mutations = write.mutations();
+    LongFunction<PendingWrite> endingAt =
+        last -> new PendingWrite(job, write.result(), mutations.head(), mutations.followUp(), last);
+    if (job.request instanceof SaveSnapshot && write.steps().size() > 1) {
       // Other writes pass its steps, so it gets its place in the order with the last of them.
       watermark.skipTo(mutations.lastOffset());
       snapshots.add(
           job,
-          change.steps(),
+          write.steps(),
           rest -> {
             var then = clock.time().now();
             var later = watermark.floor(then);
             add(endingAt.apply(Offsets.next(later, job.request.slice())), rest, later, then);
           });
     } else {
-      add(endingAt.apply(mutations.lastOffset()), change.steps(), change.floor(), change.time());
+      add(endingAt.apply(mutations.lastOffset()), write.steps(), write.floor(), write.time());
     }
   }
 
-  private void add(Write write, List<Mutations> steps, long floor, ClusterClock.Moment time) {
+  /**
+   * Gives a write its place in the order. The steps that describe its offsets precede it, because
+   * any prefix of the batches may be all that is committed.
+   */
+  private void add(
+      PendingWrite write, List<Mutations> steps, long floor, ClusterClock.Moment time) {
     if (!hasWritten) {
       hasWritten = true;
       pipeline.addStep(OffsetGaps.step(watermark.lastCommitted(), floor));
@@ -348,9 +388,10 @@ final class WriterSession {
             fence -> new Confirmed(this, replies, fence), cause -> new ReadFailed(this, cause)));
   }
 
+  /** If the epoch is still the current one, it was also when these replies were decided. */
   void onConfirmed(Confirmed confirmed) {
     var fence = confirmed.fence();
-    if (fence.epoch() != number) {
+    if (fence.epoch() != epoch) {
       learn(fence);
     } else if (confirmations.finish(confirmed.replies())) {
       confirmed.replies().forEach(reply -> jobs.end(reply.job(), reply.result(), reply.refusal()));
@@ -366,8 +407,9 @@ final class WriterSession {
             cause -> new BatchFailed(this, batchNumber, cause)));
   }
 
+  /** A refused batch voids all later ones of this epoch, because the fence accepts no gap. */
   void onBatchAnswered(BatchAnswered answered) {
-    if (!answered.fence().contains(number, answered.batch())) {
+    if (!answered.fence().contains(epoch, answered.batch())) {
       end(superseded());
       retry(pipeline.takeSentFrom(answered.batch()));
     }
@@ -389,9 +431,11 @@ final class WriterSession {
   void learn(Fence fence) {
     pipeline.takeCommitted(fence).forEach(this::committed);
     watermark.batchCommitted(pipeline.lastCommitted());
-    if (fence.epoch() > number) {
+    if (fence.epoch() > epoch) {
       end(superseded());
-      if (fence.lastBatchOf(number).isPresent()) {
+      // The fence remembers where this epoch has ended, so the remaining batches will never be
+      // accepted. After too many further claims it does not, and their outcome stays unknown.
+      if (fence.lastBatchOf(epoch).isPresent()) {
         retry(pipeline.takeSentFrom(0));
       } else {
         giveUp();
@@ -399,7 +443,7 @@ final class WriterSession {
     }
   }
 
-  private void committed(Write write) {
+  private void committed(PendingWrite write) {
     cache(write.job(), write.head());
     watermark.committed(write.lastOffset());
     watches.committed((IdRequest<?>) write.job().request, write.lastOffset());
@@ -413,7 +457,10 @@ final class WriterSession {
     }
   }
 
-  /** Stops deciding, and returns the requests that have certainly had no effect to the queue. */
+  /**
+   * Stops deciding, and returns the requests that have certainly had no effect to the queue. The
+   * proposed batches stay, since they may be committed yet.
+   */
   void end(Throwable cause) {
     if (!hasEnded()) {
       endReason = refusalFor(cause);
@@ -457,7 +504,7 @@ final class WriterSession {
     return new NotLeader("Another writer has claimed the group.", Optional.empty());
   }
 
-  private void retry(List<Write> writes) {
+  private void retry(List<PendingWrite> writes) {
     writes.forEach(write -> jobs.retry(write.job(), endReason));
   }
 

@@ -24,6 +24,9 @@ import scala.jdk.javaapi.CollectionConverters;
 /**
  * Serializes and appends the atomic writes of one call to the journal. Only a refusal that every
  * attempt must meet is a rejection, because a rejection promises that nothing was stored.
+ *
+ * <p>Each step starts the next, on whichever thread has completed it, so the fields need no lock.
+ * Every path must reach {@link #end}: the later calls for the id wait for this one.
  */
 final class JournalWrite {
   private final PluginStore store;
@@ -35,7 +38,10 @@ final class JournalWrite {
   private final List<Optional<Exception>> rejections = new ArrayList<>();
   private final List<Serialized> serialized = new ArrayList<>();
 
-  /** The sequence number of the id's last stored event. */
+  /**
+   * The sequence number of the id's last stored event. Each append expects it, so that a second
+   * writer or lost events fail the write.
+   */
   private long stored;
 
   private boolean hasRejected;
@@ -111,6 +117,9 @@ final class JournalWrite {
     return payload;
   }
 
+  /**
+   * A write that can't be serialized is rejected alone. The others are stored around its numbers.
+   */
   private void onSerialized(List<List<Encoding>> encodings) {
     for (var write : encodings) {
       var position = rejections.size();
@@ -144,6 +153,7 @@ final class JournalWrite {
         events.addAll(serialized.get(i).events());
       }
       var last = events.get(events.size() - 1).sequenceNr();
+      // Repeatable, because the client sends it again if the reply is lost.
       var request = new Append(id, stored, events, /* repeatable= */ true);
       BiConsumer<Object, @Nullable Throwable> next =
           (done, failure) -> onAppended(from, to, last, Causes.unwrapped(failure));
@@ -157,7 +167,10 @@ final class JournalWrite {
     }
   }
 
-  /** A range that is too large is halved. */
+  /**
+   * A range that is too large is halved. Its refusal had no effect, so the parts can be sent again.
+   * An atomic write is never divided.
+   */
   private void onAppended(int from, int to, long last, @Nullable Throwable failure) {
     var next = Math.min(to + (to - from), serialized.size());
     if (failure == null) {
@@ -179,6 +192,10 @@ final class JournalWrite {
     hasRejected = true;
   }
 
+  /**
+   * The result completes last, because it lets the id's next call begin. That call must find the
+   * new gap, and no page from before this write.
+   */
   private void end(@Nullable Throwable failure) {
     store.prefetch().discard(id);
     counters.completed(startNanos, failure != null || hasRejected);

@@ -43,6 +43,7 @@ record PagedReplay(
     return consumer.apply(page.events()).thenCompose(done -> continueAfter(range, page));
   }
 
+  /** Each page is read at another moment, so a deletion may come between two of them. */
   private CompletionStage<Void> continueAfter(Replay range, EventPage page) {
     var left = range.max() - page.events().size();
     if (!page.hasMore() || left == 0) {

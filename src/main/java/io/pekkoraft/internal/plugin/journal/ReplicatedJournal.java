@@ -42,6 +42,7 @@ final class ReplicatedJournal extends DirectJournal {
     return store.namespace().qualify(write.persistenceId());
   }
 
+  /** The actor counts on after a rejection, and its next write must not look like a loss. */
   @Override
   protected void onRejected(AtomicWrite rejected) {
     var id = idOf(rejected);
@@ -89,6 +90,7 @@ final class ReplicatedJournal extends DirectJournal {
   @Override
   public Future<Long> doAsyncReadHighestSequenceNr(String localId, long fromSequenceNr) {
     var persistenceId = store.namespace().qualify(localId);
+    // The call may run later, when the journal handles the message of another actor.
     var actor = sender();
     return PluginStore.toScala(
         order.run(

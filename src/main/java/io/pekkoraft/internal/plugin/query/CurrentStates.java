@@ -70,8 +70,10 @@ final class CurrentStates {
                     Optional.of(new Fetch(Slices.firstSliceOf(group, groups), feed, readTo)),
                     this::nextPage))
         .mapConcat(FeedPage::entries)
+        // A state in its first revision was created after the query began, and so was not missed.
         .filter(entry -> entry.number() > 1 && delivered.add(entry.persistenceId()))
         .map(Entry::persistenceId)
+        // Lists all ids before the first load, so that a slow consumer does not prolong the list.
         .grouped(Integer.MAX_VALUE)
         .mapConcat(ids -> ids)
         .mapAsync(1, this::load)

@@ -72,6 +72,7 @@ record FeedEntries(Readers readers, EventClient client, ClusterClock clock, Dura
         : ordered;
   }
 
+  /** The reader is opened when the stream runs, because a source may run many times or never. */
   Source<Entry, NotUsed> of(FeedQuery query) {
     return Source.<List<Entry>, NotUsed>fromMaterializer(
             (materializer, attributes) -> chunks(readers.open(query)))

@@ -81,6 +81,8 @@ public record Feeds(PluginStore store) {
                           return elements(entry, values, start);
                         }));
     if (store.hasAsyncSerializer()) { // Other streams need not read ahead.
+      // A failure stays inside its stage, because mapAsync would fail at once, and drop the earlier
+      // entries that are not ready yet.
       results =
           results.mapAsync(
               ASYNC_DESERIALIZATIONS, result -> result.handle((value, failure) -> result));

@@ -31,6 +31,8 @@ import scala.runtime.BoxedUnit;
 /** The snapshot store plugin {@code pekko-raft.persistence.snapshot-store}. */
 final class ReplicatedSnapshotStore extends SnapshotStore {
   private final PluginStore store;
+
+  /** A load must see the saves and deletions of its id that began before it. */
   private final CallOrder order;
 
   /**
@@ -70,6 +72,7 @@ final class ReplicatedSnapshotStore extends SnapshotStore {
     }
     var persistenceId = store.namespace().qualify(localId);
     var request = new Recover(persistenceId, bounded(criteria, criteria.maxSequenceNr()));
+    // Before the request, so that a write which ends during it discards the page.
     var prefetch = store.prefetch().begin(persistenceId, sender());
     return PluginStore.toScala(
         order
@@ -85,6 +88,7 @@ final class ReplicatedSnapshotStore extends SnapshotStore {
   @Override
   public Future<Void> doSaveAsync(SnapshotMetadata metadata, Object state) {
     var id = store.namespace().qualify(metadata.persistenceId());
+    // A snapshot must not be ahead of events that the store has lost: it would hide the loss.
     var required = store.gaps().requiredAt(id, metadata.sequenceNr());
     // The serializer does not wait for earlier calls, because a classic actor may change its state.
     var snapshot =

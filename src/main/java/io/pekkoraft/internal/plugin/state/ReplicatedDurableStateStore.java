@@ -205,6 +205,7 @@ public final class ReplicatedDurableStateStore
             });
   }
 
+  /** Completes on the executor, because the caller's callbacks may run application code. */
   private <R> CompletionStage<R> run(String persistenceId, Supplier<CompletionStage<R>> call) {
     return order
         .run(persistenceId, call)
@@ -218,6 +219,10 @@ public final class ReplicatedDurableStateStore
     }
   }
 
+  /**
+   * Lets the writer tell the repetition of a write from another write of the same revision. The
+   * upper half names this instance, and the lower half counts its writes.
+   */
   private long newWriteId() {
     return writer << Integer.SIZE | Integer.toUnsignedLong(writes.incrementAndGet());
   }
