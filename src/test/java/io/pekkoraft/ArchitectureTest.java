@@ -249,6 +249,7 @@ class ArchitectureTest {
                       "io.pekkoraft.admin",
                       "io.pekkoraft.protocol",
                       "io.pekkoraft.internal.common.settings",
+                      "io.pekkoraft.internal.common.values",
                       "io.pekkoraft.internal.common.util")
                   .or(resideInAnyPackage(PURE_PACKAGES)));
 

@@ -52,7 +52,7 @@ public final class Evolution<Input, State> {
    * The context of every command. Recording and replay must use the same context, because a handler
    * may compute the state from the log index or the term.
    */
-  private static final CommandContext CONTEXT = new CommandContext(LogIndex.of(1), Term.of(1));
+  private static final CommandContext CONTEXT = CommandContext.of(LogIndex.of(1), Term.of(1));
 
   private static final String INPUT_SUFFIX = ".input";
   private static final String STATE_SUFFIX = ".state";

@@ -36,7 +36,7 @@ final class MonotonicReads {
     private void apply(LogIndex index, Term term, Command<?> command) {
       var before = byIndex.lastEntry().getValue();
       try {
-        var effect = handler.handle(new CommandContext(index, term), before, command);
+        var effect = handler.handle(CommandContext.of(index, term), before, command);
         byIndex.put(index.value(), effect.newState().orElse(before));
       } catch (Exception | AssertionError e) {
         byIndex.put(index.value(), before);

@@ -11,6 +11,7 @@ import io.pekkoraft.admin.LogPosition;
 import io.pekkoraft.admin.RaftEvent;
 import io.pekkoraft.admin.RaftStatus;
 import io.pekkoraft.internal.common.util.Bytes;
+import io.pekkoraft.internal.common.values.RaftStatusValue;
 import io.pekkoraft.internal.raft.persistence.PeerEvent.EntriesAppended;
 import io.pekkoraft.internal.raft.persistence.PeerEvent.GroupJoined;
 import io.pekkoraft.internal.raft.persistence.PeerEvent.LogTruncated;
@@ -423,7 +424,7 @@ final class OracleTrials {
   }
 
   private static RaftStatus status(Term term, LogIndex commit) {
-    return RaftStatus.recovering(P1, "trial")
+    return RaftStatusValue.recovering(P1, "trial")
         .withRole(RaftStatus.Role.FOLLOWER)
         .withTerm(term)
         .withCommitIndex(commit)

@@ -2,26 +2,26 @@ package io.pekkoraft.admin.backup;
 
 import java.time.Instant;
 import java.util.List;
+import org.apache.pekko.annotation.DoNotInherit;
 
-/**
- * Describes a complete backup.
- *
- * @param id is random, and differs between any two backups
- * @param time when the backup began. It has every write that was acknowledged before
- * @param bytes the size of its data files
- * @param location the host and the directory, such as {@code ops-1:/backups/monday}
- * @param eventGroups the number of event groups; 0 if the backup has no entities
- * @param plainGroups the names of its groups that run a {@code StateMachine}
- */
-public record BackupInfo(
-    String id,
-    Instant time,
-    long bytes,
-    String location,
-    int eventGroups,
-    List<String> plainGroups) {
+/** Describes a complete backup. */
+@DoNotInherit
+public interface BackupInfo {
+  /** A random text, which differs between any two backups. */
+  String id();
 
-  public BackupInfo {
-    plainGroups = List.copyOf(plainGroups);
-  }
+  /** When the backup began. It has every write that was acknowledged before. */
+  Instant time();
+
+  /** The size of its data files. */
+  long bytes();
+
+  /** The host and the directory, such as {@code ops-1:/backups/monday}. */
+  String location();
+
+  /** The number of event groups; 0 if the backup has no event store. */
+  int eventGroups();
+
+  /** The names of its groups that run a {@code StateMachine}. */
+  List<String> plainGroups();
 }

@@ -1,9 +1,13 @@
 package io.pekkoraft.admin.backup;
 
-/**
- * How far a backup, a verification or a restore has come.
- *
- * @param bytes the bytes that have been processed
- * @param fraction from 0 to 1. While a backup is made, it is estimated from the groups so far
- */
-public record BackupProgress(long bytes, double fraction) {}
+import org.apache.pekko.annotation.DoNotInherit;
+
+/** How far a backup, a verification or a restore has come. */
+@DoNotInherit
+public interface BackupProgress {
+  /** The number of bytes that have been processed. */
+  long bytes();
+
+  /** From 0 to 1. While a backup is made, it is estimated from the groups so far. */
+  double fraction();
+}

@@ -1,23 +1,25 @@
 package io.pekkoraft.admin.backup;
 
 import io.pekkoraft.PeerId;
-import java.util.Collections;
 import java.util.List;
 import java.util.Map;
-import java.util.TreeMap;
+import org.apache.pekko.annotation.DoNotInherit;
 
-/**
- * The cluster that a restore has founded. Configure its nodes accordingly.
- *
- * @param groups the value for {@code pekko-raft.event-store.groups}; 0 without entities
- * @param replicas the value for {@code pekko-raft.event-store.replicas}; 0 without entities
- * @param cluster whether the entities must run on Pekko Cluster, or must run without it
- * @param peers the peers of each plain group, in the order of the directories
- */
-public record RestoreResult(
-    BackupInfo backup, int groups, int replicas, boolean cluster, Map<String, List<PeerId>> peers) {
+/** The cluster that a restore has founded. Configure its nodes accordingly. */
+@DoNotInherit
+public interface RestoreResult {
+  /** The backup that was restored. */
+  BackupInfo backup();
 
-  public RestoreResult {
-    peers = Collections.unmodifiableMap(new TreeMap<>(peers));
-  }
+  /** The value for {@code pekko-raft.event-store.groups}; 0 without an event store. */
+  int groups();
+
+  /** The value for {@code pekko-raft.event-store.replicas}; 0 without an event store. */
+  int replicas();
+
+  /** Whether the event store must run on Pekko Cluster, or must run without it. */
+  boolean cluster();
+
+  /** The peers of each plain group by its name, in the order of the directories. */
+  Map<String, List<PeerId>> peers();
 }

@@ -4,36 +4,42 @@ import io.pekkoraft.PeerId;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
-import org.apache.pekko.annotation.InternalApi;
 
 /**
  * The cluster that a restore founds. Create it with {@link #of}; whatever is not set is taken from
  * the backup.
  *
- * @param directories one data directory ({@code pekko-raft.data-dir}) for each node
- * @param groups see {@link #withGroups}
- * @param replicas see {@link #withReplicas}
- * @param cluster see {@link #withCluster}
- * @param peers see {@link #withPeers}
+ * <pre>{@code
+ * RestoreTarget.of(List.of(Path.of("n1"), Path.of("n2"), Path.of("n3"))).withReplicas(3)
+ * }</pre>
  */
-public record RestoreTarget(
-    List<Path> directories,
-    Optional<Integer> groups,
-    Optional<Integer> replicas,
-    Optional<Boolean> cluster,
-    List<PeerId> peers) {
+public final class RestoreTarget {
+  private final List<Path> directories;
+  private final Optional<Integer> groups;
+  private final Optional<Integer> replicas;
+  private final Optional<Boolean> cluster;
+  private final List<PeerId> peers;
 
-  @InternalApi
-  public RestoreTarget {
-    directories = List.copyOf(directories);
-    peers = List.copyOf(peers);
+  private RestoreTarget(
+      List<Path> directories,
+      Optional<Integer> groups,
+      Optional<Integer> replicas,
+      Optional<Boolean> cluster,
+      List<PeerId> peers) {
+    this.directories = List.copyOf(directories);
+    this.groups = groups;
+    this.replicas = replicas;
+    this.cluster = cluster;
+    this.peers = List.copyOf(peers);
     if (directories.isEmpty()) {
       throw new IllegalArgumentException("directories must not be empty");
     }
   }
 
   /**
-   * @param directories one data directory for each node; each must be new or empty
+   * A cluster with one node for each directory.
+   *
+   * @param directories the values of {@code pekko-raft.data-dir}; each must be new or empty
    * @throws IllegalArgumentException if the list is empty
    */
   public static RestoreTarget of(List<Path> directories) {
@@ -56,8 +62,8 @@ public record RestoreTarget(
   }
 
   /**
-   * Sets whether the entities will run on Pekko Cluster, or with one replica in one actor system.
-   * Several directories are always a cluster.
+   * Sets whether the event store will run on Pekko Cluster, or with one replica in one actor
+   * system. Several directories are always a cluster.
    */
   public RestoreTarget withCluster(boolean isCluster) {
     return new RestoreTarget(directories, groups, replicas, Optional.of(isCluster), peers);
@@ -69,5 +75,30 @@ public record RestoreTarget(
    */
   public RestoreTarget withPeers(List<PeerId> ids) {
     return new RestoreTarget(directories, groups, replicas, cluster, ids);
+  }
+
+  /** The data directory of each node. */
+  public List<Path> directories() {
+    return directories;
+  }
+
+  /** The value of {@link #withGroups}; empty if it is not set. */
+  public Optional<Integer> groups() {
+    return groups;
+  }
+
+  /** The value of {@link #withReplicas}; empty if it is not set. */
+  public Optional<Integer> replicas() {
+    return replicas;
+  }
+
+  /** The value of {@link #withCluster}; empty if it is not set. */
+  public Optional<Boolean> cluster() {
+    return cluster;
+  }
+
+  /** The value of {@link #withPeers}; empty if it is not set. */
+  public List<PeerId> peers() {
+    return peers;
   }
 }

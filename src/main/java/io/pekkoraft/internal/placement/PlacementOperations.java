@@ -5,6 +5,9 @@ import io.pekkoraft.admin.PlacementStatus.State;
 import io.pekkoraft.admin.RaftStatus;
 import io.pekkoraft.internal.common.util.Ask;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
+import io.pekkoraft.internal.common.values.PlacementStatusValue;
+import io.pekkoraft.internal.common.values.PlacementStatusValue.DataDirValue;
+import io.pekkoraft.internal.common.values.PlacementStatusValue.MoveValue;
 import io.pekkoraft.internal.placement.driver.GroupClients;
 import io.pekkoraft.internal.placement.driver.PlacementGroup;
 import io.pekkoraft.internal.placement.node.PlacementActor;
@@ -94,7 +97,7 @@ public final class PlacementOperations {
         .toCompletableFuture()
         .thenApply(
             peer ->
-                new PlacementStatus.Move(
+                new MoveValue(
                     move.group(),
                     nodeNameOf(table, move.from()),
                     nodeNameOf(table, move.to()),
@@ -132,7 +135,7 @@ public final class PlacementOperations {
     var isBalanced =
         PlacementRules.isBalanced(table, leaderCounts.keySet(), leaders)
             && PlacementRules.areLeadersBalanced(table, leaders);
-    return new PlacementStatus(
+    return new PlacementStatusValue(
         table.version(),
         table.paused(),
         table.replicas(),
@@ -158,7 +161,7 @@ public final class PlacementOperations {
       PlacementTable table, int number, Map<String, Integer> leaderCounts) {
     var dataDir = table.dataDirs().get(number);
     var groups = table.groupsOn(number);
-    return new PlacementStatus.DataDir(
+    return new DataDirValue(
         dataDir.node(),
         PlacementTable.peerOn(number).value(),
         stateOf(dataDir, groups, leaderCounts),

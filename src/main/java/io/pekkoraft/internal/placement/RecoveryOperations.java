@@ -4,6 +4,8 @@ import io.pekkoraft.PeerId;
 import io.pekkoraft.admin.LogPosition;
 import io.pekkoraft.admin.RaftStatus;
 import io.pekkoraft.admin.RecoveryPlan;
+import io.pekkoraft.internal.common.values.RecoveryPlanValue;
+import io.pekkoraft.internal.common.values.RecoveryPlanValue.GroupValue;
 import io.pekkoraft.internal.placement.driver.GroupClients;
 import io.pekkoraft.internal.placement.driver.PlacementGroup;
 import io.pekkoraft.internal.placement.node.PlacementView;
@@ -208,9 +210,9 @@ public final class RecoveryOperations {
     var table = recovery.table();
     var groups =
         recovery.choices().stream()
-            .map(
+            .<RecoveryPlan.Group>map(
                 choice ->
-                    new RecoveryPlan.Group(
+                    new GroupValue(
                         choice.group(),
                         table.dataDirs().get(choice.founder()).node(),
                         choice
@@ -227,7 +229,7 @@ public final class RecoveryOperations {
             + groups.stream()
                 .map(it -> List.of(it.name(), it.node(), it.last(), it.damaged()))
                 .toList();
-    return new RecoveryPlan(
+    return new RecoveryPlanValue(
         UUID.nameUUIDFromBytes(content.getBytes(StandardCharsets.UTF_8)).toString(),
         names(table, recovery.lost()),
         groups);

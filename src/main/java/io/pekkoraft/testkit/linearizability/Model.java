@@ -15,7 +15,7 @@ import java.util.Optional;
  * The sequential specification of a linearizability check: runs single requests on a state machine.
  */
 final class Model<S> {
-  private static final CommandContext CONTEXT = new CommandContext(LogIndex.ZERO, Term.ZERO);
+  private static final CommandContext CONTEXT = CommandContext.of(LogIndex.ZERO, Term.ZERO);
 
   private final S emptyState;
   private final CommandHandler<S> commands;

@@ -207,8 +207,13 @@ final class BackupCommand {
 
     @Override
     public void run() {
-      var target =
-          new RestoreTarget(targets, groups, replicas, Optional.ofNullable(isCluster), peers);
+      var target = RestoreTarget.of(targets).withPeers(peers);
+      target = groups.map(target::withGroups).orElse(target);
+      target = replicas.map(target::withReplicas).orElse(target);
+      restore(isCluster == null ? target : target.withCluster(isCluster));
+    }
+
+    private void restore(RestoreTarget target) {
       if (time != null && offset != null) {
         throw new CommandException(ExitCode.USAGE, "Give either --time or --offset, not both.");
       } else if (isArchive()) {

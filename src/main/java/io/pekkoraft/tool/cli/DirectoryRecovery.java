@@ -1,4 +1,6 @@
 package io.pekkoraft.tool.cli;
+import io.pekkoraft.internal.common.values.RecoveryPlanValue.GroupValue;
+import io.pekkoraft.internal.common.values.RecoveryPlanValue;
 
 import io.pekkoraft.Term;
 import io.pekkoraft.admin.LogPosition;
@@ -214,13 +216,13 @@ final class DirectoryRecovery {
   }
 
   private static RecoveryPlan.Group row(PeerName name, LogPosition last, boolean hasLostData) {
-    return new RecoveryPlan.Group(
+    return new GroupValue(
         name.group(), name.peer(), Optional.of(last), Optional.empty(), hasLostData);
   }
 
   /** It needs no id, because the lock of the directory keeps it from becoming outdated. */
   private static RecoveryPlan planOf(Stream<RecoveryPlan.Group> rows) {
-    return new RecoveryPlan("", List.of(), rows.toList());
+    return new RecoveryPlanValue("", List.of(), rows.toList());
   }
 
   private RecoveryPlan requireOnePeerPerGroup(RecoveryPlan plan) {

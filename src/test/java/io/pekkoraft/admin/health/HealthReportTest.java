@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.admin.Configuration;
-import io.pekkoraft.admin.RaftStatus;
 import io.pekkoraft.admin.RaftStatus.Role;
 import io.pekkoraft.admin.VersionedConfiguration;
+import io.pekkoraft.internal.common.values.RaftStatusValue;
 import io.pekkoraft.internal.group.LocalPeerStatus;
 import java.util.List;
 import java.util.Optional;
@@ -30,7 +30,7 @@ class HealthReportTest {
         "kv",
         id,
         Optional.of(
-            RaftStatus.recovering(id, "kv")
+            RaftStatusValue.recovering(id, "kv")
                 .withRole(role)
                 .withLeader(Optional.ofNullable(leader).map(PeerId::of))
                 .withLastApplied(LogIndex.of(1))
@@ -86,7 +86,9 @@ class HealthReportTest {
     return new LocalPeerStatus.PeerReport(
         peerReport.group(),
         peerReport.peer(),
-        peerReport.status().map(status -> status.withCatchUpTarget(LogIndex.of(900))),
+        peerReport
+            .status()
+            .map(status -> ((RaftStatusValue) status).withCatchUpTarget(LogIndex.of(900))),
         peerReport.failure(),
         peerReport.hasQuorum());
   }
@@ -179,10 +181,14 @@ class HealthReportTest {
     assertThat(report.problems()).hasSize(HealthReport.MAX_PROBLEMS);
   }
 
-  private static LocalPeerStatus.PeerReport followerWith(UnaryOperator<RaftStatus> change) {
+  private static LocalPeerStatus.PeerReport followerWith(UnaryOperator<RaftStatusValue> change) {
     var report = followerOf("p2");
     return new LocalPeerStatus.PeerReport(
-        report.group(), report.peer(), report.status().map(change), report.failure(), true);
+        report.group(),
+        report.peer(),
+        report.status().map(RaftStatusValue.class::cast).map(change),
+        report.failure(),
+        true);
   }
 
   @Test

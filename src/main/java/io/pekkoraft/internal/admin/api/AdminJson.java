@@ -23,6 +23,7 @@ import io.pekkoraft.admin.ClusterStatus;
 import io.pekkoraft.admin.GroupId;
 import io.pekkoraft.admin.NodeInfo;
 import io.pekkoraft.admin.PlacementStatus;
+import io.pekkoraft.internal.common.values.ValueModule;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -47,7 +48,7 @@ public final class AdminJson {
   /** The configuration of this class, for a mapper with further rules. */
   public static JsonMapper.Builder builder() {
     return JsonMapper.builder()
-        .addModules(new Jdk8Module(), new Scalars())
+        .addModules(new Jdk8Module(), new Scalars(), new ValueModule())
         .addMixIn(ClusterStatus.class, StatusMixIn.class)
         .addMixIn(ClusterStatus.Node.class, StatusMixIn.class)
         .addMixIn(ClusterStatus.Group.class, StatusMixIn.class)

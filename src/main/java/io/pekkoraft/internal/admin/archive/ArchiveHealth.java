@@ -1,6 +1,7 @@
 package io.pekkoraft.internal.admin.archive;
 
 import io.pekkoraft.admin.backup.ArchiveStatus;
+import io.pekkoraft.internal.common.values.ArchiveStatusValue;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
@@ -37,7 +38,7 @@ final class ArchiveHealth {
                             Duration.between(it, times.now()),
                             archiver.orElseThrow().standstill())))
             .orElse(times.uptime());
-    return new ArchiveStatus(
+    return new ArchiveStatusValue(
         location,
         newest,
         age.truncatedTo(ChronoUnit.MILLIS),

@@ -3,6 +3,7 @@ package io.pekkoraft.internal.admin.archive;
 import io.pekkoraft.admin.backup.BackupProgress;
 import io.pekkoraft.admin.backup.RestorableRange;
 import io.pekkoraft.internal.admin.api.ArchiveApi;
+import io.pekkoraft.internal.common.values.BackupProgressValue;
 import io.pekkoraft.internal.eventstore.EventRequest.Describe;
 import io.pekkoraft.internal.eventstore.client.EventClient;
 import io.pekkoraft.internal.eventstore.schema.EntityCopy;
@@ -41,7 +42,7 @@ public final class ArchiveReads {
   private static final class Read {
     final Object key;
     final CompletableFuture<Object> result = new CompletableFuture<>();
-    volatile BackupProgress progress = new BackupProgress(0, 0);
+    volatile BackupProgress progress = new BackupProgressValue(0, 0);
     int requests;
 
     Read(Object key) {

@@ -4,6 +4,7 @@ import io.pekkoraft.admin.backup.BackupException;
 import io.pekkoraft.admin.backup.BackupProgress;
 import io.pekkoraft.admin.backup.RestorableRange;
 import io.pekkoraft.internal.admin.backup.BackupDirectory;
+import io.pekkoraft.internal.common.values.BackupProgressValue;
 import io.pekkoraft.internal.eventstore.Offsets;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -328,7 +329,7 @@ public final class Catalog {
         LongConsumer read =
             bytes ->
                 progress.accept(
-                    new BackupProgress(
+                    new BackupProgressValue(
                         done.addAndGet(bytes), share + (done.get() - before) / total));
         steps.verifyBase(read);
         while (steps.applyNext((group, changes) -> {}, read)) {}
@@ -342,7 +343,7 @@ public final class Catalog {
     if (expired.isEmpty()) {
       toEnd();
     }
-    progress.accept(new BackupProgress(done.get(), 1));
+    progress.accept(new BackupProgressValue(done.get(), 1));
     return expired.isEmpty() ? ranges() : archive.catalog().ranges();
   }
 }

@@ -1,8 +1,8 @@
 package io.pekkoraft.internal.admin.archive;
 
 import io.pekkoraft.admin.backup.BackupException;
-import io.pekkoraft.admin.backup.RestoreDrill;
 import io.pekkoraft.internal.common.util.ClusterClock;
+import io.pekkoraft.internal.common.values.RestoreDrillValue;
 import io.pekkoraft.internal.eventstore.replica.BatchPosition;
 import java.time.Instant;
 import java.util.List;
@@ -109,7 +109,7 @@ final class Drill {
             .map(BackupException::getMessage)
             .or(() -> comparison.get().differences().stream().findFirst().map(this::describe));
     var result =
-        new RestoreDrill(
+        new RestoreDrillValue(
             Instant.ofEpochMilli(clock.steadyMicros() / 1000), failure, comparison.get().share());
     failure.ifPresentOrElse(
         reason -> LOG.error("The restore drill has failed. {}", reason),

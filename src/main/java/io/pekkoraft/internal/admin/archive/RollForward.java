@@ -8,6 +8,7 @@ import io.pekkoraft.internal.admin.api.AdminJson;
 import io.pekkoraft.internal.admin.backup.BackupDirectory;
 import io.pekkoraft.internal.admin.backup.Increments;
 import io.pekkoraft.internal.common.util.Slices;
+import io.pekkoraft.internal.common.values.BackupProgressValue;
 import io.pekkoraft.internal.eventstore.replica.BatchPosition;
 import io.pekkoraft.internal.eventstore.replica.Mutations;
 import io.pekkoraft.internal.eventstore.schema.EntityCopy;
@@ -124,7 +125,8 @@ public final class RollForward implements Increments {
     var done = new AtomicLong();
     LongConsumer read =
         size ->
-            progress.accept(new BackupProgress(done.addAndGet(size), (double) done.get() / total));
+            progress.accept(
+                new BackupProgressValue(done.addAndGet(size), (double) done.get() / total));
     var copy = new EntityCopy(persistenceId, maxBytes);
     readBase(backup -> backup.verifyGroup(own));
     readPages(

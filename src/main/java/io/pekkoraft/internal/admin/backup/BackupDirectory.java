@@ -10,6 +10,7 @@ import io.pekkoraft.internal.admin.objectstore.DirectoryStore;
 import io.pekkoraft.internal.admin.objectstore.ObjectStore;
 import io.pekkoraft.internal.common.util.Bytes;
 import io.pekkoraft.internal.common.util.Sha256;
+import io.pekkoraft.internal.common.values.BackupProgressValue;
 import io.pekkoraft.internal.eventstore.replica.Mutations;
 import java.io.BufferedInputStream;
 import java.io.ByteArrayOutputStream;
@@ -185,7 +186,8 @@ public final class BackupDirectory {
     var done = new AtomicLong();
     verifyFiles(
         size ->
-            progress.accept(new BackupProgress(done.addAndGet(size), (double) done.get() / bytes)));
+            progress.accept(
+                new BackupProgressValue(done.addAndGet(size), (double) done.get() / bytes)));
     return info();
   }
 

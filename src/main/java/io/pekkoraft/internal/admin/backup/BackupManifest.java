@@ -10,6 +10,7 @@ import io.pekkoraft.internal.admin.api.AdminJson;
 import io.pekkoraft.internal.common.util.FormatVersions;
 import io.pekkoraft.internal.common.util.NameRule;
 import io.pekkoraft.internal.common.util.Slices;
+import io.pekkoraft.internal.common.values.BackupInfoValue;
 import io.pekkoraft.internal.placement.Placement;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
@@ -88,7 +89,7 @@ record BackupManifest(
   }
 
   BackupInfo describe(String location, long bytes) {
-    return new BackupInfo(
+    return new BackupInfoValue(
         id,
         Instant.parse(time),
         bytes,

@@ -8,6 +8,7 @@ import io.pekkoraft.internal.admin.objectstore.DirectoryStore;
 import io.pekkoraft.internal.common.files.DataDirectory;
 import io.pekkoraft.internal.common.util.Bytes;
 import io.pekkoraft.internal.common.util.Throttle;
+import io.pekkoraft.internal.common.values.BackupProgressValue;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -120,7 +121,7 @@ public final class BackupWriter {
     written.add(directory.resolve(BackupDirectory.CHECKSUMS));
     files.keySet().forEach(name -> written.add(directory.resolve(name)));
     BackupDirectory.write(store, "", files, throttle);
-    progress.accept(new BackupProgress(bytes, 1));
+    progress.accept(new BackupProgressValue(bytes, 1));
     return manifest.describe(directory, bytes);
   }
 
@@ -134,7 +135,7 @@ public final class BackupWriter {
               bytes += frame.content().size();
               var fraction =
                   fractionOf(manifest, file, fileBytes.addAndGet(frame.content().size()));
-              progress.accept(new BackupProgress(bytes, fraction));
+              progress.accept(new BackupProgressValue(bytes, fraction));
               return frame.content();
             })
         .iterator();

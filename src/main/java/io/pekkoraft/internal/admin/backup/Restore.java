@@ -8,6 +8,8 @@ import io.pekkoraft.admin.backup.RestoreTarget;
 import io.pekkoraft.internal.common.files.DataDirectory;
 import io.pekkoraft.internal.common.files.FormatMarker;
 import io.pekkoraft.internal.common.util.Causes;
+import io.pekkoraft.internal.common.values.BackupInfoValue;
+import io.pekkoraft.internal.common.values.BackupProgressValue;
 import io.pekkoraft.internal.group.NewGroup;
 import io.pekkoraft.internal.group.OfflineNode;
 import java.io.IOException;
@@ -54,7 +56,7 @@ public final class Restore {
 
   private static BackupInfo describe(Increments increments) {
     var base = increments.base().info();
-    return new BackupInfo(
+    return new BackupInfoValue(
         base.id(),
         increments.time(),
         base.bytes() + increments.bytes(),
@@ -155,13 +157,14 @@ public final class Restore {
     var done = new AtomicLong();
     LongConsumer read =
         bytes ->
-            progress.accept(new BackupProgress(0, VERIFICATION * done.addAndGet(bytes) / total));
+            progress.accept(
+                new BackupProgressValue(0, VERIFICATION * done.addAndGet(bytes) / total));
     increments.ifPresentOrElse(it -> it.verifyBase(read), () -> backup.verifyFiles(read));
   }
 
   private BackupProgress progressAt(long bytes) {
     var share = (double) bytes / Math.max(1, plan.backup().bytes());
-    return new BackupProgress(bytes, VERIFICATION + (1 - VERIFICATION) * share);
+    return new BackupProgressValue(bytes, VERIFICATION + (1 - VERIFICATION) * share);
   }
 
   private void write(List<Path> directories, LongConsumer progress) throws IOException {

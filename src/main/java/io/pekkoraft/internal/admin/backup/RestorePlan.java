@@ -7,6 +7,7 @@ import io.pekkoraft.admin.backup.BackupInfo;
 import io.pekkoraft.admin.backup.RestoreResult;
 import io.pekkoraft.admin.backup.RestoreTarget;
 import io.pekkoraft.internal.common.util.Slices;
+import io.pekkoraft.internal.common.values.RestoreResultValue;
 import io.pekkoraft.internal.placement.plan.PlacementRules;
 import java.util.List;
 import java.util.Set;
@@ -32,7 +33,7 @@ final class RestorePlan {
       require(
           target.groups().isEmpty() && target.replicas().isEmpty(),
           "The backup has no entities, so no number of groups or replicas can be set.");
-      return new RestoreResult(backup, 0, 0, false, peers);
+      return new RestoreResultValue(backup, 0, 0, false, peers);
     }
     var nodes = target.directories().size();
     boolean isCluster = target.cluster().orElse(nodes > 1 || manifest.cluster());
@@ -47,7 +48,7 @@ final class RestorePlan {
     require(
         replicas >= 1 && replicas <= maxReplicas,
         "The number of replicas must be from 1 to " + maxReplicas + ", but was " + replicas + ".");
-    return new RestoreResult(backup, groups, replicas, isCluster, peers);
+    return new RestoreResultValue(backup, groups, replicas, isCluster, peers);
   }
 
   private static List<PeerId> peersOf(BackupManifest.PlainGroup group, RestoreTarget target) {

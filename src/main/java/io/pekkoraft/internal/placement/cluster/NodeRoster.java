@@ -2,6 +2,8 @@ package io.pekkoraft.internal.placement.cluster;
 
 import io.pekkoraft.admin.NodeInfo;
 import io.pekkoraft.admin.NodeInfo.Membership;
+import io.pekkoraft.internal.common.values.NodeInfoValue;
+import io.pekkoraft.internal.common.values.NodeInfoValue.EvictionValue;
 import io.pekkoraft.internal.placement.cluster.PekkoCluster.ClusterMember;
 import io.pekkoraft.internal.placement.gossip.NodeDirectory;
 import io.pekkoraft.internal.placement.gossip.NodeReport;
@@ -148,15 +150,15 @@ public final class NodeRoster {
   private NodeInfo describe(
       Sighting node, Membership membership, PlacementTable table, Instant now) {
     var before = Optional.ofNullable(entries.get(node.label().name())).map(Entry::info);
-    var eviction =
+    Optional<NodeInfo.Eviction> eviction =
         table.evictions().stream()
             .filter(it -> it.node().address().equals(node.address().toString()))
             .reduce((older, newer) -> newer)
             .map(
                 it ->
-                    new NodeInfo.Eviction(
+                    new EvictionValue(
                         Instant.ofEpochMilli(it.timeMillis()), it.reason().description()));
-    return new NodeInfo(
+    return new NodeInfoValue(
         hostAndPort(node.address()),
         membership,
         node.label().version(),

@@ -4,10 +4,11 @@ import io.pekkoraft.LogIndex;
 import io.pekkoraft.admin.Diagnostic;
 import io.pekkoraft.admin.Explanation;
 import io.pekkoraft.admin.RaftStatus;
+import io.pekkoraft.internal.common.values.RaftStatusValue;
 import io.pekkoraft.internal.raft.peer.Peer;
 import io.pekkoraft.internal.raft.peer.PeerState;
-import io.pekkoraft.internal.raft.rules.diagnosis.Diagnosis;
 import io.pekkoraft.internal.raft.protocol.PeerDetails;
+import io.pekkoraft.internal.raft.rules.diagnosis.Diagnosis;
 import io.pekkoraft.internal.raft.rules.diagnosis.PeerFacts;
 import io.pekkoraft.internal.raft.rules.snapshot.SnapshotMeta;
 import java.util.ArrayList;
@@ -22,7 +23,7 @@ import java.util.stream.LongStream;
 record PeerInspector(Peer peer, PeerState state, RoleTransitions transitions, Role role) {
   RaftStatus status() {
     var log = state.log();
-    return new RaftStatus(
+    return new RaftStatusValue(
         state.id(),
         state.group(),
         role.name(),

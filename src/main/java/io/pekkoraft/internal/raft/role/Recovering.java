@@ -9,6 +9,7 @@ import io.pekkoraft.admin.Diagnostic;
 import io.pekkoraft.admin.Explanation;
 import io.pekkoraft.admin.RaftStatus;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
+import io.pekkoraft.internal.common.values.RaftStatusValue;
 import io.pekkoraft.internal.raft.peer.Peer;
 import io.pekkoraft.internal.raft.peer.PeerSetup;
 import io.pekkoraft.internal.raft.peer.RaftEventLog;
@@ -244,7 +245,7 @@ public final class Recovering extends AbstractBehavior<RaftMessage> {
   }
 
   private RaftStatus status() {
-    var recovering = RaftStatus.recovering(setup.id(), setup.group());
+    var recovering = RaftStatusValue.recovering(setup.id(), setup.group());
     return formation
         .map(
             it ->

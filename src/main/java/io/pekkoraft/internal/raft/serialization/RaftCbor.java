@@ -29,6 +29,7 @@ import io.pekkoraft.admin.Incarnation;
 import io.pekkoraft.internal.common.util.Bytes;
 import io.pekkoraft.internal.common.util.CborFormat;
 import io.pekkoraft.internal.common.util.PrintableText;
+import io.pekkoraft.internal.common.values.ValueModule;
 import io.pekkoraft.internal.raft.rules.log.EntryBatch;
 import io.pekkoraft.internal.raft.rules.membership.ConfigurationFormat;
 import java.io.IOException;
@@ -70,6 +71,7 @@ public final class RaftCbor {
     var mapper =
         mapper()
             .registerModule(new JavaTimeModule())
+            .registerModule(new ValueModule())
             .setVisibility(PropertyAccessor.IS_GETTER, Visibility.NONE);
     mapper.configOverride(List.class).setSetterInfo(JsonSetter.Value.forContentNulls(Nulls.FAIL));
     return mapper;

@@ -26,6 +26,7 @@ import io.pekkoraft.admin.RaftStatus;
 import io.pekkoraft.admin.VersionedConfiguration;
 import io.pekkoraft.internal.common.util.Bytes;
 import io.pekkoraft.internal.common.util.PrintableText;
+import io.pekkoraft.internal.common.values.RaftStatusValue;
 import io.pekkoraft.internal.raft.serialization.PekkoCommandCodec;
 import io.pekkoraft.internal.raft.serialization.RaftCbor;
 import io.pekkoraft.protocol.ClientMessage;
@@ -80,7 +81,7 @@ public final class ClientMessageFormat {
           Map.entry("versioned-configuration", VersionedConfiguration.class),
           Map.entry("raft-exception", SerializedRaftException.class),
           Map.entry("explanation", Explanation.class),
-          Map.entry("raft-status", RaftStatus.class));
+          Map.entry("raft-status", RaftStatusValue.class));
 
   /** The type names of replies that carry a state machine's result. */
   private static final Set<String> RESULT_TYPE_NAMES = Set.of("result", "result-with-index");

@@ -16,6 +16,8 @@ import io.pekkoraft.admin.RaftStatus.Role;
 import io.pekkoraft.admin.VersionedConfiguration;
 import io.pekkoraft.internal.admin.api.EntityApi.EventView;
 import io.pekkoraft.internal.admin.api.GroupApi.PeerStatus;
+import io.pekkoraft.internal.common.values.RaftStatusValue;
+import io.pekkoraft.internal.common.values.RaftStatusValue.FollowerValue;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
@@ -28,7 +30,7 @@ class AdminJsonTest {
   @Test
   @DisplayName("the status of a leader contains the replication progress of each follower")
   void leader() throws Exception {
-    var p2 = new FollowerStatus(LogIndex.of(7), LogIndex.of(9), State.REPLICATE);
+    var p2 = new FollowerValue(LogIndex.of(7), LogIndex.of(9), State.REPLICATE);
     var status = status(Role.LEADER, Optional.of(PeerId.of("p1")), Map.of(PeerId.of("p2"), p2));
     assertThat(AdminJson.tree(PeerStatus.of(status)))
         .hasToString(
@@ -105,7 +107,7 @@ class AdminJsonTest {
 
   private static RaftStatus status(
       Role role, Optional<PeerId> leader, Map<PeerId, FollowerStatus> followers) {
-    return RaftStatus.recovering(PeerId.of("p1"), "kv")
+    return RaftStatusValue.recovering(PeerId.of("p1"), "kv")
         .withRole(role)
         .withTerm(Term.of(3))
         .withLeader(leader)

@@ -8,6 +8,7 @@ import io.pekkoraft.PeerId;
 import io.pekkoraft.admin.RaftStatus;
 import io.pekkoraft.admin.backup.BackupException;
 import io.pekkoraft.internal.common.util.EpochMicros;
+import io.pekkoraft.internal.common.values.RaftStatusValue;
 import io.pekkoraft.internal.eventstore.EventRequest.Append;
 import io.pekkoraft.internal.eventstore.EventRequest.DeleteEntity;
 import io.pekkoraft.internal.eventstore.EventRequest.DeleteEvents;
@@ -239,7 +240,7 @@ class ArchiveRulesTest extends ArchiveFixture {
   @Test
   @DisplayName("only a peer that has applied its whole, intact log confirms where its group ends")
   void confirmation() {
-    var recovering = RaftStatus.recovering(PeerId.of("p1"), "group");
+    var recovering = RaftStatusValue.recovering(PeerId.of("p1"), "group");
     var follower = recovering.withRole(RaftStatus.Role.FOLLOWER);
     var newLeader = recovering.withRole(RaftStatus.Role.LEADER).withLastIndex(LogIndex.of(2));
 

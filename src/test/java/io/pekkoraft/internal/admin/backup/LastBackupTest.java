@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.admin.backup.BackupInfo;
 import io.pekkoraft.internal.common.util.TestClocks;
+import io.pekkoraft.internal.common.values.BackupInfoValue;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -33,6 +34,6 @@ class LastBackupTest {
   }
 
   private static BackupInfo backupAt(Instant time) {
-    return new BackupInfo("id", time, 1, "here", 1, List.of());
+    return new BackupInfoValue("id", time, 1, "here", 1, List.of());
   }
 }

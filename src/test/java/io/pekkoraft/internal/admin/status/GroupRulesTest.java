@@ -12,6 +12,7 @@ import io.pekkoraft.admin.PlacementStatus;
 import io.pekkoraft.admin.RaftStatus;
 import io.pekkoraft.admin.RaftStatus.Role;
 import io.pekkoraft.admin.VersionedConfiguration;
+import io.pekkoraft.internal.common.values.RaftStatusValue;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -27,14 +28,14 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 class GroupRulesTest {
   private static final Set<PeerId> VOTERS = PeerId.setOf("p1", "p2", "p3");
-  private static final RaftStatus LEADER = follower("p1").withRole(Role.LEADER);
+  private static final RaftStatusValue LEADER = follower("p1").withRole(Role.LEADER);
 
   private static VersionedConfiguration voters(Set<PeerId> voters) {
     return VersionedConfiguration.initial(Configuration.of(voters));
   }
 
-  private static RaftStatus follower(String id) {
-    return RaftStatus.recovering(PeerId.of(id), "g")
+  private static RaftStatusValue follower(String id) {
+    return RaftStatusValue.recovering(PeerId.of(id), "g")
         .withRole(Role.FOLLOWER)
         .withLeader(Optional.of(PeerId.of("p1")))
         .withConfiguration(voters(VOTERS));

@@ -7,6 +7,7 @@ import io.pekkoraft.admin.ClusterStatus.Group;
 import io.pekkoraft.admin.ClusterStatus.GroupState;
 import io.pekkoraft.admin.ClusterStatus.Replica;
 import io.pekkoraft.admin.PlacementStatus;
+import io.pekkoraft.internal.common.values.PlacementStatusValue.MoveValue;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
@@ -93,7 +94,7 @@ class StopRulesTest {
   @Test
   @DisplayName("a new node holds a rollout until its predecessor has left the last group")
   void jointConfiguration() {
-    var move = new PlacementStatus.Move("ABN", Optional.of("N"), Optional.of("N"), 1);
+    var move = new MoveValue("ABN", Optional.of("N"), Optional.of("N"), 1);
     assertThat(StopRules.whyHoldRollout(seenBy("N", "ABN", move))).isPresent();
   }
 
@@ -110,7 +111,7 @@ class StopRulesTest {
                 0,
                 Optional.empty(),
                 Optional.empty()));
-    var move = new PlacementStatus.Move("ABn", Optional.of("N"), Optional.of("N"), 0.5);
+    var move = new MoveValue("ABn", Optional.of("N"), Optional.of("N"), 0.5);
     assertThat(StopRules.whyHoldRollout(seenBy("N", lost, "ABn")).orElseThrow())
         .contains("Start the nodes that are down");
     assertThat(StopRules.whyHoldRollout(seenBy("N", lost, "ABn", move)).orElseThrow())

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.admin.NodeInfo;
 import io.pekkoraft.admin.NodeInfo.Membership;
+import io.pekkoraft.internal.common.values.NodeInfoValue.EvictionValue;
 import io.pekkoraft.internal.placement.gossip.NodeDirectory;
 import io.pekkoraft.internal.placement.plan.Eviction.Reason;
 import io.pekkoraft.internal.placement.plan.PlacementTable;
@@ -45,8 +46,7 @@ class NodeRosterTest {
     assertThat(evicted.version()).contains("1.0.0");
     assertThat(evicted.downSince()).contains(Instant.ofEpochSecond(1));
     assertThat(evicted.lastEviction())
-        .contains(
-            new NodeInfo.Eviction(Instant.ofEpochSecond(8), Reason.LEASE_EXPIRED.description()));
+        .contains(new EvictionValue(Instant.ofEpochSecond(8), Reason.LEASE_EXPIRED.description()));
     assertThat(at(3600, node(1).inCluster(1).seeing())).containsOnlyKeys("n1", "n2", "n3");
   }
 

@@ -6,9 +6,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.admin.Configuration;
-import io.pekkoraft.admin.RaftStatus;
 import io.pekkoraft.admin.RaftStatus.Role;
 import io.pekkoraft.admin.VersionedConfiguration;
+import io.pekkoraft.internal.common.values.RaftStatusValue;
 import io.pekkoraft.internal.placement.driver.ReplicaMove.Change;
 import io.pekkoraft.internal.placement.driver.ReplicaMove.Report;
 import io.pekkoraft.internal.placement.driver.ReplicaMove.Step;
@@ -27,14 +27,14 @@ class ReplicaMoveTest {
   private static final Step WAIT = new Report(StepResult.WAIT);
   private static final Configuration THREE = Configuration.of(PeerId.setOf("s1", "s2", "s3"));
 
-  private final Map<PeerId, RaftStatus> statuses = new HashMap<>();
+  private final Map<PeerId, RaftStatusValue> statuses = new HashMap<>();
 
   private VersionedConfiguration given(Configuration configuration) {
     var committed = VersionedConfiguration.initial(configuration);
     for (var number = 1; number <= 4; number++) {
       statuses.put(
           peerOn(number),
-          RaftStatus.recovering(peerOn(number), "g")
+          RaftStatusValue.recovering(peerOn(number), "g")
               .withRole(number == 1 ? Role.LEADER : Role.FOLLOWER)
               .withConfiguration(committed));
     }
@@ -46,7 +46,7 @@ class ReplicaMoveTest {
   }
 
   private Step next(Move move) {
-    return new ReplicaMove(move, false, List.of(), true).next(statuses);
+    return new ReplicaMove(move, false, List.of(), true).next(Map.copyOf(statuses));
   }
 
   @Test
@@ -69,7 +69,8 @@ class ReplicaMoveTest {
   void unannouncedMove() {
     givenLearner();
     for (var move : List.of(new Move("g", 3, 4), Move.adding("g", 4), Move.removing("g", 3))) {
-      assertThat(new ReplicaMove(move, false, List.of(), false).next(statuses)).isEqualTo(WAIT);
+      assertThat(new ReplicaMove(move, false, List.of(), false).next(Map.copyOf(statuses)))
+          .isEqualTo(WAIT);
     }
   }
 
@@ -85,7 +86,8 @@ class ReplicaMoveTest {
   @DisplayName("a move to a lost target ends without its learner")
   void lostTarget() {
     var removal = givenLearner().change().remove(peerOn(4));
-    assertThat(new ReplicaMove(new Move("g", 3, 4), true, List.of(), true).next(statuses))
+    assertThat(
+            new ReplicaMove(new Move("g", 3, 4), true, List.of(), true).next(Map.copyOf(statuses)))
         .isEqualTo(new Change(removal, StepResult.CANCELLED));
   }
 

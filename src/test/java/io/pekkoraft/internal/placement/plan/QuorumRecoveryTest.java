@@ -9,6 +9,7 @@ import io.pekkoraft.Term;
 import io.pekkoraft.admin.Configuration;
 import io.pekkoraft.admin.RaftStatus;
 import io.pekkoraft.admin.VersionedConfiguration;
+import io.pekkoraft.internal.common.values.RaftStatusValue;
 import io.pekkoraft.internal.placement.plan.PlacementTable.Move;
 import io.pekkoraft.internal.placement.plan.QuorumRecovery.Choice;
 import java.time.Duration;
@@ -27,8 +28,8 @@ class QuorumRecoveryTest {
   private static final PlacementTable TABLE =
       SamplePlacement.tableWithDataDirs(5).withGroup("g", new TreeSet<>(Set.of(1, 2, 3)));
 
-  private static RaftStatus replica(int dataDir, long lastIndex) {
-    return RaftStatus.recovering(PlacementTable.peerOn(dataDir), "g")
+  private static RaftStatusValue replica(int dataDir, long lastIndex) {
+    return RaftStatusValue.recovering(PlacementTable.peerOn(dataDir), "g")
         .withRole(RaftStatus.Role.FOLLOWER)
         .withLastTerm(Term.of(1))
         .withLastIndex(LogIndex.of(lastIndex))
@@ -36,11 +37,11 @@ class QuorumRecoveryTest {
             VersionedConfiguration.initial(Configuration.of(PeerId.setOf("s1", "s2", "s3"))));
   }
 
-  private static RaftStatus incomplete(int dataDir, long lastIndex) {
+  private static RaftStatusValue incomplete(int dataDir, long lastIndex) {
     return replica(dataDir, lastIndex).withIncomplete(true).withDataLoss(Optional.of("log"));
   }
 
-  private static RaftStatus withoutState(int dataDir, long lastIndex) {
+  private static RaftStatusValue withoutState(int dataDir, long lastIndex) {
     return replica(dataDir, lastIndex)
         .withFirstIndex(LogIndex.of(3))
         .withDataLoss(Optional.of("snapshot"));

@@ -20,6 +20,7 @@ import io.pekkoraft.PeerId;
 import io.pekkoraft.Term;
 import io.pekkoraft.admin.RaftStatus.FollowerStatus;
 import io.pekkoraft.admin.RaftStatus.FollowerStatus.State;
+import io.pekkoraft.internal.common.values.RaftStatusValue.FollowerValue;
 import io.pekkoraft.internal.raft.persistence.PeerEvent.EntriesAppended;
 import io.pekkoraft.internal.raft.protocol.PeerMessage.AppendEntries;
 import io.pekkoraft.internal.raft.protocol.SelfMessage.Flush;
@@ -110,7 +111,7 @@ class ReplicatorTest {
       leader.receivesProposal("c");
       assertThat(leader.sentTo(P2, AppendEntries.class)).hasSize(3);
       assertThat(progress(leader, P2))
-          .isEqualTo(new FollowerStatus(LogIndex.of(1), LogIndex.of(5), State.REPLICATE));
+          .isEqualTo(new FollowerValue(LogIndex.of(1), LogIndex.of(5), State.REPLICATE));
     }
 
     @Test

@@ -24,6 +24,8 @@ import io.pekkoraft.admin.MembershipChange;
 import io.pekkoraft.admin.RaftStatus;
 import io.pekkoraft.admin.RaftStatus.FollowerStatus;
 import io.pekkoraft.admin.VersionedConfiguration;
+import io.pekkoraft.internal.common.values.RaftStatusValue;
+import io.pekkoraft.internal.common.values.RaftStatusValue.FollowerValue;
 import io.pekkoraft.protocol.ClientMessage;
 import io.pekkoraft.protocol.ClientMessage.Request;
 import io.pekkoraft.protocol.SerialNumber;
@@ -159,14 +161,13 @@ class ClientMessageFormatTest {
   @DisplayName("a RaftStatus and an Explanation can be read back")
   void raftStatusAndExplanationRoundTrip() throws IOException {
     var followers =
-        new TreeMap<>(
+        new TreeMap<PeerId, RaftStatus.FollowerStatus>(
             Map.of(
                 P2,
-                new FollowerStatus(
-                    LogIndex.of(3), LogIndex.of(4), FollowerStatus.State.REPLICATE)));
+                new FollowerValue(LogIndex.of(3), LogIndex.of(4), FollowerStatus.State.REPLICATE)));
     for (var reply :
         List.of(
-            RaftStatus.recovering(P1, "kv")
+            RaftStatusValue.recovering(P1, "kv")
                 .withRole(RaftStatus.Role.LEADER)
                 .withTerm(Term.of(3))
                 .withLeader(Optional.of(P1))

@@ -192,7 +192,7 @@ public final class Applier<State> {
           ApplicationCode.call(
               () ->
                   Objects.requireNonNull(
-                      commandHandler.handle(new CommandContext(index, term), state, command),
+                      commandHandler.handle(CommandContext.of(index, term), state, command),
                       "The command handler must not return null."));
     } catch (ApplicationFailure e) {
       if (!e.isDeterministic()) {

@@ -5,6 +5,7 @@ import io.pekkoraft.admin.LogPosition;
 import io.pekkoraft.admin.RaftStatus.FollowerStatus;
 import io.pekkoraft.admin.RaftStatus.FollowerStatus.State;
 import io.pekkoraft.internal.common.settings.InternalLimits;
+import io.pekkoraft.internal.common.values.RaftStatusValue.FollowerValue;
 import io.pekkoraft.internal.raft.rules.log.EntryBatch;
 import io.pekkoraft.internal.raft.rules.log.RaftLog;
 
@@ -55,7 +56,7 @@ public final class Progress {
   }
 
   public FollowerStatus status() {
-    return new FollowerStatus(match, next, state);
+    return new FollowerValue(match, next, state);
   }
 
   public LogIndex match() {

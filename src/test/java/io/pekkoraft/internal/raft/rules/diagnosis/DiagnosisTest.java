@@ -10,12 +10,13 @@ import io.pekkoraft.admin.Configuration;
 import io.pekkoraft.admin.Diagnostic;
 import io.pekkoraft.admin.Explanation;
 import io.pekkoraft.admin.LogPosition;
-import io.pekkoraft.admin.RaftStatus;
 import io.pekkoraft.admin.RaftStatus.FollowerStatus;
 import io.pekkoraft.admin.RaftStatus.FollowerStatus.State;
 import io.pekkoraft.admin.RaftStatus.Role;
 import io.pekkoraft.admin.VersionedConfiguration;
 import io.pekkoraft.internal.common.settings.PeerSettings;
+import io.pekkoraft.internal.common.values.RaftStatusValue;
+import io.pekkoraft.internal.common.values.RaftStatusValue.FollowerValue;
 import io.pekkoraft.internal.raft.rules.apply.StateDigestComparison.Difference;
 import java.time.Duration;
 import java.util.List;
@@ -60,7 +61,7 @@ class DiagnosisTest {
   private List<Difference> stateDifferences = List.of();
 
   private static FollowerStatus follower(long match, State state) {
-    return new FollowerStatus(LogIndex.of(match), LogIndex.of(match + 1), state);
+    return new FollowerValue(LogIndex.of(match), LogIndex.of(match + 1), state);
   }
 
   private Explanation explainLeader() {
@@ -89,7 +90,7 @@ class DiagnosisTest {
           followers.put(P3, follower(100, State.REPLICATE));
         });
     var status =
-        RaftStatus.recovering(P1, "group")
+        RaftStatusValue.recovering(P1, "group")
             .withRole(role)
             .withTerm(Term.of(3))
             .withCommitIndex(LogIndex.of(commitIndex))

@@ -1,18 +1,23 @@
-package io.pekkoraft.admin;
+package io.pekkoraft.internal.common.values;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.Term;
+import io.pekkoraft.admin.Configuration;
+import io.pekkoraft.admin.GroupId;
+import io.pekkoraft.admin.RaftStatus;
 import io.pekkoraft.admin.RaftStatus.FollowerStatus;
+import io.pekkoraft.admin.VersionedConfiguration;
+import io.pekkoraft.internal.common.values.RaftStatusValue.FollowerValue;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
-class RaftStatusTest {
+class RaftStatusValueTest {
   private static final PeerId P1 = PeerId.of("p1");
   private static final PeerId P2 = PeerId.of("p2");
   private static final PeerId P3 = PeerId.of("p3");
@@ -21,13 +26,12 @@ class RaftStatusTest {
   @DisplayName("each withX method sets the component that it names")
   void withMethods() {
     var followers =
-        new TreeMap<>(
+        new TreeMap<PeerId, RaftStatus.FollowerStatus>(
             Map.of(
-                P2,
-                new FollowerStatus(LogIndex.of(1), LogIndex.of(2), FollowerStatus.State.PROBE)));
+                P2, new FollowerValue(LogIndex.of(1), LogIndex.of(2), FollowerStatus.State.PROBE)));
     var configuration = VersionedConfiguration.initial(Configuration.of(PeerId.setOf("p1", "p2")));
     assertThat(
-            RaftStatus.recovering(P1, "group")
+            RaftStatusValue.recovering(P1, "group")
                 .withRole(RaftStatus.Role.LEADER)
                 .withTerm(Term.of(1))
                 .withLeader(Optional.of(P2))
@@ -50,7 +54,7 @@ class RaftStatusTest {
                 .withSnapshotProgress(0.5)
                 .withDataLoss(Optional.of("a snapshot")))
         .isEqualTo(
-            new RaftStatus(
+            new RaftStatusValue(
                 P1,
                 "group",
                 RaftStatus.Role.LEADER,

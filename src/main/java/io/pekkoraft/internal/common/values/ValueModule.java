@@ -1,0 +1,34 @@
+package io.pekkoraft.internal.common.values;
+
+import com.fasterxml.jackson.databind.module.SimpleModule;
+import io.pekkoraft.admin.NodeInfo;
+import io.pekkoraft.admin.PlacementStatus;
+import io.pekkoraft.admin.RaftStatus;
+import io.pekkoraft.admin.RecoveryPlan;
+import io.pekkoraft.admin.backup.ArchiveStatus;
+import io.pekkoraft.admin.backup.BackupInfo;
+import io.pekkoraft.admin.backup.BackupProgress;
+import io.pekkoraft.admin.backup.RestoreDrill;
+import io.pekkoraft.admin.backup.RestoreResult;
+
+/** Lets Jackson read each public interface as its record. */
+public final class ValueModule extends SimpleModule {
+  private static final long serialVersionUID = 1L;
+
+  public ValueModule() {
+    addAbstractTypeMapping(RaftStatus.class, RaftStatusValue.class);
+    addAbstractTypeMapping(RaftStatus.FollowerStatus.class, RaftStatusValue.FollowerValue.class);
+    addAbstractTypeMapping(PlacementStatus.class, PlacementStatusValue.class);
+    addAbstractTypeMapping(PlacementStatus.DataDir.class, PlacementStatusValue.DataDirValue.class);
+    addAbstractTypeMapping(PlacementStatus.Move.class, PlacementStatusValue.MoveValue.class);
+    addAbstractTypeMapping(NodeInfo.class, NodeInfoValue.class);
+    addAbstractTypeMapping(NodeInfo.Eviction.class, NodeInfoValue.EvictionValue.class);
+    addAbstractTypeMapping(RecoveryPlan.class, RecoveryPlanValue.class);
+    addAbstractTypeMapping(RecoveryPlan.Group.class, RecoveryPlanValue.GroupValue.class);
+    addAbstractTypeMapping(ArchiveStatus.class, ArchiveStatusValue.class);
+    addAbstractTypeMapping(BackupInfo.class, BackupInfoValue.class);
+    addAbstractTypeMapping(BackupProgress.class, BackupProgressValue.class);
+    addAbstractTypeMapping(RestoreDrill.class, RestoreDrillValue.class);
+    addAbstractTypeMapping(RestoreResult.class, RestoreResultValue.class);
+  }
+}
