@@ -17,8 +17,8 @@ import java.util.LinkedList;
  *                   readTo         changedTo    watermark
  * </pre>
  *
- * <p>The cursor fetches only while {@code readTo < changedTo}. Otherwise it is complete up to the
- * watermark, which moves without a request of this cursor.
+ * <p>The cursor fetches only until {@code readTo} has reached {@code changedTo}. Otherwise it is
+ * complete up to the watermark, which moves without a request of this cursor.
  */
 final class Cursor {
   /** Pages double from this size, so a reader that stalls early has fetched little. */
