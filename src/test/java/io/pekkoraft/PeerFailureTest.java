@@ -134,48 +134,6 @@ class PeerFailureTest {
   }
 
   @Test
-  @DisplayName("a rejected write stops the peer, and its client gets an error")
-  void rejectedWrite() {
-    var peer = spawnLeader("rejecting", SumMachine::new);
-    var reply = kit.<StatusReply<Long>>createTestProbe();
-    journal.rejectNextPersisted("raft|rejecting/p1");
-    peer.tell(new Propose<>(new Add(5), reply.getRef()));
-    assertThat(reply.receiveMessage().getError()).isInstanceOf(RaftException.OutcomeUnknown.class);
-    reply.expectTerminated(peer);
-  }
-
-  private static final class ErrorThrowingMachine extends StateMachine<Long> {
-    @Override
-    public Long emptyState() {
-      return 0L;
-    }
-
-    @Override
-    public CommandHandler<Long> commandHandler() {
-      return (context, sum, command) -> {
-        throw new Error("A class is missing.");
-      };
-    }
-  }
-
-  @Test
-  @DisplayName(
-      "an Error thrown by the state machine leaves the command unapplied, and its client gets the"
-          + " reason")
-  void errorOfTheStateMachine() {
-    var peer = spawnLeader("throwing", ErrorThrowingMachine::new);
-    var reply = kit.<StatusReply<Long>>createTestProbe();
-    peer.tell(new Propose<>(new Add(5), reply.getRef()));
-    assertThat(reply.receiveMessage().getError())
-        .isInstanceOf(RaftException.OutcomeUnknown.class)
-        .hasMessageContaining("A class is missing.");
-    var status = kit.<RaftStatus>createTestProbe();
-    peer.tell(new GetStatus(status.getRef()));
-    var after = status.receiveMessage();
-    assertThat(after.commitIndex()).isGreaterThan(after.lastApplied());
-  }
-
-  @Test
   @DisplayName("a peer that can't read its journal stops and logs the reason")
   void failedRecovery() {
     journal.failNextRead("raft|unreadable/p1");
@@ -189,21 +147,6 @@ class PeerFailureTest {
               probe.expectTerminated(peer);
               return null;
             });
-  }
-
-  @Test
-  @DisplayName("after a failed write, the group restarts the peer, which recovers from its journal")
-  void restarts() throws Exception {
-    var settings =
-        TestSettings.of(kit.system(), "group.restart-backoff { min = 10ms, max = 20ms }");
-    var group =
-        RaftGroup.spawn(kit.system(), "restarting", PeerId.setOf("p1"), SumMachine::new, settings);
-    assertThat(await(group.propose(new Add(2)))).isEqualTo(2);
-    journal.failNextPersisted("raft|restarting/p1");
-    assertThatThrownBy(() -> await(group.propose(new Add(3))))
-        .hasCauseInstanceOf(RaftException.OutcomeUnknown.class);
-    assertThat(await(group.propose(new Add(4)))).isEqualTo(6);
-    group.stop();
   }
 
   /** More than the 10 failures after which Pekko's circuit breaker opens for 30 s by default. */

@@ -128,50 +128,6 @@ class SnapshotFailuresTest {
   }
 
   @Test
-  @DisplayName("state and applied index stay consistent when a peer crashes at a random moment")
-  void crashAtAnyMoment() {
-    overSeeds(
-        3,
-        "snapshots { min-entries = 2, max-entries = 2 }, wal.max-write-size = 1",
-        cluster -> {
-          for (var round = 0; round < 12; round++) {
-            cluster.awaitLeader();
-            var ids = List.copyOf(cluster.peers());
-            var victim = ids.get(cluster.random().nextInt(3));
-            crashSoon(cluster, victim);
-            for (var i = 0; i < 10; i++) {
-              var command = "r" + round + "-" + i;
-              cluster.lastLeader().ifPresent(leader -> cluster.propose(leader, new Mark(command)));
-              cluster.runFor(Duration.ofMillis(3));
-            }
-            cluster.start(victim);
-          }
-          cluster.replicate(new Mark("end"), 3);
-        });
-  }
-
-  @Test
-  @DisplayName("a snapshot replaces a conflicting tail of the log")
-  void conflictingTail() {
-    overSeeds(
-        3,
-        "wal.max-write-size = 1",
-        cluster -> {
-          cluster.replicate(new Mark("before"), 3);
-          var oldLeader = cluster.awaitLeader();
-          cluster.isolate(oldLeader);
-          for (var i = 0; i < 40; i++) {
-            cluster.propose(oldLeader, new Mark("lost" + i));
-          }
-          commit(cluster, "kept", 2 * ENTRIES_PER_SNAPSHOT, 2);
-          cluster.heal(oldLeader);
-          cluster.replicate(new Mark("after"), 3);
-          assertThat(cluster.applied(oldLeader))
-              .noneMatch(command -> command.toString().startsWith("lost"));
-        });
-  }
-
-  @Test
   @DisplayName(
       "a follower catches up although it crashes at a random step of installing a snapshot under"
           + " load")

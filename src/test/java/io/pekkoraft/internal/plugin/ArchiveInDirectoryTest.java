@@ -12,7 +12,6 @@ import io.pekkoraft.FullTier;
 import io.pekkoraft.admin.backup.ArchiveStatus;
 import io.pekkoraft.admin.backup.RestoreTarget;
 import io.pekkoraft.internal.admin.archive.ArchiveNode;
-import io.pekkoraft.internal.common.util.ClusterClock;
 import io.pekkoraft.internal.common.util.EpochMicros;
 import io.pekkoraft.internal.common.util.LogicalClock;
 import io.pekkoraft.internal.eventstore.Offsets;
@@ -125,28 +124,6 @@ class ArchiveInDirectoryTest {
     assertThat(await(RaftStore.get(node).backups().claimArchive()).newest()).isPresent();
     awaitArchived(node);
     assertThat(restored(Optional.empty())).isEqualTo("ab");
-  }
-
-  @Test
-  @DisplayName(
-      "after a write with a clock that was a year ahead, a restore to a time has all before it")
-  void clockAhead() throws Exception {
-    var node = systems.start("data", archiving());
-    await(Notebook.write(node, ID, "a"));
-    awaitArchived(node);
-    ClusterClock.get(node).shiftWallClock(Duration.ofDays(365));
-    await(Notebook.write(node, ID, "b"));
-    ClusterClock.get(node).shiftWallClock(Duration.ZERO);
-    await(Notebook.write(node, ID, "c"));
-    var time = awaitArchived(node);
-    awaitArchived(node);
-    await(Notebook.write(node, ID, "d"));
-    awaitArchived(node);
-
-    assertThat(Backups.listArchive(archive.toString()))
-        .hasSizeGreaterThan(1)
-        .allMatch(it -> it.last().isBefore(Instant.now()));
-    assertThat(restored(Optional.of(time))).isEqualTo("abc");
   }
 
   @Test

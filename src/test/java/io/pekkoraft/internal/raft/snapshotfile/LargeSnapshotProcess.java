@@ -131,17 +131,9 @@ public final class LargeSnapshotProcess {
   }
 
   private void write(AtomicBoolean writing) {
-    var slowestNanos = 0L;
-    var count = 0;
     while (writing.get()) {
-      var began = System.nanoTime();
       await(group.propose(new FileStateMachine.Write(new byte[256])));
-      slowestNanos = Math.max(slowestNanos, System.nanoTime() - began);
-      count++;
     }
-    System.out.printf(
-        "%d writes completed during these steps; the slowest took %d ms%n",
-        count, slowestNanos / 1_000_000);
   }
 
   private RaftStatus leader() {
