@@ -21,7 +21,7 @@ import java.util.Optional;
 import java.util.Set;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.serialization.Serialization;
-import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
@@ -29,17 +29,13 @@ import org.junit.jupiter.api.TestInstance;
 /** Tests how a group handles an {@link Error} in the application's code. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class ApplicationErrorTest {
+  @AutoClose("shutdownTestKit")
   private final ActorTestKit kit =
       ActorTestKit.create(
           // A fatal error that reached Pekko would exit the JVM.
           ConfigFactory.parseString("pekko.jvm-exit-on-fatal-error = on")
               .withFallback(ConfigFactory.parseResources("long-timeouts.conf"))
               .withFallback(ConfigFactory.load()));
-
-  @AfterAll
-  void shutdown() {
-    kit.shutdownTestKit();
-  }
 
   private record Parse(String text) implements Command<Integer>, CborSerializable {}
 

@@ -32,7 +32,7 @@ import org.apache.pekko.persistence.testkit.ProcessingResult;
 import org.apache.pekko.persistence.testkit.ProcessingSuccess;
 import org.apache.pekko.persistence.testkit.StorageFailure;
 import org.apache.pekko.persistence.testkit.javadsl.PersistenceTestKit;
-import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
@@ -41,6 +41,7 @@ import org.junit.jupiter.api.TestInstance;
 class PeerFailureTest {
   private static final PeerId P1 = PeerId.of("p1");
 
+  @AutoClose("shutdownTestKit")
   private final ActorTestKit kit =
       ActorTestKit.create(
           ConfigFactory.parseString(
@@ -53,12 +54,8 @@ class PeerFailureTest {
                   """)
               .withFallback(PersistenceTestKitPlugin.getInstance().config())
               .withFallback(ConfigFactory.load()));
-  private final PersistenceTestKit journal = PersistenceTestKit.create(kit.system());
 
-  @AfterAll
-  void shutdown() {
-    kit.shutdownTestKit();
-  }
+  private final PersistenceTestKit journal = PersistenceTestKit.create(kit.system());
 
   /** Spawns the only peer of a group, and waits until it leads. */
   private ActorRef<ClientMessage> spawnLeader(

@@ -16,7 +16,7 @@ import java.util.Set;
 import org.apache.pekko.Done;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.actor.typed.ActorRef;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
@@ -26,7 +26,9 @@ class StateSerializationTest {
   private static final PeerId PEER = PeerId.of("p1");
   private static final Duration TIMEOUT = Duration.ofSeconds(20);
 
+  @AutoClose("shutdownTestKit")
   private ActorTestKit kit;
+
   private RaftGroup group;
 
   record Queue(Set<String> names, Optional<ActorRef<String>> subscriber)
@@ -68,11 +70,6 @@ class StateSerializationTest {
             ConfigFactory.parseMap(Map.of("pekko-raft.data-dir", directory.toString()))
                 .withFallback(ConfigFactory.load("long-timeouts.conf")));
     group = RaftGroup.spawn(kit.system(), "queue", Set.of(PEER), QueueMachine::new);
-  }
-
-  @AfterEach
-  void shutdown() {
-    kit.shutdownTestKit();
   }
 
   @Test

@@ -22,7 +22,7 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.actor.typed.ActorSystem;
-import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -36,6 +36,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 class NullArgumentsTest {
   private static final Set<PeerId> PEERS = PeerId.setOf("p1");
 
+  @AutoClose("shutdownTestKit")
   private final ActorTestKit kit = ActorTestKit.create();
 
   /** A valid argument for each type of parameter, and an instance of each entry point. */
@@ -60,11 +61,6 @@ class NullArgumentsTest {
           Map.entry(RaftGroup.class, RaftGroup.of(kit.system(), "group", PEERS)),
           Map.entry(RaftAdmin.class, RaftGroup.of(kit.system(), "group", PEERS).admin()),
           Map.entry(RaftClient.class, RaftClient.start(kit.system(), "group", PEERS)));
-
-  @AfterAll
-  void shutdown() {
-    kit.shutdownTestKit();
-  }
 
   static Stream<Arguments> parameters() {
     return Stream.of(

@@ -22,7 +22,7 @@ import java.util.concurrent.CompletionStage;
 import org.apache.pekko.Done;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.pattern.StatusReply;
-import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
@@ -31,13 +31,9 @@ import org.junit.jupiter.api.TestInstance;
 class RaftClientTest {
   private static final SortedSet<PeerId> PEERS = PeerId.setOf("p1", "p2", "p3");
 
+  @AutoClose("shutdownTestKit")
   private final ActorTestKit kit =
       ActorTestKit.create(ConfigFactory.load("in-memory-long-timeouts.conf"));
-
-  @AfterAll
-  void shutdown() {
-    kit.shutdownTestKit();
-  }
 
   private RaftSettings settings(String overrides) {
     return TestSettings.of(kit.system(), overrides);

@@ -34,7 +34,7 @@ import java.util.function.Supplier;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.actor.testkit.typed.javadsl.LoggingTestKit;
 import org.apache.pekko.actor.typed.eventstream.EventStream;
-import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
@@ -45,13 +45,9 @@ class RaftGroupTest {
   private static final Set<PeerId> PEERS = PeerId.setOf("p1", "p2", "p3");
   private static final PeerId UNKNOWN = PeerId.of("unknown");
 
+  @AutoClose("shutdownTestKit")
   private final ActorTestKit kit =
       ActorTestKit.create(ConfigFactory.load("in-memory-long-timeouts.conf"));
-
-  @AfterAll
-  void shutdown() {
-    kit.shutdownTestKit();
-  }
 
   private RaftGroup spawn(String name) {
     return RaftGroup.spawn(kit.system(), name, PEERS, SumMachine::new);

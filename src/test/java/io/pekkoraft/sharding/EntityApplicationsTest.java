@@ -38,7 +38,7 @@ import org.apache.pekko.persistence.typed.javadsl.Effect;
 import org.apache.pekko.persistence.typed.javadsl.EffectBuilder;
 import org.apache.pekko.persistence.typed.javadsl.EventHandler;
 import org.apache.pekko.persistence.typed.javadsl.RetentionCriteria;
-import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
@@ -48,7 +48,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Entities as applications write them: mutable, hard to serialize, and changed by releases. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class EntityApplicationsTest {
-  private EntityNode node;
+  @AutoClose private EntityNode node;
 
   record Say(List<Object> events, ActorRef<String> replyTo) {}
 
@@ -134,11 +134,6 @@ class EntityApplicationsTest {
   @BeforeAll
   void start(@TempDir Path directory) {
     node = new EntityNode(directory, "");
-  }
-
-  @AfterAll
-  void stop() {
-    node.close();
   }
 
   private static Entity<Say> type(String name, Supplier<Fold<?>> entity) {

@@ -26,7 +26,7 @@ import org.apache.pekko.persistence.testkit.PersistenceTestKitPlugin;
 import org.apache.pekko.persistence.testkit.PersistenceTestKitSnapshotPlugin;
 import org.apache.pekko.persistence.testkit.internal.InMemStorageExtension;
 import org.apache.pekko.persistence.testkit.javadsl.SnapshotTestKit;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -49,20 +49,17 @@ class EntityDifferentialTest {
 
   private final SplittableRandom random = new SplittableRandom(Long.getLong("sim.seed", 1));
 
+  @AutoClose("shutdownTestKit")
   private final ActorTestKit pekko =
       ActorTestKit.create(
           PersistenceTestKitPlugin.config()
               .withFallback(PersistenceTestKitSnapshotPlugin.config()));
+
   @TempDir Path directory;
 
   private record Step(Kind kind, int value) {}
 
   private record Stored(long sequenceNr, Object event, String manifest, Set<String> tags) {}
-
-  @AfterEach
-  void shutdown() {
-    pekko.shutdownTestKit();
-  }
 
   private static String id(int variant) {
     return "Ledger|" + variant;

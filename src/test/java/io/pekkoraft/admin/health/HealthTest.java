@@ -14,20 +14,17 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class HealthTest {
+  @AutoClose("shutdownTestKit")
   private final ActorTestKit kit =
       ActorTestKit.create(ConfigFactory.load("in-memory-long-timeouts.conf"));
-  private final Health health = Health.get(kit.system());
 
-  @AfterEach
-  void shutdown() {
-    kit.shutdownTestKit();
-  }
+  private final Health health = Health.get(kit.system());
 
   private void awaitAssert(Assertion assertion) {
     kit.createTestProbe()

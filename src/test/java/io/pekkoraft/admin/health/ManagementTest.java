@@ -12,19 +12,15 @@ import org.apache.pekko.actor.ExtendedActorSystem;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.management.HealthCheckSettings;
 import org.apache.pekko.management.javadsl.HealthChecks;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
 /** The health checks that reference.conf adds to Pekko Management. */
 class ManagementTest {
+  @AutoClose("shutdownTestKit")
   private final ActorTestKit kit =
       ActorTestKit.create(ConfigFactory.load("in-memory-long-timeouts.conf"));
-
-  @AfterEach
-  void shutdown() {
-    kit.shutdownTestKit();
-  }
 
   @Test
   @DisplayName(

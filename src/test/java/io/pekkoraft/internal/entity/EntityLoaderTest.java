@@ -24,12 +24,13 @@ import java.util.function.BiConsumer;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.persistence.typed.javadsl.CommandHandler;
 import org.apache.pekko.persistence.typed.javadsl.EventHandler;
-import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
 /** Each command gets a new processor, and so loads its entity. */
 class EntityLoaderTest implements EventGroup {
+  @AutoClose("shutdownTestKit")
   private static final ActorTestKit KIT = ActorTestKit.create();
 
   private final InMemoryEventGroup store = new InMemoryEventGroup(1 << 20, () -> 1);
@@ -78,11 +79,6 @@ class EntityLoaderTest implements EventGroup {
     public void finished(Throwable failure) {
       Optional.ofNullable(failure).ifPresent(failures::add);
     }
-  }
-
-  @AfterAll
-  static void shutdown() {
-    KIT.shutdownTestKit();
   }
 
   @Override

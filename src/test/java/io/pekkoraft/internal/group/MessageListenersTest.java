@@ -19,7 +19,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicLong;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.actor.testkit.typed.javadsl.TestProbe;
-import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
@@ -28,14 +28,11 @@ import org.junit.jupiter.api.TestInstance;
 class MessageListenersTest {
   private static final Duration TIMEOUT = Duration.ofSeconds(20);
 
+  @AutoClose("shutdownTestKit")
   private final ActorTestKit kit =
       ActorTestKit.create("listeners", ConfigFactory.load("in-memory-long-timeouts.conf"));
-  private final TestProbe<Void> probe = kit.createTestProbe();
 
-  @AfterAll
-  void shutdown() {
-    kit.shutdownTestKit();
-  }
+  private final TestProbe<Void> probe = kit.createTestProbe();
 
   private record Sent(String group, PeerId from, PeerMessage message) {}
 

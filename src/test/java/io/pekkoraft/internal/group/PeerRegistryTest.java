@@ -8,20 +8,17 @@ import io.pekkoraft.admin.GroupId;
 import io.pekkoraft.internal.raft.protocol.PeerNetwork;
 import io.pekkoraft.protocol.RaftMessage;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
 class PeerRegistryTest {
   private static final GroupId ID = GroupId.of(7);
 
+  @AutoClose("shutdownTestKit")
   private final ActorTestKit kit = ActorTestKit.create(ConfigFactory.load("in-memory.conf"));
-  private final PeerRegistry registry = PeerRegistry.get(kit.system());
 
-  @AfterEach
-  void shutdown() {
-    kit.shutdownTestKit();
-  }
+  private final PeerRegistry registry = PeerRegistry.get(kit.system());
 
   private PeerNetwork startPeer(String id) {
     var network = registry.networkOf("kv", PeerId.of(id));

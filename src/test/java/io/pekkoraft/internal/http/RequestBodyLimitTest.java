@@ -11,7 +11,7 @@ import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.http.javadsl.Http;
 import org.apache.pekko.http.javadsl.server.Directives;
 import org.apache.pekko.http.javadsl.unmarshalling.Unmarshaller;
-import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
@@ -24,8 +24,10 @@ class RequestBodyLimitTest {
   private static final String CLOSING_REQUEST =
       "GET / HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n";
 
+  @AutoClose("shutdownTestKit")
   private final ActorTestKit kit =
       ActorTestKit.create("request-body-limit", ConfigFactory.load("in-memory.conf"));
+
   private int port;
   private int portWithShortTimeout;
 
@@ -47,11 +49,6 @@ class RequestBodyLimitTest {
         .join()
         .localAddress()
         .getPort();
-  }
-
-  @AfterAll
-  void shutdown() {
-    kit.shutdownTestKit();
   }
 
   @Test

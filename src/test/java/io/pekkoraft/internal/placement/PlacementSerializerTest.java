@@ -25,14 +25,16 @@ import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.serialization.Serialization;
 import org.apache.pekko.serialization.SerializationExtension;
 import org.apache.pekko.serialization.Serializers;
-import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 class PlacementSerializerTest {
+  @AutoClose("shutdownTestKit")
   private static final ActorTestKit KIT = ActorTestKit.create();
+
   private static final PlacementTable TABLE =
       new PlacementTable(
           "id",
@@ -52,11 +54,6 @@ class PlacementSerializerTest {
 
   private final Serialization serialization = SerializationExtension.get(KIT.system());
   private final PekkoCommandCodec codec = new PekkoCommandCodec(serialization);
-
-  @AfterAll
-  static void stop() {
-    KIT.shutdownTestKit();
-  }
 
   static Stream<Object> messages() {
     var report = SampleNode.node(1).leading("events-0").reaching(1, 2).inCluster(1, 2).report();

@@ -11,13 +11,15 @@ import java.util.concurrent.CompletionStage;
 import java.util.stream.Stream;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.actor.testkit.typed.javadsl.ManualTime;
-import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
 class StartupRequestTest {
+  @AutoClose("shutdownTestKit")
   private static final ActorTestKit KIT =
       ActorTestKit.create(ManualTime.config().withFallback(ConfigFactory.load()));
+
   private static final Duration PATIENCE = Duration.ofSeconds(10);
 
   private final ManualTime time = ManualTime.get(KIT.system());
@@ -25,11 +27,6 @@ class StartupRequestTest {
       Stream.generate(CompletableFuture<String>::new).limit(3).toList();
   private final CompletionStage<Integer> unanswered =
       StartupRequest.whileAnswersArrive(KIT.system(), requests, PATIENCE);
-
-  @AfterAll
-  static void stop() {
-    KIT.shutdownTestKit();
-  }
 
   @Test
   @DisplayName("the start waits as long as further groups answer")

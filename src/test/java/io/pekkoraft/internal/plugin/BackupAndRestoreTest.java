@@ -46,7 +46,7 @@ import org.apache.pekko.persistence.query.Offset;
 import org.apache.pekko.persistence.query.PersistenceQuery;
 import org.apache.pekko.persistence.query.Sequence;
 import org.apache.pekko.stream.javadsl.Sink;
-import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
@@ -69,7 +69,7 @@ class BackupAndRestoreTest {
   @TempDir static Path shared;
   @TempDir Path directory;
 
-  private static PersistenceSystems systems;
+  @AutoClose private static PersistenceSystems systems;
   private static ActorSystem<Void> source;
   private static String endpoint;
   private static Path backup;
@@ -93,11 +93,6 @@ class BackupAndRestoreTest {
 
     await(Notebook.write(source, "Note|1", "lost"));
     afterBackup = last(notesAfter(source, withinBackup));
-  }
-
-  @AfterAll
-  static void stop() {
-    systems.close();
   }
 
   private static Shell.Outcome ctlBackup(Path target, String... options) {

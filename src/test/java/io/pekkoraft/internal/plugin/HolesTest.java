@@ -23,7 +23,7 @@ import org.apache.pekko.actor.testkit.typed.javadsl.TestProbe;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.persistence.AbstractPersistentActor;
 import org.apache.pekko.persistence.journal.WriteEventAdapter;
-import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
@@ -33,7 +33,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Running actors whose events have gone, and the gaps that Pekko allows. */
 class HolesTest {
-  private static PersistenceSystems systems;
+  @AutoClose private static PersistenceSystems systems;
   private static ActorSystem<Void> system;
 
   private final String id = "Holes|" + UUID.randomUUID();
@@ -51,11 +51,6 @@ class HolesTest {
               event-adapter-bindings."java.lang.Integer" = failing
             }
             """);
-  }
-
-  @AfterAll
-  static void stop() {
-    systems.close();
   }
 
   public static final class FailingAdapter implements WriteEventAdapter {

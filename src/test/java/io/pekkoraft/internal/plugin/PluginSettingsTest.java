@@ -39,8 +39,8 @@ import org.apache.pekko.persistence.state.DurableStateStoreRegistry;
 import org.apache.pekko.serialization.AsyncSerializerWithStringManifestCS;
 import org.apache.pekko.stream.javadsl.Sink;
 import org.apache.pekko.stream.javadsl.Source;
-import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
@@ -72,7 +72,7 @@ class PluginSettingsTest {
       }
       """;
 
-  private PersistenceSystems systems;
+  @AutoClose private PersistenceSystems systems;
   private ActorSystem<Void> system;
 
   record Secret(String text) {}
@@ -144,11 +144,6 @@ class PluginSettingsTest {
   @AfterEach
   void resume() {
     Optional.ofNullable(KeyService.available).ifPresent(it -> it.complete(Done.done()));
-  }
-
-  @AfterAll
-  void stop() {
-    systems.close();
   }
 
   private CompletableFuture<List<String>> ofA(String id, Consumer<ScriptedActor> step) {

@@ -38,7 +38,7 @@ import org.apache.pekko.persistence.state.DurableStateStoreRegistry;
 import org.apache.pekko.stream.javadsl.Sink;
 import org.apache.pekko.stream.javadsl.SinkQueueWithCancel;
 import org.apache.pekko.stream.javadsl.Source;
-import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
@@ -47,7 +47,7 @@ import scala.jdk.javaapi.FutureConverters;
 
 /** Pekko's query interfaces, on the plugins in one JVM. */
 class ReadJournalTest {
-  private static PersistenceSystems systems;
+  @AutoClose private static PersistenceSystems systems;
   private static ActorSystem<Void> system;
   private static RaftReadJournal journal;
 
@@ -60,11 +60,6 @@ class ReadJournalTest {
     journal =
         PersistenceQuery.get(system)
             .getReadJournalFor(RaftReadJournal.class, RaftReadJournal.Identifier());
-  }
-
-  @AfterAll
-  static void stop() {
-    systems.close();
   }
 
   private static <T> List<T> all(Source<T, NotUsed> source) throws Exception {

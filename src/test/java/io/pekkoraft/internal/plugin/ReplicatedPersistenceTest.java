@@ -51,7 +51,7 @@ import org.apache.pekko.persistence.typed.javadsl.CommandHandler;
 import org.apache.pekko.persistence.typed.javadsl.EventHandler;
 import org.apache.pekko.persistence.typed.state.javadsl.DurableStateBehavior;
 import org.apache.pekko.persistence.typed.state.javadsl.EffectBuilder;
-import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
@@ -61,18 +61,13 @@ import org.junit.jupiter.api.io.TempDir;
 /** The plugins in one JVM, on disk. Pekko's TCK runs in the build {@code tck}. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class ReplicatedPersistenceTest {
-  private PersistenceSystems systems;
+  @AutoClose private PersistenceSystems systems;
   private ActorSystem<Void> system;
 
   @BeforeAll
   void start(@TempDir Path directory) {
     systems = new PersistenceSystems(directory);
     system = systems.start("data", "");
-  }
-
-  @AfterAll
-  void stop() {
-    systems.close();
   }
 
   private StoredEntities stored(String type) {

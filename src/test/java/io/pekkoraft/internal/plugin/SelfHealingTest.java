@@ -41,7 +41,7 @@ import java.util.Random;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import org.apache.pekko.actor.typed.ActorSystem;
-import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
@@ -64,7 +64,7 @@ class SelfHealingTest {
   private final Map<String, String> acknowledged = new HashMap<>();
   private final int httpPort = FreePorts.next();
   private Path directory;
-  private PersistenceSystems systems;
+  @AutoClose private PersistenceSystems systems;
 
   @BeforeAll
   void startNodes(@TempDir Path temporary) throws Exception {
@@ -74,11 +74,6 @@ class SelfHealingTest {
     recoverAndWrite();
     awaitSound();
     await(RaftStore.get(nodes.get("n1")).placement().pause());
-  }
-
-  @AfterAll
-  void stopNodes() {
-    systems.close();
   }
 
   @Test

@@ -22,7 +22,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.apache.pekko.actor.typed.ActorSystem;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
@@ -34,16 +34,11 @@ class StartChecksTest {
   private static final List<String> NODES = List.of("n1", "n2", "n3");
 
   @TempDir Path directory;
-  private PersistenceSystems systems;
+  @AutoClose private PersistenceSystems systems;
 
   @BeforeEach
   void create() {
     systems = new PersistenceSystems(directory, 3);
-  }
-
-  @AfterEach
-  void stop() {
-    systems.close();
   }
 
   private static void writeFifty(ActorSystem<?> system, String expected, String... texts)

@@ -28,7 +28,7 @@ import org.apache.pekko.persistence.query.Offset;
 import org.apache.pekko.persistence.query.PersistenceQuery;
 import org.apache.pekko.persistence.query.Sequence;
 import org.apache.pekko.stream.javadsl.Sink;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
@@ -40,16 +40,11 @@ class WrongClockTest {
   private static final String AHEAD = "pekko-raft-clock-shift = 365d";
 
   @TempDir Path directory;
-  private PersistenceSystems systems;
+  @AutoClose private PersistenceSystems systems;
 
   @BeforeEach
   void start() {
     systems = new PersistenceSystems(directory, 3);
-  }
-
-  @AfterEach
-  void stop() {
-    systems.close();
   }
 
   /** One event in each group. */

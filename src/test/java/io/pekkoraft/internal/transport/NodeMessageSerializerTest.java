@@ -38,7 +38,7 @@ import java.util.stream.Stream;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.serialization.Serialization;
 import org.apache.pekko.serialization.SerializationExtension;
-import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
@@ -56,13 +56,10 @@ class NodeMessageSerializerTest {
   /** The CBOR encoding of null. */
   private static final int CBOR_NULL = 0xf6;
 
+  @AutoClose("shutdownTestKit")
   private final ActorTestKit kit = ActorTestKit.create();
-  private final Serialization serialization = SerializationExtension.get(kit.system());
 
-  @AfterAll
-  void shutdown() {
-    kit.shutdownTestKit();
-  }
+  private final Serialization serialization = SerializationExtension.get(kit.system());
 
   static List<NodeMessage> messages() {
     return List.of(

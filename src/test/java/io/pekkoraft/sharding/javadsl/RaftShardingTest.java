@@ -33,7 +33,7 @@ import org.apache.pekko.Done;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
-import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
@@ -41,17 +41,15 @@ import org.junit.jupiter.api.TestInstance;
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class RaftShardingTest {
   private static final Duration TIMEOUT = Duration.ofSeconds(20);
+
+  @AutoClose("shutdownTestKit")
   private final ActorTestKit kit =
       ActorTestKit.create(
           ConfigFactory.parseString("pekko-raft.event-store { groups = 1 }")
               .withFallback(ConfigFactory.parseString(LocalPlacement.TEST_REPLICAS + " = 3"))
               .withFallback(ConfigFactory.load("in-memory-long-timeouts.conf")));
-  private final RaftSharding sharding = RaftSharding.get(kit.system());
 
-  @AfterAll
-  void shutdown() {
-    kit.shutdownTestKit();
-  }
+  private final RaftSharding sharding = RaftSharding.get(kit.system());
 
   /** Starts an entity type. Each test uses its own name, so that tests share no entities. */
   private EntityTypeKey<Account.Command> start(String name) throws Exception {

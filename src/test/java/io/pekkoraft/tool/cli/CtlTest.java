@@ -19,7 +19,7 @@ import java.net.ServerSocket;
 import java.util.List;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.http.javadsl.server.Directives;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
@@ -29,7 +29,9 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Runs {@code ctl} against an HTTP server with a key-value store of three peers. */
 @FullTier
 class CtlTest {
+  @AutoClose("shutdownTestKit")
   private ActorTestKit kit;
+
   private String endpoint;
   private RaftGroup group;
 
@@ -45,11 +47,6 @@ class CtlTest {
             .toCompletableFuture()
             .join();
     endpoint = "http://127.0.0.1:" + binding.localAddress().getPort();
-  }
-
-  @AfterEach
-  void shutdown() {
-    kit.shutdownTestKit();
   }
 
   private Outcome ctl(String... arguments) {

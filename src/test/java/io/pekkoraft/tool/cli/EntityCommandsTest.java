@@ -21,7 +21,7 @@ import java.time.Duration;
 import java.util.stream.IntStream;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.http.javadsl.server.Directives;
-import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
@@ -31,11 +31,13 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class EntityCommandsTest {
+  @AutoClose("shutdownTestKit")
   private final ActorTestKit kit =
       ActorTestKit.create(
           ConfigFactory.parseString("pekko-raft.event-store.groups = 2")
               .withFallback(ConfigFactory.parseString(LocalPlacement.TEST_REPLICAS + " = 3"))
               .withFallback(ConfigFactory.load("in-memory-long-timeouts.conf")));
+
   private String endpoint;
 
   @BeforeAll
@@ -45,11 +47,6 @@ class EntityCommandsTest {
     await(sharding.init(Entity.of(TicketOffice.KEY, context -> new TicketOffice())));
     var binding = await(RaftManagement.bind(system, "127.0.0.1", 0));
     endpoint = "http://127.0.0.1:" + binding.localAddress().getPort();
-  }
-
-  @AfterAll
-  void shutdown() {
-    kit.shutdownTestKit();
   }
 
   /** Writes once to a new entity. */

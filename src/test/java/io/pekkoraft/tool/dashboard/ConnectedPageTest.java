@@ -12,7 +12,7 @@ import org.apache.pekko.stream.javadsl.Keep;
 import org.apache.pekko.stream.javadsl.Sink;
 import org.apache.pekko.stream.javadsl.SinkQueueWithCancel;
 import org.apache.pekko.stream.javadsl.Source;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
@@ -21,16 +21,12 @@ class ConnectedPageTest {
   private static final String NO_SUBSCRIPTION_TIMEOUT =
       "pekko.stream.materializer.subscription-timeout.mode = noop";
 
+  @AutoClose("shutdownTestKit")
   private final ActorTestKit kit =
       ActorTestKit.create(
           "page",
           ConfigFactory.parseString(NO_SUBSCRIPTION_TIMEOUT)
               .withFallback(ConfigFactory.load("in-memory.conf")));
-
-  @AfterEach
-  void shutdown() {
-    kit.shutdownTestKit();
-  }
 
   @Test
   @DisplayName(

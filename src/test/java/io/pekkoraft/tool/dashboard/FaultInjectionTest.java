@@ -14,20 +14,16 @@ import io.pekkoraft.javadsl.RaftSettings;
 import java.time.Duration;
 import java.util.Optional;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
 class FaultInjectionTest {
   private static final Duration TIMEOUT = Duration.ofSeconds(20);
 
+  @AutoClose("shutdownTestKit")
   private final ActorTestKit kit =
       ActorTestKit.create(ConfigFactory.load("in-memory-long-timeouts.conf"));
-
-  @AfterEach
-  void shutdown() {
-    kit.shutdownTestKit();
-  }
 
   @Test
   @DisplayName("an isolated leader is replaced, and becomes a follower when it is healed")

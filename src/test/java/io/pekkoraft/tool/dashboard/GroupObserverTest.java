@@ -25,7 +25,7 @@ import org.apache.pekko.stream.javadsl.Keep;
 import org.apache.pekko.stream.javadsl.Sink;
 import org.apache.pekko.stream.javadsl.SinkQueueWithCancel;
 import org.apache.pekko.stream.javadsl.Source;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -35,7 +35,9 @@ class GroupObserverTest {
   private static final PeerId P1 = PeerId.of("p1");
   private static final PeerId P2 = PeerId.of("p2");
 
+  @AutoClose("shutdownTestKit")
   private final ActorTestKit kit = ActorTestKit.create(ConfigFactory.load("in-memory.conf"));
+
   private final ActorSystem<?> system = kit.system();
   private final ActorRef<GroupObserver.Message> observer =
       kit.spawn(GroupObserver.create(setup(), labels()));
@@ -51,11 +53,6 @@ class GroupObserverTest {
 
   private EntryLabels labels() {
     return new EntryLabels(SerializationExtension.get(system), command -> Optional.empty());
-  }
-
-  @AfterEach
-  void shutdown() {
-    kit.shutdownTestKit();
   }
 
   private SinkQueueWithCancel<List<ServerSentEvent>> openPage() {

@@ -8,22 +8,18 @@ import org.apache.pekko.http.javadsl.model.sse.ServerSentEvent;
 import org.apache.pekko.stream.javadsl.Keep;
 import org.apache.pekko.stream.javadsl.Sink;
 import org.apache.pekko.stream.javadsl.Source;
-import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
 class ServerSentEventsTest {
+  @AutoClose("shutdownTestKit")
   private static ActorTestKit kit;
 
   @BeforeAll
   static void start() {
     kit = ActorTestKit.create();
-  }
-
-  @AfterAll
-  static void shutdown() {
-    kit.shutdownTestKit();
   }
 
   @Test

@@ -12,7 +12,7 @@ import io.pekkoraft.tool.demo.HttpTestClient.Response;
 import java.net.http.HttpRequest.BodyPublishers;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.http.javadsl.server.Directives;
-import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.MethodOrderer;
@@ -26,8 +26,10 @@ import org.junit.jupiter.api.TestMethodOrder;
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class AdminHttpTest {
 
+  @AutoClose("shutdownTestKit")
   private final ActorTestKit kit =
       ActorTestKit.create("kv-admin", ConfigFactory.load("in-memory-long-timeouts.conf"));
+
   private HttpTestClient http;
 
   @BeforeAll
@@ -39,11 +41,6 @@ class AdminHttpTest {
             kit.system(),
             Directives.concat(
                 KeyValueRoute.of(group), RaftRoutes.of(group, group.admin()::spawnPeer)));
-  }
-
-  @AfterAll
-  void shutdown() {
-    kit.shutdownTestKit();
   }
 
   private Response post(String path, String body) {

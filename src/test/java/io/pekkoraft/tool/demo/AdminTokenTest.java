@@ -12,7 +12,7 @@ import io.pekkoraft.tool.dashboard.FaultInjection;
 import java.net.http.HttpRequest.BodyPublishers;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.http.javadsl.server.Directives;
-import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
@@ -24,12 +24,14 @@ import org.junit.jupiter.params.provider.ValueSource;
 class AdminTokenTest {
   private static final String TOKEN = "0123456789abcdef0123";
 
+  @AutoClose("shutdownTestKit")
   private final ActorTestKit kit =
       ActorTestKit.create(
           "admin-token",
           ConfigFactory.parseString(
                   "pekko-raft.event-store.groups = 1, pekko-raft.http.admin-token = " + TOKEN)
               .withFallback(ConfigFactory.load("in-memory-long-timeouts.conf")));
+
   private HttpTestClient http;
 
   @BeforeAll
@@ -45,11 +47,6 @@ class AdminTokenTest {
             new NodesRoute(null, null).route(),
             new PeersRoute(group.admin(), "kv", FaultInjection.get(kit.system())).route());
     http = HttpTestClient.serve(kit.system(), Directives.pathPrefix("orders", () -> routes));
-  }
-
-  @AfterAll
-  void shutdown() {
-    kit.shutdownTestKit();
   }
 
   @ParameterizedTest

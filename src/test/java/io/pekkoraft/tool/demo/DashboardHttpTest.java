@@ -27,7 +27,7 @@ import java.util.concurrent.Callable;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
-import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
@@ -42,8 +42,10 @@ import org.junit.jupiter.params.provider.ValueSource;
 class DashboardHttpTest {
   private static final ObjectMapper JSON = new ObjectMapper();
 
+  @AutoClose("shutdownTestKit")
   private final ActorTestKit kit =
       ActorTestKit.create("kv-dashboard", ConfigFactory.load("in-memory-long-timeouts.conf"));
+
   private HttpTestClient http;
 
   @BeforeAll
@@ -55,11 +57,6 @@ class DashboardHttpTest {
         HttpTestClient.serve(
             kit.system(), dashboard.orElse(DemoRoutes.of(kit.system(), "kv", group)));
     http.putWithRetries("/kv/first", "x");
-  }
-
-  @AfterAll
-  void shutdown() {
-    kit.shutdownTestKit();
   }
 
   /** Stands in for an open dashboard page: a client of the event stream {@code /raft/events}. */

@@ -17,7 +17,7 @@ import java.util.List;
 import java.util.stream.IntStream;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.http.javadsl.server.Directives;
-import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
@@ -30,8 +30,10 @@ import org.junit.jupiter.params.provider.ValueSource;
 class KeyValueHttpTest {
   private static final int MIB = 1024 * 1024;
 
+  @AutoClose("shutdownTestKit")
   private final ActorTestKit kit =
       ActorTestKit.create("kv-requests", ConfigFactory.load("in-memory-long-timeouts.conf"));
+
   private HttpTestClient http;
 
   @BeforeAll
@@ -41,11 +43,6 @@ class KeyValueHttpTest {
     http =
         HttpTestClient.serve(
             kit.system(), Directives.concat(KeyValueRoute.of(group), RaftRoutes.of(group)));
-  }
-
-  @AfterAll
-  void shutdown() {
-    kit.shutdownTestKit();
   }
 
   @Test

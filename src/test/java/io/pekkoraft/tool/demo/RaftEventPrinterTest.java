@@ -5,7 +5,7 @@ import io.pekkoraft.tool.demo.RaftEventPrinter.Begin;
 import io.pekkoraft.tool.demo.RaftEventPrinter.Received;
 import java.util.Optional;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
-import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
@@ -14,12 +14,8 @@ import org.junit.jupiter.api.TestInstance;
 class RaftEventPrinterTest {
   private static final int MAX_STASHED = 1000;
 
+  @AutoClose("shutdownTestKit")
   private final ActorTestKit kit = ActorTestKit.create(ConfigFactory.load("in-memory.conf"));
-
-  @AfterAll
-  void shutdown() {
-    kit.shutdownTestKit();
-  }
 
   @Test
   @DisplayName(

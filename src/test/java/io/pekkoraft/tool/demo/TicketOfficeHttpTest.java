@@ -21,7 +21,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.http.javadsl.ServerBinding;
-import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
@@ -29,10 +29,12 @@ import org.junit.jupiter.api.TestInstance;
 
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class TicketOfficeHttpTest {
+  @AutoClose("shutdownTestKit")
   private final ActorTestKit kit =
       ActorTestKit.create(
           ConfigFactory.parseString("pekko-raft.event-store.groups = 2")
               .withFallback(ConfigFactory.load("in-memory-long-timeouts.conf")));
+
   private final HttpClient client = HttpClient.newHttpClient();
   private ServerBinding binding;
 
@@ -53,11 +55,6 @@ class TicketOfficeHttpTest {
                 1024)
             .toCompletableFuture()
             .get(20, TimeUnit.SECONDS);
-  }
-
-  @AfterAll
-  void shutdown() {
-    kit.shutdownTestKit();
   }
 
   private HttpRequest.Builder requestTo(String path) {

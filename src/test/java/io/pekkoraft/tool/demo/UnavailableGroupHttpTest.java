@@ -21,7 +21,7 @@ import java.util.concurrent.CompletionStage;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.http.javadsl.model.HttpResponse;
 import org.apache.pekko.http.javadsl.server.Directives;
-import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
@@ -33,8 +33,10 @@ import org.slf4j.LoggerFactory;
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @Timeout(60)
 class UnavailableGroupHttpTest {
+  @AutoClose("shutdownTestKit")
   private final ActorTestKit kit =
       ActorTestKit.create("kv-unavailable", ConfigFactory.load("in-memory.conf"));
+
   private volatile CompletionStage<HttpResponse> outcome;
   private HttpTestClient http;
 
@@ -43,11 +45,6 @@ class UnavailableGroupHttpTest {
     http =
         HttpTestClient.serve(
             kit.system(), Directives.put(() -> Directives.completeWithFuture(outcome)));
-  }
-
-  @AfterAll
-  void shutdown() {
-    kit.shutdownTestKit();
   }
 
   private Response putFailingWith(Throwable failure) {

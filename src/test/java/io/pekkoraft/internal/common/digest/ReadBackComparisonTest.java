@@ -18,7 +18,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.serialization.SerializationExtension;
-import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
@@ -27,6 +27,7 @@ import org.junit.jupiter.api.TestInstance;
 class ReadBackComparisonTest {
   private static final List<String> NAMES = List.of("zoe", "max", "ann", "bob");
 
+  @AutoClose("shutdownTestKit")
   private final ActorTestKit kit = ActorTestKit.create();
 
   record Waiting(Set<String> names) implements CborSerializable {}
@@ -52,11 +53,6 @@ class ReadBackComparisonTest {
 
   static class Discounted extends Line {
     long off = 30;
-  }
-
-  @AfterAll
-  void shutdown() {
-    kit.shutdownTestKit();
   }
 
   @Test

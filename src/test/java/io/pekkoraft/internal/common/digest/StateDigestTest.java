@@ -17,7 +17,7 @@ import java.util.Set;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.serialization.Serialization;
 import org.apache.pekko.serialization.SerializationExtension;
-import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
@@ -26,13 +26,10 @@ import org.junit.jupiter.api.TestInstance;
 class StateDigestTest {
   private static final long MIB = 1 << 20;
 
+  @AutoClose("shutdownTestKit")
   private final ActorTestKit kit = ActorTestKit.create();
-  private final Serialization serialization = SerializationExtension.get(kit.system());
 
-  @AfterAll
-  void shutdown() {
-    kit.shutdownTestKit();
-  }
+  private final Serialization serialization = SerializationExtension.get(kit.system());
 
   record Account(long balance, String owner, Set<String> tags, Map<String, List<Item>> items)
       implements CborSerializable {}

@@ -20,7 +20,7 @@ import org.apache.pekko.persistence.Persistence;
 import org.apache.pekko.persistence.PersistentEnvelope;
 import org.apache.pekko.persistence.PersistentRepr;
 import org.apache.pekko.persistence.journal.WriteEventAdapter;
-import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import scala.concurrent.Future;
@@ -36,6 +36,7 @@ class DirectJournalTest {
   private static final Object DEFERRED =
       new JournalProtocol.LoopMessageSuccess("deferred", INSTANCE);
 
+  @AutoClose("shutdownTestKit")
   private static final ActorTestKit KIT =
       ActorTestKit.create(
           ConfigFactory.parseString(
@@ -99,11 +100,6 @@ class DirectJournalTest {
       }
       throw ERROR;
     }
-  }
-
-  @AfterAll
-  static void shutdown() {
-    KIT.shutdownTestKit();
   }
 
   private static PersistentRepr event(Object payload) {

@@ -16,11 +16,12 @@ import org.apache.pekko.actor.typed.javadsl.Adapter;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.persistence.JournalProtocol;
 import org.apache.pekko.persistence.PersistentRepr;
-import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
 class JournalReplayTest {
+  @AutoClose("shutdownTestKit")
   private static final ActorTestKit KIT =
       ActorTestKit.create(
           ConfigFactory.parseMap(
@@ -31,6 +32,7 @@ class JournalReplayTest {
                       "5 minutes"))
               .withFallback(ManualTime.config())
               .withFallback(ConfigFactory.load()));
+
   private static final TestProbe<JournalProtocol.ReplayMessages> JOURNAL = KIT.createTestProbe();
 
   private final TestProbe<Object> outcome = KIT.createTestProbe();
@@ -43,11 +45,6 @@ class JournalReplayTest {
           .match(JournalProtocol.ReplayMessages.class, JOURNAL.getRef()::tell)
           .build();
     }
-  }
-
-  @AfterAll
-  static void shutdown() {
-    KIT.shutdownTestKit();
   }
 
   /** Replays events of 512 KiB through number 120. The events before number 101 are deleted. */

@@ -17,7 +17,7 @@ import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -26,14 +26,10 @@ import org.junit.jupiter.api.Timeout;
 class AskTest {
   private static final Duration LONG_TIMEOUT = Duration.ofMinutes(1);
 
+  @AutoClose("shutdownTestKit")
   private final ActorTestKit kit = ActorTestKit.create();
 
   private record Request(ActorRef<String> replyTo) {}
-
-  @AfterEach
-  void shutdown() {
-    kit.shutdownTestKit();
-  }
 
   private CompletableFuture<String> ask(ActorRef<Request> actor, Duration timeout) {
     return Ask.ask(kit.system(), actor, Request::new, timeout);

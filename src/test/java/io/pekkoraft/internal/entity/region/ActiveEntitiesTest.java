@@ -32,7 +32,7 @@ import org.apache.pekko.actor.testkit.typed.javadsl.LoggingTestKit;
 import org.apache.pekko.persistence.typed.javadsl.CommandHandler;
 import org.apache.pekko.persistence.typed.javadsl.Effect;
 import org.apache.pekko.persistence.typed.javadsl.EventHandler;
-import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
@@ -45,7 +45,9 @@ class ActiveEntitiesTest {
   private static final int MAX_WAITING = 50;
   private static final String A = "Words|a";
 
+  @AutoClose("shutdownTestKit")
   private final ActorTestKit kit = ActorTestKit.create();
+
   private final Queue<Runnable> tasks = new ArrayDeque<>();
   private final Queue<Submitted<?>> submitted = new ArrayDeque<>();
   private final List<String> outcomes = new ArrayList<>();
@@ -128,11 +130,6 @@ class ActiveEntitiesTest {
         new ActiveEntities(
             id -> new EntityProcessor(type, id, environment), limits, () -> now, tasks::add);
     entities.leadershipGained();
-  }
-
-  @AfterAll
-  void shutdown() {
-    kit.shutdownTestKit();
   }
 
   private CommandDelivery send(String id, String command) {

@@ -32,7 +32,7 @@ import java.util.stream.IntStream;
 import org.apache.pekko.Done;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.actor.typed.ActorSystem;
-import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.MethodOrderer;
@@ -55,7 +55,7 @@ class BackupOverNodesTest {
   private static final List<String> NODES = List.of("n1", "n2", "n3");
 
   private Path directory;
-  private ClusterNodes nodes;
+  @AutoClose private ClusterNodes nodes;
   private final List<Client> clients = new ArrayList<>();
 
   /** For each backup, how many writes each account had acknowledged before it began. */
@@ -121,11 +121,6 @@ class BackupOverNodesTest {
     nodes.startThree();
     nodes.initAll();
     awaitUntil(() -> await(RaftStore.get(nodes.system("n1")).placement().status()).balanced());
-  }
-
-  @AfterAll
-  void stop() {
-    nodes.close();
   }
 
   /** Delays the views of one node. Otherwise all views are taken within the time of one write. */

@@ -30,8 +30,8 @@ import org.apache.pekko.actor.testkit.typed.javadsl.FishingOutcomes;
 import org.apache.pekko.actor.testkit.typed.javadsl.TestProbe;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.eventstream.EventStream;
-import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
@@ -46,7 +46,9 @@ class EntityRegionTest {
   private static final RequestStream STREAM_OPENING = new RequestStream(7, true);
   private static final RequestStream STREAM_CONTINUATION = new RequestStream(7, false);
 
+  @AutoClose("shutdownTestKit")
   private final ActorTestKit kit = ActorTestKit.create(ConfigFactory.load("in-memory.conf"));
+
   private final BlockingQueue<Throwable> failures = new LinkedBlockingQueue<>();
   private TestProbe<GroupProcessor.Message> processor;
   private final Deque<CommandDelivery> delivered = new ArrayDeque<>();
@@ -80,11 +82,6 @@ class EntityRegionTest {
   @AfterEach
   void stopRegion() {
     kit.stop(region);
-  }
-
-  @AfterAll
-  void shutdown() {
-    kit.shutdownTestKit();
   }
 
   private static String prefix(int number) {

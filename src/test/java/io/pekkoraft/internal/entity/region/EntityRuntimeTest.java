@@ -23,7 +23,7 @@ import java.util.Map;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.actor.testkit.typed.javadsl.LoggingTestKit;
 import org.apache.pekko.persistence.Persistence;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -33,6 +33,8 @@ class EntityRuntimeTest {
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
   @TempDir private Path directory;
+
+  @AutoClose("shutdownTestKit")
   private ActorTestKit kit;
 
   private RaftSharding start(String settings) {
@@ -43,11 +45,6 @@ class EntityRuntimeTest {
                 .withFallback(ConfigFactory.defaultReferenceUnresolved())
                 .resolve());
     return RaftSharding.get(kit.system());
-  }
-
-  @AfterEach
-  void stop() {
-    kit.shutdownTestKit();
   }
 
   private static Entity<Account.Command> accounts(String type) {

@@ -19,7 +19,7 @@ import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.ActorRefResolver;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.pattern.StatusReply;
-import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
@@ -31,16 +31,11 @@ import org.junit.jupiter.api.TestInstance;
 class InboundCommandTest {
   private static final Duration TIMEOUT = Duration.ofSeconds(20);
 
-  private final ConnectedNodes nodes = new ConnectedNodes("", "asker", "leader");
+  @AutoClose private final ConnectedNodes nodes = new ConnectedNodes("", "asker", "leader");
   private final ActorSystem<?> asker = nodes.system("asker");
   private final ActorSystem<?> leader = nodes.system("leader");
 
   record Question(List<ActorRef<Object>> replyTo) implements CborSerializable {}
-
-  @AfterAll
-  void close() {
-    nodes.close();
-  }
 
   private final class PendingAsk {
     private final ReplyRef<Object> ref = new ReplyRef<>(asker);

@@ -14,7 +14,7 @@ import org.apache.pekko.actor.AbstractExtensionId;
 import org.apache.pekko.actor.ExtendedActorSystem;
 import org.apache.pekko.actor.Extension;
 import org.apache.pekko.cluster.Cluster;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
@@ -26,7 +26,7 @@ class JoiningOverNodesTest {
   private static final List<String> SEEDS = List.of("n1", "n2", "n3");
 
   @TempDir private Path directory;
-  private ClusterNodes nodes;
+  @AutoClose private ClusterNodes nodes;
 
   /** Delays the other extensions as a busy machine does, so that Pekko could found a cluster. */
   public static final class SlowStart extends AbstractExtensionId<Extension> {
@@ -46,11 +46,6 @@ class JoiningOverNodesTest {
     nodes.startThree();
     nodes.initAll();
     nodes.depositInEachAccount("n1", 1);
-  }
-
-  @AfterEach
-  void stopAll() {
-    nodes.close();
   }
 
   private void killSeeds() throws Exception {

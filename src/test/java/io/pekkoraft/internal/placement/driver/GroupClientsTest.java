@@ -7,18 +7,14 @@ import io.pekkoraft.internal.common.settings.PeerSettings;
 import io.pekkoraft.internal.placement.node.PlacementView;
 import io.pekkoraft.internal.placement.plan.PlacementTable;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
 class GroupClientsTest {
+  @AutoClose("shutdownTestKit")
   private final ActorTestKit kit =
       ActorTestKit.create(ConfigFactory.parseString("pekko-raft.quiescence.after = 250ms"));
-
-  @AfterEach
-  void shutDown() {
-    kit.shutdownTestKit();
-  }
 
   @Test
   @DisplayName("quiescence applies to event groups, but not to the placement group")

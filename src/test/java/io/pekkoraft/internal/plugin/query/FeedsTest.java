@@ -38,7 +38,7 @@ import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.persistence.query.Offset;
 import org.apache.pekko.stream.javadsl.Sink;
 import org.apache.pekko.stream.javadsl.Source;
-import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -47,17 +47,15 @@ import org.junit.jupiter.params.provider.EnumSource;
 /** The streams and their offsets, on 16 groups in memory. */
 class FeedsTest {
   private static final Feed EVENTS = new Feed(Kind.EVENTS_BY_TYPE, "A");
+
+  @AutoClose("shutdownTestKit")
   private static final ActorTestKit KIT = ActorTestKit.create();
+
   private static final ActorHost HOST = new ActorHost(KIT.system(), "readers", () -> 0);
 
   private final ScriptedStore store = new ScriptedStore();
   private final Readers readers = new Readers(store, HOST, Duration.ZERO, 1 << 20);
   private final FeedEntries entries = new FeedEntries(readers, store, store.clock(), Duration.ZERO);
-
-  @AfterAll
-  static void shutDown() {
-    KIT.shutdownTestKit();
-  }
 
   private void write(int ids, int from, int to) {
     IntStream.range(0, ids).forEach(id -> store.write(append("A|" + id * 7919, from, to)));

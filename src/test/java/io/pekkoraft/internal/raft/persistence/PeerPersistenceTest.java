@@ -44,7 +44,7 @@ import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.persistence.testkit.PersistenceTestKitPlugin;
 import org.apache.pekko.persistence.testkit.javadsl.PersistenceTestKit;
-import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayName;
@@ -57,7 +57,9 @@ class PeerPersistenceTest {
   private static final AtomicInteger PERSISTENCE_COUNTER = new AtomicInteger();
   private static final PeerId P2 = PeerId.of("p2");
 
+  @AutoClose("shutdownTestKit")
   private ActorTestKit kit;
+
   private PersistenceTestKit journal;
   private String journalPluginId;
   private String persistenceId;
@@ -78,11 +80,6 @@ class PeerPersistenceTest {
                 .withFallback(PersistenceTestKitPlugin.getInstance().config())
                 .withFallback(ConfigFactory.load()));
     journal = PersistenceTestKit.create(kit.system());
-  }
-
-  @AfterAll
-  void shutdown() {
-    kit.shutdownTestKit();
   }
 
   @BeforeEach

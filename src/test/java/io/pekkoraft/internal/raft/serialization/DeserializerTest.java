@@ -16,7 +16,7 @@ import org.apache.pekko.serialization.Serializer;
 import org.apache.pekko.serialization.Serializers;
 import org.apache.pekko.serialization.jackson.JacksonMigration;
 import org.apache.pekko.serialization.jackson.JacksonSerializer;
-import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
@@ -34,7 +34,9 @@ class DeserializerTest {
       """
           .formatted(DeserializerTest.class.getName());
 
+  @AutoClose("shutdownTestKit")
   private final ActorTestKit kit = ActorTestKit.create(ConfigFactory.parseString(SETTINGS));
+
   private final Serialization serialization = SerializationExtension.get(kit.system());
   private final Serializer json = serialization.findSerializerFor(new Price(1));
   private final Deserializer deserializer = Deserializer.of(serialization);
@@ -78,11 +80,6 @@ class DeserializerTest {
     public JsonNode transform(int fromVersion, JsonNode tree) {
       return ((ObjectNode) tree).put("amount", 100 * tree.get("amount").asInt());
     }
-  }
-
-  @AfterAll
-  void shutdown() {
-    kit.shutdownTestKit();
   }
 
   @Test

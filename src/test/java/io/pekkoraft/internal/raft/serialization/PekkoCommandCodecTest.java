@@ -12,14 +12,16 @@ import java.util.List;
 import org.apache.pekko.Done;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.serialization.SerializationExtension;
-import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class PekkoCommandCodecTest {
+  @AutoClose("shutdownTestKit")
   private final ActorTestKit kit = ActorTestKit.create(ConfigFactory.load("in-memory.conf"));
+
   private final PekkoCommandCodec codec =
       new PekkoCommandCodec(SerializationExtension.get(kit.system()));
 
@@ -44,11 +46,6 @@ class PekkoCommandCodecTest {
 
   /** A command without a serializer. */
   record UnboundCommand(String word) {}
-
-  @AfterAll
-  void shutdown() {
-    kit.shutdownTestKit();
-  }
 
   @Test
   @DisplayName("a serialized command can be deserialized")

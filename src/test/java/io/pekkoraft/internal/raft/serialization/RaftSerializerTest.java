@@ -36,7 +36,7 @@ import java.util.stream.Stream;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.serialization.Serialization;
 import org.apache.pekko.serialization.SerializationExtension;
-import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
@@ -67,13 +67,10 @@ class RaftSerializerTest {
           100_000,
           0xCAFE);
 
+  @AutoClose("shutdownTestKit")
   private final ActorTestKit kit = ActorTestKit.create();
-  private final Serialization serialization = SerializationExtension.get(kit.system());
 
-  @AfterAll
-  void shutdown() {
-    kit.shutdownTestKit();
-  }
+  private final Serialization serialization = SerializationExtension.get(kit.system());
 
   /** One record of each type. The values are arbitrary, but the golden files contain them. */
   static List<Object> examples() {

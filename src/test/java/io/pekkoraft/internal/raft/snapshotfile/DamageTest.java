@@ -14,7 +14,7 @@ import java.nio.file.StandardCopyOption;
 import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.List;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
@@ -25,18 +25,13 @@ class DamageTest {
   private static final String ADVICE = "Restore an intact copy";
 
   @TempDir Path directory;
-  private FileSnapshotStorage storage;
+  @AutoClose private FileSnapshotStorage storage;
   private SnapshotMeta olderSnapshot;
 
   @BeforeEach
   void open() {
     storage = SnapshotFiles.open(directory);
     olderSnapshot = write(storage, 1, content(5));
-  }
-
-  @AfterEach
-  void close() {
-    storage.close();
   }
 
   @Test

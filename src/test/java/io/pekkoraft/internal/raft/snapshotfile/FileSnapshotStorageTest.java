@@ -20,7 +20,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
@@ -32,7 +32,7 @@ class FileSnapshotStorageTest {
   @TempDir Path parent;
   private final FaultyFiles files = new FaultyFiles();
   private Path directory;
-  private FileSnapshotStorage storage;
+  @AutoClose private FileSnapshotStorage storage;
 
   @BeforeEach
   void open() {
@@ -40,11 +40,6 @@ class FileSnapshotStorageTest {
     storage =
         FileSnapshotStorage.open(
             files, directory, SnapshotFiles.SYNC_BYTES, WriteThrottle.Pause.NONE);
-  }
-
-  @AfterEach
-  void close() {
-    storage.close();
   }
 
   @ParameterizedTest(name = "{0} bytes")

@@ -18,7 +18,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ForkJoinPool;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
@@ -35,7 +35,7 @@ class ReopeningWalTest {
 
   private final List<WalException> errors = new CopyOnWriteArrayList<>();
   private Path directory;
-  private ReopeningWal reopening;
+  @AutoClose private ReopeningWal reopening;
 
   @BeforeEach
   void open() {
@@ -49,11 +49,6 @@ class ReopeningWalTest {
             readers,
             Duration.ZERO,
             errors::add);
-  }
-
-  @AfterEach
-  void close() {
-    reopening.close();
   }
 
   private CompletableFuture<Void> append(long sequenceNr) {

@@ -40,7 +40,7 @@ import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.pattern.StatusReply;
 import org.apache.pekko.serialization.SerializationExtension;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
@@ -58,12 +58,15 @@ class NodeTransportFaultsTest {
   private static final long REQUESTER_UID = 77;
 
   private final NodeTraffic traffic = new NodeTraffic();
+
+  @AutoClose
   private final ConnectedNodes nodes =
       new ConnectedNodes(
           traffic.setup(),
           "pekko-raft.node { accept-newcomers = on, unreachable-after = 10s }",
           "p1",
           "p2");
+
   private final RaftNode receiver = RaftNode.get(nodes.system("p1"));
   private final RaftNode sender = RaftNode.get(nodes.system("p2"));
   private final String senderAddress = sender.address().toString();
@@ -101,11 +104,6 @@ class NodeTransportFaultsTest {
             return Optional.of(CompletableFuture.completedStage(StatusReply.success("y")));
           }
         });
-  }
-
-  @AfterEach
-  void shutdown() {
-    nodes.close();
   }
 
   private void tell(NodeMessage message) {

@@ -44,7 +44,7 @@ import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.pattern.StatusReply;
 import org.apache.pekko.serialization.SerializationExtension;
-import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
@@ -56,14 +56,11 @@ class ClientMessageFormatTest {
   private static final VersionedConfiguration MEMBERS =
       new VersionedConfiguration(LogIndex.of(4), Configuration.of(PeerId.setOf("p1", "p2", "p3")));
 
+  @AutoClose("shutdownTestKit")
   private final ActorTestKit kit = ActorTestKit.create();
+
   private final ClientMessageFormat format =
       new ClientMessageFormat(SerializationExtension.get(kit.system()));
-
-  @AfterAll
-  void shutdown() {
-    kit.shutdownTestKit();
-  }
 
   private <T> ActorRef<T> ignoreRef() {
     return kit.system().ignoreRef();

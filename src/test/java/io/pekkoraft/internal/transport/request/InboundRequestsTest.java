@@ -23,7 +23,7 @@ import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.pattern.StatusReply;
 import org.apache.pekko.serialization.SerializationExtension;
-import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
@@ -37,7 +37,9 @@ class InboundRequestsTest {
   private static final long OWN_UID = 7;
   private static final long REQUESTER_UID = 77;
 
+  @AutoClose("shutdownTestKit")
   private final ActorTestKit kit = ActorTestKit.create(ConfigFactory.load());
+
   private final Address requester = new Address("pekko", "nodes", "127.0.0.1", 7401);
   private final ClientMessageFormat format =
       new ClientMessageFormat(SerializationExtension.get(kit.system()));
@@ -62,11 +64,6 @@ class InboundRequestsTest {
     replies.clear();
     serviceReplies.clear();
     timers.all().clear();
-  }
-
-  @AfterAll
-  void shutdown() {
-    kit.shutdownTestKit();
   }
 
   private InboundRequests inboundRequests() {

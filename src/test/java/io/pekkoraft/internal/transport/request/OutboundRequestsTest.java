@@ -30,7 +30,7 @@ import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.pattern.StatusReply;
 import org.apache.pekko.serialization.SerializationExtension;
-import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
@@ -48,7 +48,9 @@ class OutboundRequestsTest {
   /** The reply of a node on which the requested peer does not run. */
   private static final byte[] EMPTY_REPLY = new byte[0];
 
+  @AutoClose("shutdownTestKit")
   private final ActorTestKit kit = ActorTestKit.create(ConfigFactory.load());
+
   private final ClientMessageFormat format =
       new ClientMessageFormat(SerializationExtension.get(kit.system()));
   private final NodeTransport nodeTransport = new StubTransport(SELF, UID);
@@ -57,11 +59,6 @@ class OutboundRequestsTest {
   @BeforeEach
   void reset() {
     malformed.clear();
-  }
-
-  @AfterAll
-  void shutdown() {
-    kit.shutdownTestKit();
   }
 
   private OutboundRequests outboundRequests(Scheduler scheduler) {
