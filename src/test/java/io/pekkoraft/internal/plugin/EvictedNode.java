@@ -28,7 +28,7 @@ import org.apache.pekko.persistence.state.DurableStateStoreRegistry;
 import org.apache.pekko.persistence.state.javadsl.DurableStateUpdateStore;
 
 /** Checks that the event store refuses a node that keeps running after its eviction. */
-final class EvictedNode {
+public final class EvictedNode {
   private EvictedNode() {}
 
   private record Step(Consumer<Entity> action, CompletableFuture<Object> result) {}
@@ -81,7 +81,7 @@ final class EvictedNode {
   }
 
   /** Commits the eviction, for a cluster without a downing provider. */
-  static void assertFenced(ActorSystem<?> evicted, ActorSystem<?> successor, String id)
+  public static void assertFenced(ActorSystem<?> evicted, ActorSystem<?> successor, String id)
       throws Exception {
     var entity = startEntity(evicted, id);
     evict(evicted, successor);
@@ -89,7 +89,7 @@ final class EvictedNode {
   }
 
   /** Call it before the eviction. */
-  static ActorRef startEntity(ActorSystem<?> evicted, String id) throws Exception {
+  public static ActorRef startEntity(ActorSystem<?> evicted, String id) throws Exception {
     var entity =
         ((ExtendedActorSystem) evicted.classicSystem())
             .systemActorOf(Props.create(Entity.class, () -> new Entity(id)), "evicted");
@@ -100,7 +100,7 @@ final class EvictedNode {
     return entity;
   }
 
-  static void assertFenced(
+  public static void assertFenced(
       ActorRef entity, ActorSystem<?> evicted, ActorSystem<?> successor, String id)
       throws Exception {
     var recovered = recover(successor, id);

@@ -23,11 +23,11 @@ import org.apache.pekko.persistence.typed.javadsl.EventSourcedBehavior;
  * An ordinary persistent actor, whose state is the concatenation of its events. It stops on
  * failure.
  */
-final class Notebook extends EventSourcedBehavior<Notebook.Write, String, String> {
-  static final Duration TIMEOUT = Duration.ofSeconds(90);
+public final class Notebook extends EventSourcedBehavior<Notebook.Write, String, String> {
+  public static final Duration TIMEOUT = Duration.ofSeconds(90);
 
   /** Stores events in upper case, and needs its manifest to read them. */
-  static final EventAdapter<String, String> ADAPTER =
+  public static final EventAdapter<String, String> ADAPTER =
       new EventAdapter<>() {
         @Override
         public String toJournal(String event) {
@@ -47,25 +47,25 @@ final class Notebook extends EventSourcedBehavior<Notebook.Write, String, String
       };
 
   /** Appends the texts, and replies with the state. A full stop causes a snapshot. */
-  record Write(List<String> texts, ActorRef<String> replyTo) implements CborSerializable {}
+  public record Write(List<String> texts, ActorRef<String> replyTo) implements CborSerializable {}
 
-  Notebook(String persistenceId) {
+  public Notebook(String persistenceId) {
     super(PersistenceId.ofUniqueId(persistenceId));
   }
 
-  static ActorRef<Write> spawn(ActorSystem<?> system, String persistenceId) {
+  public static ActorRef<Write> spawn(ActorSystem<?> system, String persistenceId) {
     return system.systemActorOf(
         new Notebook(persistenceId), UUID.randomUUID().toString(), Props.empty());
   }
 
-  static CompletionStage<String> write(
+  public static CompletionStage<String> write(
       ActorSystem<?> system, ActorRef<Write> notebook, String... texts) {
     return AskPattern.ask(
         notebook, replyTo -> new Write(List.of(texts), replyTo), TIMEOUT, system.scheduler());
   }
 
   /** Writes through a new incarnation. */
-  static CompletionStage<String> write(
+  public static CompletionStage<String> write(
       ActorSystem<?> system, String persistenceId, String... texts) {
     return write(system, spawn(system, persistenceId), texts);
   }

@@ -33,7 +33,7 @@ public final class PersistenceSystems implements AutoCloseable {
     this(directory, ActorSystemSetup.empty(), TestMatrix.GROUPS + " = " + groups + "\n");
   }
 
-  PersistenceSystems(Path directory, ActorSystemSetup setup) {
+  public PersistenceSystems(Path directory, ActorSystemSetup setup) {
     this(directory, setup, "");
   }
 
@@ -70,7 +70,7 @@ public final class PersistenceSystems implements AutoCloseable {
   }
 
   /** Starts a node of a cluster whose seed nodes are n1 and n2. The role "store" has replicas. */
-  ActorSystem<Void> startNode(String name, String role, String settings) {
+  public ActorSystem<Void> startNode(String name, String role, String settings) {
     return start(
         name,
         """

@@ -27,7 +27,7 @@ import org.apache.pekko.persistence.journal.Tagged;
  * A classic persistent actor that recovers, takes one step, reports all that it has seen, and
  * stops.
  */
-class ScriptedActor extends AbstractPersistentActor {
+public class ScriptedActor extends AbstractPersistentActor {
   /** Reads an event as its words: none, one or several. */
   public static final class Words implements ReadEventAdapter {
     @Override
@@ -43,7 +43,7 @@ class ScriptedActor extends AbstractPersistentActor {
   private final CompletableFuture<List<String>> report;
   private final List<String> seen = new ArrayList<>();
 
-  ScriptedActor(
+  public ScriptedActor(
       String id,
       Recovery recovery,
       Consumer<ScriptedActor> step,
@@ -55,13 +55,13 @@ class ScriptedActor extends AbstractPersistentActor {
   }
 
   /** Runs an actor, and returns its report. */
-  static List<String> run(
+  public static List<String> run(
       ActorSystem<?> system, String id, Recovery recovery, Consumer<ScriptedActor> step)
       throws Exception {
     return await(start(system, report -> new ScriptedActor(id, recovery, step, report)));
   }
 
-  static CompletableFuture<List<String>> start(
+  public static CompletableFuture<List<String>> start(
       ActorSystem<?> system, Function<CompletableFuture<List<String>>, ScriptedActor> create) {
     var report = new CompletableFuture<List<String>>();
     ((ExtendedActorSystem) system.classicSystem())
@@ -112,12 +112,12 @@ class ScriptedActor extends AbstractPersistentActor {
     report.complete(seen);
   }
 
-  void write(List<Tagged> events) {
+  public void write(List<Tagged> events) {
     persistAll(events, event -> see(event.payload()));
     finish();
   }
 
-  void finish() {
+  public void finish() {
     getSelf().tell(Done.done(), getSelf());
   }
 

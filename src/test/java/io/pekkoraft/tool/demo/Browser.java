@@ -72,7 +72,7 @@ public final class Browser implements AutoCloseable {
     driver.get(url);
   }
 
-  void resize(int width, int height) {
+  public void resize(int width, int height) {
     driver.executeCdpCommand(
         "Emulation.setDeviceMetricsOverride",
         Map.of(
@@ -87,14 +87,14 @@ public final class Browser implements AutoCloseable {
   }
 
   /** Sets the system's color scheme: {@code light} or {@code dark}. */
-  void preferColors(String scheme) {
+  public void preferColors(String scheme) {
     driver.executeCdpCommand(
         "Emulation.setEmulatedMedia",
         Map.of("features", List.of(Map.of("name", "prefers-color-scheme", "value", scheme))));
   }
 
   /** Saves a picture of the whole page, if the property {@code screenshots} names a directory. */
-  void saveScreenshot(String name) {
+  public void saveScreenshot(String name) {
     var directory = System.getProperty("screenshots");
     if (directory == null) {
       return;
@@ -115,11 +115,11 @@ public final class Browser implements AutoCloseable {
     }
   }
 
-  WebElement find(String css) {
+  public WebElement find(String css) {
     return driver.findElement(By.cssSelector(css));
   }
 
-  int count(String css) {
+  public int count(String css) {
     return driver.findElements(By.cssSelector(css)).size();
   }
 
@@ -128,7 +128,7 @@ public final class Browser implements AutoCloseable {
   }
 
   /** Reads from an element, and looks it up again if the page has redrawn it meanwhile. */
-  <T> T read(String css, Function<WebElement, T> property) {
+  public <T> T read(String css, Function<WebElement, T> property) {
     for (var attempt = 1; ; attempt++) {
       try {
         return property.apply(find(css));
@@ -141,13 +141,13 @@ public final class Browser implements AutoCloseable {
   }
 
   /** Clicks an element. Retries while the element is missing, disabled or being redrawn. */
-  void click(String css) {
+  public void click(String css) {
     var click = "if (arguments[0].disabled) { return false; } arguments[0].click(); return true;";
     await(css + " can be clicked", () -> run(click, find(css)));
   }
 
   /** Taps an element, at the given offset in pixels from its upper left corner. */
-  void tap(String css, int offsetX, int offsetY) {
+  public void tap(String css, int offsetX, int offsetY) {
     run("arguments[0].scrollIntoView({ block: 'center' })", find(css));
     var bounds = (Map<?, ?>) run("return arguments[0].getBoundingClientRect().toJSON()", find(css));
     var x = ((Number) bounds.get("left")).doubleValue() + offsetX;
@@ -159,11 +159,11 @@ public final class Browser implements AutoCloseable {
         "Input.dispatchTouchEvent", Map.of("type", "touchEnd", "touchPoints", List.of()));
   }
 
-  Object run(String script, Object... arguments) {
+  public Object run(String script, Object... arguments) {
     return driver.executeScript(script, arguments);
   }
 
-  interface Condition {
+  public interface Condition {
     /** Returns true if the condition holds, and anything else if it does not. */
     Object holds();
   }
@@ -172,7 +172,7 @@ public final class Browser implements AutoCloseable {
    * Waits until the condition holds. A check that fails because an element is missing or was
    * redrawn is repeated.
    */
-  void await(String description, Condition condition) {
+  public void await(String description, Condition condition) {
     new WebDriverWait(driver, TIMEOUT, Duration.ofMillis(50))
         .ignoring(WebDriverException.class)
         .withMessage(description)
@@ -180,7 +180,7 @@ public final class Browser implements AutoCloseable {
   }
 
   /** Removes and returns the errors and warnings that the browser has logged. */
-  List<String> drainErrors() {
+  public List<String> drainErrors() {
     return driver.manage().logs().get(LogType.BROWSER).getAll().stream()
         .filter(entry -> entry.getLevel().intValue() >= Level.WARNING.intValue())
         .map(Object::toString)

@@ -21,14 +21,14 @@ import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.http.javadsl.server.Route;
 
 /** An HTTP client for tests, which sends requests to a port on 127.0.0.1. */
-final class HttpTestClient {
+public final class HttpTestClient {
   private static final Duration TIMEOUT = Duration.ofSeconds(30);
   private static final ObjectMapper JSON = new ObjectMapper();
 
   private final HttpClient client = HttpClient.newBuilder().connectTimeout(TIMEOUT).build();
   private final int port;
 
-  HttpTestClient(int port) {
+  public HttpTestClient(int port) {
     this.port = port;
   }
 
@@ -37,7 +37,7 @@ final class HttpTestClient {
    *
    * @return a client of this server
    */
-  static HttpTestClient serve(ActorSystem<?> system, Route route) {
+  public static HttpTestClient serve(ActorSystem<?> system, Route route) {
     var binding =
         RaftHttp.bind(system, "127.0.0.1", 0, route, KeyValueRoute.MAX_VALUE_BYTES)
             .toCompletableFuture()
@@ -45,15 +45,15 @@ final class HttpTestClient {
     return new HttpTestClient(binding.localAddress().getPort());
   }
 
-  int port() {
+  public int port() {
     return port;
   }
 
-  Response get(String path, String... headers) {
+  public Response get(String path, String... headers) {
     return send("GET", path, BodyPublishers.noBody(), headers);
   }
 
-  Response put(String path, String body, String... headers) {
+  public Response put(String path, String body, String... headers) {
     return send("PUT", path, BodyPublishers.ofString(body), headers);
   }
 
@@ -61,7 +61,7 @@ final class HttpTestClient {
    * Repeats a PUT while it is answered with 503 or 504, because on a busy machine a leader may lose
    * leadership. Asserts that the last response has a status from 200 to 204.
    */
-  Response putWithRetries(String path, String body, String... headers) {
+  public Response putWithRetries(String path, String body, String... headers) {
     var startNanos = System.nanoTime();
     var response = put(path, body, headers);
     while (response.status() >= 503 && System.nanoTime() - startNanos < TIMEOUT.toNanos()) {
@@ -71,11 +71,11 @@ final class HttpTestClient {
     return response;
   }
 
-  Response delete(String path, String... headers) {
+  public Response delete(String path, String... headers) {
     return send("DELETE", path, BodyPublishers.noBody(), headers);
   }
 
-  Response send(String method, String path, BodyPublisher body, String... headers) {
+  public Response send(String method, String path, BodyPublisher body, String... headers) {
     try {
       return new Response(
           client.send(request(method, path, body, headers), BodyHandlers.ofByteArray()));
@@ -86,15 +86,15 @@ final class HttpTestClient {
     }
   }
 
-  CompletableFuture<Response> putAsync(String path, String body, String... headers) {
+  public CompletableFuture<Response> putAsync(String path, String body, String... headers) {
     return sendAsync(request("PUT", path, BodyPublishers.ofString(body), headers));
   }
 
-  CompletableFuture<Response> postAsync(String path) {
+  public CompletableFuture<Response> postAsync(String path) {
     return sendAsync(request("POST", path, BodyPublishers.noBody()));
   }
 
-  CompletableFuture<Response> getAsync(String path) {
+  public CompletableFuture<Response> getAsync(String path) {
     return sendAsync(request("GET", path, BodyPublishers.noBody()));
   }
 
@@ -111,20 +111,20 @@ final class HttpTestClient {
   }
 
   /** The response, with assertions. */
-  record Response(HttpResponse<byte[]> response) {
-    int status() {
+  public record Response(HttpResponse<byte[]> response) {
+    public int status() {
       return response.statusCode();
     }
 
-    String header(String name) {
+    public String header(String name) {
       return response.headers().firstValue(name).orElse(null);
     }
 
-    String text() {
+    public String text() {
       return new String(response.body(), StandardCharsets.UTF_8);
     }
 
-    JsonNode json() {
+    public JsonNode json() {
       try {
         return JSON.readTree(response.body());
       } catch (IOException e) {
@@ -133,7 +133,7 @@ final class HttpTestClient {
     }
 
     /** Asserts that the response has this status. */
-    Response is(int status) {
+    public Response is(int status) {
       assertThat(status()).describedAs(text()).isEqualTo(status);
       return this;
     }
@@ -142,7 +142,7 @@ final class HttpTestClient {
      * Asserts that the response has this status, and that its body is a problem document (RFC 9457)
      * without a stack trace or exception name.
      */
-    Response isProblem(int status) {
+    public Response isProblem(int status) {
       is(status);
       assertThat(header("Content-Type")).isEqualTo("application/problem+json");
       assertThat(json().get("type").textValue()).isEqualTo("about:blank");
