@@ -13,16 +13,16 @@ import org.apache.pekko.actor.typed.ActorSystem;
 public final class CountingMetrics implements RaftMetrics.Factory {
   private static final Map<String, Counters> GROUPS = new ConcurrentHashMap<>();
 
-  static final class Counters implements RaftMetrics {
-    final LongAdder proposed = new LongAdder();
-    final LongAdder applied = new LongAdder();
-    final LongAdder appended = new LongAdder();
-    final LongAdder written = new LongAdder();
-    final LongAdder read = new LongAdder();
-    final LongAdder elected = new LongAdder();
+  public static final class Counters implements RaftMetrics {
+    public final LongAdder proposed = new LongAdder();
+    public final LongAdder applied = new LongAdder();
+    public final LongAdder appended = new LongAdder();
+    public final LongAdder written = new LongAdder();
+    public final LongAdder read = new LongAdder();
+    public final LongAdder elected = new LongAdder();
 
     /** The sum of the durations that {@code applied} and {@code written} have reported. */
-    final LongAdder totalNanos = new LongAdder();
+    public final LongAdder totalNanos = new LongAdder();
 
     @Override
     public void proposed(int bytes) {
@@ -62,7 +62,7 @@ public final class CountingMetrics implements RaftMetrics.Factory {
     return countersOf(group);
   }
 
-  static Counters countersOf(String group) {
+  public static Counters countersOf(String group) {
     return GROUPS.computeIfAbsent(group, name -> new Counters());
   }
 }

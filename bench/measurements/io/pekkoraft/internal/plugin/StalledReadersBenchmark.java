@@ -3,6 +3,8 @@ package io.pekkoraft.internal.plugin;
 import static io.pekkoraft.Futures.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.pekkoraft.Notebook;
+import io.pekkoraft.PersistenceSystems;
 import io.pekkoraft.persistence.javadsl.RaftReadJournal;
 import java.lang.management.ManagementFactory;
 import java.nio.file.Path;

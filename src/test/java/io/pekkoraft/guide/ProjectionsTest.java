@@ -6,8 +6,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.FreePorts;
 import io.pekkoraft.FullTier;
+import io.pekkoraft.PersistenceSystems;
 import io.pekkoraft.Postgres;
-import io.pekkoraft.internal.plugin.PersistenceSystems;
 import io.pekkoraft.persistence.javadsl.RaftReadJournal;
 import io.pekkoraft.sharding.Entity;
 import io.pekkoraft.sharding.javadsl.RaftSharding;

@@ -3,13 +3,15 @@ package io.pekkoraft.internal.plugin;
 import static io.pekkoraft.Futures.await;
 import static io.pekkoraft.Futures.awaitUntil;
 import static io.pekkoraft.Futures.awaitValue;
-import static io.pekkoraft.internal.plugin.Notebook.write;
+import static io.pekkoraft.Notebook.write;
 import static io.pekkoraft.internal.raft.role.SnapshotDsl.bytes;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.pekkoraft.FourEventLoops;
 import io.pekkoraft.FullTier;
+import io.pekkoraft.Notebook;
+import io.pekkoraft.PersistenceSystems;
 import io.pekkoraft.admin.PlacementStatus;
 import io.pekkoraft.internal.eventstore.SequenceConflict;
 import io.pekkoraft.internal.eventstore.TestEvents;

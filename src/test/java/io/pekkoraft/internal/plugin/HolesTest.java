@@ -3,6 +3,8 @@ package io.pekkoraft.internal.plugin;
 import static io.pekkoraft.Futures.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.pekkoraft.Notebook;
+import io.pekkoraft.PersistenceSystems;
 import io.pekkoraft.internal.eventstore.EventRecord;
 import io.pekkoraft.internal.eventstore.EventRequest.Append;
 import io.pekkoraft.internal.eventstore.EventRequest.Purge;

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.FullTier;
+import io.pekkoraft.PersistenceSystems;
 import io.pekkoraft.Postgres;
 import io.pekkoraft.persistence.javadsl.RaftReadJournal;
 import java.nio.file.Path;

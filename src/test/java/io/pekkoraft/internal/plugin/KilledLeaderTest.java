@@ -5,6 +5,8 @@ import static io.pekkoraft.Futures.awaitUntil;
 import static io.pekkoraft.Futures.awaitValue;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.pekkoraft.Notebook;
+import io.pekkoraft.PersistenceSystems;
 import io.pekkoraft.internal.node.Node;
 import io.pekkoraft.internal.transport.node.RaftNode;
 import io.pekkoraft.persistence.javadsl.RaftReadJournal;

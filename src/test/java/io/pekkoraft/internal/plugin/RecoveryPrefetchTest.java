@@ -1,10 +1,11 @@
 package io.pekkoraft.internal.plugin;
 
 import static io.pekkoraft.Futures.await;
-import static io.pekkoraft.internal.plugin.Notebook.write;
+import static io.pekkoraft.Notebook.write;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.typesafe.config.ConfigFactory;
+import io.pekkoraft.PersistenceSystems;
 import io.pekkoraft.internal.eventstore.EventRequest;
 import io.pekkoraft.internal.eventstore.EventRequest.Append;
 import io.pekkoraft.internal.eventstore.EventRequest.DeleteEvents;

@@ -1,12 +1,14 @@
 package io.pekkoraft.internal.plugin;
 
 import static io.pekkoraft.Futures.await;
-import static io.pekkoraft.internal.plugin.Notebook.TIMEOUT;
-import static io.pekkoraft.internal.plugin.Notebook.write;
+import static io.pekkoraft.Notebook.TIMEOUT;
+import static io.pekkoraft.Notebook.write;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.pekkoraft.Effect;
+import io.pekkoraft.Notebook;
+import io.pekkoraft.PersistenceSystems;
 import io.pekkoraft.RaftException.CommandRefused;
 import io.pekkoraft.admin.StoredEvent;
 import io.pekkoraft.internal.eventstore.EventRequest.DeleteEvents;

@@ -3,6 +3,7 @@ package io.pekkoraft.tool.demo;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.typesafe.config.ConfigFactory;
+import io.pekkoraft.HttpTestClient;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.admin.management.RaftManagement;
 import io.pekkoraft.internal.http.RaftRoutes;

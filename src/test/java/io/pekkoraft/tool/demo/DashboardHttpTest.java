@@ -6,6 +6,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.FullTier;
+import io.pekkoraft.HttpTestClient;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.javadsl.RaftGroup;
 import io.pekkoraft.tool.dashboard.SmallDashboard;

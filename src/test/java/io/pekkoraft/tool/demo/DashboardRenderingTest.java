@@ -3,7 +3,9 @@ package io.pekkoraft.tool.demo;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.typesafe.config.ConfigFactory;
+import io.pekkoraft.Browser;
 import io.pekkoraft.FullTier;
+import io.pekkoraft.HttpTestClient;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.admin.RaftStatus;
 import io.pekkoraft.javadsl.RaftGroup;

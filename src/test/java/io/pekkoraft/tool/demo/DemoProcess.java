@@ -1,6 +1,7 @@
 package io.pekkoraft.tool.demo;
 
 import io.pekkoraft.ChildJvm;
+import io.pekkoraft.HttpTestClient;
 import io.pekkoraft.tool.cli.Main;
 import java.io.BufferedReader;
 import java.io.File;

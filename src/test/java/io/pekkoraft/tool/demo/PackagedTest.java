@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.FullTier;
+import io.pekkoraft.HttpTestClient;
 import io.pekkoraft.guide.Counter;
 import io.pekkoraft.sharding.javadsl.RaftSharding;
 import io.pekkoraft.store.javadsl.RaftStore;

@@ -3,7 +3,9 @@ package io.pekkoraft.tool.demo;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.typesafe.config.ConfigFactory;
+import io.pekkoraft.Browser;
 import io.pekkoraft.FullTier;
+import io.pekkoraft.HttpTestClient;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;

@@ -6,13 +6,13 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.FullTier;
+import io.pekkoraft.PersistenceSystems;
 import io.pekkoraft.Postgres;
 import io.pekkoraft.internal.common.util.Namespace;
 import io.pekkoraft.internal.eventstore.EventRequest.Purge;
 import io.pekkoraft.internal.eventstore.Feed;
 import io.pekkoraft.internal.eventstore.SizeLimit;
 import io.pekkoraft.internal.eventstore.TestEvents;
-import io.pekkoraft.internal.plugin.PersistenceSystems;
 import io.pekkoraft.internal.plugin.PluginStore;
 import io.pekkoraft.internal.plugin.query.Feeds;
 import java.nio.file.Files;

@@ -116,7 +116,7 @@ class EntityRuntimeTest {
   @DisplayName("a store of 16 groups keeps them if the settings name no number")
   void keepsGroupsByDefault() throws Exception {
     await(start("pekko-raft.event-store.groups = 16").init(accounts("Account")));
-    stop();
+    kit.shutdownTestKit();
 
     var sharding = start("pekko-raft.event-store.groups = auto");
 
@@ -128,7 +128,7 @@ class EntityRuntimeTest {
   @DisplayName("a restart with another number of groups is refused, and names the stored number")
   void keepsNumberOfGroups() throws Exception {
     await(start("pekko-raft.event-store { groups = 2, replicas = 1 }").init(accounts("Account")));
-    stop();
+    kit.shutdownTestKit();
 
     var started =
         start("pekko-raft.event-store { groups = 1, replicas = 1 }").init(accounts("Account"));

@@ -4,6 +4,7 @@ import static io.pekkoraft.Futures.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.pekkoraft.ClusterNodes;
 import io.pekkoraft.FourEventLoops;
 import io.pekkoraft.FullTier;
 import io.pekkoraft.RaftException;

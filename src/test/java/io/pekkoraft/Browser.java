@@ -1,0 +1,193 @@
+package io.pekkoraft;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Base64;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Function;
+import java.util.logging.Level;
+import org.openqa.selenium.By;
+import org.openqa.selenium.StaleElementReferenceException;
+import org.openqa.selenium.WebDriverException;
+import org.openqa.selenium.WebElement;
+import org.openqa.selenium.chrome.ChromeDriver;
+import org.openqa.selenium.chrome.ChromeDriverService;
+import org.openqa.selenium.chrome.ChromeOptions;
+import org.openqa.selenium.logging.LogType;
+import org.openqa.selenium.logging.LoggingPreferences;
+import org.openqa.selenium.support.ui.WebDriverWait;
+
+/**
+ * A headless Chromium or Chrome for tests. If the browser or its driver is not installed, the test
+ * is skipped, except in CI, where it fails.
+ */
+public final class Browser implements AutoCloseable {
+  /** A viewport that is narrower than this emulates a mobile device. */
+  private static final int MIN_DESKTOP_WIDTH_PIXELS = 600;
+
+  private static final Duration TIMEOUT = Duration.ofSeconds(60);
+  private static final int MAX_READS = 20;
+
+  private final ChromeDriver driver;
+
+  private Browser(ChromeDriver driver) {
+    this.driver = driver;
+  }
+
+  public static Browser open() {
+    var chromium = Programs.require("chromium", "chromium", "google-chrome").toFile();
+    var chromedriver = Programs.require("chromium-driver", "chromedriver").toFile();
+    var logs = new LoggingPreferences();
+    logs.enable(LogType.BROWSER, Level.ALL);
+    var options = new ChromeOptions();
+    options.setBinary(chromium);
+    options.setCapability("goog:loggingPrefs", logs);
+    options.addArguments(
+        "--headless=new",
+        "--no-sandbox",
+        "--disable-gpu",
+        "--disable-dev-shm-usage",
+        "--no-first-run",
+        "--hide-scrollbars",
+        "--disable-quic",
+        "--disable-background-networking",
+        "--disable-component-update",
+        "--disable-sync");
+    var service =
+        new ChromeDriverService.Builder()
+            .usingDriverExecutable(chromedriver)
+            .usingAnyFreePort()
+            .build();
+    var browser = new Browser(new ChromeDriver(service, options));
+    browser.resize(1280, 900);
+    return browser;
+  }
+
+  public void visit(String url) {
+    driver.get(url);
+  }
+
+  public void resize(int width, int height) {
+    driver.executeCdpCommand(
+        "Emulation.setDeviceMetricsOverride",
+        Map.of(
+            "width",
+            width,
+            "height",
+            height,
+            "deviceScaleFactor",
+            1,
+            "mobile",
+            width < MIN_DESKTOP_WIDTH_PIXELS));
+  }
+
+  /** Sets the system's color scheme: {@code light} or {@code dark}. */
+  public void preferColors(String scheme) {
+    driver.executeCdpCommand(
+        "Emulation.setEmulatedMedia",
+        Map.of("features", List.of(Map.of("name", "prefers-color-scheme", "value", scheme))));
+  }
+
+  /** Saves a picture of the whole page, if the property {@code screenshots} names a directory. */
+  public void saveScreenshot(String name) {
+    var directory = System.getProperty("screenshots");
+    if (directory == null) {
+      return;
+    }
+    var area =
+        run(
+            "const { scrollWidth: width, scrollHeight: height } = document.documentElement; return"
+                + " { x: 0, y: 0, width, height, scale: 1 }");
+    var png =
+        driver.executeCdpCommand(
+            "Page.captureScreenshot", Map.of("captureBeyondViewport", true, "clip", area));
+    try {
+      Files.write(
+          Files.createDirectories(Path.of(directory)).resolve(name + ".png"),
+          Base64.getDecoder().decode((String) png.get("data")));
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  public WebElement find(String css) {
+    return driver.findElement(By.cssSelector(css));
+  }
+
+  public int count(String css) {
+    return driver.findElements(By.cssSelector(css)).size();
+  }
+
+  public String text(String css) {
+    return read(css, WebElement::getText);
+  }
+
+  /** Reads from an element, and looks it up again if the page has redrawn it meanwhile. */
+  public <T> T read(String css, Function<WebElement, T> property) {
+    for (var attempt = 1; ; attempt++) {
+      try {
+        return property.apply(find(css));
+      } catch (StaleElementReferenceException redrawn) {
+        if (attempt == MAX_READS) {
+          throw redrawn;
+        }
+      }
+    }
+  }
+
+  /** Clicks an element. Retries while the element is missing, disabled or being redrawn. */
+  public void click(String css) {
+    var click = "if (arguments[0].disabled) { return false; } arguments[0].click(); return true;";
+    await(css + " can be clicked", () -> run(click, find(css)));
+  }
+
+  /** Taps an element, at the given offset in pixels from its upper left corner. */
+  public void tap(String css, int offsetX, int offsetY) {
+    run("arguments[0].scrollIntoView({ block: 'center' })", find(css));
+    var bounds = (Map<?, ?>) run("return arguments[0].getBoundingClientRect().toJSON()", find(css));
+    var x = ((Number) bounds.get("left")).doubleValue() + offsetX;
+    var y = ((Number) bounds.get("top")).doubleValue() + offsetY;
+    driver.executeCdpCommand(
+        "Input.dispatchTouchEvent",
+        Map.of("type", "touchStart", "touchPoints", List.of(Map.of("x", x, "y", y))));
+    driver.executeCdpCommand(
+        "Input.dispatchTouchEvent", Map.of("type", "touchEnd", "touchPoints", List.of()));
+  }
+
+  public Object run(String script, Object... arguments) {
+    return driver.executeScript(script, arguments);
+  }
+
+  public interface Condition {
+    /** Returns true if the condition holds, and anything else if it does not. */
+    Object holds();
+  }
+
+  /**
+   * Waits until the condition holds. A check that fails because an element is missing or was
+   * redrawn is repeated.
+   */
+  public void await(String description, Condition condition) {
+    new WebDriverWait(driver, TIMEOUT, Duration.ofMillis(50))
+        .ignoring(WebDriverException.class)
+        .withMessage(description)
+        .until(page -> Boolean.TRUE.equals(condition.holds()));
+  }
+
+  /** Removes and returns the errors and warnings that the browser has logged. */
+  public List<String> drainErrors() {
+    return driver.manage().logs().get(LogType.BROWSER).getAll().stream()
+        .filter(entry -> entry.getLevel().intValue() >= Level.WARNING.intValue())
+        .map(Object::toString)
+        .toList();
+  }
+
+  @Override
+  public void close() {
+    driver.quit();
+  }
+}

@@ -1,0 +1,206 @@
+package io.pekkoraft.internal.admin.archive;
+
+import static io.pekkoraft.Futures.await;
+import static io.pekkoraft.Futures.awaitUntil;
+import static io.pekkoraft.Futures.awaitValue;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
+import io.pekkoraft.FullTier;
+import io.pekkoraft.Notebook;
+import io.pekkoraft.PersistenceSystems;
+import io.pekkoraft.admin.backup.ArchiveStatus;
+import io.pekkoraft.admin.backup.RestoreTarget;
+import io.pekkoraft.internal.common.util.EpochMicros;
+import io.pekkoraft.internal.common.util.LogicalClock;
+import io.pekkoraft.internal.eventstore.Offsets;
+import io.pekkoraft.internal.eventstore.replica.NewStore;
+import io.pekkoraft.internal.eventstore.schema.WriterHandover;
+import io.pekkoraft.store.javadsl.Backups;
+import io.pekkoraft.store.javadsl.RaftStore;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.stream.Stream;
+import org.apache.pekko.actor.CoordinatedShutdown;
+import org.apache.pekko.actor.typed.ActorSystem;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.slf4j.LoggerFactory;
+
+/** Real nodes with a directory as their archive. The package of the archive tests its rules. */
+class ArchiveInDirectoryTest {
+  private static final String ID = "Note|1";
+
+  /** No round comes by itself. */
+  private static final String RARE_ROUNDS =
+      """
+      pekko-raft.archive.interval = 1h
+      pekko.coordinated-shutdown.phases {
+        cluster-exiting-done.timeout = 90s
+        before-actor-system-terminate.timeout = 90s
+      }
+      """;
+
+  @TempDir Path directory;
+  @AutoClose private PersistenceSystems systems;
+  private Path archive;
+
+  @BeforeEach
+  void prepare() {
+    systems = new PersistenceSystems(directory);
+    archive = directory.resolve("mount/shop");
+  }
+
+  private String archiving() {
+    return "pekko-raft { client.timeout = 60s, archive { interval = 100ms, location = \"%s\" } }\n"
+        .formatted(archive);
+  }
+
+  private static ArchiveStatus status(ActorSystem<?> node) {
+    return RaftStore.get(node).backups().archive().orElseThrow();
+  }
+
+  /** Returns an instant after all writes so far, when it can be restored. */
+  private static Instant awaitArchived(ActorSystem<?> node) throws Exception {
+    var now = Instant.now();
+    awaitValue(() -> status(node), it -> it.newest().filter(now::isBefore).isPresent());
+    return status(node).newest().orElseThrow();
+  }
+
+  private static void awaitProblem(ActorSystem<?> node, String problem) throws Exception {
+    awaitValue(
+        () -> status(node),
+        it -> it.newest().isEmpty() && it.problem().orElse("").contains(problem));
+  }
+
+  private String restored(Optional<Instant> time) throws Exception {
+    var name = UUID.randomUUID().toString();
+    var target = RestoreTarget.of(List.of(directory.resolve(name))).withCluster(false);
+    Backups.restoreArchive(archive.toString(), time, target, progress -> {});
+    return await(Notebook.write(systems.start(name, "pekko-raft.client.timeout = 60s"), ID));
+  }
+
+  @Test
+  @DisplayName("a node that starts without its share creates nothing, and catches up on its return")
+  void missingMount() throws Exception {
+    var first = systems.start("data", archiving());
+    await(Notebook.write(first, ID, "a"));
+    awaitArchived(first);
+    PersistenceSystems.stop(first);
+    Files.move(archive.getParent(), directory.resolve("share"));
+
+    var node = systems.start("data", archiving());
+    await(Notebook.write(node, ID, "b"));
+    awaitProblem(node, "has vanished");
+    assertThat(archive.getParent()).doesNotExist();
+
+    Files.move(directory.resolve("share"), archive.getParent());
+    assertThat(restored(Optional.of(awaitArchived(node)))).isEqualTo("ab");
+    assertThat(status(node).warnings()).isEmpty();
+  }
+
+  @Test
+  @DisplayName("a data directory under another path writes the archive only after a consent")
+  void moved() throws Exception {
+    var first = systems.start("data", archiving());
+    await(Notebook.write(first, ID, "a"));
+    awaitArchived(first);
+    PersistenceSystems.stop(first);
+    Files.move(directory.resolve("data"), directory.resolve("moved"));
+
+    var node = systems.start("moved", archiving());
+    await(Notebook.write(node, ID, "b"));
+    awaitProblem(node, "other node names or paths");
+
+    assertThat(await(RaftStore.get(node).backups().claimArchive()).newest()).isPresent();
+    awaitArchived(node);
+    assertThat(restored(Optional.empty())).isEqualTo("ab");
+  }
+
+  @Test
+  @DisplayName("a restored cluster begins above the discarded offsets, even if they were ahead")
+  void discardedOffsets() throws Exception {
+    var node = systems.start("data", archiving());
+    await(Notebook.write(node, ID, "a"));
+    var time = awaitArchived(node);
+    awaitArchived(node);
+    var ahead = Offsets.at(EpochMicros.of(time.plus(Duration.ofDays(1))));
+    LogicalClock.get(node).observe(ahead);
+    await(Notebook.write(node, ID, "lost"));
+    awaitArchived(node);
+
+    var target = RestoreTarget.of(List.of(directory.resolve("new")));
+    Backups.restoreArchive(archive.toString(), Optional.of(time), target, progress -> {});
+
+    try (var store = new NewStore(directory.resolve("new"))) {
+      assertThat(store.readAll(WriterHandover::read)).allMatch(it -> it.ceiling() > ahead);
+    }
+  }
+
+  @Test
+  @DisplayName("an orderly stop uploads the last writes")
+  void orderlyStop() throws Exception {
+    var node = systems.start("data", archiving() + RARE_ROUNDS);
+    await(Notebook.write(node, ID, "a", "b"));
+    PersistenceSystems.stop(node);
+
+    assertThat(restored(Optional.empty())).isEqualTo("ab");
+  }
+
+  @Test
+  @FullTier
+  @DisplayName("an orderly stop of all nodes at once uploads the last writes")
+  void orderlyStopOfCluster() throws Exception {
+    var nodes =
+        Stream.of("n1", "n2", "n3")
+            .map(name -> systems.startNode(name, "store", archiving() + RARE_ROUNDS))
+            .toList();
+    for (var node : nodes) {
+      await(Notebook.write(node, ID, "a"));
+    }
+
+    nodes.forEach(
+        node -> CoordinatedShutdown.get(node).runAll(CoordinatedShutdown.unknownReason()));
+    for (var node : nodes) {
+      await(node.getWhenTerminated());
+    }
+
+    assertThat(restored(Optional.empty())).isEqualTo("aaa");
+  }
+
+  @Test
+  @DisplayName(
+      "a stop does not wait for an archive that is away for longer than its phase, and warns")
+  void stopWithoutArchive() throws Exception {
+    Files.writeString(archive.getParent(), "no directory");
+    var node =
+        systems.start(
+            "data",
+            archiving()
+                + "pekko.coordinated-shutdown.phases { cluster-exiting-done.timeout = 200ms,"
+                + " before-actor-system-terminate.timeout = 200ms }");
+    await(Notebook.write(node, ID, "a"));
+    awaitProblem(node, "can't be accessed");
+    var log = new ListAppender<ILoggingEvent>();
+    var logger = (Logger) LoggerFactory.getLogger(ArchiveNode.class);
+    log.start();
+    logger.addAppender(log);
+    try {
+      PersistenceSystems.stop(node);
+
+      awaitUntil(() -> List.copyOf(log.list).toString().contains("may lack its last writes"));
+    } finally {
+      logger.detachAppender(log);
+    }
+  }
+}

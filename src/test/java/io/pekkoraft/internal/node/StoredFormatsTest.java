@@ -1,0 +1,332 @@
+package io.pekkoraft.internal.node;
+
+import static io.pekkoraft.Futures.await;
+import static io.pekkoraft.Futures.awaitValue;
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.pekkoraft.FreePorts;
+import io.pekkoraft.Notebook;
+import io.pekkoraft.PeerId;
+import io.pekkoraft.PersistenceSystems;
+import io.pekkoraft.SumMachine;
+import io.pekkoraft.admin.backup.RestoreTarget;
+import io.pekkoraft.internal.common.files.FormatMarker;
+import io.pekkoraft.internal.common.util.Sha256;
+import io.pekkoraft.internal.entity.region.Account;
+import io.pekkoraft.javadsl.RaftGroup;
+import io.pekkoraft.persistence.javadsl.RaftReadJournal;
+import io.pekkoraft.sharding.Entity;
+import io.pekkoraft.sharding.javadsl.RaftSharding;
+import io.pekkoraft.store.javadsl.Backups;
+import io.pekkoraft.store.javadsl.RaftStore;
+import io.pekkoraft.tool.cli.Shell;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.regex.MatchResult;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import java.util.zip.ZipEntry;
+import java.util.zip.ZipInputStream;
+import java.util.zip.ZipOutputStream;
+import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.persistence.query.EventEnvelope;
+import org.apache.pekko.persistence.query.Offset;
+import org.apache.pekko.persistence.query.PersistenceQuery;
+import org.apache.pekko.persistence.query.Sequence;
+import org.apache.pekko.persistence.state.DurableStateStoreRegistry;
+import org.apache.pekko.persistence.state.javadsl.DurableStateUpdateStore;
+import org.apache.pekko.stream.javadsl.Sink;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/**
+ * Reads the data directory, the backup and the archive that each release has written. Never change
+ * such a file. {@code -Dformats.write=VERSION} adds that of a new release.
+ */
+class StoredFormatsTest {
+  private static final Path RELEASES = Path.of("src/test/resources/releases");
+  private static final Duration TIMEOUT = Duration.ofSeconds(60);
+  private static final PeerId PEER = PeerId.of("p1");
+
+  /** Above the size at which a state is stored in pieces. */
+  private static final String LARGE = "0123456789".repeat(4000);
+
+  @TempDir Path directory;
+
+  /** One node of a Pekko Cluster, with all kinds of data. */
+  private static final class Application implements AutoCloseable {
+    final PersistenceSystems systems;
+    final ActorSystem<Void> system;
+    final RaftGroup sum;
+
+    Application(Path directory, String name, Object archive) throws Exception {
+
+      systems = new PersistenceSystems(directory, 3);
+      system =
+          systems.start(
+              name,
+              clusterSettings()
+                  + "pekko-raft.archive { interval = 100ms, location = \""
+                  + archive
+                  + "\" }");
+      sum = RaftGroup.spawn(system, "sum", Set.of(PEER), SumMachine::new);
+      await(RaftSharding.get(system).init(Entity.of(Account.KEY, context -> new Account())));
+    }
+
+    void awaitArchived() throws Exception {
+      var now = Instant.now();
+      awaitValue(
+          () -> RaftStore.get(system).backups().archive().orElseThrow(),
+          it -> it.newest().filter(now::isBefore).isPresent());
+    }
+
+    long deposit(String id, long amount) throws Exception {
+      var account = RaftSharding.get(system).entityRefFor(Account.KEY, id);
+      return await(
+              account.<Account.Balance>askWithStatus(
+                  replyTo -> new Account.Deposit(amount, replyTo), TIMEOUT))
+          .amount();
+    }
+
+    @SuppressWarnings("unchecked")
+    DurableStateUpdateStore<String> states() {
+      return DurableStateStoreRegistry.get(system)
+          .getDurableStateStoreFor(DurableStateUpdateStore.class, "pekko-raft.persistence.state");
+    }
+
+    List<EventEnvelope> notesAfter(Offset offset) throws Exception {
+      return await(
+          PersistenceQuery.get(system)
+              .getReadJournalFor(RaftReadJournal.class, RaftReadJournal.Identifier())
+              .currentEventsByTag("notes", offset)
+              .runWith(Sink.seq(), system));
+    }
+
+    @Override
+    public void close() {
+      systems.close();
+    }
+  }
+
+  @Test
+  @EnabledIfSystemProperty(named = "formats.write", matches = ".+")
+  @DisplayName("writes the test data of a new release")
+  void write() throws Exception {
+    writeAllKindsOfData();
+    // They name the machine, and are not needed for a start.
+    Files.delete(directory.resolve("data/archive-mark"));
+    Files.delete(directory.resolve("data/last-backup"));
+    zip(RELEASES.resolve(System.getProperty("formats.write") + ".zip"));
+  }
+
+  @Test
+  @DisplayName("the only class names in a data directory and a backup are the application's")
+  void noClassNames() throws Exception {
+    writeAllKindsOfData();
+
+    // RocksDB compresses its tables. The backup has their keys and values.
+    var files = contents();
+    files.keySet().removeIf(file -> file.toString().endsWith(".sst"));
+    var names = Pattern.compile("io[./]pekkoraft[\\w./]*").matcher(files.toString()).results();
+    assertThat(names.map(MatchResult::group).distinct())
+        .containsOnly(Account.class.getName(), SumMachine.class.getName());
+  }
+
+  @Test
+  @DisplayName("nodes and offline commands refuse an older directory or backup, and change nothing")
+  void olderFormat() throws Exception {
+    unzip(RELEASES.resolveSibling("format-1.zip"));
+    assertRefused("has format version 1");
+  }
+
+  @Test
+  @DisplayName("nodes and offline commands refuse a newer directory or backup, and change nothing")
+  void newerFormat() throws Exception {
+    unzip(RELEASES.resolve("0.1.0.zip"));
+    FormatMarker.raise(directory.resolve("data"), 99);
+    var manifest = "{\"format\": 99}".getBytes(UTF_8);
+    Files.write(directory.resolve("backup/manifest.json"), manifest);
+    Files.writeString(
+        directory.resolve("backup/SHA256SUMS"),
+        HexFormat.of().formatHex(Sha256.newDigest().digest(manifest)) + "  manifest.json");
+    assertRefused("has format version 99");
+  }
+
+  private void assertRefused(String reason) throws Exception {
+    var before = contents();
+    for (var command :
+        List.of(
+            "journal verify @data",
+            "journal dump @data",
+            "recover --actors --data @data",
+            "backup verify @backup",
+            "backup restore @backup @new")) {
+      var outcome =
+          Shell.run(
+              Stream.of(command.split(" "))
+                  .map(word -> word.replace("@", directory + "/"))
+                  .toArray(String[]::new));
+      assertThat(outcome.err()).as(command).contains(reason);
+      assertThat(outcome.exitCode()).isNotZero();
+    }
+    var onlyPlainGroups = "pekko.actor.typed.library-extensions = []";
+    for (var settings : List.of("", clusterSettings(), onlyPlainGroups)) {
+      try (var systems = new PersistenceSystems(directory, 3)) {
+        assertThatThrownBy(
+                () ->
+                    RaftGroup.spawn(
+                        systems.start("data", settings), "sum", Set.of(PEER), SumMachine::new))
+            .hasMessageStartingWith("The data directory")
+            .hasMessageContaining(reason);
+      }
+    }
+    assertThat(contents()).isEqualTo(before);
+  }
+
+  private Map<Path, String> contents() throws IOException {
+    var contents = new TreeMap<Path, String>();
+    try (var paths = Files.walk(directory)) {
+      for (var path : paths.toList()) {
+        contents.put(
+            directory.relativize(path), isData(path) ? Files.readString(path, ISO_8859_1) : "");
+      }
+    }
+    return contents;
+  }
+
+  private void writeAllKindsOfData() throws Exception {
+    try (var app = new Application(directory, "data", directory.resolve("archive"))) {
+      app.awaitArchived();
+      await(Notebook.write(app.system, "Note|1", "a", ".", "b"));
+      Files.writeString(
+          directory.resolve("offset"),
+          Long.toString(((Sequence) app.notesAfter(Offset.noOffset()).get(2).offset()).value()));
+      await(app.states().upsertObject("State|1", 1, LARGE, "states"));
+      app.deposit("kept", 5);
+      app.deposit("deleted", 9);
+      await(RaftStore.get(app.system).storedEntities("Account").delete("deleted"));
+      await(app.sum.propose(new SumMachine.Add(40)));
+      for (var group : Node.get(app.system).groups()) {
+        await(group.admin().takeSnapshot(group.admin().peers().first(), TIMEOUT));
+      }
+      await(app.sum.admin().takeSnapshot(PEER, TIMEOUT));
+
+      // These writes come after the checkpoints, so a start replays them from the log.
+      await(Notebook.write(app.system, "Note|700", "c"));
+      app.deposit("kept", 2);
+      await(app.sum.propose(new SumMachine.Add(2)));
+      await(RaftStore.get(app.system).backups().create(directory.resolve("backup")));
+      await(app.sum.propose(new SumMachine.Add(100)));
+      app.awaitArchived();
+    }
+  }
+
+  private static String clusterSettings() {
+    var port = FreePorts.next();
+    return """
+    include "pekko-raft-cluster"
+    pekko.remote.artery.canonical { hostname = 127.0.0.1, port = %d }
+    pekko.cluster { seed-nodes = ["pekko://app@127.0.0.1:%d"], jmx.enabled = off }
+    pekko.coordinated-shutdown.run-by-actor-system-terminate = off
+    pekko-raft { event-store.replicas = 1, client.timeout = 60s, wal.segment-size = 64 KiB }
+    """
+        .formatted(port, port);
+  }
+
+  static Stream<String> releases() {
+    return Stream.of(RELEASES.toFile().list()).sorted();
+  }
+
+  @ParameterizedTest(name = "{0}")
+  @MethodSource("releases")
+  @DisplayName("a node starts on the data directory of each release")
+  void dataDirectory(String release) throws Exception {
+    unzip(RELEASES.resolve(release));
+    Shell.run("journal", "verify", directory.resolve("data").toString()).exits(0);
+    assertContent("data", 142);
+  }
+
+  @ParameterizedTest(name = "{0}")
+  @MethodSource("releases")
+  @DisplayName("the backup of each release can be restored")
+  void backup(String release) throws Exception {
+    unzip(RELEASES.resolve(release));
+    Backups.restore(
+        directory.resolve("backup"), RestoreTarget.of(List.of(directory.resolve("new"))));
+    assertContent("new", 42);
+  }
+
+  @ParameterizedTest(name = "{0}")
+  @MethodSource("releases")
+  @DisplayName("the archive of each release can be restored")
+  void archive(String release) throws Exception {
+    unzip(RELEASES.resolve(release));
+    Shell.run(
+            "backup",
+            "restore",
+            directory.resolve("archive").toString(),
+            directory.resolve("new").toString())
+        .exits(0);
+
+    assertContent("new", 0); // The plain group is that of the base, which precedes all writes.
+  }
+
+  private void assertContent(String name, long sum) throws Exception {
+    try (var app = new Application(directory, name, "off")) {
+      assertThat(await(Notebook.write(app.system, "Note|1", "d"))).isEqualTo("a.bd");
+      assertThat(
+              app.notesAfter(
+                  Offset.sequence(Long.parseLong(Files.readString(directory.resolve("offset"))))))
+          .extracting(EventEnvelope::event)
+          .containsExactly("C", "D");
+      assertThat(await(app.states().getObject("State|1")).value()).contains(LARGE);
+      assertThat(app.deposit("kept", 1)).isEqualTo(8);
+      assertThat(app.deposit("deleted", 1)).isEqualTo(1);
+      assertThat(await(app.sum.read(new SumMachine.Get()))).isEqualTo(sum);
+    }
+  }
+
+  private void zip(Path target) throws IOException {
+    Files.createDirectories(RELEASES);
+    try (var out =
+            new ZipOutputStream(Files.newOutputStream(target, StandardOpenOption.CREATE_NEW));
+        var files = Files.walk(directory)) {
+      for (var file : files.filter(StoredFormatsTest::isData).sorted().toList()) {
+        out.putNextEntry(new ZipEntry(directory.relativize(file).toString()));
+        Files.copy(file, out);
+      }
+    }
+  }
+
+  /** Leaves out RocksDB's text log and native library. */
+  private static boolean isData(Path file) {
+    return Files.isRegularFile(file)
+        && !file.getFileName().toString().matches("LOG(\\.old.*)?|librocksdb.*");
+  }
+
+  private void unzip(Path zip) throws IOException {
+    try (var in = new ZipInputStream(Files.newInputStream(zip))) {
+      for (var entry = in.getNextEntry(); entry != null; entry = in.getNextEntry()) {
+        var file = directory.resolve(entry.getName());
+        Files.createDirectories(file.getParent());
+        Files.copy(in, file);
+      }
+    }
+  }
+}
