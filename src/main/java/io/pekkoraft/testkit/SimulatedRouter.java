@@ -4,10 +4,10 @@ import io.pekkoraft.PeerId;
 import io.pekkoraft.RaftException.OutcomeUnknown;
 import io.pekkoraft.internal.entity.region.CommandDelivery;
 import io.pekkoraft.internal.entity.region.CommandRouter;
+import io.pekkoraft.internal.entity.region.CommandStream;
 import io.pekkoraft.internal.entity.region.DeliveryListener;
 import io.pekkoraft.internal.entity.region.EntityRegion;
 import io.pekkoraft.internal.entity.region.GroupProcessor;
-import io.pekkoraft.internal.entity.region.RequestStream;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -82,7 +82,7 @@ final class SimulatedRouter implements CommandRouter {
 
   @Override
   public Optional<CompletionStage<StatusReply<byte[]>>> send(
-      PeerId leader, RequestStream stream, CommandDelivery delivery) {
+      PeerId leader, CommandStream stream, CommandDelivery delivery) {
     var timeout = delivery.remaining();
     if (timeout.isNegative() || !isReachable(leader)) {
       return Optional.empty();

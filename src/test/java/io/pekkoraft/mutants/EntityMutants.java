@@ -39,28 +39,25 @@ final class EntityMutants {
             COMMAND_ORDER,
             Story.ENTITIES,
             edit(
-                "internal/entity/region/LeaderChannel.java",
+                "internal/entity/region/CommandChannel.java",
                 "if (earlier != null && earlier.streamId() != stream.id()) {",
                 "if (false) {")),
         mutant(
-                "a command to an entity overtakes earlier ones that a former leader is still"
-                    + " processing",
-                COMMAND_ORDER,
-                Story.ENTITIES,
-                edit(
-                    "internal/entity/region/CommandChannel.java",
-                    "if (local.isBusy(id)) {",
-                    "if (false) {"))
-            .withFirstSeed(20),
+            "a command to an entity overtakes earlier ones that a former leader is still"
+                + " processing",
+            COMMAND_ORDER,
+            Story.ENTITIES,
+            edit(
+                "internal/entity/region/CommandChannel.java",
+                "if (local.isLedHere()) { countInFlight(command, stream);",
+                "if (local.isLedHere()) {")),
         mutant(
-                "a command to an entity is sent to the new leader before the former leader has"
-                    + " returned earlier commands",
-                COMMAND_ORDER,
-                Story.ENTITIES,
-                edit(
-                    "internal/entity/region/CommandChannel.java",
-                    "if (!shared.isStarted || local.isChangingLeader()) {",
-                    "if (!shared.isStarted) {"))
-            .withFirstSeed(20));
+            "a command to an entity that a former leader returns loses its place in the queue",
+            COMMAND_ORDER,
+            Story.ENTITIES,
+            edit(
+                "internal/entity/region/CommandChannel.java",
+                "enqueue(command, /* waitsForLeader= */ true);",
+                "enqueue(new Numbered(++lastNumber, command.delivery()), true);")));
   }
 }

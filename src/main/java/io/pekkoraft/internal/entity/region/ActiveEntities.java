@@ -11,9 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.Executor;
-import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
@@ -40,14 +38,6 @@ final class ActiveEntities {
 
   private int loads;
   private long heapBytes;
-
-  /**
-   * Takes over commands after this node has lost the leadership.
-   *
-   * @param returnToSender receives each command that has had no effect
-   * @param release receives the id of an entity whose running command has ended or was returned
-   */
-  record Handback(Consumer<CommandDelivery> returnToSender, Consumer<String> release) {}
 
   private static final class Active {
     private final String id;
@@ -133,12 +123,12 @@ final class ActiveEntities {
     }
     if (failure instanceof NotLeader || failure instanceof SequenceConflict) {
       delivery.waitsFor(DeliveryState.WAITS_FOR_LEADER);
-      if (attempt.handback == null) {
+      if (!attempt.isDeposed) {
         entity.waiting.addFirst(delivery);
         waitingToRetry.addLast(entity);
         return;
       }
-      attempt.handback.returnToSender().accept(delivery);
+      returnToSender(delivery);
     } else if (failure != null) {
       delivery.fail(failure);
     } else {
@@ -146,8 +136,7 @@ final class ActiveEntities {
     }
     limits.release();
     proceed(entity);
-    if (attempt.handback != null) {
-      attempt.handback.release().accept(entity.id);
+    if (attempt.isDeposed) {
       Optional.ofNullable(idle.get(entity.id)).ifPresent(this::passivate);
     }
   }
@@ -217,28 +206,28 @@ final class ActiveEntities {
     limits.leadershipGained(this);
   }
 
-  /**
-   * Returns all waiting commands to their senders, and passivates the entities.
-   *
-   * @return the ids of the entities with a running command. Later commands must not overtake it
-   */
-  Set<String> leadershipLost(Handback handback) {
+  /** Returns all waiting commands to their senders, and passivates the entities. */
+  void leadershipLost() {
     limits.leadershipLost(this);
     waitingToLoad.clear();
     waitingToRetry.clear();
     for (var entity : List.copyOf(busy.values())) {
       while (!entity.waiting.isEmpty()) {
         limits.release();
-        handback.returnToSender().accept(entity.waiting.removeFirst());
+        returnToSender(entity.waiting.removeFirst());
       }
       if (entity.running == null) {
         becomeIdle(entity);
       } else {
-        entity.running.handback = handback;
+        entity.running.isDeposed = true;
       }
     }
     passivateWhile(eldest -> true);
-    return Set.copyOf(busy.keySet());
+  }
+
+  /** The sender's {@link CommandChannel} repeats the command, because only it knows the order. */
+  private static void returnToSender(CommandDelivery delivery) {
+    delivery.fail(new NotLeader(Optional.empty()));
   }
 
   private final class Running implements EntityProcessor.Attempt {
@@ -248,8 +237,8 @@ final class ActiveEntities {
     private final long lastArrived;
     private final boolean isLoad;
 
-    /** Set if the leadership was lost during this attempt. */
-    private @Nullable Handback handback;
+    /** Whether the leadership was lost during this attempt. */
+    private boolean isDeposed;
 
     private Running(Active entity, CommandDelivery delivery) {
       this.entity = entity;

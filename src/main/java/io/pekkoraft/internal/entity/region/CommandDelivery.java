@@ -14,8 +14,6 @@ import java.util.function.Supplier;
  *
  * @param clock the clock of this node, in nanoseconds
  * @param deadline when the sender stops waiting, in nanoseconds of that clock
- * @param arrivalNumber the position of the command in the order of arrival at this node's region,
- *     starting with 1; 0 until the region has numbered it, and for a command from another node
  * @param state the progress of the command; shared by all copies of the delivery
  */
 public record CommandDelivery(
@@ -24,9 +22,7 @@ public record CommandDelivery(
     DeliveryListener listener,
     LongSupplier clock,
     long deadline,
-    long arrivalNumber,
-    AtomicReference<DeliveryState> state)
-    implements LeaderChannel.Request {
+    AtomicReference<DeliveryState> state) {
 
   /** The progress of a command. It shows whether a command that timed out may have taken effect. */
   enum DeliveryState {
@@ -89,17 +85,11 @@ public record CommandDelivery(
         listener,
         clock,
         clock.getAsLong() + timeout.toNanos(),
-        0,
         new AtomicReference<>(DeliveryState.WAITS_FOR_LEADER));
   }
 
-  @Override
-  public String orderKey() {
-    return persistenceId;
-  }
-
-  CommandDelivery withArrivalNumber(long number) {
-    return new CommandDelivery(persistenceId, command, listener, clock, deadline, number, state);
+  CommandDelivery withListener(DeliveryListener other) {
+    return new CommandDelivery(persistenceId, command, other, clock, deadline, state);
   }
 
   /** The time until the deadline; negative after it. */

@@ -21,7 +21,7 @@ import org.apache.pekko.serialization.SerializationExtension;
  * @param command as {@link PekkoCommandCodec} writes it
  */
 record CommandEnvelope(
-    RequestStream stream, String persistenceId, Optional<Asker> asker, Bytes command) {
+    CommandStream stream, String persistenceId, Optional<Asker> asker, Bytes command) {
   private static final int USUAL_HEADER_BYTES = 128;
 
   /** The node and the name of a {@code ReplyRef}. */
@@ -33,7 +33,7 @@ record CommandEnvelope(
    * @throws RuntimeException when the command can't be serialized
    */
   static CommandEnvelope of(
-      ActorSystem<?> system, Address receiver, RequestStream stream, CommandDelivery delivery) {
+      ActorSystem<?> system, Address receiver, CommandStream stream, CommandDelivery delivery) {
     Supplier<Bytes> serializer =
         () -> new PekkoCommandCodec(SerializationExtension.get(system)).encode(delivery.command());
     var id = delivery.persistenceId();
@@ -71,7 +71,7 @@ record CommandEnvelope(
   static CommandEnvelope read(byte[] bytes, Address self) {
     try (var in = new DataInputStream(new ByteArrayInputStream(bytes))) {
       return new CommandEnvelope(
-          new RequestStream(in.readLong(), in.readBoolean()),
+          new CommandStream(in.readLong(), in.readBoolean()),
           in.readUTF(),
           in.readBoolean() ? Optional.of(readAsker(in, self)) : Optional.empty(),
           new Bytes(bytes, bytes.length - in.available(), in.available()));

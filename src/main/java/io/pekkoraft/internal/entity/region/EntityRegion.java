@@ -1,9 +1,7 @@
 package io.pekkoraft.internal.entity.region;
 
 import io.pekkoraft.PeerId;
-import io.pekkoraft.RaftException;
 import io.pekkoraft.RaftException.NotLeader;
-import io.pekkoraft.RaftException.OutcomeUnknown;
 import io.pekkoraft.admin.RaftEvent.PeerFailed;
 import io.pekkoraft.admin.RaftEvent.RoleChanged;
 import io.pekkoraft.internal.common.util.Ask;
@@ -18,7 +16,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
+import java.util.function.BiConsumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import org.apache.pekko.actor.typed.ActorRef;
@@ -41,17 +39,14 @@ import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
  * has no leader.
  */
 public final class EntityRegion extends AbstractBehavior<EntityRegion.Message> {
-  private static final Duration TYPE_CHECK_INTERVAL = Duration.ofMillis(20);
 
-  private final TimerScheduler<Message> timers;
   private final Map<String, Integer> numbersByName = new HashMap<>();
 
   /** By the numbers of their groups. */
   private final List<CommandChannel> channels = new ArrayList<>();
 
-  private final CommandChannel.Shared shared = new CommandChannel.Shared();
+  private final CommandChannel.Shared shared;
   private final UnknownTypeBuffer unknownTypes;
-  private long lastArrivalNumber;
 
   public sealed interface Message {}
 
@@ -62,22 +57,7 @@ public final class EntityRegion extends AbstractBehavior<EntityRegion.Message> {
   record RouteAll(Batch<CommandDelivery> deliveries) implements Message {}
 
   /** A command from another node, which expects that this node leads the group. */
-  public record FromOtherNode(CommandDelivery delivery, RequestStream stream) implements Message {}
-
-  /**
-   * This node has lost the leadership of a group, and the group's processor has returned its
-   * waiting commands to the regions that sent them.
-   *
-   * @param busy entities whose commands were decided here and are not answered yet; later commands
-   *     must not overtake them
-   */
-  record CommandsReturned(int group, Set<String> busy) implements Message {}
-
-  /**
-   * The entity is no longer busy: all its commands that were decided on this node before the leader
-   * change are answered or returned to their senders.
-   */
-  record Released(int group, String persistenceId) implements Message {}
+  public record FromOtherNode(CommandDelivery delivery, CommandStream stream) implements Message {}
 
   /**
    * The groups have started, or can't start. A failure may follow a start, because a node sends
@@ -93,10 +73,11 @@ public final class EntityRegion extends AbstractBehavior<EntityRegion.Message> {
   private record LeaderChanged(String group, PeerId peer, Optional<RoleChanged> roleChange)
       implements Message {}
 
-  /** The outcome of a command on another node, or the timer of a channel. */
-  private record Continue(Runnable continuation) implements Message {}
+  /** The outcomes of commands, for their channels. */
+  private record Continue(Batch<Runnable> outcomes) implements Message {}
 
-  private record CheckTypes() implements Message {}
+  /** The timer of a channel, or of the commands whose type has not started. */
+  private record Due(Runnable task) implements Message {}
 
   private EntityRegion(
       ActorContext<Message> context,
@@ -106,20 +87,17 @@ public final class EntityRegion extends AbstractBehavior<EntityRegion.Message> {
       CommandRouter commandRouter,
       Predicate<CommandDelivery> isTypeStarted) {
     super(context);
-    this.timers = timers;
-    this.unknownTypes = new UnknownTypeBuffer(isTypeStarted);
+    BiConsumer<Duration, Runnable> timer =
+        (delay, task) -> timers.startSingleTimer(new Due(task), delay);
+    this.unknownTypes = new UnknownTypeBuffer(isTypeStarted, timer);
     var self = context.getSelf();
+    var outcomes = new MessageBatcher<Runnable>(batch -> self.tell(new Continue(batch)));
+    this.shared =
+        new CommandChannel.Shared(
+            commandRouter, PeerRegistry.get(context.getSystem())::nanoTime, timer, outcomes::tell);
     for (var group = 0; group < processors.size(); group++) {
       numbersByName.put(groupNamePrefix + group, group);
-      channels.add(
-          new CommandChannel(
-              group,
-              new LocalLeader(processors.get(group)),
-              commandRouter,
-              shared,
-              PeerRegistry.get(context.getSystem())::nanoTime,
-              (delay, task) -> timers.startSingleTimer(new Continue(task), delay),
-              task -> self.tell(new Continue(task))));
+      channels.add(new CommandChannel(group, new LocalLeader(processors.get(group)), shared));
     }
 
     var events = context.getSystem().eventStream();
@@ -188,12 +166,10 @@ public final class EntityRegion extends AbstractBehavior<EntityRegion.Message> {
         .onMessage(RouteAll.class, all -> onRoute(all.deliveries().take()))
         .onMessage(Route.class, one -> onRoute(List.of(one.delivery())))
         .onMessage(FromOtherNode.class, this::onFromOtherNode)
-        .onMessage(CommandsReturned.class, this::onCommandsReturned)
-        .onMessage(Released.class, this::onReleased)
         .onMessage(Started.class, this::onStarted)
         .onMessage(LeaderChanged.class, this::onLeaderChanged)
-        .onMessage(Continue.class, this::onContinue)
-        .onMessage(CheckTypes.class, check -> onCheckTypes())
+        .onMessage(Continue.class, ended -> run(ended.outcomes().take()))
+        .onMessage(Due.class, due -> run(List.of(due.task())))
         .onSignal(PostStop.class, signal -> refuseAll(EntityRegion::stopped))
         .build();
   }
@@ -203,17 +179,12 @@ public final class EntityRegion extends AbstractBehavior<EntityRegion.Message> {
   }
 
   private Behavior<Message> onRoute(List<CommandDelivery> deliveries) {
-    for (var delivery : deliveries) {
-      // A command that the processor has returned keeps its number, and so its place.
-      var isNew = delivery.arrivalNumber() == 0;
-      channelOf(delivery)
-          .submit(isNew ? delivery.withArrivalNumber(++lastArrivalNumber) : delivery);
-    }
+    deliveries.forEach(delivery -> channelOf(delivery).submit(delivery));
     return this;
   }
 
-  private Behavior<Message> onContinue(Continue message) {
-    message.continuation().run();
+  private Behavior<Message> run(List<Runnable> tasks) {
+    tasks.forEach(Runnable::run);
     return this;
   }
 
@@ -237,63 +208,21 @@ public final class EntityRegion extends AbstractBehavior<EntityRegion.Message> {
     var isServing = shared.isStarted && shared.refusal == null;
     if (isServing && local.isLedHere() && local.admit(message.stream())) {
       unknownTypes.deliver(local, message.delivery());
-      scheduleTypeCheck();
     } else {
       message.delivery().fail(new NotLeader(local.reportedLeader()));
     }
     return this;
   }
 
-  private void scheduleTypeCheck() {
-    if (!unknownTypes.isEmpty() && !timers.isTimerActive(new CheckTypes())) {
-      timers.startSingleTimer(new CheckTypes(), TYPE_CHECK_INTERVAL);
-    }
-  }
-
-  private Behavior<Message> onCheckTypes() {
-    unknownTypes.release();
-    scheduleTypeCheck();
-    return this;
-  }
-
-  private Behavior<Message> onCommandsReturned(CommandsReturned message) {
-    var channel = channels.get(message.group());
-    channel.local().commandsReturned(message.busy());
-    channel.sendWaiting();
-    return this;
-  }
-
-  private Behavior<Message> onReleased(Released message) {
-    var channel = channels.get(message.group());
-    channel.local().released(message.persistenceId());
-    channel.sendWaiting(message.persistenceId());
-    return this;
-  }
-
-  /** Tells the group's processor if this node has gained or lost the leadership. */
   private Behavior<Message> onLeaderChanged(LeaderChanged change) {
     var group = numbersByName.get(change.group());
     if (group == null || channels.get(group).local().ignores(change.peer(), change.roleChange())) {
       return this;
     }
-    var local = channels.get(group).local();
-    if (local.isLedHere()) {
-      local.leadershipLost();
-      unknownTypes.leadershipLost(local);
-      local.tellProcessor(new GroupProcessor.LeadershipLost(group, getContext().getSelf()));
-    }
-    local.leaderChanged(change.roleChange());
-    if (local.isLedHere()) {
-      local.tellProcessor(new GroupProcessor.LeadershipGained(change.peer()));
-    }
-    channels.get(group).leaderChanged(local.reportedLeader());
+    var channel = channels.get(group);
+    unknownTypes.leadershipLost(channel.local());
+    channel.local().leaderChanged(change.roleChange());
+    channel.leaderChanged();
     return this;
-  }
-
-  /** Converts a failure into a {@code RaftException}, which can be sent to another node. */
-  static RaftException asRaftException(Throwable failure) {
-    return failure instanceof RaftException known
-        ? known
-        : new OutcomeUnknown("The command may still take effect: " + failure);
   }
 }

@@ -1,7 +1,6 @@
 package io.pekkoraft.internal.entity.region;
 
 import io.pekkoraft.PeerId;
-import io.pekkoraft.RaftException.NotLeader;
 import io.pekkoraft.internal.common.util.MessageBatcher;
 import io.pekkoraft.internal.common.util.MessageBatcher.Batch;
 import io.pekkoraft.internal.entity.EntityEnvironment;
@@ -10,9 +9,7 @@ import io.pekkoraft.sharding.Entity;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
-import java.util.Optional;
 import java.util.function.Function;
-import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.javadsl.AbstractBehavior;
 import org.apache.pekko.actor.typed.javadsl.ActorContext;
@@ -43,12 +40,8 @@ public final class GroupProcessor extends AbstractBehavior<GroupProcessor.Messag
   /** The peer of this node leads the group. */
   record LeadershipGained(PeerId self) implements Message {}
 
-  /**
-   * The peer of this node no longer leads the group.
-   *
-   * @param region receives the commands from this node that have had no effect, to send them again
-   */
-  record LeadershipLost(int group, ActorRef<EntityRegion.Message> region) implements Message {}
+  /** The peer of this node no longer leads the group. */
+  record LeadershipLost() implements Message {}
 
   /** The continuations of attempts that have finished on other threads. */
   private record Continue(Batch<Runnable> continuations) implements Message {}
@@ -99,7 +92,7 @@ public final class GroupProcessor extends AbstractBehavior<GroupProcessor.Messag
             Continue.class,
             message -> run(() -> message.continuations().take().forEach(Runnable::run)))
         .onMessage(LeadershipGained.class, message -> run(entities::leadershipGained))
-        .onMessage(LeadershipLost.class, message -> run(() -> onLeadershipLost(message)))
+        .onMessage(LeadershipLost.class, message -> run(entities::leadershipLost))
         .onMessageEquals(Tick.PASSIVATE, () -> run(entities::passivateIdle))
         .onMessageEquals(Tick.RETRY, () -> run(entities::retry))
         .build();
@@ -115,28 +108,5 @@ public final class GroupProcessor extends AbstractBehavior<GroupProcessor.Messag
       timers.startSingleTimer(Tick.RETRY, RETRY_DELAY);
     }
     return this;
-  }
-
-  private void onLeadershipLost(LeadershipLost message) {
-    var region = message.region();
-    var busy =
-        entities.leadershipLost(
-            new ActiveEntities.Handback(
-                delivery -> returnToSender(delivery, region),
-                id -> region.tell(new EntityRegion.Released(message.group(), id))));
-    region.tell(new EntityRegion.CommandsReturned(message.group(), busy));
-  }
-
-  /**
-   * Returns a command to the node that has sent it. That node resends the command itself, so that
-   * the commands from that node stay in order.
-   */
-  private static void returnToSender(
-      CommandDelivery delivery, ActorRef<EntityRegion.Message> region) {
-    if (delivery.arrivalNumber() == 0) { // Only commands from other nodes have no arrival number.
-      delivery.fail(new NotLeader(Optional.empty()));
-    } else {
-      region.tell(new EntityRegion.Route(delivery));
-    }
   }
 }

@@ -1,6 +1,8 @@
 package io.pekkoraft.internal.entity.region;
 
+import io.pekkoraft.RaftException;
 import io.pekkoraft.RaftException.CommandRefused;
+import io.pekkoraft.RaftException.OutcomeUnknown;
 import io.pekkoraft.RaftException.ResultLost;
 import io.pekkoraft.internal.common.pekko.ReplyProxy;
 import io.pekkoraft.internal.common.util.Bytes;
@@ -102,7 +104,14 @@ final class InboundCommand implements DeliveryListener {
     outcome.complete(
         taken != null && reason instanceof ResultLost
             ? taken
-            : StatusReply.error(EntityRegion.asRaftException(reason)));
+            : StatusReply.error(asRaftException(reason)));
+  }
+
+  /** No other exception can be sent to another node. */
+  private static RaftException asRaftException(Throwable failure) {
+    return failure instanceof RaftException known
+        ? known
+        : new OutcomeUnknown("The command may still take effect: " + failure);
   }
 
   private @Nullable StatusReply<byte[]> takeReply() {

@@ -4,16 +4,14 @@ import io.pekkoraft.PeerId;
 import io.pekkoraft.admin.RaftEvent.RoleChanged;
 import io.pekkoraft.admin.RaftStatus;
 import io.pekkoraft.internal.common.util.MessageBatcher;
-import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.Optional;
 import java.util.Set;
 import org.apache.pekko.actor.typed.ActorRef;
 
 /**
- * Whether this node leads a group, and what follows from that: the {@link RequestStream}s that it
- * accepts, and the entities whose new commands must wait for those from before an election. Not
- * thread-safe.
+ * Whether this node leads a group, and the {@link CommandStream}s that it therefore accepts. Passes
+ * commands and changes of the leadership to the group's processor, in their order. Not thread-safe.
  */
 final class LocalLeader {
   private static final int MAX_ACCEPTED_STREAMS = 1000;
@@ -29,43 +27,37 @@ final class LocalLeader {
   /** The latest streams that other nodes have opened since this node began to lead the group. */
   private final Set<Long> acceptedStreams = new LinkedHashSet<>();
 
-  /**
-   * The number of {@code LeadershipLost} messages that the processor has not answered with {@code
-   * CommandsReturned} yet.
-   */
-  private int unfinishedLeaderChanges;
-
-  /** The entities whose commands from before the leader change are not all answered. */
-  private final Set<String> busyEntities = new HashSet<>();
-
   LocalLeader(ActorRef<GroupProcessor.Message> processor) {
     this.processor = processor;
     this.deliveries =
         new MessageBatcher<>(batch -> processor.tell(new GroupProcessor.Deliver(batch)));
   }
 
-  // Messages to the processor.
-
   void deliver(CommandDelivery delivery) {
     deliveries.tell(delivery);
   }
 
   /** Sends a message that neither overtakes commands nor is overtaken by them. */
-  void tellProcessor(GroupProcessor.Message message) {
+  private void tellProcessor(GroupProcessor.Message message) {
     processor.tell(message);
     deliveries.endBatch();
   }
 
-  // The leader.
-
   /**
-   * Records a change of the leader.
+   * Records a change of the leader, which closes all streams.
    *
    * @param roleChange the role and leader that this node's peer reports; empty if the peer has
    *     failed
    */
   void leaderChanged(Optional<RoleChanged> roleChange) {
+    if (isLedHere()) {
+      acceptedStreams.clear();
+      tellProcessor(new GroupProcessor.LeadershipLost());
+    }
     lastRoleChange = roleChange;
+    if (isLedHere()) {
+      tellProcessor(new GroupProcessor.LeadershipGained(roleChange.get().peer()));
+    }
   }
 
   boolean isLedHere() {
@@ -92,13 +84,11 @@ final class LocalLeader {
     return lastRoleChange.flatMap(RoleChanged::leader);
   }
 
-  // Commands from other nodes.
-
   /**
    * Returns whether a command from another node belongs to an open stream. If the command is the
    * first of its stream, the stream is opened.
    */
-  boolean admit(RequestStream stream) {
+  boolean admit(CommandStream stream) {
     if (stream.isFirst()
         && acceptedStreams.add(stream.id())
         && acceptedStreams.size() > MAX_ACCEPTED_STREAMS) {
@@ -106,40 +96,5 @@ final class LocalLeader {
       acceptedStreams.remove(acceptedStreams.iterator().next());
     }
     return acceptedStreams.contains(stream.id());
-  }
-
-  // Commands that were left in the processor when this node lost the leadership.
-
-  void leadershipLost() {
-    acceptedStreams.clear();
-    unfinishedLeaderChanges++;
-  }
-
-  /**
-   * Records that the processor has returned its waiting commands to the regions that sent them.
-   *
-   * @param busy the entities whose commands are not all answered
-   */
-  void commandsReturned(Set<String> busy) {
-    unfinishedLeaderChanges = Math.max(0, unfinishedLeaderChanges - 1);
-    busyEntities.clear();
-    busyEntities.addAll(busy);
-  }
-
-  /**
-   * Whether this node has lost the leadership, and the processor has not returned its waiting
-   * commands yet.
-   */
-  boolean isChangingLeader() {
-    return unfinishedLeaderChanges > 0;
-  }
-
-  /** Whether the entity still has unanswered commands from before the leader change. */
-  boolean isBusy(String persistenceId) {
-    return busyEntities.contains(persistenceId);
-  }
-
-  void released(String persistenceId) {
-    busyEntities.remove(persistenceId);
   }
 }

@@ -8,6 +8,7 @@ import java.util.Deque;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.BiConsumer;
 import java.util.function.Predicate;
 
 /**
@@ -15,7 +16,11 @@ import java.util.function.Predicate;
  * lead a group before it has called {@code init} for each type. Not thread-safe.
  */
 final class UnknownTypeBuffer {
+  private static final Duration CHECK_INTERVAL = Duration.ofMillis(20);
+
   private final Predicate<CommandDelivery> isTypeStarted;
+  private final BiConsumer<Duration, Runnable> timer;
+  private boolean isCheckScheduled;
 
   /** The commands by persistence id, in their order of arrival. */
   private final Map<String, Deque<Held>> entities = new LinkedHashMap<>();
@@ -26,12 +31,10 @@ final class UnknownTypeBuffer {
    */
   private record Held(LocalLeader group, CommandDelivery delivery, Duration reserve) {}
 
-  UnknownTypeBuffer(Predicate<CommandDelivery> isTypeStarted) {
+  UnknownTypeBuffer(
+      Predicate<CommandDelivery> isTypeStarted, BiConsumer<Duration, Runnable> timer) {
     this.isTypeStarted = isTypeStarted;
-  }
-
-  boolean isEmpty() {
-    return entities.isEmpty();
+    this.timer = timer;
   }
 
   /** Passes a command to the group's processor, or holds it. */
@@ -42,11 +45,20 @@ final class UnknownTypeBuffer {
       entities
           .computeIfAbsent(delivery.persistenceId(), id -> new ArrayDeque<>())
           .add(new Held(group, delivery, delivery.remaining().dividedBy(4)));
+      scheduleCheck();
+    }
+  }
+
+  private void scheduleCheck() {
+    if (!isCheckScheduled && !entities.isEmpty()) {
+      isCheckScheduled = true;
+      timer.accept(CHECK_INTERVAL, this::release);
     }
   }
 
   /** Delivers the commands whose type has started, and refuses those that can wait no longer. */
-  void release() {
+  private void release() {
+    isCheckScheduled = false;
     for (var queue : entities.values()) {
       if (isTypeStarted.test(queue.getFirst().delivery())) {
         queue.forEach(held -> held.group().deliver(held.delivery()));
@@ -56,6 +68,7 @@ final class UnknownTypeBuffer {
       }
     }
     entities.values().removeIf(Deque::isEmpty);
+    scheduleCheck();
   }
 
   private static boolean refuseIfDue(Held held) {

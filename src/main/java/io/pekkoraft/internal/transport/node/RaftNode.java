@@ -469,6 +469,11 @@ public final class RaftNode implements Extension {
     return nodeFailureDetector.hasEnded(node, uid);
   }
 
+  /** Whether a node answers pings, or is this one. */
+  public boolean isReachable(Address node) {
+    return node.equals(address) || uidOf(node).isPresent();
+  }
+
   /** The uid of a node; empty if the node is not reachable. */
   public Optional<Long> uidOf(Address node) {
     return nodeFailureDetector.uidOf(node);

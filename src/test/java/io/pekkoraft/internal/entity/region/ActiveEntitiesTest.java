@@ -185,13 +185,6 @@ class ActiveEntitiesTest {
                 new EventRecord(sequenceNr, 0, "other", payload, "", Optional.empty(), Set.of()))));
   }
 
-  private Set<String> loseLeadership() {
-    return entities.leadershipLost(
-        new ActiveEntities.Handback(
-            delivery -> outcomes.add("returned " + delivery.command()),
-            id -> outcomes.add("released")));
-  }
-
   @Test
   @DisplayName("a command is decided after the previous one is committed and answered")
   void oneAtATime() {
@@ -331,22 +324,24 @@ class ActiveEntitiesTest {
     given(A, "");
     send(A, "x");
     send(A, "y");
-    assertThat(loseLeadership()).containsExactly(A);
+    entities.leadershipLost();
     answerAll();
-    assertThat(outcomes).containsExactly("returned y", "[x]", "released");
+    assertThat(outcomes).containsExactly("NotLeader", "[x]");
     assertThat(entities.hasIdle()).isFalse();
   }
 
   @Test
   @DisplayName(
-      "after a loss of leadership, a running command without effect is returned before its entity"
-          + " is released")
+      "after a loss of leadership, a running command is returned once it is known to have no"
+          + " effect")
   void returnsRunningCommand() {
     given(A, "");
     send(A, "x");
-    loseLeadership();
+    entities.leadershipLost();
+    assertThat(outcomes).isEmpty();
+
     failNext(new NotLeader(Optional.empty()));
-    assertThat(outcomes).containsExactly("returned x", "released");
+    assertThat(outcomes).containsExactly("NotLeader");
   }
 
   @Test

@@ -16,7 +16,7 @@ class CommandEnvelopeTest {
     var node = new Address("pekko", "app", "10.0.0.1", 7400);
     var envelope =
         new CommandEnvelope(
-            new RequestStream(-7, true),
+            new CommandStream(-7, true),
             "A|1",
             Optional.of(new CommandEnvelope.Asker(node, "r1")),
             Bytes.wrap(new byte[] {1, 2}));

@@ -18,7 +18,6 @@ import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
@@ -43,8 +42,8 @@ class EntityRegionTest {
   private static final PeerId R1 = PeerId.of("r1");
   private static final PeerId R2 = PeerId.of("r2");
   private static final PeerId R3 = PeerId.of("r3");
-  private static final RequestStream STREAM_OPENING = new RequestStream(7, true);
-  private static final RequestStream STREAM_CONTINUATION = new RequestStream(7, false);
+  private static final CommandStream STREAM_OPENING = new CommandStream(7, true);
+  private static final CommandStream STREAM_CONTINUATION = new CommandStream(7, false);
 
   @AutoClose("shutdownTestKit")
   private final ActorTestKit kit = ActorTestKit.create(ConfigFactory.load("in-memory.conf"));
@@ -118,18 +117,13 @@ class EntityRegionTest {
     assertThat(reported).contains(leader);
   }
 
-  private void arriveFromOtherNode(String command, RequestStream stream) {
+  private void arriveFromOtherNode(String command, CommandStream stream) {
     var delivery = CommandDelivery.of("a", command, failures::add, Duration.ofSeconds(10));
     region.tell(new EntityRegion.FromOtherNode(delivery, stream));
   }
 
-  /**
-   * Expects that the processor is told of the lost leadership, and replies in its place that all
-   * commands are returned.
-   */
-  private void finishLeaderChange() {
-    assertThat(processor.receiveMessage()).isInstanceOf(GroupProcessor.LeadershipLost.class);
-    region.tell(new EntityRegion.CommandsReturned(0, Set.of()));
+  private void requireLeadershipLost() {
+    processor.expectMessage(new GroupProcessor.LeadershipLost());
   }
 
   /** Waits for the next command that fails, and returns the reason. */
@@ -140,7 +134,9 @@ class EntityRegionTest {
   }
 
   private void requireDecidedHere(String command) {
-    assertThat(nextDelivery().command()).isEqualTo(command);
+    var delivery = nextDelivery();
+    assertThat(delivery.command()).isEqualTo(command);
+    delivery.handled();
   }
 
   /** The next command that the processor receives. */
@@ -198,7 +194,7 @@ class EntityRegionTest {
     requireDecidedHere("here");
 
     reportLeader(2, R3);
-    finishLeaderChange();
+    requireLeadershipLost();
     route("there", Duration.ofSeconds(10));
     assertThat(router.next().command()).isEqualTo("there");
   }
@@ -354,7 +350,7 @@ class EntityRegionTest {
 
     var later = router.next();
     assertThat(later.to()).isEqualTo(R2);
-    assertThat(later.stream()).isEqualTo(new RequestStream(slow.stream().id(), false));
+    assertThat(later.stream()).isEqualTo(new CommandStream(slow.stream().id(), false));
   }
 
   @Test
@@ -446,19 +442,36 @@ class EntityRegionTest {
     var old = nextDelivery();
 
     reportLeader(2, R3);
-    assertThat(processor.receiveMessage()).isInstanceOf(GroupProcessor.LeadershipLost.class);
+    requireLeadershipLost();
     route("new", Duration.ofSeconds(20));
     requireNothingSent();
-    region.tell(new EntityRegion.CommandsReturned(0, Set.of("a")));
-    requireNothingSent();
-    region.tell(new EntityRegion.Route(old));
-    requireNothingSent();
 
-    region.tell(new EntityRegion.Released(0, "a"));
+    old.fail(new NotLeader(Optional.empty()));
+
     var first = router.next();
     assertThat(first.command()).isEqualTo("old");
     first.handled();
     assertThat(router.next().command()).isEqualTo("new");
+  }
+
+  @Test
+  @DisplayName("a node that leads again lets no command overtake one from its former term")
+  void leadsAgain() throws Exception {
+    becomeLeader(1);
+    route("old", Duration.ofSeconds(20));
+    var old = nextDelivery();
+    reportLeader(2, R3);
+    requireLeadershipLost();
+    becomeLeader(3);
+    route("new", Duration.ofSeconds(20));
+    route("b", "other", Duration.ofSeconds(20));
+    requireDecidedHere("other");
+
+    old.fail(new NotLeader(Optional.empty()));
+
+    requireDecidedHere("old");
+    requireDecidedHere("new");
+    assertThat(failures).isEmpty();
   }
 
   @Test
@@ -473,13 +486,13 @@ class EntityRegionTest {
     requireDecidedHere("c2");
 
     reportLeader(2, R3);
-    finishLeaderChange();
+    requireLeadershipLost();
     reportLeader(3, R1);
     assertThat(processor.receiveMessage()).isEqualTo(new GroupProcessor.LeadershipGained(R1));
 
     arriveFromOtherNode("c3", STREAM_CONTINUATION);
     assertThat(nextFailure()).isInstanceOf(NotLeader.class);
-    arriveFromOtherNode("c3", new RequestStream(8, true));
+    arriveFromOtherNode("c3", new CommandStream(8, true));
     requireDecidedHere("c3");
   }
 
@@ -490,10 +503,10 @@ class EntityRegionTest {
     route("before", Duration.ofSeconds(10));
     var notYetHandled = processor.expectMessageClass(GroupProcessor.Deliver.class);
     reportLeader(2, R3);
-    finishLeaderChange();
+    requireLeadershipLost();
     becomeLeader(3);
 
-    route("after", Duration.ofSeconds(10));
+    route("b", "after", Duration.ofSeconds(10));
 
     requireDecidedHere("after");
     assertThat(notYetHandled.deliveries().take())
@@ -534,7 +547,7 @@ class EntityRegionTest {
 
     var failed = new PeerFailed(prefix(regionCount) + 0, R1, "its disk", Optional.empty());
     kit.system().eventStream().tell(new EventStream.Publish<>(failed));
-    finishLeaderChange();
+    requireLeadershipLost();
 
     route("a", Duration.ofSeconds(10));
     assertThat(router.next().to()).isIn(R2, R3);
@@ -616,10 +629,8 @@ class EntityRegionTest {
     var steppedDown =
         new RoleChanged(prefix(regionCount) + 0, R1, Role.FOLLOWER, Term.of(1), Optional.empty());
     kit.system().eventStream().tell(new EventStream.Publish<>(steppedDown));
-    assertThat(processor.receiveMessage()).isInstanceOf(GroupProcessor.LeadershipLost.class);
-    region.tell(new EntityRegion.CommandsReturned(0, Set.of("a")));
-    region.tell(new EntityRegion.Route(old));
-    region.tell(new EntityRegion.Released(0, "a"));
+    requireLeadershipLost();
+    old.fail(new NotLeader(Optional.empty()));
     requireNothingSent();
 
     assertThat(old.cancel()).containsInstanceOf(NotLeader.class);
@@ -645,7 +656,7 @@ class EntityRegionTest {
     requireDecidedHere("x");
 
     reportLeader(2, R3);
-    finishLeaderChange();
+    requireLeadershipLost();
     arriveFromOtherNode("y", STREAM_CONTINUATION);
     assertThat(nextFailure())
         .isInstanceOfSatisfying(NotLeader.class, it -> assertThat(it.leader()).contains(R3));
@@ -704,7 +715,7 @@ class EntityRegionTest {
       kit.system().eventStream().tell(new EventStream.Publish<>(event));
     }
 
-    finishLeaderChange();
+    requireLeadershipLost();
     processor.expectMessage(new GroupProcessor.LeadershipGained(R3));
   }
 }

@@ -28,7 +28,7 @@ final class ManualRouter implements CommandRouter {
   /** A command that the region has sent to the node of the peer {@code to}. */
   record Sent(
       PeerId to,
-      RequestStream stream,
+      CommandStream stream,
       CommandDelivery delivery,
       CompletableFuture<StatusReply<byte[]>> reply) {
     Object command() {
@@ -115,7 +115,7 @@ final class ManualRouter implements CommandRouter {
 
   @Override
   public Optional<CompletionStage<StatusReply<byte[]>>> send(
-      PeerId leader, RequestStream stream, CommandDelivery delivery) {
+      PeerId leader, CommandStream stream, CommandDelivery delivery) {
     if (unreachable.contains(leader) || failsNext.getAndSet(false)) {
       return Optional.empty();
     }
