@@ -195,10 +195,11 @@ public final class PeerRegistry implements Extension, LocalPeers {
 
   /** Whether requests can be sent to the peer: it runs here or on a reachable node. */
   boolean isReachable(String group, PeerId peer) {
-    return find(group, peer).isPresent()
-        || remoteNodeOf(group, peer)
-            .flatMap(address -> node().orElseThrow().uidOf(address))
-            .isPresent();
+    return find(group, peer).isPresent() || reachableNodeOf(group, peer).isPresent();
+  }
+
+  private Optional<Address> reachableNodeOf(String group, PeerId peer) {
+    return remoteNodeOf(group, peer).filter(address -> connectedNode.isReachable(address));
   }
 
   /**
@@ -244,8 +245,7 @@ public final class PeerRegistry implements Extension, LocalPeers {
       return true;
     }
     var timeout = deadline.timeout();
-    var address =
-        remoteNodeOf(group, peer).filter(remote -> node().orElseThrow().uidOf(remote).isPresent());
+    var address = reachableNodeOf(group, peer);
     address.ifPresent(
         remote ->
             PeerRegistry.<R>castReply(

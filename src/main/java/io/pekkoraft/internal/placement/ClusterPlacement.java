@@ -307,8 +307,6 @@ public final class ClusterPlacement implements Placement {
   }
 
   private boolean isReachable(PeerId peer) {
-    return nodeOf(peer)
-        .filter(at -> at.equals(node.address()) || node.uidOf(at).isPresent())
-        .isPresent();
+    return nodeOf(peer).filter(node::isReachable).isPresent();
   }
 }

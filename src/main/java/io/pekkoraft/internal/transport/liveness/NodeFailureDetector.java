@@ -17,13 +17,15 @@ import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 import org.apache.pekko.actor.Address;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * Pings the other nodes, and notifies its listeners when a node becomes reachable or unreachable.
- * Along with the pings, it sends the announcements of this node's peers. Thread-safe.
+ * It is the only judge of that: requests, quiescent groups, the placement's gossip and the status
+ * all ask it. Along with the pings, it sends the announcements of this node's peers. Thread-safe.
  */
 public final class NodeFailureDetector {
   private static final Logger LOG = LoggerFactory.getLogger(NodeFailureDetector.class);
@@ -115,7 +117,7 @@ public final class NodeFailureDetector {
     }
     var now = advanceClock();
     pingAll(now);
-    notifyListeners(markUnreachable(now));
+    update(() -> liveness.tick(now));
   }
 
   private synchronized long advanceClock() {
@@ -125,16 +127,16 @@ public final class NodeFailureDetector {
 
   private void pingAll(long now) {
     var next = nextAnnouncements();
-    for (var node : peerAddresses.nodes()) {
-      if (!node.toString().equals(nodeTransport.self())) {
-        next.forEach(announcement -> nodeTransport.send(node, announcement, 0));
-        nodeTransport.send(node, new Ping(nodeTransport.self(), nodeTransport.uid(), now), 0);
-      }
+    for (var node : otherNodes()) {
+      next.forEach(announcement -> nodeTransport.send(node, announcement, 0));
+      nodeTransport.send(node, new Ping(nodeTransport.self(), nodeTransport.uid(), now), 0);
     }
   }
 
-  private synchronized List<NodeEvent> markUnreachable(long now) {
-    return liveness.tick(now);
+  private List<Address> otherNodes() {
+    return peerAddresses.nodes().stream()
+        .filter(node -> !node.toString().equals(nodeTransport.self()))
+        .toList();
   }
 
   public void onPing(Address from, Ping ping) {
@@ -155,19 +157,11 @@ public final class NodeFailureDetector {
   }
 
   public void onPong(Address from, Pong pong) {
-    notifyListeners(recordPong(from, pong));
-  }
-
-  private synchronized List<NodeEvent> recordPong(Address from, Pong pong) {
-    return liveness.onPong(from, pong, clock.now());
+    update(() -> liveness.onPong(from, pong, clock.now()));
   }
 
   public void onProcessEnded(Address node) {
-    notifyListeners(recordProcessEnd(node));
-  }
-
-  private synchronized List<NodeEvent> recordProcessEnd(Address node) {
-    return liveness.onProcessEnded(node);
+    update(() -> liveness.onProcessEnded(node));
   }
 
   /** Whether the process that had this uid has certainly ended. */
@@ -176,19 +170,13 @@ public final class NodeFailureDetector {
   }
 
   public void onLeaving(Address from, NodeLeaving nodeLeaving) {
-    notifyListeners(recordLeaving(from, nodeLeaving));
-  }
-
-  private synchronized List<NodeEvent> recordLeaving(Address from, NodeLeaving nodeLeaving) {
-    return liveness.onLeaving(from, nodeLeaving.uid());
+    update(() -> liveness.onLeaving(from, nodeLeaving.uid()));
   }
 
   /** Tells the other nodes that this node is shutting down. */
   public void announceLeaving() {
-    for (var node : peerAddresses.nodes()) {
-      if (!node.toString().equals(nodeTransport.self())) {
-        nodeTransport.send(node, new NodeLeaving(nodeTransport.self(), nodeTransport.uid()), 0);
-      }
+    for (var node : otherNodes()) {
+      nodeTransport.send(node, new NodeLeaving(nodeTransport.self(), nodeTransport.uid()), 0);
     }
   }
 
@@ -196,7 +184,12 @@ public final class NodeFailureDetector {
     return liveness.uidOf(node, clock.now());
   }
 
-  private void notifyListeners(List<NodeEvent> events) {
+  /** The listeners run without the lock, because they take locks of their own. */
+  private void update(Supplier<List<NodeEvent>> change) {
+    List<NodeEvent> events;
+    synchronized (this) {
+      events = change.get();
+    }
     events.forEach(event -> listeners.forEach(listener -> notifyListener(listener, event)));
   }
 
