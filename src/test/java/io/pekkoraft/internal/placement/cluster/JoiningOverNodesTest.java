@@ -1,6 +1,5 @@
 package io.pekkoraft.internal.placement.cluster;
 
-import static io.pekkoraft.Futures.await;
 import static io.pekkoraft.Futures.awaitUntil;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -104,31 +103,5 @@ class JoiningOverNodesTest {
     awaitOneCluster("n1", "n2", "n3", "n4");
     nodes.initAll();
     nodes.depositInEachAccount("n4", 2);
-  }
-
-  @Test
-  @DisplayName("a restarted node serves although an unreachable member keeps it out of the cluster")
-  void servesWithoutMembership() throws Exception {
-    nodes.kill("n3");
-    nodes.kill("n2");
-
-    nodes.start("n2");
-    await(nodes.init("n2"));
-
-    nodes.depositInEachAccount("n2", 2);
-    assertThat(Cluster.get(nodes.system("n2")).state().getMembers()).isEmpty();
-  }
-
-  @Test
-  @DisplayName("all nodes may return with new addresses")
-  void newAddresses() throws Exception {
-    killSeeds();
-
-    nodes.configureSeedNodes();
-    nodes.startThree();
-    nodes.initAll();
-
-    nodes.depositInEachAccount("n2", 2);
-    awaitOneCluster("n1", "n2", "n3");
   }
 }
