@@ -1,9 +1,14 @@
 package io.pekkoraft.internal.http;
 
+import io.pekkoraft.internal.common.util.Causes;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import org.apache.pekko.http.javadsl.model.HttpResponse;
+import org.apache.pekko.http.javadsl.model.StatusCode;
+import org.apache.pekko.http.javadsl.model.StatusCodes;
 import org.apache.pekko.http.javadsl.server.AllDirectives;
 import org.apache.pekko.http.javadsl.server.Route;
 
@@ -36,8 +41,25 @@ public abstract class AdminDirectives extends AllDirectives {
     return post(() -> extractRequest(request -> unless(AdminGuard.refusalToRead(request), inner)));
   }
 
+  /** Responds with status 204 when an action has completed. */
+  protected final Route noContent(CompletionStage<?> action) {
+    return completeWithFuture(
+        action.thenApply(done -> HttpResponse.create().withStatus(StatusCodes.NO_CONTENT)));
+  }
+
+  /** Gives the failures of one type a status. Their message becomes the detail of the problem. */
+  static <T> CompletionStage<T> failingWith(
+      StatusCode status, Class<? extends Exception> type, CompletionStage<T> result) {
+    return result.exceptionallyCompose(
+        failure -> {
+          var cause = Causes.unwrapped(failure);
+          return CompletableFuture.failedStage(
+              type.isInstance(cause) ? new ProblemException(status, cause.getMessage()) : cause);
+        });
+  }
+
   /** Responds with the JSON of a result. */
-  final Route answer(CompletionStage<?> result) {
+  protected final Route answer(CompletionStage<?> result) {
     return completeWithFuture(result.thenApply(RaftJson::ok));
   }
 

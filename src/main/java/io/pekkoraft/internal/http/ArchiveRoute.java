@@ -7,7 +7,6 @@ import io.pekkoraft.internal.admin.api.ArchiveApi.Reply;
 import io.pekkoraft.internal.admin.api.EntityApi.EventsPage;
 import io.pekkoraft.internal.admin.archive.ArchiveNode;
 import io.pekkoraft.internal.admin.archive.ArchiveReads;
-import io.pekkoraft.internal.common.util.Causes;
 import io.pekkoraft.internal.common.util.PersistenceIds;
 import io.pekkoraft.internal.eventstore.EventPage;
 import io.pekkoraft.internal.eventstore.SequenceConflict;
@@ -120,13 +119,9 @@ final class ArchiveRoute extends AdminDirectives {
   }
 
   private static <T> CompletionStage<T> withConflicts(CompletionStage<T> result) {
-    return result.exceptionallyCompose(
-        failure -> {
-          var cause = Causes.unwrapped(failure);
-          return CompletableFuture.failedStage(
-              cause instanceof BackupException || cause instanceof SequenceConflict
-                  ? new ProblemException(StatusCodes.CONFLICT, cause.getMessage())
-                  : cause);
-        });
+    return failingWith(
+        StatusCodes.CONFLICT,
+        BackupException.class,
+        failingWith(StatusCodes.CONFLICT, SequenceConflict.class, result));
   }
 }

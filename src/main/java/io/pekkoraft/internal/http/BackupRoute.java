@@ -29,15 +29,11 @@ final class BackupRoute extends AdminDirectives {
 
   private final BackupNode node;
 
-  private BackupRoute(ActorSystem<?> system) {
+  BackupRoute(ActorSystem<?> system) {
     this.node = BackupNode.get(system);
   }
 
-  static Route of(ActorSystem<?> system) {
-    return new BackupRoute(system).route();
-  }
-
-  private Route route() {
+  Route route() {
     return pathPrefix(
         PathMatchers.segment("raft").slash("backup"),
         () ->

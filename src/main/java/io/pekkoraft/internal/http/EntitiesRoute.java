@@ -14,7 +14,6 @@ import io.pekkoraft.internal.admin.api.EntityApi.RemovalRequest;
 import io.pekkoraft.internal.admin.api.EntityApi.TypeNames;
 import io.pekkoraft.internal.common.util.ApplicationCode;
 import io.pekkoraft.internal.common.util.ApplicationCode.ApplicationFailure;
-import io.pekkoraft.internal.common.util.Causes;
 import io.pekkoraft.store.javadsl.RaftStore;
 import io.pekkoraft.store.javadsl.StoredEntities;
 import java.util.Locale;
@@ -44,15 +43,11 @@ final class EntitiesRoute extends AdminDirectives {
 
   private final RaftStore store;
 
-  private EntitiesRoute(RaftStore store) {
+  EntitiesRoute(RaftStore store) {
     this.store = store;
   }
 
-  static Route of(RaftStore store) {
-    return new EntitiesRoute(store).route();
-  }
-
-  private Route route() {
+  Route route() {
     return pathPrefix(
         PathMatchers.segment("raft").slash("entities"),
         () ->
@@ -121,14 +116,8 @@ final class EntitiesRoute extends AdminDirectives {
   }
 
   private CompletionStage<RemovalPage> removeType(RemovalRequest request) {
-    return entitiesOf(request.type())
-        .removeSome(request.after())
-        .exceptionallyCompose(
-            failure ->
-                CompletableFuture.failedStage(
-                    Causes.unwrapped(failure) instanceof IllegalStateException inUse
-                        ? new ProblemException(StatusCodes.CONFLICT, inUse.getMessage())
-                        : failure))
+    var removal = entitiesOf(request.type()).removeSome(request.after());
+    return failingWith(StatusCodes.CONFLICT, IllegalStateException.class, removal)
         .thenApply(step -> new RemovalPage(step.removed(), step.last()));
   }
 

@@ -42,16 +42,17 @@ public record HttpProblem(StatusCode status, String detail, List<HttpHeader> hea
     headers = List.copyOf(headers);
   }
 
+  /** With status 503, the problem tells the client when to repeat the request. */
   public static HttpProblem of(StatusCode status, String detail) {
-    return new HttpProblem(status, detail, List.of());
+    var problem = new HttpProblem(status, detail, List.of());
+    return status.equals(StatusCodes.SERVICE_UNAVAILABLE)
+        ? problem.with(RawHeader.create("Retry-After", RETRY_AFTER_SECONDS))
+        : problem;
   }
 
-  /**
-   * A problem with status 503 and a {@code Retry-After} header, for a request that can be repeated.
-   */
+  /** For a request that had no effect, and can be repeated. */
   public static HttpProblem unavailable(String detail) {
-    return of(StatusCodes.SERVICE_UNAVAILABLE, detail)
-        .with(RawHeader.create("Retry-After", RETRY_AFTER_SECONDS));
+    return of(StatusCodes.SERVICE_UNAVAILABLE, detail);
   }
 
   /**

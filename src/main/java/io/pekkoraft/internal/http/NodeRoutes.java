@@ -53,7 +53,7 @@ public final class NodeRoutes extends AllDirectives {
             path(PathMatchers.segment("raft").slash("cluster"), this::cluster),
             path(PathMatchers.segment("raft").slash("may-stop"), this::mayStop),
             RaftRoutes.ofAllGroups(system),
-            BackupRoute.of(system),
+            new BackupRoute(system).route(),
             new ArchiveRoute(system).route(),
             pages,
             new MonitoringRoute(system).route(),
@@ -125,6 +125,7 @@ public final class NodeRoutes extends AllDirectives {
       return complete(
           HttpProblem.of(StatusCodes.NOT_FOUND, "This node runs no event store.").response());
     }
-    return concat(PlacementRoute.of(system), EntitiesRoute.of(RaftStore.get(system)));
+    return concat(
+        new PlacementRoute(system).route(), new EntitiesRoute(RaftStore.get(system)).route());
   }
 }

@@ -1,26 +1,21 @@
 package io.pekkoraft.internal.http;
 
-import io.pekkoraft.admin.PlacementStatus;
-import io.pekkoraft.admin.RecoveryPlan;
 import io.pekkoraft.internal.admin.api.ClusterApi.NodeRequest;
 import io.pekkoraft.internal.admin.api.ClusterApi.PlanRequest;
 import io.pekkoraft.internal.admin.api.ClusterApi.RecoverRequest;
 import io.pekkoraft.internal.admin.api.ClusterApi.ReplicasRequest;
-import io.pekkoraft.internal.admin.api.ErasureApi;
-import io.pekkoraft.internal.admin.api.ErasureApi.ErasureReport;
 import io.pekkoraft.internal.admin.api.ErasureApi.ErasureRequest;
-import io.pekkoraft.internal.admin.erasure.ClusterErasure;
-import io.pekkoraft.internal.common.util.Causes;
 import io.pekkoraft.internal.node.Node;
+import io.pekkoraft.internal.placement.Upgrade;
 import io.pekkoraft.store.javadsl.PlacementAdmin;
 import io.pekkoraft.store.javadsl.RaftStore;
-import java.util.concurrent.CompletionException;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.apache.pekko.Done;
 import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.http.javadsl.model.StatusCodes;
 import org.apache.pekko.http.javadsl.server.PathMatchers;
 import org.apache.pekko.http.javadsl.server.Route;
 
@@ -51,113 +46,86 @@ import org.apache.pekko.http.javadsl.server.Route;
 final class PlacementRoute extends AdminDirectives {
   private final ActorSystem<?> system;
 
-  private PlacementRoute(ActorSystem<?> system) {
+  PlacementRoute(ActorSystem<?> system) {
     this.system = system;
   }
 
-  static Route of(ActorSystem<?> system) {
-    return new PlacementRoute(system).route();
-  }
-
-  private Route route() {
+  Route route() {
     return pathPrefix(
         PathMatchers.segment("raft").slash("placement"),
         () ->
             concat(
-                pathEnd(() -> get(() -> answer(run(PlacementAdmin::status)))),
-                nodeRoute("drain", PlacementAdmin::drain),
-                nodeRoute("undrain", PlacementAdmin::undrain),
-                nodeRoute("declare-lost", PlacementAdmin::declareLost),
-                path("replicas", () -> adminPost(answer(ReplicasRequest.class, this::setReplicas))),
-                path("recovery-plan", () -> adminPost(answer(PlanRequest.class, this::plan))),
-                path("recover", () -> adminPost(answer(RecoverRequest.class, this::recover))),
-                path(
-                    "upgrade",
-                    () ->
-                        get(
-                            () ->
-                                answer(
-                                    withProblems(Node.get(system).placement().upgrade()::status)))),
-                path(
-                    "finalize",
-                    () ->
-                        adminPost(
-                            () ->
-                                answer(
-                                    withProblems(
-                                        Node.get(system).placement().upgrade()::finalizeUpgrade)))),
-                path("erase", () -> adminPost(erasure(ClusterErasure::begin))),
-                path("erasure", () -> adminRead(erasure(ClusterErasure::progress))),
-                path("release-outvoted", () -> adminPost(answer(NodeRequest.class, this::release))),
-                clusterRoute("pause", PlacementAdmin::pause),
-                clusterRoute("resume", PlacementAdmin::resume)));
+                pathEnd(() -> get(run(() -> admin().status()))),
+                change("drain", NodeRequest.class, body -> admin().drain(body.node())),
+                change("undrain", NodeRequest.class, body -> admin().undrain(body.node())),
+                change("declare-lost", NodeRequest.class, body -> admin().declareLost(body.node())),
+                change(
+                    "replicas",
+                    ReplicasRequest.class,
+                    body -> admin().setReplicas(body.replicas())),
+                change(
+                    "recover",
+                    RecoverRequest.class,
+                    body -> admin().recover(body.lost(), body.plan())),
+                action(
+                    "recovery-plan", PlanRequest.class, body -> admin().planRecovery(body.lost())),
+                action("erase", ErasureRequest.class, body -> node().erasure().begin(body)),
+                action("release-outvoted", NodeRequest.class, this::releaseOutvoted),
+                path("erasure", () -> adminRead(run(ErasureRequest.class, this::erasureProgress))),
+                path("upgrade", () -> get(run(() -> upgrade().status()))),
+                path("finalize", () -> adminPost(run(() -> upgrade().finalizeUpgrade()))),
+                path("pause", () -> adminPost(run(() -> statusAfter(admin().pause())))),
+                path("resume", () -> adminPost(run(() -> statusAfter(admin().resume()))))));
   }
 
-  private Supplier<Route> erasure(
-      BiFunction<ClusterErasure, ErasureRequest, CompletionStage<ErasureReport>> action) {
-    return answer(
-        ErasureRequest.class,
-        body -> withProblems(() -> action.apply(Node.get(system).erasure(), body)));
+  private PlacementAdmin admin() {
+    return RaftStore.get(system).placement();
   }
 
-  private Route nodeRoute(
-      String name, BiFunction<PlacementAdmin, String, CompletionStage<Done>> action) {
-    var handler =
-        answer(NodeRequest.class, body -> change(admin -> action.apply(admin, body.node())));
-    return path(name, () -> adminPost(handler));
+  private Node node() {
+    return Node.get(system);
   }
 
-  private Route clusterRoute(String name, Function<PlacementAdmin, CompletionStage<Done>> action) {
-    return path(name, () -> adminPost(() -> answer(change(action))));
+  private Upgrade upgrade() {
+    return node().placement().upgrade();
   }
 
-  private CompletionStage<PlacementStatus> setReplicas(ReplicasRequest request) {
-    return change(admin -> admin.setReplicas(request.replicas()));
+  private CompletionStage<?> releaseOutvoted(NodeRequest request) {
+    return node().outvotedFiles().release(request.node());
   }
 
-  private CompletionStage<ErasureApi.Released> release(NodeRequest request) {
-    return withProblems(() -> Node.get(system).outvotedFiles().release(request.node()));
+  private CompletionStage<?> erasureProgress(ErasureRequest request) {
+    return node().erasure().progress(request);
   }
 
-  private CompletionStage<RecoveryPlan> plan(PlanRequest request) {
-    return run(admin -> admin.planRecovery(request.lost()));
+  private CompletionStage<?> statusAfter(CompletionStage<Done> change) {
+    return change.thenCompose(done -> admin().status());
   }
 
-  private CompletionStage<PlacementStatus> recover(RecoverRequest request) {
-    return change(admin -> admin.recover(request.lost(), request.plan()));
+  private <T extends Record> Route change(
+      String name, Class<T> type, Function<T, CompletionStage<Done>> change) {
+    return action(name, type, body -> statusAfter(change.apply(body)));
   }
 
-  private CompletionStage<PlacementStatus> change(
-      Function<PlacementAdmin, CompletionStage<Done>> action) {
-    return run(admin -> action.apply(admin).thenCompose(done -> admin.status()));
+  private <T extends Record> Route action(
+      String name, Class<T> type, Function<T, CompletionStage<?>> action) {
+    return path(name, () -> adminPost(run(type, action)));
   }
 
-  private <T> CompletionStage<T> run(Function<PlacementAdmin, CompletionStage<T>> action) {
-    return withProblems(() -> action.apply(RaftStore.get(system).placement()));
+  private <T extends Record> Supplier<Route> run(
+      Class<T> type, Function<T, CompletionStage<?>> action) {
+    return answer(type, body -> withProblems(() -> action.apply(body)));
   }
 
-  private static <T> CompletionStage<T> withProblems(Supplier<CompletionStage<T>> action) {
-    try {
-      return action
-          .get()
-          .handle(
-              (result, failure) -> {
-                var cause = Causes.unwrapped(failure);
-                if (cause instanceof IllegalArgumentException) {
-                  throw new ProblemException(HttpProblem.UNPROCESSABLE_CONTENT, cause.getMessage());
-                } else if (cause instanceof IllegalStateException) {
-                  throw unavailable(cause);
-                } else if (cause != null) {
-                  throw new CompletionException(cause);
-                }
-                return result;
-              });
-    } catch (IllegalStateException e) {
-      throw unavailable(e);
-    }
+  private Supplier<Route> run(Supplier<CompletionStage<?>> action) {
+    return () -> answer(withProblems(action));
   }
 
-  private static ProblemException unavailable(Throwable cause) {
-    return new ProblemException(HttpProblem.unavailable(cause.getMessage()));
+  /** An operation may throw, or return a failure. */
+  private static CompletionStage<?> withProblems(Supplier<CompletionStage<?>> action) {
+    var result = CompletableFuture.completedStage(null).thenCompose(now -> action.get());
+    var refused =
+        failingWith(HttpProblem.UNPROCESSABLE_CONTENT, IllegalArgumentException.class, result);
+    return failingWith(StatusCodes.SERVICE_UNAVAILABLE, IllegalStateException.class, refused);
   }
 }

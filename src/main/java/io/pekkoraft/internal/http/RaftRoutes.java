@@ -15,6 +15,7 @@ import io.pekkoraft.internal.admin.api.GroupApi.SnapshotRequest;
 import io.pekkoraft.internal.admin.api.GroupApi.TransferRequest;
 import io.pekkoraft.internal.admin.api.GroupApi.Transferred;
 import io.pekkoraft.internal.admin.status.ClusterMonitor;
+import io.pekkoraft.internal.common.util.Stages;
 import io.pekkoraft.javadsl.RaftAdmin;
 import io.pekkoraft.javadsl.RaftGroup;
 import io.pekkoraft.javadsl.RaftSettings;
@@ -23,11 +24,11 @@ import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
-import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -82,14 +83,6 @@ public final class RaftRoutes extends AdminDirectives {
     this.spawn = spawn;
   }
 
-  /**
-   * Creates the routes, which must be bound by {@link RaftHttp}. New voters must be running when
-   * they are added.
-   */
-  public static Route of(RaftGroup group) {
-    return of(group, RaftRoutes::spawnNothing);
-  }
-
   /** Creates the routes for the groups that a node has at the time of each request. */
   static Route ofAllGroups(ActorSystem<?> system) {
     var monitor = ClusterMonitor.get(system);
@@ -100,12 +93,8 @@ public final class RaftRoutes extends AdminDirectives {
             monitor::groupNames,
             name -> admins.computeIfAbsent(name, create),
             name -> monitor.placedGroups().contains(name),
-            RaftRoutes::spawnNothing)
+            peer -> CompletableFuture.completedStage(Done.done()))
         .route();
-  }
-
-  private static CompletionStage<Done> spawnNothing(PeerId peer) {
-    return CompletableFuture.completedStage(Done.done());
   }
 
   /**
@@ -287,15 +276,15 @@ public final class RaftRoutes extends AdminDirectives {
 
   private static CompletionStage<SnapshotPositions> takeSnapshots(
       RaftAdmin admin, Collection<PeerId> peers) {
-    var positions = new TreeMap<PeerId, LogPosition>();
-    CompletionStage<Void> taken = CompletableFuture.completedStage(null);
-    for (var peer : peers) {
-      taken =
-          taken.thenAcceptBoth(
-              admin.takeSnapshot(peer, SNAPSHOT_TIMEOUT),
-              (before, position) -> positions.put(peer, position));
-    }
-    return taken.thenApply(all -> new SnapshotPositions(positions));
+    var positions = new ConcurrentSkipListMap<PeerId, LogPosition>();
+    var requests =
+        peers.stream()
+            .map(
+                peer ->
+                    admin
+                        .takeSnapshot(peer, SNAPSHOT_TIMEOUT)
+                        .thenAccept(at -> positions.put(peer, at)));
+    return Stages.all(requests.toList()).thenApply(all -> new SnapshotPositions(positions));
   }
 
   private CompletionStage<?> skipEntry(SkipRequest request) {

@@ -1,15 +1,12 @@
 package io.pekkoraft.tool.cli;
 
 import com.typesafe.config.Config;
-import com.typesafe.config.ConfigException;
 import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.tool.demo.Demo;
-import io.pekkoraft.tool.demo.StartupException;
 import io.pekkoraft.tool.demo.TicketOfficeDemo;
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.Map;
-import org.slf4j.LoggerFactory;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
@@ -21,7 +18,7 @@ import picocli.CommandLine.Option;
           + " dashboard.",
       "Stop it with Ctrl-C. The data is kept for the next start."
     })
-final class DemoCommand implements Runnable {
+final class DemoCommand extends StartCommand {
   @Option(
       names = "--host",
       paramLabel = "HOST",
@@ -47,20 +44,18 @@ final class DemoCommand implements Runnable {
       description = "Runs a ticket office with replicated entities instead of the key-value store.")
   private boolean sharding;
 
+  DemoCommand() {
+    super("demo");
+  }
+
   @Override
-  public void run() {
-    // Initializes SLF4J now, before Pekko begins to log from many threads at once.
-    LoggerFactory.getILoggerFactory();
-    try {
-      if (sharding) {
-        System.out.println("Starting the nodes of the ticket office ...");
-        TicketOfficeDemo.start(config());
-      } else {
-        System.out.println("Starting the key-value store: three peers ...");
-        Demo.start(config());
-      }
-    } catch (StartupException | ConfigException | IllegalArgumentException e) {
-      throw new CommandException(ExitCode.FAILED, "The demo can't start: " + e.getMessage());
+  void start() {
+    if (sharding) {
+      System.out.println("Starting the nodes of the ticket office ...");
+      TicketOfficeDemo.start(config());
+    } else {
+      System.out.println("Starting the key-value store: three peers ...");
+      Demo.start(config());
     }
   }
 

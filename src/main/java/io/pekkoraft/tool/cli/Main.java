@@ -135,7 +135,7 @@ public final class Main implements Runnable {
 
   private static int printFailure(
       Exception failure, CommandLine commandLine, CommandLine.ParseResult parsed) {
-    var message = PrintableText.lines(messageOf(failure));
+    var message = PrintableText.lines(Causes.reasonOf(failure));
     if (!message.isEmpty()) {
       commandLine.getErr().println(commandLine.getColorScheme().errorText(message));
     }
@@ -146,11 +146,6 @@ public final class Main implements Runnable {
             && backup.reason() == BackupException.Reason.DAMAGED
         ? ExitCode.DAMAGED
         : ExitCode.FAILED;
-  }
-
-  private static String messageOf(Exception failure) {
-    var cause = Causes.unwrapped(failure);
-    return Objects.requireNonNullElse(cause.getMessage(), cause.toString());
   }
 
   @Override

@@ -1,14 +1,11 @@
 package io.pekkoraft.tool.cli;
 
-import com.typesafe.config.ConfigException;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.tool.demo.NodeArguments;
 import io.pekkoraft.tool.demo.NodeArguments.HostPort;
 import io.pekkoraft.tool.demo.NodeProcess;
-import io.pekkoraft.tool.demo.StartupException;
 import java.nio.file.Path;
 import java.util.Optional;
-import org.slf4j.LoggerFactory;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
@@ -21,7 +18,7 @@ import picocli.CommandLine.Option;
       "Nodes can be started in any order, and each accepts all requests. Ctrl-C transfers"
           + " leadership and stops the node."
     })
-final class NodeCommand implements Runnable {
+final class NodeCommand extends StartCommand {
   /** Port 0 is allowed, and selects a free port. */
   private static final int LOWEST_HTTP_PORT = 0;
 
@@ -71,23 +68,21 @@ final class NodeCommand implements Runnable {
               + " journal, and lets a Raft quorum down failed nodes.")
   private boolean plain;
 
+  NodeCommand() {
+    super("node");
+  }
+
   @Override
-  public void run() {
-    // Initializes SLF4J now, before Pekko begins to log from many threads at once.
-    LoggerFactory.getILoggerFactory();
-    try {
-      NodeProcess.start(
-          new NodeArguments(
-              PeerId.of(id),
-              NodeArguments.parseCluster(cluster),
-              HostPort.parse("--http", http, LOWEST_HTTP_PORT),
-              data,
-              Optional.ofNullable(config),
-              joins,
-              sharding,
-              plain));
-    } catch (StartupException | ConfigException | IllegalArgumentException e) {
-      throw new CommandException(ExitCode.FAILED, "The node can't start: " + e.getMessage());
-    }
+  void start() {
+    NodeProcess.start(
+        new NodeArguments(
+            PeerId.of(id),
+            NodeArguments.parseCluster(cluster),
+            HostPort.parse("--http", http, LOWEST_HTTP_PORT),
+            data,
+            Optional.ofNullable(config),
+            joins,
+            sharding,
+            plain));
   }
 }

@@ -4,7 +4,6 @@ import io.pekkoraft.internal.common.settings.PeerSettings;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
 import io.pekkoraft.internal.http.StaticFiles;
 import io.pekkoraft.javadsl.RaftGroup;
-import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
@@ -16,7 +15,6 @@ import org.apache.pekko.http.javadsl.marshalling.sse.EventStreamMarshalling;
 import org.apache.pekko.http.javadsl.model.headers.RawHeader;
 import org.apache.pekko.http.javadsl.model.sse.ServerSentEvent;
 import org.apache.pekko.http.javadsl.server.AllDirectives;
-import org.apache.pekko.http.javadsl.server.Directives;
 import org.apache.pekko.http.javadsl.server.PathMatchers;
 import org.apache.pekko.http.javadsl.server.Route;
 import org.apache.pekko.serialization.SerializationExtension;
@@ -26,7 +24,7 @@ import org.apache.pekko.stream.javadsl.Source;
  * A web page that shows the peers of a group, their logs and their messages. The route serves the
  * page at {@code /}, and its data at {@code GET /raft/events}.
  */
-public final class Dashboard {
+public final class Dashboard extends AllDirectives {
   private static final AtomicLong OBSERVER_COUNT = new AtomicLong();
 
   private static final List<String> FILES =
@@ -49,7 +47,17 @@ public final class Dashboard {
           "vendor-uplot.css",
           "vendor-uplot.js");
 
-  private Dashboard() {}
+  /** The maximum length of an event id. Longer ids are ignored. */
+  private static final int MAX_ID_CHARACTERS = 64;
+
+  private final StaticFiles files = new StaticFiles(Dashboard.class, FILES);
+  private final ActorRef<GroupObserver.Message> observer;
+  private final DashboardSettings settings;
+
+  private Dashboard(ActorRef<GroupObserver.Message> observer, DashboardSettings settings) {
+    this.observer = observer;
+    this.settings = settings;
+  }
 
   /** The dependencies of a {@link GroupObserver}. */
   record Setup(
@@ -71,76 +79,48 @@ public final class Dashboard {
   }
 
   static Route of(ActorSystem<?> system, Setup setup, Function<Object, Optional<String>> label) {
-    var files = new StaticFiles(Dashboard.class, FILES);
-    return Directives.concat(
-        Directives.pathSingleSlash(() -> Directives.get(() -> files.file("index.html"))),
-        Directives.path(
-            PathMatchers.segment("dashboard").slash(PathMatchers.segment()),
-            name -> Directives.get(() -> files.file(name))),
-        events(system, setup, label));
-  }
-
-  /** Starts the observer of the group, and returns the route of its events. */
-  private static Route events(
-      ActorSystem<?> system, Setup setup, Function<Object, Optional<String>> label) {
     var labels = new EntryLabels(SerializationExtension.get(system), label);
     var observer =
         system.systemActorOf(
             GroupObserver.create(setup, labels),
             "raft-dashboard-" + OBSERVER_COUNT.incrementAndGet(),
             RaftDispatchers.PEERS);
-    var settings = setup.settings();
-    return new EventsRoute(observer, settings.pageBuffer(), settings.pageTimeout()).route();
+    return new Dashboard(observer, setup.settings()).route();
+  }
+
+  private Route route() {
+    return concat(
+        pathSingleSlash(() -> get(() -> files.file("index.html"))),
+        path(
+            PathMatchers.segment("dashboard").slash(PathMatchers.segment()),
+            name -> get(() -> files.file(name))),
+        path(
+            PathMatchers.segment("raft").slash("events"),
+            () -> get(() -> optionalHeaderValueByName("Last-Event-ID", this::events))));
   }
 
   /**
-   * {@code GET /raft/events} streams events, states and messages as server-sent events. A client
-   * that reconnects with {@code Last-Event-ID} first gets the events that it has missed, from the
-   * {@link EventHistory}.
+   * Streams events, states and messages as server-sent events. A client that reconnects with {@code
+   * Last-Event-ID} first gets the events that it has missed, from the {@link EventHistory}.
    */
-  static final class EventsRoute extends AllDirectives {
-    /** The maximum length of an event id. Longer ids are ignored. */
-    private static final int MAX_ID_CHARACTERS = 64;
+  private Route events(Optional<String> header) {
+    var lastEventId = header.filter(id -> id.length() <= MAX_ID_CHARACTERS);
+    return respondWithHeaders(
+        List.of(
+            RawHeader.create("Cache-Control", "no-store"),
+            RawHeader.create("X-Accel-Buffering", "no")),
+        () -> completeOK(source(lastEventId), EventStreamMarshalling.toEventStream()));
+  }
 
-    private final ActorRef<GroupObserver.Message> observer;
-    private final int bufferSize;
-    private final Duration timeout;
-
-    /**
-     * @param bufferSize the number of updates that are buffered for each client
-     * @param timeout the time after which a client that reads nothing is disconnected
-     */
-    EventsRoute(ActorRef<GroupObserver.Message> observer, int bufferSize, Duration timeout) {
-      this.observer = observer;
-      this.bufferSize = bufferSize;
-      this.timeout = timeout;
-    }
-
-    Route route() {
-      return path(
-          PathMatchers.segment("raft").slash("events"),
-          () -> get(() -> optionalHeaderValueByName("Last-Event-ID", this::events)));
-    }
-
-    private Route events(Optional<String> header) {
-      var lastEventId = header.filter(id -> id.length() <= MAX_ID_CHARACTERS);
-      return respondWithHeaders(
-          List.of(
-              RawHeader.create("Cache-Control", "no-store"),
-              RawHeader.create("X-Accel-Buffering", "no")),
-          () -> completeOK(source(lastEventId), EventStreamMarshalling.toEventStream()));
-    }
-
-    private Source<ServerSentEvent, NotUsed> source(Optional<String> lastEventId) {
-      var events =
-          Source.<List<ServerSentEvent>>queue(bufferSize)
-              .mapMaterializedValue(
-                  queue -> {
-                    observer.tell(new GroupObserver.ConnectPage(queue, lastEventId));
-                    return NotUsed.getInstance();
-                  })
-              .mapConcat(update -> update);
-      return ServerSentEvents.live(events, timeout);
-    }
+  private Source<ServerSentEvent, NotUsed> source(Optional<String> lastEventId) {
+    var events =
+        Source.<List<ServerSentEvent>>queue(settings.pageBuffer())
+            .mapMaterializedValue(
+                queue -> {
+                  observer.tell(new GroupObserver.ConnectPage(queue, lastEventId));
+                  return NotUsed.getInstance();
+                })
+            .mapConcat(update -> update);
+    return ServerSentEvents.live(events, settings.pageTimeout());
   }
 }

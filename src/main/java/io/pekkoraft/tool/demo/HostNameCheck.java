@@ -37,17 +37,17 @@ final class HostNameCheck {
   }
 
   /**
-   * @throws StartupException when {@code host} does not resolve within {@link #TIMEOUT}, or the
-   *     wait is interrupted
+   * @throws IllegalStateException when {@code host} does not resolve within {@link #TIMEOUT}, or
+   *     the wait is interrupted
    */
-  void await(String host) throws StartupException {
+  void await(String host) {
     for (var remaining = TIMEOUT; ; remaining = remaining.minus(RETRY_INTERVAL)) {
       try {
         resolver.resolve(host);
         return;
       } catch (UnknownHostException e) {
         if (remaining.isZero()) {
-          throw new StartupException(
+          throw new IllegalStateException(
               "the host name "
                   + host
                   + " for connections from other nodes has not resolved for "
@@ -70,7 +70,7 @@ final class HostNameCheck {
         sleeper.sleep(RETRY_INTERVAL);
       } catch (InterruptedException e) {
         Thread.currentThread().interrupt();
-        throw new StartupException(
+        throw new IllegalStateException(
             "it was interrupted while it waited for the host name " + host + " to resolve.", e);
       }
     }

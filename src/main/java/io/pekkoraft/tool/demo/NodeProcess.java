@@ -3,77 +3,83 @@ package io.pekkoraft.tool.demo;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.PeerId;
-import io.pekkoraft.admin.WalException;
+import io.pekkoraft.admin.management.RaftManagement;
 import io.pekkoraft.internal.common.util.Causes;
 import io.pekkoraft.internal.common.util.UnknownSettingsCheck;
-import io.pekkoraft.internal.http.RaftHttp;
+import io.pekkoraft.javadsl.RaftGroup;
+import io.pekkoraft.javadsl.RaftSettings;
+import io.pekkoraft.sharding.javadsl.RaftSharding;
 import io.pekkoraft.tls.ArteryTls;
-import io.pekkoraft.tool.demo.DemoService.Running;
+import io.pekkoraft.tool.dashboard.Dashboard;
 import io.pekkoraft.tool.demo.NodeArguments.HostPort;
+import io.pekkoraft.tool.demo.Shows.Variant;
 import java.nio.file.Files;
-import java.time.Duration;
+import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
-import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.apache.pekko.Done;
 import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.CoordinatedShutdown;
 import org.apache.pekko.actor.typed.ActorSystem;
-import org.apache.pekko.actor.typed.Props;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
-import org.apache.pekko.http.javadsl.ServerBinding;
+import org.apache.pekko.cluster.sharding.typed.javadsl.ClusterSharding;
+import org.apache.pekko.http.javadsl.server.Route;
 
 /** A node in a process of its own, with its peers and an HTTP server. */
 public final class NodeProcess {
   private static final String SYSTEM_NAME = "pekko-raft";
-  private static final Duration HARD_TERMINATION_DEADLINE = Duration.ofSeconds(3);
-  private static final int STOP_TIMEOUT_SECONDS = 10;
+
+  private static final String KEY_VALUE_USAGE =
+      """
+        {url}/kv/{key}      GET and PUT, on any node
+        {url}/console       the nodes and the group, in a browser
+        {url}/raft/status   the leader's status; see also /raft/members, /raft/explain, /raft/transfer
+      """;
+  private static final String TICKET_OFFICE_USAGE =
+      """
+        {url}/               the seats of a show, in a browser
+        {url}/shows/{show}   the sold seats; POST, DELETE on /seats/{seat}?customer=NAME;
+                             with --plain, also /plain/shows/{show}
+        {url}/sales          the sales of all shows, from a projection
+        {url}/console        the nodes, groups and entities of the cluster, in a browser
+      """;
 
   private final NodeArguments arguments;
   private final ActorSystem<Void> system;
-  private final DemoService demoService;
+  private final Launcher launcher;
 
-  private NodeProcess(NodeArguments arguments, ActorSystem<Void> system) {
+  private NodeProcess(NodeArguments arguments) {
     this.arguments = arguments;
-    this.system = system;
-    this.demoService = arguments.sharding() ? new TicketOfficeService() : new KeyValueService();
+    this.system = createSystem(arguments);
+    this.launcher = new Launcher(system, arguments.http(), "--http");
   }
 
-  /**
-   * Starts the node, and returns when it accepts requests.
-   *
-   * @throws StartupException when the node can't start, for example because a port is in use. The
-   *     message tells the operator what to do, and no actor system is left running
-   */
-  public static void start(NodeArguments arguments) throws StartupException {
-    new NodeProcess(arguments, createSystem(arguments)).start();
+  /** Starts the node, and returns when it accepts requests. A failure leaves nothing running. */
+  public static void start(NodeArguments arguments) {
+    var node = new NodeProcess(arguments);
+    node.launcher.start(arguments.sharding() ? node::ticketOffice : node::keyValueStore);
   }
 
-  private static ActorSystem<Void> createSystem(NodeArguments arguments) throws StartupException {
+  private static ActorSystem<Void> createSystem(NodeArguments arguments) {
     var ownAddress = arguments.cluster().get(arguments.id());
     var config = configOf(arguments);
     var bindHost = config.getString("pekko.remote.artery.bind.hostname");
     HostNameCheck.create().await(bindHost.isEmpty() ? ownAddress.host() : bindHost);
     try {
       return ActorSystem.create(Behaviors.empty(), SYSTEM_NAME, config);
-    } catch (WalException.NotOpened | WalException.Damaged e) {
-      throw new StartupException(e.getMessage() + ".", e);
     } catch (RuntimeException e) {
-      if (StartupException.isFromExtension(e)) {
-        throw StartupException.of(e);
-      }
       if (!isBindFailure(e)) {
         throw e;
       }
-      throw new StartupException(
+      throw new IllegalStateException(
           "it can't listen on "
               + ownAddress
               + " for the other nodes ("
-              + StartupException.reason(e)
+              + Launcher.reason(e)
               + "). If another program uses the port, stop it. If "
               + ownAddress.host()
               + " is not an address of this machine, for example behind a load balancer, set"
@@ -90,7 +96,7 @@ public final class NodeProcess {
         .anyMatch(cause -> cause.getClass().getSimpleName().equals("RemoteTransportException"));
   }
 
-  private static Config configOf(NodeArguments arguments) throws StartupException {
+  private static Config configOf(NodeArguments arguments) {
     var ownAddress = arguments.cluster().get(arguments.id());
     Map<String, Object> fromArguments = new HashMap<>();
     fromArguments.put("pekko.remote.artery.canonical.hostname", ownAddress.host());
@@ -111,39 +117,70 @@ public final class NodeProcess {
     return ArteryTls.configure(config);
   }
 
-  private static Config systemPropertiesAndConfigFile(NodeArguments arguments)
-      throws StartupException {
+  private static Config systemPropertiesAndConfigFile(NodeArguments arguments) {
     if (arguments.config().isEmpty()) {
       return ConfigFactory.defaultOverrides();
     }
     var file = arguments.config().get();
     if (!Files.isReadable(file)) {
-      throw new StartupException(
-          "--config " + file + " can't be read. Check the path and the permissions.", null);
+      throw new IllegalStateException(
+          "--config " + file + " can't be read. Check the path and the permissions.");
     }
     return ConfigFactory.defaultOverrides().withFallback(ConfigFactory.parseFile(file.toFile()));
   }
 
-  private void start() throws StartupException {
-    try {
-      var console =
-          system.systemActorOf(
-              RaftEventPrinter.create(System.out::println, demoService::consoleLine),
-              "console",
-              Props.empty());
-      var service = startService();
-      var binding = bind(service);
-      binding.addToCoordinatedShutdown(HARD_TERMINATION_DEADLINE, system);
-      CoordinatedShutdown.get(system)
-          .addTask(
-              CoordinatedShutdown.PhaseServiceStop(), "stop-peers", () -> service.stop().get());
-      printIfDowned(CoordinatedShutdown.get(system));
-      System.out.println(banner(service, binding));
-      console.tell(new RaftEventPrinter.Begin());
-    } catch (StartupException | RuntimeException e) {
-      stopNow(system);
-      throw e;
+  private Launcher.Running keyValueStore() {
+    launcher.printEvents(RaftEventPrinter::line);
+    var self = arguments.id();
+    var nodes =
+        arguments.cluster().entrySet().stream()
+            .collect(Collectors.toMap(Map.Entry::getKey, node -> address(node.getValue())));
+    var settings = RaftSettings.create(system);
+    var group =
+        arguments.joins()
+            ? RaftGroup.join(system, Demo.GROUP, self, nodes, KeyValue::new, settings)
+            : RaftGroup.spawn(system, Demo.GROUP, self, nodes, KeyValue::new, settings);
+    launcher.onStop(group::stop);
+    var dashboard = Dashboard.of(system, group, /* peerControls= */ false, KeyValue::label);
+    return running(KeyValueRoute.of(group).orElse(dashboard), KEY_VALUE_USAGE);
+  }
+
+  private Launcher.Running ticketOffice() {
+    launcher.printEvents(RaftEventPrinter::leaderLine);
+    printIfDowned(CoordinatedShutdown.get(system));
+    RaftSharding.get(system).init(TicketOffice.entity()).exceptionally(this::logFailedEntities);
+    var shows = new EnumMap<>(Map.of(Variant.REPLICATED, Shows.replicated(system)));
+    if (arguments.plain()) {
+      PlainTicketOffice.start(ClusterSharding.get(system));
+      shows.put(Variant.PLAIN, Shows.plain(system));
     }
+    var sales = new SalesProjection(system);
+    var office = new TicketOfficeRoutes(system, shows, /* controlsNodes= */ false).route();
+    return running(office.orElse(SalesRoute.of(() -> Stream.of(sales))), TICKET_OFFICE_USAGE);
+  }
+
+  private Done logFailedEntities(Throwable failure) {
+    system
+        .log()
+        .error(
+            "The ticket office's entities failed to start on node {}, so this node sells no seats."
+                + " Correct the cause and restart the node. Cause: {}",
+            system.address(),
+            failure.getMessage());
+    return Done.done();
+  }
+
+  private Launcher.Running running(Route route, String usage) {
+    var banner =
+        String.format(
+            Locale.ROOT,
+            "Pekko Raft: node %s of %s.%nIts address for the other nodes is %s. Its data is in"
+                + " %s.%n%n",
+            arguments.id(),
+            PeerId.sorted(arguments.cluster().keySet()),
+            arguments.cluster().get(arguments.id()),
+            launcher.dataDirectory());
+    return new Launcher.Running(route.orElse(RaftManagement.route(system)), banner + usage);
   }
 
   private void printIfDowned(CoordinatedShutdown shutdown) {
@@ -164,74 +201,7 @@ public final class NodeProcess {
         });
   }
 
-  private Running startService() throws StartupException {
-    var nodes =
-        arguments.cluster().entrySet().stream()
-            .collect(Collectors.toMap(Map.Entry::getKey, node -> address(node.getValue())));
-    try {
-      return demoService.start(system, arguments, nodes);
-    } catch (WalException.NotOpened | WalException.Damaged e) {
-      throw new StartupException(e.getMessage() + ".", e);
-    }
-  }
-
   private static Address address(HostPort node) {
     return new Address("pekko", SYSTEM_NAME, node.host(), node.port());
-  }
-
-  private ServerBinding bind(Running service) throws StartupException {
-    var http = arguments.http();
-    try {
-      return RaftHttp.bind(
-              system, http.host(), http.port(), service.route(), service.maxBodyBytes())
-          .toCompletableFuture()
-          .join();
-    } catch (CompletionException e) {
-      throw StartupException.ofBindFailure(
-          "it can't start the HTTP server on "
-              + http
-              + " for clients ("
-              + StartupException.reason(e)
-              + "). Choose another host or port with --http, or stop the program that"
-              + " uses the port.",
-          e);
-    }
-  }
-
-  private String banner(Running service, ServerBinding binding) {
-    var url =
-        RaftHttp.scheme(system)
-            + "://"
-            + arguments.http().host()
-            + ":"
-            + binding.localAddress().getPort();
-    return String.format(
-        Locale.ROOT,
-        """
-
-        Pekko Raft: node %1$s of %2$s.
-        Its address for the other nodes is %3$s. Its data is in %4$s.
-
-        %5$s\
-        """,
-        arguments.id(),
-        PeerId.sorted(arguments.cluster().keySet()),
-        arguments.cluster().get(arguments.id()),
-        arguments.data().toAbsolutePath().normalize(),
-        String.format(Locale.ROOT, service.usage(), url));
-  }
-
-  /**
-   * Stops the actor system after a failed start, and waits at most {@value #STOP_TIMEOUT_SECONDS} s
-   * for its termination.
-   */
-  static void stopNow(ActorSystem<?> system) {
-    system.terminate();
-    system
-        .getWhenTerminated()
-        .toCompletableFuture()
-        .orTimeout(STOP_TIMEOUT_SECONDS, TimeUnit.SECONDS)
-        .exceptionally(timeout -> null)
-        .join();
   }
 }

@@ -1,16 +1,19 @@
 package io.pekkoraft.tool.demo;
 
-import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.pekkoraft.admin.PlacementStatus;
+import io.pekkoraft.internal.admin.api.AdminJson;
+import io.pekkoraft.internal.common.util.Stages;
 import io.pekkoraft.internal.http.AdminDirectives;
 import io.pekkoraft.internal.http.RaftJson;
 import io.pekkoraft.tool.demo.OutageMeasurements.Measurement;
 import io.pekkoraft.tool.demo.TicketOfficeNodes.NodeSlot;
 import io.pekkoraft.tool.demo.TicketOfficeNodes.NodeSlot.Phase;
 import java.time.Duration;
-import java.util.ArrayList;
+import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -42,6 +45,10 @@ final class NodesRoute extends AdminDirectives {
   private final TicketOfficeNodes nodes;
   private final OutageMeasurements outageMeasurements;
 
+  @JsonInclude(JsonInclude.Include.NON_ABSENT)
+  private record NodeList(
+      List<ObjectNode> nodes, Optional<Integer> moving, Optional<Boolean> balanced) {}
+
   NodesRoute(TicketOfficeNodes nodes, OutageMeasurements outageMeasurements) {
     this.nodes = nodes;
     this.outageMeasurements = outageMeasurements;
@@ -52,53 +59,35 @@ final class NodesRoute extends AdminDirectives {
         "demo",
         () ->
             concat(
-                path(
-                    "nodes",
-                    () ->
-                        concat(
-                            get(() -> completeWithFuture(listNodes())),
-                            adminPost(() -> completeWithFuture(add())))),
+                path("nodes", () -> concat(get(() -> answer(listNodes())), adminPost(this::add))),
                 path("outages", () -> get(() -> complete(RaftJson.ok(outagesJson())))),
-                path(
-                    PathMatchers.segment("nodes").slash(PathMatchers.segment()).slash("kill"),
-                    id -> adminPost(() -> completeWithFuture(kill(id)))),
-                path(
-                    PathMatchers.segment("nodes").slash(PathMatchers.segment()).slash("start"),
-                    id -> adminPost(() -> completeWithFuture(start(id)))),
-                path(
-                    PathMatchers.segment("nodes").slash(PathMatchers.segment()).slash("remove"),
-                    id -> adminPost(() -> complete(remove(id))))));
+                pathPrefix(
+                    PathMatchers.segment("nodes").slash(PathMatchers.segment()), this::node)));
   }
 
-  private CompletionStage<HttpResponse> add() {
-    return nodes
-        .add()
-        .thenCompose(slot -> nodeJson(slot, observer()))
-        .thenApply(json -> RaftJson.ok(json).withStatus(StatusCodes.CREATED));
+  private Route node(String id) {
+    return concat(
+        path("kill", () -> adminPost(() -> kill(id))),
+        path("start", () -> adminPost(() -> noContent(nodes.start(id)))),
+        path("remove", () -> adminPost(() -> remove(id))));
   }
 
-  private CompletionStage<HttpResponse> kill(String id) {
+  private Route add() {
+    var added = nodes.add().thenCompose(slot -> nodeJson(slot, observer()));
+    return completeWithFuture(
+        added.thenApply(json -> RaftJson.ok(json).withStatus(StatusCodes.CREATED)));
+  }
+
+  private Route kill(String id) {
+    record Killed(String killed, int led, String then) {}
     var consequence = consequenceOfKill(id);
-    return outageMeasurements
-        .kill(id)
-        .thenApply(
-            measurement ->
-                RaftJson.ok(
-                    RaftJson.object()
-                        .put("killed", id)
-                        .put("led", measurement.groupsLed())
-                        .put("then", consequence)));
+    return answer(
+        outageMeasurements.kill(id).thenApply(it -> new Killed(id, it.groupsLed(), consequence)));
   }
 
-  private CompletionStage<HttpResponse> start(String id) {
-    return nodes
-        .start(id)
-        .thenApply(started -> HttpResponse.create().withStatus(StatusCodes.NO_CONTENT));
-  }
-
-  private HttpResponse remove(String id) {
+  private Route remove(String id) {
     nodes.remove(id);
-    return HttpResponse.create().withStatus(StatusCodes.ACCEPTED);
+    return complete(HttpResponse.create().withStatus(StatusCodes.ACCEPTED));
   }
 
   /** The node whose view of the cluster is reported; empty when all nodes are down. */
@@ -106,25 +95,16 @@ final class NodesRoute extends AdminDirectives {
     return nodes.available().stream().findFirst();
   }
 
-  private CompletionStage<HttpResponse> listNodes() {
+  private CompletionStage<NodeList> listNodes() {
     var observer = observer();
-    var nodeStates = new ArrayList<CompletableFuture<ObjectNode>>();
-    for (var slot : nodes.all()) {
-      nodeStates.add(nodeJson(slot, observer).toCompletableFuture());
-    }
-    var placementRequest = placement(observer);
-    return CompletableFuture.allOf(nodeStates.toArray(CompletableFuture<?>[]::new))
+    return Stages.all(nodes.all().stream().map(slot -> nodeJson(slot, observer)).toList())
         .thenCombine(
-            placementRequest,
-            (done, placement) -> {
-              var json = RaftJson.object();
-              var list = json.putArray("nodes");
-              nodeStates.forEach(node -> list.add(node.join()));
-              placement.ifPresent(
-                  status ->
-                      json.put("moving", status.moves().size()).put("balanced", status.balanced()));
-              return RaftJson.ok(json);
-            });
+            placement(observer),
+            (all, placement) ->
+                new NodeList(
+                    all,
+                    placement.map(it -> it.moves().size()),
+                    placement.map(PlacementStatus::balanced)));
   }
 
   /**
@@ -149,7 +129,7 @@ final class NodesRoute extends AdminDirectives {
         RaftJson.object()
             .put("id", slot.id())
             .put("address", slot.address().hostPort())
-            .put("state", slot.phase().name().toLowerCase(Locale.ROOT))
+            .put("state", AdminJson.word(slot.phase()))
             .put(
                 "member",
                 observer
@@ -167,7 +147,7 @@ final class NodesRoute extends AdminDirectives {
         .thenApply(
             peers -> {
               if (!node.isReady()) {
-                json.put("state", Phase.STARTING.name().toLowerCase(Locale.ROOT));
+                json.put("state", AdminJson.word(Phase.STARTING));
               }
               return json.put("replicas", peers.expected())
                   .put("leads", peers.leading())
@@ -208,11 +188,9 @@ final class NodesRoute extends AdminDirectives {
             + " started.";
   }
 
-  private JsonNode outagesJson() {
-    var json = RaftJson.object();
-    var list = json.putArray("outages");
-    outageMeasurements.latest().forEach(measurement -> list.add(measurementJson(measurement)));
-    return json;
+  private Map<String, ?> outagesJson() {
+    return Map.of(
+        "outages", outageMeasurements.latest().stream().map(NodesRoute::measurementJson).toList());
   }
 
   private static ObjectNode measurementJson(Measurement measurement) {
@@ -229,7 +207,7 @@ final class NodesRoute extends AdminDirectives {
             (variant, outage) ->
                 json.putObject(variant.httpName())
                     .put("seconds", outage.duration(sinceKill).toMillis() / 1000.0)
-                    .put("state", outage.state().name().toLowerCase(Locale.ROOT))
+                    .put("state", AdminJson.word(outage.state()))
                     .put("shows", outage.probed())
                     .put("waiting", outage.waiting().size())
                     .put("failed", outage.failedWrites()));

@@ -1,5 +1,6 @@
 package io.pekkoraft.tool.demo;
 
+import io.pekkoraft.internal.common.util.Stages;
 import io.pekkoraft.tool.demo.Shows.Variant;
 import java.time.Duration;
 import java.time.Instant;
@@ -83,7 +84,7 @@ final class OutageMeasurements {
     for (var variant : Variant.values()) {
       writableBeforeKill.put(variant, writableShows(variant, PRE_KILL_TIMEOUT));
     }
-    return CompletableFuture.allOf(writableBeforeKill.values().toArray(CompletableFuture<?>[]::new))
+    return Stages.all(writableBeforeKill.values())
         .thenCombine(groupsLed, (ready, count) -> count)
         .thenApply(count -> killAndStartProbes(id, count, writableBeforeKill));
   }
@@ -138,16 +139,14 @@ final class OutageMeasurements {
   /** Writes to each show that the probes use, and returns those that accept the write. */
   private CompletableFuture<Set<String>> writableShows(Variant variant, Duration timeout) {
     var shows = new RetryingShows(nodes, variant);
-    var attempts = new ArrayList<CompletableFuture<?>>();
+    var attempts = new ArrayList<CompletionStage<Boolean>>();
     var writable = ConcurrentHashMap.<String>newKeySet();
     for (var show : OutageProbe.SHOWS) {
       attempts.add(
           OutageProbe.sellAndCancel(shows, show, 0, timeout)
-              .handle((reply, failure) -> failure == null && writable.add(show))
-              .toCompletableFuture());
+              .handle((reply, failure) -> failure == null && writable.add(show)));
     }
-    return CompletableFuture.allOf(attempts.toArray(CompletableFuture<?>[]::new))
-        .thenApply(all -> new TreeSet<>(writable));
+    return Stages.all(attempts).thenApply(all -> new TreeSet<>(writable));
   }
 
   /** Stops the probes of the previous kill, because the new kill would distort their result. */

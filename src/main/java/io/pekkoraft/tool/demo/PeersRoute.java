@@ -9,7 +9,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 import org.apache.pekko.Done;
-import org.apache.pekko.http.javadsl.model.HttpResponse;
 import org.apache.pekko.http.javadsl.model.StatusCodes;
 import org.apache.pekko.http.javadsl.server.PathMatchers;
 import org.apache.pekko.http.javadsl.server.Route;
@@ -25,9 +24,9 @@ final class PeersRoute extends AdminDirectives {
   private final String group;
   private final FaultInjection faultInjection;
 
-  PeersRoute(RaftAdmin admin, String group, FaultInjection faultInjection) {
+  PeersRoute(RaftAdmin admin, FaultInjection faultInjection) {
     this.admin = admin;
-    this.group = group;
+    this.group = admin.name();
     this.faultInjection = faultInjection;
   }
 
@@ -58,17 +57,7 @@ final class PeersRoute extends AdminDirectives {
   }
 
   private Route actionRoute(String actionName, Supplier<CompletionStage<Done>> action) {
-    return path(
-        actionName,
-        () ->
-            adminPost(
-                () ->
-                    completeWithFuture(
-                        action
-                            .get()
-                            .thenApply(
-                                done ->
-                                    HttpResponse.create().withStatus(StatusCodes.NO_CONTENT)))));
+    return path(actionName, () -> adminPost(() -> noContent(action.get())));
   }
 
   private static PeerId parsePeerId(String name) {

@@ -2,94 +2,83 @@ package io.pekkoraft.tool.demo;
 
 import io.pekkoraft.admin.RaftEvent;
 import io.pekkoraft.admin.RaftEvent.RoleChanged;
+import io.pekkoraft.admin.RaftStatus;
 import java.time.LocalTime;
 import java.time.format.DateTimeFormatter;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.Behavior;
+import org.apache.pekko.actor.typed.Props;
 import org.apache.pekko.actor.typed.eventstream.EventStream;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 
 /**
- * Prints the events of the peers on the console. The printer prints nothing until it receives
- * {@link Begin}, so that the demo's startup banner comes first. Until then it stashes up to {@value
- * #MAX_STASHED} lines and drops any further ones.
+ * Prints the events of the peers. Until the banner is printed, it holds back up to {@value
+ * #MAX_HELD_BACK} lines, and drops further ones. Thread-safe.
  */
 final class RaftEventPrinter {
+  static final int MAX_HELD_BACK = 1000;
   private static final DateTimeFormatter TIME =
       DateTimeFormatter.ofPattern("HH:mm:ss.SSS", Locale.ROOT);
-  private static final int MAX_STASHED = 1000;
 
-  private RaftEventPrinter() {}
+  private final Consumer<String> console;
+  private final List<String> heldBack = new ArrayList<>();
+  private boolean hasBegun;
 
-  sealed interface Message {}
-
-  /** Tells the printer that the banner has been printed. */
-  record Begin() implements Message {}
-
-  /** The line for an event; empty if the event is not printed. */
-  record Received(Optional<String> line) implements Message {}
+  RaftEventPrinter(Consumer<String> console) {
+    this.console = console;
+  }
 
   /**
-   * @param toLine returns the line for an event, or empty for events that are not printed
+   * @param toLine returns empty for events that are not printed
    */
-  static Behavior<Message> create(
-      Consumer<String> console, Function<RaftEvent, Optional<String>> toLine) {
-    return Behaviors.setup(
-        context -> {
-          var adapter =
-              context.messageAdapter(
-                  RaftEvent.class,
-                  event ->
-                      new Received(
-                          toLine
-                              .apply(event)
-                              .map(line -> LocalTime.now().format(TIME) + "  " + line)));
-          context
-              .getSystem()
-              .eventStream()
-              .tell(new EventStream.Subscribe<>(RaftEvent.class, adapter));
-          return waitingForBegin(console);
-        });
-  }
-
-  private static Behavior<Message> waitingForBegin(Consumer<String> console) {
-    return Behaviors.withStash(
-        MAX_STASHED,
-        stash ->
-            Behaviors.receive(Message.class)
-                .onMessage(
-                    Received.class,
-                    received -> {
-                      if (received.line().isPresent() && !stash.isFull()) {
-                        stash.stash(received);
-                      }
-                      return Behaviors.same();
-                    })
-                .onMessage(Begin.class, begin -> stash.unstashAll(printing(console)))
-                .build());
-  }
-
-  private static Behavior<Message> printing(Consumer<String> console) {
-    return Behaviors.receive(Message.class)
-        .onMessage(
-            Received.class,
-            received -> {
-              received.line().ifPresent(console);
+  void subscribe(ActorSystem<?> system, Function<RaftEvent, Optional<String>> toLine) {
+    Behavior<RaftEvent> printing =
+        Behaviors.receiveMessage(
+            event -> {
+              toLine
+                  .apply(event)
+                  .ifPresent(line -> print(LocalTime.now().format(TIME) + "  " + line));
               return Behaviors.same();
-            })
-        .build();
+            });
+    var subscriber = system.systemActorOf(printing, "console", Props.empty());
+    system.eventStream().tell(new EventStream.Subscribe<>(RaftEvent.class, subscriber));
   }
 
-  static String line(RaftEvent event) {
-    return event instanceof RoleChanged changed
-        ? line(changed)
-        : event.peer() + " " + event.description();
+  synchronized void print(String line) {
+    if (hasBegun) {
+      console.accept(line);
+    } else if (heldBack.size() < MAX_HELD_BACK) {
+      heldBack.add(line);
+    }
   }
 
-  private static String line(RoleChanged changed) {
+  synchronized void begin(String banner) {
+    console.accept(banner);
+    heldBack.forEach(console);
+    hasBegun = true;
+  }
+
+  /** Only a new leader has a line, because all events of many groups would flood the console. */
+  static Optional<String> leaderLine(RaftEvent event) {
+    return event instanceof RoleChanged changed && changed.role() == RaftStatus.Role.LEADER
+        ? Optional.of(changed.peer() + " leads " + changed.group() + ", term " + changed.term())
+        : Optional.empty();
+  }
+
+  static Optional<String> line(RaftEvent event) {
+    return Optional.of(
+        event instanceof RoleChanged changed
+            ? roleLine(changed)
+            : event.peer() + " " + event.description());
+  }
+
+  private static String roleLine(RoleChanged changed) {
     var state =
         switch (changed.role()) {
           case RECOVERING -> "is reading its journal";

@@ -4,6 +4,7 @@ import io.pekkoraft.internal.http.HttpProblem;
 import io.pekkoraft.internal.http.RaftJson;
 import io.pekkoraft.tool.demo.SalesProjection.Row;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
@@ -36,21 +37,7 @@ final class SalesRoute {
             "No running node has read all stored events yet. Check that each group has a quorum,"
                 + " and try again.");
     return first
-        .thenApply(SalesRoute::response)
+        .thenApply(rows -> RaftJson.ok(Map.of("shows", rows)))
         .completeOnTimeout(unavailable.response(), TIMEOUT_SECONDS, TimeUnit.SECONDS);
-  }
-
-  private static HttpResponse response(List<Row> rows) {
-    var json = RaftJson.object();
-    var shows = json.putArray("shows");
-    for (var row : rows) {
-      shows
-          .addObject()
-          .put("show", row.show())
-          .put("variant", row.variant().httpName())
-          .put("sold", row.sold())
-          .put("cancelled", row.cancelled());
-    }
-    return RaftJson.ok(json);
   }
 }

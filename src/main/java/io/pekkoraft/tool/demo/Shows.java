@@ -1,5 +1,6 @@
 package io.pekkoraft.tool.demo;
 
+import com.fasterxml.jackson.annotation.JsonValue;
 import io.pekkoraft.sharding.javadsl.RaftSharding;
 import io.pekkoraft.tool.demo.TicketOffice.Command;
 import java.time.Duration;
@@ -59,6 +60,7 @@ interface Shows {
     PLAIN;
 
     /** The name in the HTTP interface. */
+    @JsonValue
     String httpName() {
       return name().toLowerCase(Locale.ROOT);
     }

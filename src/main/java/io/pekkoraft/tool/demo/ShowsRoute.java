@@ -1,25 +1,22 @@
 package io.pekkoraft.tool.demo;
 
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.pekkoraft.RaftException.OutcomeUnknown;
+import io.pekkoraft.internal.admin.api.AdminJson;
 import io.pekkoraft.internal.common.util.Causes;
 import io.pekkoraft.internal.common.util.PrintableText;
-import io.pekkoraft.internal.http.HttpProblem;
 import io.pekkoraft.internal.http.ProblemException;
 import io.pekkoraft.internal.http.RaftJson;
 import io.pekkoraft.tool.dashboard.ServerSentEvents;
 import io.pekkoraft.tool.demo.TicketOffice.Buy;
 import io.pekkoraft.tool.demo.TicketOffice.Cancel;
 import io.pekkoraft.tool.demo.TicketOffice.Command;
-import io.pekkoraft.tool.demo.TicketOffice.Free;
 import io.pekkoraft.tool.demo.TicketOffice.Reply;
 import io.pekkoraft.tool.demo.TicketOffice.Show;
-import io.pekkoraft.tool.demo.TicketOffice.Sold;
 import io.pekkoraft.tool.demo.TicketOffice.Taken;
 import io.pekkoraft.tool.demo.TicketOffice.View;
 import java.time.Duration;
-import java.util.Locale;
 import java.util.Optional;
+import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
@@ -53,24 +50,17 @@ final class ShowsRoute extends AllDirectives {
 
   private static final ServerSentEvent NO_REPLY = ServerSentEvent.create("{}", "no-reply");
 
-  private enum NameKind {
-    SHOW,
-    CUSTOMER
-  }
+  private record Seats(String show, SortedMap<String, String> taken) {}
 
   private final Shows shows;
   private final Duration askTimeout;
 
-  private ShowsRoute(Shows shows, Duration askTimeout) {
+  ShowsRoute(Shows shows, Duration askTimeout) {
     this.shows = shows;
     this.askTimeout = askTimeout;
   }
 
-  static Route of(Shows shows, Duration askTimeout) {
-    return new ShowsRoute(shows, askTimeout).route();
-  }
-
-  private Route route() {
+  Route route() {
     var show = PathMatchers.segment("shows").slash().concat(PathMatchers.segment());
     var seat = show.slash("seats").slash().concat(PathMatchers.segment());
     return concat(
@@ -83,17 +73,13 @@ final class ShowsRoute extends AllDirectives {
                     "customer",
                     customer ->
                         seatRoute(
-                            name,
-                            seatName,
-                            requireValidName(NameKind.CUSTOMER, customer.orElse(""))))));
+                            name, seatName, requireValidName("customer", customer.orElse(""))))));
   }
 
   private Route seatRoute(String show, String seat, String customer) {
     if (!TicketOffice.isSeat(seat)) {
-      return complete(
-          HttpProblem.of(
-                  StatusCodes.NOT_FOUND, "There is no seat " + seat + ". The seats are A1 to J10.")
-              .response());
+      throw new ProblemException(
+          StatusCodes.NOT_FOUND, "There is no seat " + seat + ". The seats are A1 to J10.");
     }
     return concat(
         post(() -> completeWithFuture(ask(show, replyTo -> new Buy(seat, customer, replyTo)))),
@@ -104,20 +90,20 @@ final class ShowsRoute extends AllDirectives {
   private CompletionStage<HttpResponse> ask(
       String show, Function<ActorRef<Reply>, Command> command) {
     return shows
-        .ask(requireValidName(NameKind.SHOW, show), command, askTimeout)
+        .ask(requireValidName("show", show), command, askTimeout)
         .handle(ShowsRoute::replyOrThrow)
         .thenApply(ShowsRoute::response);
   }
 
   private CompletionStage<HttpResponse> view(String name) {
     return shows
-        .ask(requireValidName(NameKind.SHOW, name), View::new, askTimeout)
+        .ask(requireValidName("show", name), View::new, askTimeout)
         .handle(ShowsRoute::replyOrThrow)
-        .thenApply(show -> RaftJson.ok(showJson(name, show)));
+        .thenApply(show -> RaftJson.ok(seatsOf(name, show)));
   }
 
   private Route events(String name) {
-    var show = requireValidName(NameKind.SHOW, name);
+    var show = requireValidName("show", name);
     var changes =
         Source.tick(Duration.ZERO, POLL_INTERVAL, show)
             .mapMaterializedValue(ticking -> NotUsed.getInstance())
@@ -137,16 +123,16 @@ final class ShowsRoute extends AllDirectives {
   private CompletionStage<ServerSentEvent> poll(String show) {
     return shows
         .ask(show, View::new, POLL_TIMEOUT)
-        .thenApply(state -> ServerSentEvent.create(showJson(show, state).toString()))
+        .thenApply(state -> ServerSentEvent.create(AdminJson.tree(seatsOf(show, state)).toString()))
         .exceptionally(noReply -> NO_REPLY);
   }
 
-  private static String requireValidName(NameKind kind, String name) {
+  private static String requireValidName(String kind, String name) {
     if (name.isBlank() || name.length() > MAX_NAME_LENGTH || !PrintableText.isPrintable(name)) {
       throw new ProblemException(
           StatusCodes.BAD_REQUEST,
           "The name of the "
-              + kind.name().toLowerCase(Locale.ROOT)
+              + kind
               + " must have 1 to "
               + MAX_NAME_LENGTH
               + " printable characters, and not only spaces, but was \""
@@ -173,23 +159,11 @@ final class ShowsRoute extends AllDirectives {
   }
 
   private static HttpResponse response(Reply reply) {
-    if (reply instanceof Sold sold) {
-      return RaftJson.ok(seatJson(sold.seat(), sold.customer()));
-    }
-    if (reply instanceof Taken taken) {
-      return RaftJson.ok(seatJson(taken.seat(), taken.customer())).withStatus(StatusCodes.CONFLICT);
-    }
-    return RaftJson.ok(RaftJson.object().put("seat", ((Free) reply).seat()));
+    return RaftJson.ok(reply)
+        .withStatus(reply instanceof Taken ? StatusCodes.CONFLICT : StatusCodes.OK);
   }
 
-  private static ObjectNode seatJson(String seat, String customer) {
-    return RaftJson.object().put("seat", seat).put("customer", customer);
-  }
-
-  private static ObjectNode showJson(String name, Show show) {
-    var json = RaftJson.object().put("show", name);
-    var taken = json.putObject("taken");
-    new TreeMap<>(show.taken()).forEach(taken::put);
-    return json;
+  private static Seats seatsOf(String name, Show show) {
+    return new Seats(name, new TreeMap<>(show.taken()));
   }
 }

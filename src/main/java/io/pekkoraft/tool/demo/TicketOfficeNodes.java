@@ -4,6 +4,7 @@ import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.admin.PlacementStatus;
 import io.pekkoraft.admin.PlacementStatus.State;
+import io.pekkoraft.internal.common.util.Stages;
 import io.pekkoraft.internal.http.ProblemException;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -355,10 +356,7 @@ final class TicketOfficeNodes {
   /** Terminates all nodes at the same time. Completes when all have terminated. */
   CompletionStage<Done> terminate() {
     running().forEach(TicketOfficeNode::terminate);
-    return CompletableFuture.allOf(
-            slots.values().stream()
-                .map(slot -> slot.systemTerminated().toCompletableFuture())
-                .toArray(CompletableFuture<?>[]::new))
+    return Stages.all(slots.values().stream().map(NodeSlot::systemTerminated).toList())
         .thenApply(all -> Done.done());
   }
 

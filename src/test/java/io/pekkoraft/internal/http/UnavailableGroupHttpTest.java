@@ -104,7 +104,9 @@ class UnavailableGroupHttpTest {
             TestSettings.of(kit.system(), "client { timeout = 100ms, start-timeout = 1ms }"));
     var client =
         HttpTestClient.serve(
-            kit.system(), Directives.concat(KeyValueRoute.of(impatient), RaftRoutes.of(group)));
+            kit.system(),
+            Directives.concat(
+                KeyValueRoute.of(impatient), RaftRoutes.of(group, group.admin()::spawnPeer)));
     kit.createTestProbe()
         .awaitAssert(
             () ->

@@ -46,7 +46,7 @@ class AdminTokenTest {
             RaftManagement.route(kit.system()),
             // The token check precedes any use of the null arguments.
             new NodesRoute(null, null).route(),
-            new PeersRoute(group.admin(), "kv", FaultInjection.get(kit.system())).route());
+            new PeersRoute(group.admin(), FaultInjection.get(kit.system())).route());
     http = HttpTestClient.serve(kit.system(), Directives.pathPrefix("orders", () -> routes));
   }
 

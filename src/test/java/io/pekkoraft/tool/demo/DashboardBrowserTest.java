@@ -8,7 +8,6 @@ import io.pekkoraft.FullTier;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.internal.http.RaftHttp;
 import io.pekkoraft.javadsl.RaftGroup;
-import io.pekkoraft.tool.demo.Demo.DemoRoutes;
 import java.time.Duration;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.http.javadsl.ServerBinding;
@@ -56,7 +55,7 @@ class DashboardBrowserTest {
     browser = Browser.open();
     RaftGroup group =
         RaftGroup.spawn(kit.system(), "kv", PeerId.setOf("p1", "p2", "p3"), KeyValue::new);
-    route = DemoRoutes.of(kit.system(), "kv", group);
+    route = Demo.route(kit.system(), group);
     binding = bind(0);
   }
 

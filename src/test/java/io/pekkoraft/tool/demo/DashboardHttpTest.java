@@ -10,7 +10,6 @@ import io.pekkoraft.HttpTestClient;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.javadsl.RaftGroup;
 import io.pekkoraft.tool.dashboard.SmallDashboard;
-import io.pekkoraft.tool.demo.Demo.DemoRoutes;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -54,9 +53,7 @@ class DashboardHttpTest {
     RaftGroup group =
         RaftGroup.spawn(kit.system(), "kv", PeerId.setOf("p1", "p2", "p3"), KeyValue::new);
     var dashboard = SmallDashboard.of(kit.system(), group, KeyValue::label);
-    http =
-        HttpTestClient.serve(
-            kit.system(), dashboard.orElse(DemoRoutes.of(kit.system(), "kv", group)));
+    http = HttpTestClient.serve(kit.system(), dashboard.orElse(Demo.route(kit.system(), group)));
     http.putWithRetries("/kv/first", "x");
   }
 

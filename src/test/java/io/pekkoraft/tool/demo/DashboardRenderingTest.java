@@ -9,7 +9,6 @@ import io.pekkoraft.HttpTestClient;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.admin.RaftStatus;
 import io.pekkoraft.javadsl.RaftGroup;
-import io.pekkoraft.tool.demo.Demo.DemoRoutes;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
@@ -60,7 +59,7 @@ class DashboardRenderingTest {
             kit.system(),
             Directives.concat(
                 raftPath("events", () -> serveIfSet(ContentTypes.TEXT_PLAIN_UTF8, events)),
-                DemoRoutes.of(kit.system(), "kv", group)));
+                Demo.route(kit.system(), group)));
   }
 
   private static Route raftPath(String name, Supplier<Route> inner) {

@@ -32,7 +32,7 @@ class HostNameCheckTest {
 
   @Test
   @DisplayName("a node waits until its own host name resolves, and logs the wait once")
-  void waitsUntilResolved() throws StartupException {
+  void waitsUntilResolved() {
     resolvingAfter(Duration.ofSeconds(20)).await("n1.test");
     assertThat(waited).hasSeconds(20);
     assertThat(log).singleElement().asString().contains("n1.test", "does not resolve yet");
@@ -42,7 +42,7 @@ class HostNameCheckTest {
   @DisplayName("if the name never resolves, the start fails with a message that says what to do")
   void givesUp() {
     assertThatThrownBy(() -> resolvingAfter(Duration.ofDays(1)).await("n1.test"))
-        .isInstanceOf(StartupException.class)
+        .isInstanceOf(IllegalStateException.class)
         .hasMessageContaining("n1.test")
         .hasMessageContaining("pekko.remote.artery.bind.hostname");
     assertThat(waited).isEqualTo(HostNameCheck.TIMEOUT);
@@ -64,7 +64,7 @@ class HostNameCheckTest {
             false);
     Thread.currentThread().interrupt(); // The first wait ends at once.
     assertThatThrownBy(() -> NodeProcess.start(node))
-        .isInstanceOf(StartupException.class)
+        .isInstanceOf(IllegalStateException.class)
         .hasMessageContaining("waited for the host name " + tooLong);
     assertThat(Thread.interrupted()).isTrue();
   }

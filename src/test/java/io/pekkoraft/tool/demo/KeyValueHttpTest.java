@@ -43,7 +43,9 @@ class KeyValueHttpTest {
         RaftGroup.spawn(kit.system(), "kv", PeerId.setOf("p1", "p2", "p3"), KeyValue::new);
     http =
         HttpTestClient.serve(
-            kit.system(), Directives.concat(KeyValueRoute.of(group), RaftRoutes.of(group)));
+            kit.system(),
+            Directives.concat(
+                KeyValueRoute.of(group), RaftRoutes.of(group, group.admin()::spawnPeer)));
   }
 
   @Test

@@ -29,7 +29,7 @@ class TicketOfficeBrowserTest {
   private TicketOfficeDemo demo;
 
   @BeforeAll
-  void serve(@TempDir Path data) throws StartupException {
+  void serve(@TempDir Path data) {
     browser = Browser.open();
     demo =
         TicketOfficeDemo.start(

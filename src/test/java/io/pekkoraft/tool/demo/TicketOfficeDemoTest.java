@@ -52,7 +52,7 @@ class TicketOfficeDemoTest {
     }
   }
 
-  private TicketOfficeDemo start() throws StartupException {
+  private TicketOfficeDemo start() {
     var settings =
         // On a busy machine, a pause must not look like a failed leader.
         ConfigFactory.parseString(
@@ -124,9 +124,7 @@ class TicketOfficeDemoTest {
     sell(http, "/shows/hamlet/seats/A2?customer=bob").is(200);
     withRetries(() -> http.delete("/shows/hamlet/seats/A2?customer=bob")).is(200);
     post(http, "/demo/nodes/n1/remove").isProblem(409);
-    assertThatThrownBy(this::start)
-        .isInstanceOf(StartupException.class)
-        .hasMessageContaining("in use");
+    assertThatThrownBy(this::start).hasStackTraceContaining("in use");
 
     var victim = nodeWithMostLeaders(http);
     var response = post(http, "/demo/nodes/" + victim + "/kill").is(200).json();

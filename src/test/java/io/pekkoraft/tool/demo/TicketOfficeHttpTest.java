@@ -16,7 +16,7 @@ import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Optional;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
@@ -47,11 +47,11 @@ class TicketOfficeHttpTest {
                 kit.system(),
                 "127.0.0.1",
                 0,
-                TicketOfficeRoutes.of(
-                    kit.system(),
-                    Shows.replicated(kit.system()),
-                    Optional.empty(),
-                    TicketOfficeRoutes.WITHOUT_NODE_CONTROL),
+                new TicketOfficeRoutes(
+                        kit.system(),
+                        Map.of(Shows.Variant.REPLICATED, Shows.replicated(kit.system())),
+                        false)
+                    .route(),
                 1024)
             .toCompletableFuture()
             .get(20, TimeUnit.SECONDS);

@@ -1,5 +1,7 @@
 package io.pekkoraft.internal.common.util;
 
+import java.util.Collection;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -15,6 +17,14 @@ public final class Stages {
     return value.isEmpty()
         ? CompletableFuture.completedFuture(Optional.empty())
         : call.apply(value.get()).thenApply(Optional::of);
+  }
+
+  /** Completes with the results in their order, or fails when all have ended and one has failed. */
+  public static <R> CompletableFuture<List<R>> all(
+      Collection<? extends CompletionStage<R>> stages) {
+    var futures = stages.stream().map(CompletionStage::toCompletableFuture).toList();
+    return CompletableFuture.allOf(futures.toArray(CompletableFuture<?>[]::new))
+        .thenApply(done -> futures.stream().map(CompletableFuture::join).toList());
   }
 
   /** Blocks, and returns the result or throws the original exception, even a checked one. */

@@ -1,5 +1,6 @@
 package io.pekkoraft.tool.demo;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.typesafe.config.ConfigFactory;
@@ -12,7 +13,7 @@ import org.apache.pekko.http.javadsl.server.Directives;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
-class DemoTest {
+class LauncherTest {
   @Test
   @DisplayName(
       "if the port for health checks is in use, the error names that port and not the main port")
@@ -30,10 +31,12 @@ class DemoTest {
           ActorTestKit.create(
               ConfigFactory.parseMap(settings).withFallback(ConfigFactory.load("in-memory.conf")));
       try {
-        assertThatThrownBy(() -> Demo.bind(kit.system(), Directives.reject(), 1024))
-            .isInstanceOf(StartupException.class)
+        var running = new Launcher.Running(Directives.reject(), "");
+        assertThatThrownBy(() -> Launcher.ofDemo(kit.system()).start(() -> running))
+            .isInstanceOf(IllegalStateException.class)
             .hasMessageStartingWith("pekko-raft.http.probes-port = " + taken.getLocalPort())
             .hasMessageNotContaining("--port");
+        assertThat(kit.system().getWhenTerminated()).isDone();
       } finally {
         kit.shutdownTestKit();
       }
