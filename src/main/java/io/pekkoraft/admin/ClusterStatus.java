@@ -1,18 +1,17 @@
 package io.pekkoraft.admin;
 
-import io.pekkoraft.admin.NodeInfo.Membership;
 import io.pekkoraft.admin.backup.ArchiveStatus;
 import io.pekkoraft.admin.backup.BackupInfo;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
+import org.apache.pekko.annotation.ApiMayChange;
+import org.apache.pekko.annotation.InternalApi;
 
 /**
  * The status of a cluster, as one node sees it. A node or a peer that this node can't reach counts
@@ -27,9 +26,11 @@ import java.util.stream.Stream;
  * @param readers of the nodes that answer, sorted by query; for each node the 100 with the most lag
  * @param lastBackup as returned by {@code Backups.last}
  * @param archive as returned by {@code Backups.archive}
- * @param warnings risks that do not affect the {@link #condition}, such as a port without TLS, as
- *     sentences
+ * @param problems everything that is wrong: the errors of the cluster with causes before their
+ *     effects, then the problems of peers, and the warnings. A problem that a peer has in several
+ *     groups is listed once, and not at all if a problem of its node explains it
  */
+@ApiMayChange
 public record ClusterStatus(
     Instant time,
     String self,
@@ -41,15 +42,16 @@ public record ClusterStatus(
     List<ReaderLag> readers,
     Optional<BackupInfo> lastBackup,
     Optional<ArchiveStatus> archive,
-    List<String> warnings) {
+    List<Problem> problems) {
 
+  @InternalApi
   public ClusterStatus {
     nodes = List.copyOf(nodes);
     groups = List.copyOf(groups);
     moves = List.copyOf(moves);
     traffic = List.copyOf(traffic);
     readers = List.copyOf(readers);
-    warnings = List.copyOf(warnings);
+    problems = List.copyOf(problems);
   }
 
   /** Whether the cluster serves all its data, and keeps all copies of it. */
@@ -82,7 +84,8 @@ public record ClusterStatus(
    *
    * @param name {@code pekko-raft.event-store.node-name}; without entities, the id of the node's
    *     peer
-   * @param replicas the number of its replicas, in all {@link #groups}
+   * @param down whether the node does not answer, although the cluster still counts on it
+   * @param replicas the number of its replicas, without that of the placement group
    * @param leaders the number of these replicas that lead their groups
    * @param disk empty if the node has not reported it, or keeps its data in memory
    * @param info empty unless the node runs the event store in a Pekko Cluster
@@ -90,16 +93,19 @@ public record ClusterStatus(
   public record Node(
       String name,
       PlacementStatus.State state,
+      boolean down,
       Optional<String> zone,
       int replicas,
       int leaders,
       Optional<Disk> disk,
       Optional<NodeInfo> info) {
 
-    /** Whether the node does not answer, although the cluster still counts on it. */
-    public boolean isDown() {
-      return state == PlacementStatus.State.DOWN
-          || state == PlacementStatus.State.LOST && replicas > 0;
+    /** Whether the node answers, and the cluster counts on it. */
+    public boolean isUp() {
+      return !down
+          && (state == PlacementStatus.State.UP
+              || state == PlacementStatus.State.DRAINING
+              || replicas > 0);
     }
   }
 
@@ -131,9 +137,16 @@ public record ClusterStatus(
    * @param placed whether the placement chooses its members, as it does for event groups
    * @param wantedReplicas the number of voters that it should have
    * @param replicas its voters
+   * @param leaderProgressing whether it has a leader with a quorum, and that leader reports no
+   *     error
    */
   public record Group(
-      String name, GroupState state, boolean placed, int wantedReplicas, List<Replica> replicas) {
+      String name,
+      GroupState state,
+      boolean placed,
+      int wantedReplicas,
+      List<Replica> replicas,
+      boolean leaderProgressing) {
 
     public Group {
       replicas = List.copyOf(replicas);
@@ -146,6 +159,12 @@ public record ClusterStatus(
           && replicas.stream().anyMatch(Replica::hasFullDisk);
     }
 
+    /** Whether it commits writes. A quiescent leader does not notice full disks. */
+    public boolean isProgressing() {
+      return leaderProgressing && !refusesWrites();
+    }
+
+    /** The number of its replicas without a problem. */
     public int healthyReplicas() {
       return (int) replicas.stream().filter(replica -> replica.problem().isEmpty()).count();
     }
@@ -155,15 +174,11 @@ public record ClusterStatus(
    * A voter of a group.
    *
    * @param node the name of its node
-   * @param problem why it is not a current copy of the group's data, such as {@code does not
-   *     answer}; empty if it is healthy
+   * @param problem why it is not a current copy of the group's data; empty if it is healthy
    */
-  public record Replica(String peer, String node, boolean leader, Optional<String> problem) {
-    /** The {@link #problem} of a replica whose disk is nearly full. */
-    public static final String DISK_FULL = "has a full disk";
-
+  public record Replica(String peer, String node, boolean leader, Optional<Problem> problem) {
     private boolean hasFullDisk() {
-      return problem.equals(Optional.of(DISK_FULL));
+      return problem.filter(it -> it.kind() == Problem.Kind.DISK_FULL).isPresent();
     }
   }
 
@@ -181,123 +196,34 @@ public record ClusterStatus(
       Optional<Duration> median,
       Optional<Duration> p99) {}
 
-  public List<Group> unavailableGroups() {
-    return groupsIn(GroupState.UNAVAILABLE);
+  /** The problems of one kind. */
+  public List<Problem> problems(Problem.Kind kind) {
+    return problems.stream().filter(problem -> problem.kind() == kind).toList();
   }
 
-  public List<Group> underReplicatedGroups() {
-    return groupsIn(GroupState.UNDER_REPLICATED);
-  }
-
-  private List<Group> groupsIn(GroupState state) {
-    return groups.stream().filter(group -> group.state() == state).toList();
-  }
-
-  /** The nodes that are {@linkplain Node#isDown down}. */
-  public List<Node> downNodes() {
-    return nodes.stream().filter(Node::isDown).toList();
-  }
-
-  /** The names of the nodes whose disks are nearly full, sorted. */
-  public List<String> fullNodes() {
-    // The replicas' answers are some seconds newer than the figures of the disks.
-    return Stream.concat(
-            nodes.stream()
-                .filter(node -> node.disk().filter(Disk::full).isPresent())
-                .map(Node::name),
-            groups.stream()
-                .flatMap(group -> group.replicas().stream())
-                .filter(Replica::hasFullDisk)
-                .map(Replica::node))
-        .distinct()
-        .sorted()
-        .toList();
-  }
-
-  private List<Node> nodesIn(Membership membership) {
-    return nodes.stream()
-        .filter(node -> node.info().filter(info -> info.membership() == membership).isPresent())
-        .toList();
-  }
-
+  /** The state of the cluster in one word. Warnings and the problems of peers do not count. */
   public Condition condition() {
-    if (!nodesIn(Membership.SECOND_CLUSTER).isEmpty()) {
+    if (!problems(Problem.Kind.CLUSTER_SPLIT).isEmpty()) {
       return Condition.SPLIT;
     }
-    if (groups.isEmpty() || !unavailableGroups().isEmpty()) {
+    if (groups.isEmpty() || groups.stream().anyMatch(it -> it.state() == GroupState.UNAVAILABLE)) {
       return Condition.UNAVAILABLE;
     }
-    return problems().isEmpty() ? Condition.HEALTHY : Condition.DEGRADED;
+    return errors().isEmpty() ? Condition.HEALTHY : Condition.DEGRADED;
   }
 
-  /** What is wrong, as sentences, with causes before their effects; empty if nothing is. */
-  public List<String> problems() {
-    var problems = new ArrayList<String>();
-    var second = nodesIn(Membership.SECOND_CLUSTER);
-    if (!second.isEmpty()) {
-      problems.add("The Pekko Cluster is split: shards and singletons may run twice.");
-      problems.add("Restart the nodes of the second cluster: " + names(second) + ".");
-    }
-    if (groups.isEmpty()) {
-      problems.add("No group has started on this node yet.");
-    }
-    var down = downNodes();
-    if (!down.isEmpty()) {
-      problems.add(share(down.size(), nodes.size(), "node") + " down: " + names(down) + ".");
-    }
-    var joining = nodesIn(Membership.JOINING);
-    if (!joining.isEmpty()) {
-      problems.add(
-          share(joining.size(), nodes.size(), "node")
-              + " waiting to join the Pekko Cluster: "
-              + names(joining)
-              + ".");
-    }
-    for (var node : nodes) {
-      node.disk()
-          .map(Disk::damage)
-          .filter(damage -> !damage.isEmpty())
-          .ifPresent(
-              damage ->
-                  problems.add(
-                      "Node " + node.name() + " has damaged data. " + String.join(" ", damage)));
-      node.disk()
-          .map(Disk::outvoted)
-          .filter(names -> !names.isEmpty())
-          .ifPresent(
-              names ->
-                  problems.add(
-                      "Node "
-                          + node.name()
-                          + " keeps outvoted files in "
-                          + names
-                          + " until the next erasure. Check the data, and then run `ctl"
-                          + " release-outvoted "
-                          + node.name()
-                          + "`."));
-    }
-    if (!unavailableGroups().isEmpty()) {
-      problems.add(share(unavailableGroups().size(), groups.size(), "group") + " unavailable.");
-    }
-    if (!fullNodes().isEmpty()) {
-      problems.add("The disk is full on " + String.join(", ", fullNodes()) + ".");
-    }
-    var refusing = (int) groups.stream().filter(Group::refusesWrites).count();
-    if (refusing > 0) {
-      problems.add(share(refusing, groups.size(), "group") + " refusing writes.");
-    }
-    if (!underReplicatedGroups().isEmpty()) {
-      problems.add(
-          share(underReplicatedGroups().size(), groups.size(), "group") + " under-replicated.");
-    }
-    return problems;
-  }
-
-  /** The {@link #problems} in one line, or a sentence that says that there are none. */
+  /** The errors of the cluster in one line, or a sentence that says that there are none. */
   public String summary() {
-    return problems().isEmpty()
+    return errors().isEmpty()
         ? "All groups are available and fully replicated."
-        : String.join(" ", problems());
+        : String.join(" ", errors());
+  }
+
+  private List<String> errors() {
+    return problems.stream()
+        .filter(problem -> problem.peer().isEmpty() && problem.severity() == Problem.Severity.ERROR)
+        .map(Problem::description)
+        .toList();
   }
 
   /**
@@ -340,13 +266,5 @@ public record ClusterStatus(
       }
     }
     return failures;
-  }
-
-  private static String share(int some, int all, String noun) {
-    return some + " of " + all + " " + noun + (all == 1 ? "" : "s") + (some == 1 ? " is" : " are");
-  }
-
-  private static String names(List<Node> nodes) {
-    return String.join(", ", nodes.stream().map(Node::name).toList());
   }
 }

@@ -1,49 +1,60 @@
 package io.pekkoraft.admin;
 
 import io.pekkoraft.PeerId;
-import io.pekkoraft.Term;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Collectors;
+import org.apache.pekko.annotation.ApiMayChange;
+import org.apache.pekko.annotation.InternalApi;
 
 /**
  * Explains why a peer makes no progress or only slow progress, as far as the peer itself can tell.
+ * New versions may add components.
  *
- * @param role empty if the peer did not answer
- * @param term the current term of the peer; 0 if it is unknown
- * @param diagnostics the facts about the peer's state; the {@linkplain Diagnostic#isObstacle
- *     obstacles} come first
+ * @param status empty if the peer did not answer
+ * @param problems the most severe first, and causes before their effects. A leader also reports
+ *     problems of its followers
  */
+@ApiMayChange
 public record Explanation(
-    PeerId peer,
-    String group,
-    Optional<RaftStatus.Role> role,
-    Term term,
-    List<Diagnostic> diagnostics) {
+    String group, PeerId peer, Optional<RaftStatus> status, List<Problem> problems) {
+
+  @InternalApi
   public Explanation {
-    diagnostics =
-        diagnostics.stream()
-            .sorted((a, b) -> Boolean.compare(b.isObstacle(), a.isObstacle()))
+    problems =
+        problems.stream()
+            .map(problem -> problem.ofPeer(group, problem.peer().orElse(peer)))
+            .sorted(Comparator.comparing(Problem::severity))
             .toList();
   }
 
-  /**
-   * Whether the peer works correctly: no diagnostic {@linkplain Diagnostic#isObstacle is an
-   * obstacle}. The group may continue to commit even if this is false. For example, a group whose
-   * peers' {@linkplain Diagnostic.StateDiverged states have diverged} still commits, although its
-   * results may be wrong.
-   */
-  public boolean isProgressing() {
-    return diagnostics.stream().noneMatch(Diagnostic::isObstacle);
+  /** The role of the peer; empty if it did not answer. */
+  public Optional<RaftStatus.Role> role() {
+    return status.map(RaftStatus::role);
   }
 
-  /** The peer's name and role and all diagnostics, as one line of text. */
+  /**
+   * Whether the peer works correctly: no problem is an {@linkplain Problem.Severity#ERROR error}.
+   * The group may continue to commit even if this is false, as it does with diverged states.
+   */
+  public boolean isProgressing() {
+    return problems.stream().noneMatch(problem -> problem.severity() == Problem.Severity.ERROR);
+  }
+
+  /** The peer's name and role, its problems and the advice, as one line of text. */
   public String description() {
-    var name = role.map(known -> peer + " (" + known + ")").orElse(peer.value());
-    return diagnostics.isEmpty()
-        ? name + ": no problems found"
-        : diagnostics.stream()
-            .map(Diagnostic::description)
-            .collect(Collectors.joining("; ", name + " ", ""));
+    var name = role().map(known -> peer + " (" + known + ")").orElse(peer.value());
+    if (problems.isEmpty()) {
+      return name + ": no problems found";
+    }
+    var texts = problems.stream().map(this::text).collect(Collectors.joining("; ", name + " ", ""));
+    var advice = problems.stream().flatMap(problem -> problem.advice().stream()).toList();
+    return advice.isEmpty() ? texts : texts + ". " + String.join(" ", advice);
+  }
+
+  private String text(Problem problem) {
+    var follower = problem.peer().filter(other -> !other.equals(peer));
+    return follower.map(id -> "has a follower " + id + " that ").orElse("") + problem.text();
   }
 }

@@ -34,7 +34,10 @@ public interface PlacementStatus {
   /** Whether no further moves of replicas and no leadership transfers are needed. */
   boolean balanced();
 
-  /** The groups that have no quorum on the nodes that answer. */
+  /**
+   * The groups that have no quorum on the nodes that answer. Empty in the first 5 s of the
+   * reporting node.
+   */
   List<String> withoutQuorum();
 
   /** The state of a data directory. */

@@ -371,8 +371,7 @@ public sealed interface RaftEvent {
   /**
    * A follower and the leader have different states after the same entries ({@code
    * pekko-raft.monitoring.state-check}). Published by the leader. While the states differ, the
-   * leader's {@link Explanation} contains a {@link Diagnostic.StateDiverged}, whose description
-   * says what to do.
+   * leader's {@link Explanation} reports it, too.
    *
    * @param equalAt the last index at which the states are known to have been equal, or 0
    * @param differentAt the first index at which the states are known to differ
@@ -382,7 +381,16 @@ public sealed interface RaftEvent {
       implements RaftEvent {
     @Override
     public String description() {
-      return new Diagnostic.StateDiverged(follower, equalAt, differentAt).description();
+      return "has a different state than "
+          + follower
+          + " after the same entries: the states diverged "
+          + (equalAt.equals(LogIndex.ZERO) ? "" : "after index " + equalAt + " and ")
+          + "not later than index "
+          + differentAt
+          + ". Usually the peers run different versions of the state machine, the state machine is"
+          + " not deterministic, or a snapshot was read back as a different state. Run the same"
+          + " deterministic version on all nodes, then remove the peer with the wrong state from"
+          + " the group and add it again with an empty disk";
     }
 
     @Override
@@ -402,8 +410,9 @@ public sealed interface RaftEvent {
   record DiskStalled(String group, PeerId peer, Duration duration) implements RaftEvent {
     @Override
     public String description() {
-      return new Diagnostic.DiskStalled(duration).description()
-          + ". Check the disk for other load and for errors";
+      return "has been waiting for its disk for "
+          + duration.toMillis()
+          + " ms. Check the disk for other load and for errors";
     }
 
     @Override
@@ -436,7 +445,7 @@ public sealed interface RaftEvent {
   record DataLost(String group, PeerId peer, String loss) implements RaftEvent {
     @Override
     public String description() {
-      return new Diagnostic.DataLost(loss).description();
+      return "has lost data and waits for its repair: " + loss;
     }
 
     @Override

@@ -17,7 +17,7 @@ import io.pekkoraft.internal.common.settings.PeerSettings;
 import io.pekkoraft.internal.common.util.Ask;
 import io.pekkoraft.internal.common.util.SettingsReader;
 import io.pekkoraft.internal.group.CatchUpWait;
-import io.pekkoraft.internal.group.ExplanationCollector;
+import io.pekkoraft.internal.group.Explanations;
 import io.pekkoraft.internal.group.GroupGuardian;
 import io.pekkoraft.internal.group.GroupPeers;
 import io.pekkoraft.internal.group.LeaderRouter;
@@ -183,9 +183,13 @@ public final class RaftAdmin {
    * reports that.
    */
   public CompletionStage<SortedMap<PeerId, Explanation>> explain() {
-    return new ExplanationCollector(
-            peers.system(), peers.group(), guardian, settings.client().timeout())
-        .collect(peers());
+    return Explanations.of(peers.system(), peers.group(), peers(), settings.client().timeout())
+        .thenApply(
+            all -> {
+              var byPeer = new TreeMap<PeerId, Explanation>();
+              all.forEach(explanation -> byPeer.put(explanation.peer(), explanation));
+              return byPeer;
+            });
   }
 
   // Snapshots and the log.

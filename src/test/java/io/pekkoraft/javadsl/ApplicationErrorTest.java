@@ -22,13 +22,12 @@ import io.pekkoraft.SnapshotFormat;
 import io.pekkoraft.StateMachine;
 import io.pekkoraft.SumMachine;
 import io.pekkoraft.SumMachine.Add;
-import io.pekkoraft.admin.Diagnostic;
 import io.pekkoraft.admin.Explanation;
+import io.pekkoraft.admin.Problem;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.time.Duration;
-import java.util.Optional;
 import java.util.Set;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.serialization.Serialization;
@@ -77,11 +76,8 @@ class ApplicationErrorTest {
     }
   }
 
-  private static Optional<Diagnostic.ApplyFailing> applyFailure(Explanation explanation) {
-    return explanation.diagnostics().stream()
-        .filter(Diagnostic.ApplyFailing.class::isInstance)
-        .map(Diagnostic.ApplyFailing.class::cast)
-        .findFirst();
+  private static boolean failsToApply(Explanation peer) {
+    return peer.problems().stream().anyMatch(it -> it.kind() == Problem.Kind.APPLY_FAILING);
   }
 
   /** Waits until all peers fail to apply an entry, and returns the index of that entry. */
@@ -89,8 +85,8 @@ class ApplicationErrorTest {
     var explained =
         awaitValue(
             () -> await(group.admin().explain()).values(),
-            peers -> peers.stream().allMatch(peer -> applyFailure(peer).isPresent()));
-    return applyFailure(explained.iterator().next()).orElseThrow().index();
+            peers -> peers.stream().allMatch(ApplicationErrorTest::failsToApply));
+    return explained.iterator().next().status().orElseThrow().lastApplied().next();
   }
 
   @Test

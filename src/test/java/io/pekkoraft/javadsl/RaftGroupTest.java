@@ -16,8 +16,8 @@ import io.pekkoraft.SumMachine.Get;
 import io.pekkoraft.SumMachine.Unhandled;
 import io.pekkoraft.TestSettings;
 import io.pekkoraft.Transfers;
-import io.pekkoraft.admin.Diagnostic;
 import io.pekkoraft.admin.Explanation;
+import io.pekkoraft.admin.Problem;
 import io.pekkoraft.admin.RaftEvent;
 import io.pekkoraft.admin.WalException;
 import io.pekkoraft.internal.group.GroupPeers;
@@ -238,12 +238,12 @@ class RaftGroupTest {
 
     var explained = await(group.admin().explain());
     assertThat(explained.values()).noneMatch(Explanation::isProgressing);
-    assertThat(explained.get(leader).diagnostics().get(0))
-        .isInstanceOfAny(Diagnostic.NoLeader.class, Diagnostic.NoQuorum.class);
+    assertThat(explained.get(leader).problems().get(0).kind())
+        .isIn(Problem.Kind.NO_LEADER, Problem.Kind.NO_QUORUM);
     assertThat(explained)
         .allSatisfy(
             (peer, explanation) ->
-                assertThat(explanation.diagnostics().get(0) instanceof Diagnostic.Down)
+                assertThat(explanation.problems().get(0).kind() == Problem.Kind.NO_ANSWER)
                     .isEqualTo(!peer.equals(leader)));
     await(group.stop());
   }

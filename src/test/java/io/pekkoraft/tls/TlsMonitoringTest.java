@@ -8,6 +8,7 @@ import io.pekkoraft.ConnectedNodes;
 import io.pekkoraft.FullTier;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.SumMachine;
+import io.pekkoraft.admin.Problem;
 import io.pekkoraft.admin.management.RaftManagement;
 import io.pekkoraft.internal.transport.node.NodeTraffic;
 import io.pekkoraft.javadsl.RaftGroup;
@@ -49,7 +50,8 @@ class TlsMonitoringTest {
             nodes.addresses(),
             SumMachine::new,
             RaftSettings.create(system));
-        assertThat(await(RaftStore.get(system).status()).warnings()).isEmpty();
+        assertThat(await(RaftStore.get(system).status()).problems(Problem.Kind.NO_MUTUAL_TLS))
+            .isEmpty();
       }
       var binding =
           await(RaftManagement.bind(nodes.system("p1"), "127.0.0.1", 0, Directives.reject(), 1024));

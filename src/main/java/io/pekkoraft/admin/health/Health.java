@@ -1,18 +1,26 @@
 package io.pekkoraft.admin.health;
 
+import io.pekkoraft.admin.Explanation;
+import io.pekkoraft.admin.Problem;
+import io.pekkoraft.admin.Problem.Check;
+import io.pekkoraft.admin.Problem.Kind;
 import io.pekkoraft.admin.RaftStatus;
 import io.pekkoraft.internal.common.util.ExtensionKey;
-import io.pekkoraft.internal.group.LocalPeerStatus;
+import io.pekkoraft.internal.group.Explanations;
 import io.pekkoraft.internal.group.PeerRegistry;
 import io.pekkoraft.internal.raft.wal.WalExtension;
+import io.pekkoraft.internal.transport.node.RaftNode;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.SortedMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.apache.pekko.actor.ClassicActorSystemProvider;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.Extension;
@@ -23,6 +31,11 @@ import org.apache.pekko.actor.typed.javadsl.Adapter;
  * The health checks of a node. Each check waits at most {@code pekko-raft.health.timeout} for the
  * replies of the peers. Thread-safe.
  *
+ * <pre>{@code
+ * var cold = Problem.notStarted("The cache is cold.");
+ * Health.get(system).require("cache", () -> cache.isWarm() ? List.of() : List.of(cold));
+ * }</pre>
+ *
  * <p>A test can replace this extension by a subclass, with an {@code ExtensionSetup} for {@link
  * #ID}.
  */
@@ -32,9 +45,10 @@ public class Health implements Extension {
 
   private final ActorSystem<?> system;
   private final Duration timeout;
-  private final SortedMap<String, Supplier<List<ReadinessProblem>>> conditions =
+  private final SortedMap<String, Supplier<List<Problem>>> conditions =
       new ConcurrentSkipListMap<>();
 
+  /** For a subclass that replaces this extension. */
   protected Health(ActorSystem<?> system) {
     this.system = system;
     this.timeout = system.settings().config().getDuration("pekko-raft.health.timeout");
@@ -65,8 +79,7 @@ public class Health implements Extension {
    * first waits until another node may stop.
    */
   public CompletionStage<HealthReport> ready() {
-    return reportsOfCheckedPeers()
-        .thenApply(reports -> HealthReport.ofReadiness(reports, nodeProblems(reports)));
+    return run(Check.READY);
   }
 
   /**
@@ -74,8 +87,7 @@ public class Health implements Extension {
    * solve, such as a group without a reachable quorum.
    */
   public CompletionStage<HealthReport> started() {
-    return reportsOfCheckedPeers()
-        .thenApply(reports -> HealthReport.ofStartup(reports, nodeProblems(reports)));
+    return run(Check.STARTED);
   }
 
   /**
@@ -83,40 +95,54 @@ public class Health implements Extension {
    * Peers that have failed are ignored.
    */
   public CompletionStage<HealthReport> alive() {
-    return LocalPeerStatus.ask(system, timeout).thenApply(HealthReport::ofLiveness);
+    return Explanations.ofLocalPeers(system, timeout)
+        .thenApply(peers -> report(Check.ALIVE, peers, List.of()));
   }
 
-  /**
-   * The reports of the peers of this node, except for replicas that are being moved to or from this
-   * node and are currently not voters of their group.
-   */
-  private CompletionStage<List<LocalPeerStatus.PeerReport>> reportsOfCheckedPeers() {
-    return LocalPeerStatus.ask(system, timeout)
+  private CompletionStage<HealthReport> run(Check check) {
+    return Explanations.ofLocalPeers(system, timeout)
         .thenApply(
-            reports ->
-                reports.stream()
-                    .filter(report -> isVoter(report) || !LocalPeerStatus.isMoving(system, report))
-                    .filter(report -> !isLeftToCondition(report))
-                    .toList());
+            all ->
+                all.stream()
+                    .filter(peer -> !isInTransit(peer) && !isLeftToCondition(peer))
+                    .toList())
+        .thenApply(peers -> report(check, peers, nodeProblems(peers)));
   }
 
-  private static boolean isVoter(LocalPeerStatus.PeerReport report) {
-    return report.status().filter(RaftStatus::isVoter).isPresent();
+  private HealthReport report(Check check, List<Explanation> peers, List<Problem> ofNode) {
+    var problems =
+        Stream.concat(ofNode.stream(), peers.stream().flatMap(peer -> cause(peer).stream()));
+    return HealthRules.report(check, peers.size(), problems, onNode(RaftNode::hasJustStarted));
   }
 
-  private boolean isLeftToCondition(LocalPeerStatus.PeerReport report) {
-    return HealthReport.lacksOnlyQuorum(report)
-        && LocalPeerStatus.hasQuorumCondition(system, report);
+  private Optional<Problem> cause(Explanation peer) {
+    return HealthRules.cause(peer, status -> Explanations.reachesQuorum(system, status));
   }
 
-  private List<ReadinessProblem> nodeProblems(List<LocalPeerStatus.PeerReport> reports) {
+  /** Whether the replica is being moved to or from this node, and is no voter at present. */
+  private boolean isInTransit(Explanation peer) {
+    return peer.status().filter(RaftStatus::isVoter).isEmpty()
+        && onNode(node -> node.isMoving(peer.group(), peer.peer()));
+  }
+
+  /** Whether a condition, instead of the peer, decides what the lack of its quorum means. */
+  private boolean isLeftToCondition(Explanation peer) {
+    return cause(peer).filter(it -> it.kind() == Kind.QUORUM_UNREACHABLE).isPresent()
+        && onNode(node -> node.locatorChecksQuorum(peer.group()));
+  }
+
+  private boolean onNode(Predicate<RaftNode> condition) {
+    return RaftNode.find(system).filter(condition).isPresent();
+  }
+
+  private List<Problem> nodeProblems(List<Explanation> peers) {
     var journalProblem = WalExtension.problem(system);
     if (journalProblem.isPresent()) {
       return List.of(
-          ReadinessProblem.local("The journal is unavailable: " + journalProblem.get() + "."));
+          Problem.notStarted("The journal is unavailable: " + journalProblem.get() + "."));
     }
-    return reports.isEmpty() && conditions.isEmpty()
-        ? List.of(ReadinessProblem.local("No peer is running on this node."))
+    return peers.isEmpty() && conditions.isEmpty()
+        ? List.of(Problem.notStarted("No peer is running on this node."))
         : conditions.values().stream().flatMap(condition -> condition.get().stream()).toList();
   }
 
@@ -126,9 +152,10 @@ public class Health implements Extension {
    *
    * @param name the name of the condition; replaces an earlier condition with the same name
    * @param problems returns the problems that prevent readiness; called for each readiness and
-   *     startup check, on any thread; must not block
+   *     startup check, on any thread; must not block. Create them with {@link Problem#notStarted}
+   *     or {@link Problem#notReady}
    */
-  public void require(String name, Supplier<List<ReadinessProblem>> problems) {
+  public void require(String name, Supplier<List<Problem>> problems) {
     conditions.put(name, problems);
   }
 }

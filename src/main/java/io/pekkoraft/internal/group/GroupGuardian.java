@@ -49,7 +49,7 @@ public final class GroupGuardian extends AbstractBehavior<GroupGuardian.Message>
   private final Map<PeerId, List<Runnable>> stopping = new HashMap<>();
 
   private final Map<PeerId, RestartState> restarts = new HashMap<>();
-  private final Map<PeerId, String> failureReasons = new HashMap<>();
+
   private int spawnCount;
 
   public sealed interface Message {}
@@ -62,9 +62,6 @@ public final class GroupGuardian extends AbstractBehavior<GroupGuardian.Message>
 
   /** Starts a peer unless it is running, and replies when it has been started. */
   public record StartPeer(PeerId peer, ActorRef<Done> replyTo) implements Message {}
-
-  /** Replies with the failure reason of each peer that has failed and is not running. */
-  record GetFailures(ActorRef<Map<PeerId, String>> replyTo) implements Message {}
 
   private record RestartPeer(PeerId peer) implements Message {}
 
@@ -117,7 +114,6 @@ public final class GroupGuardian extends AbstractBehavior<GroupGuardian.Message>
         .onMessage(Stop.class, stop -> Behaviors.stopped(() -> stop.replyTo().tell(Done.done())))
         .onMessage(StopPeer.class, this::onStopPeer)
         .onMessage(StartPeer.class, this::onStartPeer)
-        .onMessage(GetFailures.class, this::onGetFailures)
         .onMessage(RestartPeer.class, restartPeer -> spawn(restartPeer.peer()))
         .onSignal(PostStop.class, stopped -> onPostStop())
         .onSignal(ChildFailed.class, this::onFailed)
@@ -156,11 +152,6 @@ public final class GroupGuardian extends AbstractBehavior<GroupGuardian.Message>
     return this;
   }
 
-  private Behavior<Message> onGetFailures(GetFailures request) {
-    request.replyTo().tell(Map.copyOf(failureReasons));
-    return this;
-  }
-
   private Behavior<Message> onPeerStopped(PeerId peer) {
     var actions = stopping.remove(peer);
     if (actions != null) {
@@ -194,7 +185,7 @@ public final class GroupGuardian extends AbstractBehavior<GroupGuardian.Message>
     getContext().watch(ref);
     expectedPeers.add(new PeerKey(group, peer));
     running.put(ref, peer);
-    failureReasons.remove(peer);
+
     var consecutiveFailures =
         restarts.containsKey(peer) ? restarts.get(peer).consecutiveFailures() : 0;
     restarts.put(peer, new RestartState(consecutiveFailures, System.nanoTime()));
@@ -207,7 +198,7 @@ public final class GroupGuardian extends AbstractBehavior<GroupGuardian.Message>
       return onPeerStopped(peer);
     }
     var reason = reason(failed.cause());
-    failureReasons.put(peer, reason);
+
     if (failed.cause() instanceof SafetyViolation) {
       expectedPeers.recordFailure(new PeerKey(group, peer), reason, Duration.ZERO);
       logAndPublish(new PeerFailed(group, peer, reason, Optional.empty()));

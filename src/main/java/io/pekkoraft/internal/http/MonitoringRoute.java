@@ -2,6 +2,7 @@ package io.pekkoraft.internal.http;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.pekkoraft.admin.Problem;
 import io.pekkoraft.admin.health.Health;
 import io.pekkoraft.admin.health.HealthReport;
 import io.pekkoraft.internal.admin.metrics.PrometheusExposition;
@@ -51,7 +52,8 @@ final class MonitoringRoute extends AllDirectives {
   private static HttpResponse response(String check, HealthReport report) {
     record Result(String status, int peers, List<String> problems) {}
     var status = report.isHealthy() ? check : "not " + check;
-    return RaftJson.ok(new Result(status, report.peers(), report.problems()))
+    var problems = report.problems().stream().map(Problem::description).toList();
+    return RaftJson.ok(new Result(status, report.peers(), problems))
         .withStatus(report.isHealthy() ? StatusCodes.OK : StatusCodes.SERVICE_UNAVAILABLE);
   }
 

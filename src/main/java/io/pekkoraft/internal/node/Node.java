@@ -1,8 +1,8 @@
 package io.pekkoraft.internal.node;
 
 import com.typesafe.config.ConfigValueFactory;
+import io.pekkoraft.admin.Problem;
 import io.pekkoraft.admin.health.Health;
-import io.pekkoraft.admin.health.ReadinessProblem;
 import io.pekkoraft.internal.admin.archive.ArchiveNode;
 import io.pekkoraft.internal.admin.archive.ArchiveSettings;
 import io.pekkoraft.internal.admin.backup.BackupNode;
@@ -236,11 +236,11 @@ public final class Node implements Extension {
   }
 
   /** The only node with the data stays ready, because it still serves and no other node could. */
-  private List<ReadinessProblem> walProblems() {
+  private List<Problem> walProblems() {
     return ScrubStatus.get(system)
         .walDamage()
         .filter(damage -> hasOtherReplicas())
-        .map(damage -> ReadinessProblem.external("This node has damaged data. " + damage))
+        .map(damage -> Problem.notReady("This node has damaged data. " + damage))
         .stream()
         .toList();
   }
@@ -264,7 +264,7 @@ public final class Node implements Extension {
                 placement
                     .membership()
                     .flatMap(MembershipView::readinessProblem)
-                    .map(ReadinessProblem::external)
+                    .map(Problem::notReady)
                     .stream()
                     .toList());
     Health.get(system).require("wal", this::walProblems);
@@ -319,12 +319,12 @@ public final class Node implements Extension {
 
   /** Keeps the health checks from passing before the node is built. */
   private static void reportStarting(ActorSystem<?> system) {
-    var problem = ReadinessProblem.local("The event store is starting.");
+    var problem = Problem.notStarted("The event store is starting.");
     Health.get(system).require("event-store", () -> List.of(problem));
   }
 
   private static void reportFailure(ActorSystem<?> system, Throwable reason) {
-    var problem = ReadinessProblem.local("The event store can't start: " + reason.getMessage());
+    var problem = Problem.notStarted("The event store can't start: " + reason.getMessage());
     Health.get(system).require("event-store", () -> List.of(problem));
   }
 

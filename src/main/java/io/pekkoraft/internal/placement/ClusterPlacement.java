@@ -2,7 +2,7 @@ package io.pekkoraft.internal.placement;
 
 import com.typesafe.config.Config;
 import io.pekkoraft.PeerId;
-import io.pekkoraft.admin.health.ReadinessProblem;
+import io.pekkoraft.admin.Problem;
 import io.pekkoraft.internal.common.files.DataDirectory;
 import io.pekkoraft.internal.common.util.FormatVersions;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
@@ -247,7 +247,7 @@ public final class ClusterPlacement implements Placement {
   }
 
   @Override
-  public List<ReadinessProblem> problems() {
+  public List<Problem> problems() {
     return placementView
         .problem()
         .or(this::notFormedProblem)
@@ -259,7 +259,7 @@ public final class ClusterPlacement implements Placement {
   }
 
   /** The placement group needs all of its founders to form. */
-  private Optional<ReadinessProblem> notFormedProblem() {
+  private Optional<Problem> notFormedProblem() {
     return placementView
         .table()
         .filter(table -> table.version() == 0)
@@ -270,7 +270,7 @@ public final class ClusterPlacement implements Placement {
                     .toList())
         .map(
             founders ->
-                ReadinessProblem.external(
+                Problem.notReady(
                     "The event groups get their peers when these nodes have started for the first"
                         + " time: "
                         + founders
@@ -278,7 +278,7 @@ public final class ClusterPlacement implements Placement {
                         + " used, stop all nodes and start them with empty data directories."));
   }
 
-  private List<ReadinessProblem> notStartedProblems() {
+  private List<Problem> notStartedProblems() {
     var missing = new TreeSet<>(placementView.ownGroups());
     ownDataDir.map(OwnDataDir::runningGroups).ifPresent(missing::removeAll);
     return placementView.ownDataDir().map(PlacementTable::peerOn).stream()
@@ -286,11 +286,11 @@ public final class ClusterPlacement implements Placement {
             self ->
                 missing.stream()
                     .filter(group -> !placementView.isMoving(group, self))
-                    .map(group -> ReadinessProblem.local(group + "/" + self + " has not started.")))
+                    .map(group -> Problem.notStarted(group + "/" + self + " has not started.")))
         .toList();
   }
 
-  private Optional<ReadinessProblem> unreachableGroupProblem() {
+  private Optional<Problem> unreachableGroupProblem() {
     return QuorumCondition.problem(
         IntStream.range(0, entities.groups()).mapToObj(this::peers).toList(),
         this::isReachable,

@@ -3,7 +3,7 @@ package io.pekkoraft.internal.placement;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.StateMachine;
 import io.pekkoraft.admin.GroupCountMismatchException;
-import io.pekkoraft.admin.health.ReadinessProblem;
+import io.pekkoraft.admin.Problem;
 import io.pekkoraft.internal.common.files.DataDirectory;
 import io.pekkoraft.internal.common.files.FormatMarker;
 import io.pekkoraft.internal.common.settings.PeerSettings;
@@ -179,11 +179,10 @@ public final class LocalPlacement implements Placement {
   }
 
   @Override
-  public List<ReadinessProblem> problems() {
+  public List<Problem> problems() {
     return placed.isDone()
         ? List.of()
-        : List.of(
-            ReadinessProblem.local("Group " + PlacementTable.GROUP + " has not answered yet."));
+        : List.of(Problem.notStarted("Group " + PlacementTable.GROUP + " has not answered yet."));
   }
 
   @Override

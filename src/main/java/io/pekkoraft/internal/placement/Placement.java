@@ -1,7 +1,7 @@
 package io.pekkoraft.internal.placement;
 
 import io.pekkoraft.PeerId;
-import io.pekkoraft.admin.health.ReadinessProblem;
+import io.pekkoraft.admin.Problem;
 import io.pekkoraft.internal.common.settings.PeerSettings;
 import io.pekkoraft.internal.group.MovableStateMachine;
 import io.pekkoraft.internal.placement.cluster.MembershipView;
@@ -94,7 +94,7 @@ public interface Placement {
   Optional<Address> nodeOf(PeerId peer);
 
   /** Why this node is not ready, apart from the problems that its peers report. */
-  List<ReadinessProblem> problems();
+  List<Problem> problems();
 
   /**
    * The operations with which an operator inspects and changes the placement; empty without a

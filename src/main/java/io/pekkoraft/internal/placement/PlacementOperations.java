@@ -18,6 +18,7 @@ import io.pekkoraft.internal.placement.plan.PlacementTable;
 import io.pekkoraft.internal.placement.plan.PlacementTable.DataDir;
 import io.pekkoraft.internal.placement.plan.PlacementTable.DataDirState;
 import io.pekkoraft.internal.placement.plan.PlacementTable.Move;
+import io.pekkoraft.internal.transport.node.RaftNode;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -144,7 +145,7 @@ public final class PlacementOperations {
         dataDirs,
         moves,
         isBalanced,
-        withoutQuorum(table, observation));
+        RaftNode.get(system).hasJustStarted() ? List.of() : withoutQuorum(table, observation));
   }
 
   private static List<String> withoutQuorum(

@@ -1,7 +1,7 @@
 package io.pekkoraft.internal.placement;
 
 import io.pekkoraft.PeerId;
-import io.pekkoraft.admin.health.ReadinessProblem;
+import io.pekkoraft.admin.Problem;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
@@ -21,7 +21,7 @@ final class QuorumCondition {
    * @param groups the peers of each group. All peers on a data directory have the same id
    * @param isReachable whether a peer runs on this node, or its node answers
    */
-  static Optional<ReadinessProblem> problem(
+  static Optional<Problem> problem(
       List<List<PeerId>> groups, Predicate<PeerId> isReachable, Function<PeerId, String> nodeName) {
     var unavailable = groups.stream().filter(peers -> !isMajority(peers, isReachable)).count();
     var dataDirs = groups.stream().flatMap(List::stream).distinct().sorted().toList();
@@ -29,7 +29,8 @@ final class QuorumCondition {
       return Optional.empty();
     }
     return Optional.of(
-        ReadinessProblem.external(
+        Problem.of(
+            Problem.Kind.QUORUM_UNREACHABLE,
             "This node can't reach a quorum of "
                 + unavailable
                 + " of the "

@@ -4,12 +4,13 @@ import io.pekkoraft.admin.ClusterStatus;
 import io.pekkoraft.admin.ClusterStatus.Group;
 import io.pekkoraft.admin.ClusterStatus.GroupState;
 import io.pekkoraft.admin.ClusterStatus.Replica;
+import io.pekkoraft.admin.Problem;
+import io.pekkoraft.admin.Problem.Kind;
 import io.pekkoraft.admin.backup.BackupInfo;
 import io.pekkoraft.internal.admin.api.AdminJson;
+import io.pekkoraft.internal.common.util.PrintableText;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.Comparator;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
@@ -21,8 +22,7 @@ import picocli.CommandLine.Command;
 final class ClusterCommands {
   private static final String PATH = "/raft/cluster";
   private static final int NOT_FOUND = 404;
-  private static final int MAX_GROUPS_AT_RISK = 20;
-  private static final int MAX_NAMED_GROUPS = 3;
+  private static final int MAX_PEER_PROBLEMS = 20;
   private static final List<String> BYTE_UNITS = List.of("B", "KiB", "MiB", "GiB", "TiB");
 
   private ClusterCommands() {}
@@ -37,7 +37,14 @@ final class ClusterCommands {
       return Optional.empty();
     }
     var cluster = response.value();
-    cluster.warnings().forEach(warning -> ctl.warn("Warning: " + warning));
+    cluster.problems().stream()
+        // The status has lines of its own for the archive.
+        .filter(
+            it ->
+                it.peer().isEmpty()
+                    && it.severity() == Problem.Severity.WARNING
+                    && it.kind() != Kind.ARCHIVE)
+        .forEach(warning -> ctl.warn("Warning: " + warning.description()));
     return cluster.groups().size() > 1 ? Optional.of(cluster) : Optional.empty();
   }
 
@@ -47,15 +54,15 @@ final class ClusterCommands {
     if (cluster.nodes().stream().anyMatch(node -> node.info().isPresent())) {
       printSection(ctl, members(cluster));
     }
-    var atRisk = groupsAtRisk(cluster);
-    if (!atRisk.isEmpty()) {
-      printSection(ctl, groups(atRisk.stream().limit(MAX_GROUPS_AT_RISK).toList()));
-    }
-    if (atRisk.size() > MAX_GROUPS_AT_RISK) {
-      ctl.println("`ctl groups` lists the others.");
-    }
-    if (cluster.groups().stream().anyMatch(ClusterCommands::isUnavailableEventGroup)) {
-      ctl.println(RecoverCommand.ADVICE);
+    var ofPeers =
+        problemsOfPeers(cluster).filter(it -> it.severity() != Problem.Severity.NOTICE).toList();
+    if (!ofPeers.isEmpty() || !stuckGroups(cluster).isEmpty()) {
+      ctl.println("");
+      ofPeers.stream().limit(MAX_PEER_PROBLEMS).forEach(it -> ctl.println(it.description()));
+      if (ofPeers.size() > MAX_PEER_PROBLEMS) {
+        ctl.println("`ctl explain` lists the others.");
+      }
+      ctl.println(progress(cluster));
     }
     if (!cluster.moves().isEmpty()) {
       printSection(ctl, PlacementCommands.moves(cluster.moves()));
@@ -83,44 +90,43 @@ final class ClusterCommands {
         .ifPresent(lines -> lines.forEach(ctl::println));
   }
 
-  /** Lists of groups with the same problems, the worst first, except what the summary says. */
-  private static List<List<Group>> groupsAtRisk(ClusterStatus cluster) {
-    var alike =
-        cluster.groups().stream()
-            .filter(
-                group -> group.state() != GroupState.HEALTHY && !isExplainedByNodes(group, cluster))
-            .sorted(Comparator.comparing(Group::healthyReplicas))
-            .collect(
-                Collectors.groupingBy(
-                    group -> List.of(group.state(), healthOf(group), problemsOf(group)),
-                    LinkedHashMap::new,
-                    Collectors.toList()));
-    return List.copyOf(alike.values());
+  /** Prints the problems of all groups, and returns the exit code. */
+  static int explain(CtlCommand ctl, ClusterStatus cluster) {
+    record Report(String summary, List<Problem> problems, boolean progressing) {}
+    var isProgressing = stuckGroups(cluster).isEmpty();
+    ctl.show(
+        new Report(cluster.summary(), cluster.problems(), isProgressing),
+        () -> {
+          ctl.println(cluster.summary());
+          problemsOfPeers(cluster).forEach(it -> ctl.println(it.description()));
+          ctl.println(progress(cluster));
+        });
+    return isProgressing
+            && cluster.problems(Kind.DATA_DAMAGED).isEmpty()
+            && cluster.problems(Kind.CLUSTER_SPLIT).isEmpty()
+        ? ExitCode.OK
+        : ExitCode.FAILED;
   }
 
-  /**
-   * Whether a group serves all requests, and lacks only the replicas of nodes that are down or
-   * full.
-   */
-  private static boolean isExplainedByNodes(Group group, ClusterStatus cluster) {
-    var nodes = downOrFullNodes(cluster);
-    return group.state() != GroupState.UNAVAILABLE
-        && !group.refusesWrites()
-        && group.wantedReplicas()
-            == group.replicas().stream()
-                .filter(it -> it.problem().isEmpty() || nodes.contains(it.node()))
-                .count();
+  private static Stream<Problem> problemsOfPeers(ClusterStatus cluster) {
+    return cluster.problems().stream().filter(problem -> problem.peer().isPresent());
   }
 
-  static List<String> downOrFullNodes(ClusterStatus cluster) {
-    return Stream.concat(
-            cluster.downNodes().stream().map(ClusterStatus.Node::name),
-            cluster.fullNodes().stream())
+  private static List<String> stuckGroups(ClusterStatus cluster) {
+    return cluster.groups().stream()
+        .filter(group -> !group.isProgressing())
+        .map(Group::name)
         .toList();
   }
 
-  private static boolean isUnavailableEventGroup(Group group) {
-    return group.state() == GroupState.UNAVAILABLE && group.placed();
+  private static String progress(ClusterStatus cluster) {
+    if (!cluster.problems(Kind.JUST_STARTED).isEmpty()) {
+      return "Ask again in a few seconds, or ask another node.";
+    }
+    var stuck = stuckGroups(cluster);
+    return stuck.isEmpty()
+        ? "All " + cluster.groups().size() + " groups make progress."
+        : "No progress in " + PrintableText.groups(stuck) + ".";
   }
 
   private static void printSection(CtlCommand ctl, Table table) {
@@ -132,7 +138,7 @@ final class ClusterCommands {
     var table = new Table("NODE", "STATE", "ZONE", "REPLICAS", "LEADERS", "DATA", "FREE");
     for (var node : nodes) {
       table.styledRow(
-          node.isDown() ? "red" : "",
+          node.down() ? "red" : "",
           node.name(),
           AdminJson.word(node.state()),
           node.zone(),
@@ -172,16 +178,15 @@ final class ClusterCommands {
     return time.toHours() < 1 ? time.toMinutes() + " min" : time.toHours() + " h";
   }
 
-  private static Table groups(List<List<Group>> rows) {
+  private static Table groups(List<Group> groups) {
     var table = new Table("GROUP", "STATE", "HEALTHY", "LEADER", "NODES", "PROBLEMS");
-    for (var alike : rows) {
-      var group = alike.get(0);
-      var replicas = alike.stream().flatMap(it -> it.replicas().stream()).toList();
+    for (var group : groups) {
+      var replicas = group.replicas();
       table.styledRow(
           group.state() == GroupState.UNAVAILABLE ? "red" : "",
-          named(alike.stream().map(Group::name).toList()),
+          group.name(),
           AdminJson.word(group.state()),
-          healthOf(group),
+          group.healthyReplicas() + " of " + group.wantedReplicas(),
           nodesOf(replicas.stream().filter(Replica::leader).toList()),
           nodesOf(replicas),
           problemsOf(group));
@@ -189,13 +194,9 @@ final class ClusterCommands {
     return table;
   }
 
-  private static String healthOf(Group group) {
-    return group.healthyReplicas() + " of " + group.wantedReplicas();
-  }
-
   private static String problemsOf(Group group) {
     return group.replicas().stream()
-        .flatMap(it -> it.problem().map(problem -> it.node() + " " + problem).stream())
+        .flatMap(it -> it.problem().map(problem -> it.node() + " " + problem.text()).stream())
         .collect(Collectors.joining("; "));
   }
 
@@ -238,12 +239,6 @@ final class ClusterCommands {
     return String.format(Locale.ROOT, "%.1f %s", value, BYTE_UNITS.get(unit));
   }
 
-  static String named(List<String> groups) {
-    return groups.size() <= MAX_NAMED_GROUPS
-        ? String.join(", ", groups)
-        : groups.get(0) + " and " + (groups.size() - 1) + " other groups";
-  }
-
   @Command(
       name = "groups",
       description = "Lists all groups with their states and nodes. With --json, one on each line.")
@@ -254,7 +249,7 @@ final class ClusterCommands {
       if (ctl.isJson()) {
         groups.forEach(ctl::printJson);
       } else {
-        groups(groups.stream().map(List::of).toList()).print(ctl.out());
+        groups(groups).print(ctl.out());
       }
       return ExitCode.OK;
     }

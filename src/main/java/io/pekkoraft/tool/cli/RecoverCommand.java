@@ -3,6 +3,7 @@ package io.pekkoraft.tool.cli;
 import io.pekkoraft.admin.RecoveryPlan;
 import io.pekkoraft.internal.admin.api.ClusterApi.PlanRequest;
 import io.pekkoraft.internal.admin.api.ClusterApi.RecoverRequest;
+import io.pekkoraft.internal.admin.status.ClusterDiagnosis;
 import io.pekkoraft.internal.placement.plan.PlacementTable;
 import java.time.temporal.ChronoUnit;
 import java.util.Comparator;
@@ -27,9 +28,7 @@ import picocli.CommandLine.Parameters;
       "For plain groups, it changes the data directory of a stopped node: see --data."
     })
 final class RecoverCommand extends HttpCommand implements Callable<Integer> {
-  static final String ADVICE =
-      "Start the nodes that are down. If the data of a quorum is gone permanently, only `pekko-raft"
-          + " recover` or a backup helps.";
+  static final String ADVICE = "Start the nodes that are down. " + ClusterDiagnosis.LAST_RESORT;
 
   @Parameters(
       paramLabel = "NODE",

@@ -140,9 +140,8 @@ final class StatusCommands {
   static final class Explain extends CtlCommand.GroupSubcommand {
     @Override
     public Integer call() {
-      var endpoints = ctl.endpoints();
-      return cluster(endpoints)
-          .map(cluster -> new ClusterExplanation(cluster).print(ctl, endpoints))
+      return cluster(ctl.endpoints())
+          .map(cluster -> ClusterCommands.explain(ctl, cluster))
           .orElseGet(this::explainGroup);
     }
 

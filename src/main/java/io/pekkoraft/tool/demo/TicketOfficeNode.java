@@ -4,7 +4,7 @@ import com.typesafe.config.Config;
 import io.pekkoraft.RaftException.OutcomeUnknown;
 import io.pekkoraft.admin.RaftStatus;
 import io.pekkoraft.admin.management.RaftManagement;
-import io.pekkoraft.internal.group.LocalPeerStatus;
+import io.pekkoraft.internal.group.Explanations;
 import io.pekkoraft.internal.http.RaftHttp;
 import io.pekkoraft.internal.transport.node.RaftNode;
 import io.pekkoraft.sharding.javadsl.RaftSharding;
@@ -172,11 +172,10 @@ final class TicketOfficeNode {
    * leading nor serving.
    */
   CompletionStage<PeerCounts> countPeers(Duration timeout) {
-    return LocalPeerStatus.ask(system, timeout)
+    return Explanations.ofLocalPeers(system, timeout)
         .thenApply(
             reports -> {
-              var statuses =
-                  reports.stream().flatMap(peerReport -> peerReport.status().stream()).toList();
+              var statuses = reports.stream().flatMap(peer -> peer.status().stream()).toList();
               var leading = statuses.stream().filter(RaftStatus::isLeader).count();
               var serving = statuses.stream().filter(TicketOfficeNode::isServing).count();
               return new PeerCounts((int) leading, (int) serving, reports.size());

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.PeerId;
+import io.pekkoraft.admin.Problem;
 import io.pekkoraft.javadsl.RaftGroup;
 import io.pekkoraft.tool.demo.KeyValue;
 import java.nio.file.Files;
@@ -82,12 +83,12 @@ class HealthTest {
       "a node without peers is ready only if the application has added a condition that is met")
   void condition() throws Exception {
     assertThat(await(health.ready()).problems())
-        .containsExactly("No peer is running on this node.");
+        .containsExactly(Problem.notStarted("No peer is running on this node."));
     var isWarm = new AtomicBoolean();
     health.require(
         "cache",
-        () -> isWarm.get() ? List.of() : List.of(ReadinessProblem.local("The cache is cold.")));
-    assertThat(await(health.ready()).problems()).containsExactly("The cache is cold.");
+        () -> isWarm.get() ? List.of() : List.of(Problem.notStarted("The cache is cold.")));
+    assertThat(await(health.ready()).problems()).singleElement().hasToString("The cache is cold.");
     isWarm.set(true);
     assertThat(await(health.ready()).isHealthy()).isTrue();
   }
@@ -109,7 +110,7 @@ class HealthTest {
       awaitAssert(
           () ->
               assertThat(await(checks.ready()).problems())
-                  .anyMatch(problem -> problem.contains(data + "] are gone")));
+                  .anyMatch(problem -> problem.text().contains(data + "] are gone")));
 
       Files.move(away, data);
       awaitAssert(() -> assertThat(await(checks.ready()).problems()).isEmpty());

@@ -146,7 +146,7 @@ class AdminHttpTest {
     var explanation = explained.get("peers").get(leader);
     assertThat(explanation.get("role").textValue()).isEqualTo("LEADER");
     assertThat(explanation.get("description").textValue()).startsWith(leader + " (LEADER)");
-    assertThat(explanation.get("diagnostics").isArray()).isTrue();
+    assertThat(explanation.get("problems").isArray()).isTrue();
   }
 
   @Test

@@ -10,6 +10,7 @@ import io.pekkoraft.FullTier;
 import io.pekkoraft.Marker;
 import io.pekkoraft.Notebook;
 import io.pekkoraft.PersistenceSystems;
+import io.pekkoraft.admin.Problem;
 import io.pekkoraft.internal.admin.status.ClusterMonitor;
 import io.pekkoraft.internal.common.util.ClusterClock;
 import io.pekkoraft.internal.common.util.EpochMicros;
@@ -78,7 +79,9 @@ class WrongClockTest {
   }
 
   private static List<String> clockWarnings(ActorSystem<?> node) {
-    return ClusterMonitor.get(node).freshStatus().toCompletableFuture().join().warnings().stream()
+    var status = ClusterMonitor.get(node).freshStatus().toCompletableFuture().join();
+    return status.problems(Problem.Kind.CLOCK).stream()
+        .map(Problem::description)
         .filter(it -> it.contains("clock"))
         .toList();
   }

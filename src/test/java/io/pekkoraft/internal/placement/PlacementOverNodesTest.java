@@ -15,7 +15,7 @@ import io.pekkoraft.admin.RaftEvent.PeerFailed;
 import io.pekkoraft.admin.health.Health;
 import io.pekkoraft.admin.management.RaftManagement;
 import io.pekkoraft.internal.common.files.FormatMarker;
-import io.pekkoraft.internal.group.LocalPeerStatus;
+import io.pekkoraft.internal.group.Explanations;
 import io.pekkoraft.store.javadsl.PlacementAdmin;
 import io.pekkoraft.store.javadsl.RaftStore;
 import io.pekkoraft.tool.cli.Shell;
@@ -162,7 +162,7 @@ class PlacementOverNodesTest {
     }
     var system = nodes.start(node);
     assertThatThrownBy(() -> await(nodes.init(node))).hasMessageContaining("copy of the other");
-    assertThat(await(LocalPeerStatus.ask(system, Duration.ofMinutes(1)))).isEmpty();
+    assertThat(await(Explanations.ofLocalPeers(system, Duration.ofMinutes(1)))).isEmpty();
   }
 
   @Test

@@ -102,7 +102,7 @@ class EntityCommandsTest {
             () ->
                 assertThat(ctl("status").exits(ExitCode.OK).out())
                     .startsWith("All groups are available")
-                    .containsPattern("local +up +- +9 +3")
+                    .containsPattern("local +up +- +6 +2")
                     .containsPattern("Show +[0-9.]+"));
 
     assertThat(ctl("groups", "--json").exits(ExitCode.OK).out().lines()).hasSize(3);

@@ -31,7 +31,7 @@ class StatusCommandsTest {
     // The status is larger than the output's buffers, so the write fails before the flush.
     var group =
         new ClusterStatus.Group(
-            "g".repeat(100_000), ClusterStatus.GroupState.UNAVAILABLE, false, 3, List.of());
+            "g".repeat(100_000), ClusterStatus.GroupState.UNAVAILABLE, false, 3, List.of(), false);
     var cluster =
         new ClusterStatus(
             Instant.EPOCH,

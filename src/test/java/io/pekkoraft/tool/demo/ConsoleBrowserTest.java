@@ -277,7 +277,7 @@ class ConsoleBrowserTest {
           const response = await fetchOriginal(url, options);
           if (!String(url).endsWith('raft/cluster')) return response;
           const status = await response.json();
-          status.warnings = ['No mutual TLS on n1, n2, n4: any process that reaches the port of Pekko Raft can read and delete all data.'];
+          status.problems.push({ severity: 'warning', description: 'No mutual TLS on n1, n2, n4: any process that reaches the port of Pekko Raft can read and delete all data.' });
           status.nodes[2].info.membership = 'evicted';
           status.nodes[2].info.lastEviction = { time: status.time, reason: 'its process has ended' };
           return Response.json(status);

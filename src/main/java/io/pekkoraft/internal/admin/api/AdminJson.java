@@ -23,15 +23,16 @@ import io.pekkoraft.admin.ClusterStatus;
 import io.pekkoraft.admin.GroupId;
 import io.pekkoraft.admin.NodeInfo;
 import io.pekkoraft.admin.PlacementStatus;
+import io.pekkoraft.admin.Problem;
 import io.pekkoraft.internal.common.values.ValueModule;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.function.Function;
+import java.util.stream.Stream;
 
 /**
  * Binds the records of the admin interface to JSON. Ids, terms and indexes are plain values, times
@@ -53,6 +54,7 @@ public final class AdminJson {
         .addMixIn(ClusterStatus.Node.class, StatusMixIn.class)
         .addMixIn(ClusterStatus.Group.class, StatusMixIn.class)
         .addMixIn(ClusterStatus.Traffic.class, StatusMixIn.class)
+        .addMixIn(Problem.class, StatusMixIn.class)
         .disable(MapperFeature.USE_GETTERS_AS_SETTERS)
         .disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
         .enable(DeserializationFeature.FAIL_ON_NULL_CREATOR_PROPERTIES)
@@ -93,7 +95,10 @@ public final class AdminJson {
     String summary();
 
     @JsonProperty
-    List<String> problems();
+    Problem.Severity severity();
+
+    @JsonProperty
+    String description();
 
     @JsonProperty
     int toleratedFailures();
@@ -106,9 +111,6 @@ public final class AdminJson {
 
     @JsonProperty
     boolean refusesWrites();
-
-    @JsonProperty
-    boolean isDown();
 
     @JsonProperty("medianMillis")
     Optional<Duration> median();
@@ -138,9 +140,19 @@ public final class AdminJson {
       addSerializer(GroupId.class, ToStringSerializer.instance);
       addWords(ClusterStatus.Condition.class);
       addWords(ClusterStatus.GroupState.class);
+      addWords(Problem.Severity.class);
+      add(Problem.Kind.class, String.class, AdminJson::word, Scalars::kindOf);
       addWords(PlacementStatus.State.class);
       addWords(NodeInfo.Membership.class);
       addWords(ErasureApi.State.class);
+    }
+
+    /** A newer node may report a kind that this version lacks. */
+    private static Problem.Kind kindOf(String word) {
+      return Stream.of(Problem.Kind.values())
+          .filter(kind -> word(kind).equals(word))
+          .findAny()
+          .orElse(Problem.Kind.UNKNOWN);
     }
 
     private <E extends Enum<E>> void addWords(Class<E> type) {

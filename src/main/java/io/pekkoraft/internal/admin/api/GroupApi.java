@@ -4,15 +4,13 @@ import static com.fasterxml.jackson.annotation.JsonInclude.Include.NON_ABSENT;
 
 import com.fasterxml.jackson.annotation.JsonCreator;
 import com.fasterxml.jackson.annotation.JsonInclude;
-import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import com.fasterxml.jackson.annotation.JsonValue;
-import com.fasterxml.jackson.databind.JsonNode;
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.Term;
-import io.pekkoraft.admin.Diagnostic;
 import io.pekkoraft.admin.Explanation;
 import io.pekkoraft.admin.LogPosition;
+import io.pekkoraft.admin.Problem;
 import io.pekkoraft.admin.RaftStatus;
 import io.pekkoraft.admin.VersionedConfiguration;
 import java.util.List;
@@ -113,7 +111,7 @@ public interface GroupApi {
   }
 
   /**
-   * @param progressing whether a leader reports no obstacle
+   * @param progressing whether a leader reports no error
    */
   record GroupExplanation(
       boolean progressing, String group, SortedMap<PeerId, PeerExplanation> peers) {
@@ -128,25 +126,16 @@ public interface GroupApi {
     }
   }
 
-  /**
-   * @param diagnostics stay JSON, because a newer node may send types that the reader lacks
-   */
   record PeerExplanation(
       Optional<RaftStatus.Role> role,
       Term term,
       boolean progressing,
       String description,
-      List<JsonNode> diagnostics) {
-    private record Described(String type, String description, @JsonUnwrapped Diagnostic fields) {}
-
+      List<Problem> problems) {
     static PeerExplanation of(Explanation peer) {
-      var diagnostics =
-          peer.diagnostics().stream()
-              .map(each -> new Described(each.getClass().getSimpleName(), each.description(), each))
-              .map(AdminJson::tree)
-              .toList();
+      var term = peer.status().map(RaftStatus::term).orElse(Term.ZERO);
       return new PeerExplanation(
-          peer.role(), peer.term(), peer.isProgressing(), peer.description(), diagnostics);
+          peer.role(), term, peer.isProgressing(), peer.description(), peer.problems());
     }
   }
 }

@@ -4,7 +4,7 @@ import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Tags;
 import io.pekkoraft.admin.ClusterStatus;
 import io.pekkoraft.admin.ClusterStatus.GroupState;
-import io.pekkoraft.admin.PlacementStatus.State;
+import io.pekkoraft.admin.Problem;
 import io.pekkoraft.admin.backup.ArchiveStatus;
 import io.pekkoraft.internal.admin.erasure.Erasure;
 import io.pekkoraft.internal.admin.metrics.Gauges.Row;
@@ -42,15 +42,11 @@ final class ClusterGauges {
                         state.name().toLowerCase(Locale.ROOT),
                         status.groups().stream().filter(group -> group.state() == state).count()))
             .toList());
-    var up =
-        status.nodes().stream()
-            .filter(node -> node.state() == State.UP || !node.isDown() && node.replicas() > 0);
+    var up = status.nodes().stream().filter(ClusterStatus.Node::isUp);
+    var down = status.nodes().stream().filter(ClusterStatus.Node::down);
     setRows(
-        RaftMeter.CLUSTER_NODES,
-        List.of(inState("up", up.count()), inState("down", status.downNodes().size())));
-    set(
-        RaftMeter.CLUSTER_SPLIT,
-        Optional.of(status.condition() == ClusterStatus.Condition.SPLIT ? 1 : 0));
+        RaftMeter.CLUSTER_NODES, List.of(inState("up", up.count()), inState("down", down.count())));
+    set(RaftMeter.CLUSTER_SPLIT, Optional.of(status.problems(Problem.Kind.CLUSTER_SPLIT).size()));
     set(RaftMeter.CLUSTER_MOVES, Optional.of(status.moves().size()));
     set(RaftMeter.CLUSTER_TOLERATED_FAILURES, Optional.of(status.toleratedFailures()));
     set(

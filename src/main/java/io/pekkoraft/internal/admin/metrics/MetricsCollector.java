@@ -2,7 +2,8 @@ package io.pekkoraft.internal.admin.metrics;
 
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Tags;
-import io.pekkoraft.admin.ClusterStatus;
+import io.pekkoraft.admin.Explanation;
+import io.pekkoraft.admin.Problem;
 import io.pekkoraft.admin.RaftEvent;
 import io.pekkoraft.admin.RaftEvent.RoleChanged;
 import io.pekkoraft.admin.RaftEvent.SnapshotInstalled;
@@ -14,7 +15,7 @@ import io.pekkoraft.internal.admin.metrics.Gauges.Row;
 import io.pekkoraft.internal.admin.status.ClusterMonitor;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
 import io.pekkoraft.internal.downing.Downing;
-import io.pekkoraft.internal.group.LocalPeerStatus;
+import io.pekkoraft.internal.group.Explanations;
 import io.pekkoraft.internal.group.PeerRegistry;
 import java.time.Duration;
 import java.util.Arrays;
@@ -22,16 +23,19 @@ import java.util.EnumMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.function.ToLongFunction;
 import java.util.stream.Stream;
+import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.eventstream.EventStream;
 import org.apache.pekko.actor.typed.javadsl.ActorContext;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
-import org.jspecify.annotations.Nullable;
 
 /**
  * An actor that counts the warnings and snapshots of the peers on this node, and polls their status
@@ -39,6 +43,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class MetricsCollector {
   private final ActorContext<Message> context;
+  private final ActorSystem<?> system;
   private final TimerScheduler<Message> timers;
   private final MeterRegistration meterRegistration;
   private final Duration interval;
@@ -53,17 +58,14 @@ final class MetricsCollector {
 
   private record EventPublished(RaftEvent event) implements Message {}
 
-  private record Poll() implements Message {}
+  /**
+   * Each poll has a loop of its own, because one may wait for other nodes or for the disk.
+   *
+   * @param request returns the update of the gauges, which this actor runs
+   */
+  private record Poll(Supplier<CompletionStage<Runnable>> request) implements Message {}
 
-  private record Polled(List<LocalPeerStatus.PeerReport> reports) implements Message {}
-
-  private record PollCluster() implements Message {}
-
-  private record ClusterPolled(@Nullable ClusterStatus status) implements Message {}
-
-  private record PollExpiry() implements Message {}
-
-  private record ExpiryPolled(double epochSeconds) implements Message {}
+  private record Polled(Poll poll, Optional<Runnable> update) implements Message {}
 
   private MetricsCollector(
       ActorContext<Message> context,
@@ -71,12 +73,13 @@ final class MetricsCollector {
       MeterRegistration meterRegistration,
       Duration interval) {
     this.context = context;
+    this.system = context.getSystem();
     this.timers = timers;
     this.meterRegistration = meterRegistration;
     this.interval = interval;
     this.gauges = new PeerStatusGauges(meterRegistration.registry(), meterRegistration::admit);
     this.clusterGauges = new ClusterGauges(meterRegistration.registry());
-    this.certificateExpiry = new CertificateExpiry(context.getSystem());
+    this.certificateExpiry = new CertificateExpiry(system);
     this.expiryGauge = RaftMeter.CERTIFICATE_EXPIRY.gauges(meterRegistration.registry());
     this.maxLeaderChanges = RaftMeter.LEADER_CHANGES_MAX.gauges(meterRegistration.registry());
   }
@@ -91,23 +94,18 @@ final class MetricsCollector {
   }
 
   private Behavior<Message> collecting() {
-    context
-        .getSystem()
+    system
         .eventStream()
         .tell(
             new EventStream.Subscribe<>(
                 RaftEvent.class, context.messageAdapter(RaftEvent.class, EventPublished::new)));
-    context.getSelf().tell(new Poll());
-    context.getSelf().tell(new PollCluster());
-    context.getSelf().tell(new PollExpiry());
+    context.getSelf().tell(new Poll(this::pollPeers));
+    context.getSelf().tell(new Poll(this::pollCluster));
+    context.getSelf().tell(new Poll(this::pollExpiry));
     return Behaviors.receive(Message.class)
         .onMessage(EventPublished.class, eventPublished -> count(eventPublished.event()))
-        .onMessage(Poll.class, poll -> poll())
-        .onMessage(Polled.class, polled -> update(polled.reports()))
-        .onMessage(PollCluster.class, poll -> pollCluster())
-        .onMessage(ClusterPolled.class, polled -> updateCluster(polled.status()))
-        .onMessage(PollExpiry.class, poll -> pollExpiry())
-        .onMessage(ExpiryPolled.class, polled -> updateExpiry(polled.epochSeconds()))
+        .onMessage(Poll.class, this::poll)
+        .onMessage(Polled.class, this::update)
         .build();
   }
 
@@ -133,62 +131,55 @@ final class MetricsCollector {
     RaftMeter.SNAPSHOTS_SIZE.counter(meterRegistration.registry(), tags).increment(bytes);
   }
 
-  /**
-   * Asks the peers for their status. The next poll is scheduled only when the current poll has
-   * ended, so that polls can't accumulate.
-   */
-  private Behavior<Message> poll() {
-    if (!PeerRegistry.isUsed(context.getSystem())) {
-      // Asking would create the registry, which fails while the actor system terminates.
-      return update(List.of());
-    }
+  private Behavior<Message> poll(Poll poll) {
     context.pipeToSelf(
-        LocalPeerStatus.ask(context.getSystem(), interval),
-        (reports, failure) -> new Polled(failure == null ? reports : List.of()));
+        poll.request().get(), (update, failure) -> new Polled(poll, Optional.ofNullable(update)));
     return Behaviors.same();
   }
 
-  private Behavior<Message> update(List<LocalPeerStatus.PeerReport> reports) {
-    gauges.update(reports);
-    clusterGauges.update(Downing.get(context.getSystem()));
-    clusterGauges.update(Erasure.get(context.getSystem()));
-    maxLeaderChanges.set(leaderChanges.max(System.nanoTime()));
-    timers.startSingleTimer(new Poll(), interval);
+  /** The next poll is scheduled only when this one has ended, so that polls can't accumulate. */
+  private Behavior<Message> update(Polled polled) {
+    polled.update().ifPresent(Runnable::run);
+    timers.startSingleTimer(polled.poll(), interval);
     return Behaviors.same();
   }
 
-  /** A poll of its own, because it waits for other nodes. */
-  private Behavior<Message> pollCluster() {
-    if (!PeerRegistry.isUsed(context.getSystem())) {
-      return updateCluster(null);
+  private CompletionStage<Runnable> pollPeers() {
+    // Asking would create the registry, which fails while the actor system terminates.
+    CompletionStage<List<Explanation>> answers =
+        PeerRegistry.isUsed(system)
+            ? Explanations.ofLocalPeers(system, interval)
+            : CompletableFuture.completedStage(List.of());
+    return answers.thenApply(
+        peers ->
+            () -> {
+              gauges.update(peers);
+              clusterGauges.update(Downing.get(system));
+              clusterGauges.update(Erasure.get(system));
+              maxLeaderChanges.set(leaderChanges.max(System.nanoTime()));
+            });
+  }
+
+  private CompletionStage<Runnable> pollCluster() {
+    if (!PeerRegistry.isUsed(system)) {
+      return CompletableFuture.completedStage(() -> {});
     }
-    context.pipeToSelf(
-        ClusterMonitor.get(context.getSystem()).status(),
-        (status, failure) -> new ClusterPolled(status));
-    return Behaviors.same();
+    var monitor = ClusterMonitor.get(system);
+    return monitor
+        .status()
+        .thenApply(
+            status ->
+                () -> {
+                  clusterGauges.update(status);
+                  clusterGauges.updateClock(monitor.clock());
+                });
   }
 
-  private Behavior<Message> updateCluster(@Nullable ClusterStatus status) {
-    if (status != null) {
-      clusterGauges.update(status);
-      clusterGauges.updateClock(ClusterMonitor.get(context.getSystem()).clock());
-    }
-    timers.startSingleTimer(new PollCluster(), interval);
-    return Behaviors.same();
-  }
-
-  private Behavior<Message> pollExpiry() {
-    context.pipeToSelf(
-        CompletableFuture.supplyAsync(
-            certificateExpiry::epochSeconds, RaftDispatchers.blocking(context.getSystem())),
-        (seconds, failure) -> new ExpiryPolled(failure == null ? seconds : Double.NaN));
-    return Behaviors.same();
-  }
-
-  private Behavior<Message> updateExpiry(double epochSeconds) {
-    expiryGauge.set(epochSeconds);
-    timers.startSingleTimer(new PollExpiry(), interval);
-    return Behaviors.same();
+  private CompletionStage<Runnable> pollExpiry() {
+    return CompletableFuture.supplyAsync(
+            certificateExpiry::epochSeconds, RaftDispatchers.blocking(system))
+        .exceptionally(unreadable -> Double.NaN)
+        .thenApply(seconds -> () -> expiryGauge.set(seconds));
   }
 
   /**
@@ -225,11 +216,11 @@ final class MetricsCollector {
       VALUES.keySet().forEach(meter -> gauges.put(meter, meter.gauges(registry)));
     }
 
-    void update(List<LocalPeerStatus.PeerReport> reports) {
+    void update(List<Explanation> reports) {
       var statuses = reports.stream().flatMap(report -> report.status().stream()).toList();
       peers.set(Arrays.stream(Role.values()).map(role -> peersInRole(role, statuses)).toList());
-      var damagedCount = statuses.stream().filter(status -> status.dataLoss().isPresent()).count();
-      damaged.set(damagedCount);
+      var problems = reports.stream().flatMap(report -> report.problems().stream());
+      damaged.set(problems.filter(it -> it.kind() == Problem.Kind.DATA_LOST).count());
       var lags =
           statuses.stream()
               .flatMap(

@@ -1,7 +1,9 @@
 package io.pekkoraft.internal.admin.status;
 
+import io.pekkoraft.admin.Problem;
 import io.pekkoraft.internal.common.util.ClusterClock;
 import java.time.Duration;
+import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 
@@ -39,6 +41,10 @@ public record ClockStatus(Fault fault, long skewMillis, boolean isCertain) {
 
   private static boolean isLarge(long skewMillis) {
     return Math.abs(skewMillis) > ClusterClock.MAX_SKEW.toMillis();
+  }
+
+  public Optional<Problem> problem(String node) {
+    return warning(node).map(text -> Problem.of(Problem.Kind.CLOCK, text).withNodes(List.of(node)));
   }
 
   public Optional<String> warning(String node) {

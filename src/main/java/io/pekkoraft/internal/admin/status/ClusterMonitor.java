@@ -7,7 +7,7 @@ import io.pekkoraft.internal.common.util.ClusterClock;
 import io.pekkoraft.internal.common.util.ExtensionKey;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
 import io.pekkoraft.internal.group.EntityTraffic;
-import io.pekkoraft.internal.group.LocalPeerStatus;
+import io.pekkoraft.internal.group.Explanations;
 import io.pekkoraft.internal.placement.cluster.NodeRoster;
 import io.pekkoraft.internal.transport.node.RaftNode;
 import java.time.Duration;
@@ -84,7 +84,7 @@ public final class ClusterMonitor implements Extension {
   /** The names of the groups in the {@link #status}, without asking them. */
   public List<String> groupNames() {
     var names = new ArrayList<>(placedGroups());
-    var others = LocalPeerStatus.groups(system);
+    var others = Explanations.localGroups(system);
     names.forEach(others::remove);
     names.addAll(others);
     return names;

@@ -1,6 +1,6 @@
 package io.pekkoraft.internal.admin.status;
 
-import io.pekkoraft.admin.health.ReadinessProblem;
+import io.pekkoraft.admin.Problem;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
 import java.time.Duration;
 import java.util.List;
@@ -56,11 +56,11 @@ public final class RolloutLatch {
             });
   }
 
-  public List<ReadinessProblem> problems() {
+  public List<Problem> problems() {
     return reason.stream()
         .map(
             text ->
-                ReadinessProblem.external(
+                Problem.notReady(
                     "This node has a new data directory, so it is ready only when another node may"
                         + " stop. "
                         + text))

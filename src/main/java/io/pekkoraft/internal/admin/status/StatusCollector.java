@@ -7,26 +7,29 @@ import io.pekkoraft.admin.ClusterStatus;
 import io.pekkoraft.admin.ClusterStatus.Group;
 import io.pekkoraft.admin.ClusterStatus.Node;
 import io.pekkoraft.admin.ClusterStatus.Replica;
+import io.pekkoraft.admin.Explanation;
 import io.pekkoraft.admin.NodeInfo;
 import io.pekkoraft.admin.PlacementStatus;
 import io.pekkoraft.admin.PlacementStatus.DataDir;
 import io.pekkoraft.admin.PlacementStatus.State;
-import io.pekkoraft.admin.RaftStatus;
+import io.pekkoraft.admin.Problem;
 import io.pekkoraft.admin.ReaderLag;
 import io.pekkoraft.internal.admin.archive.ArchiveNode;
 import io.pekkoraft.internal.admin.backup.BackupNode;
 import io.pekkoraft.internal.admin.status.ClusterMonitor.Placed;
 import io.pekkoraft.internal.common.util.ClusterClock;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
+import io.pekkoraft.internal.group.Explanations;
 import io.pekkoraft.internal.group.GroupPeers;
+import io.pekkoraft.internal.group.PeerRegistry;
 import io.pekkoraft.internal.placement.cluster.NodeRoster;
+import io.pekkoraft.internal.placement.plan.PlacementTable;
 import io.pekkoraft.internal.transport.node.RaftNode;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
@@ -64,7 +67,8 @@ final class StatusCollector {
 
   private final Map<Address, String> names = new HashMap<>();
 
-  private record Asked(String group, List<PeerId> peers, Map<PeerId, RaftStatus> answers) {}
+  private record Asked(
+      String group, List<PeerId> peers, CompletableFuture<List<Explanation>> answers) {}
 
   /**
    * @param address empty if no process of the node is known
@@ -93,26 +97,22 @@ final class StatusCollector {
             .flatMap(it -> it.placement().get())
             .map(it -> it.thenApply(Optional::of).toCompletableFuture())
             .orElse(completedFuture(Optional.empty()));
-    return CompletableFuture.allOf(requests.toArray(CompletableFuture<?>[]::new))
-        .exceptionally(noAnswer -> null)
-        .completeOnTimeout(null, TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
+    var usagesKnown =
+        CompletableFuture.allOf(requests.toArray(CompletableFuture<?>[]::new))
+            .exceptionally(noAnswer -> null)
+            .completeOnTimeout(null, TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
+    return CompletableFuture.allOf(
+            asked.stream().map(Asked::answers).toArray(CompletableFuture<?>[]::new))
+        .thenCompose(done -> usagesKnown)
         .thenCombineAsync(
             placement, (done, known) -> combine(known), RaftDispatchers.clients(system));
   }
 
   private void askPeers(String name) {
-    var group = new GroupPeers(system, name, new TreeSet<>());
-    var request = new Asked(name, group.all(), new ConcurrentHashMap<>());
-    asked.add(request);
-    for (var peer : request.peers()) {
-      if (addressOf(name, peer).filter(this::isReachable).isPresent()) {
-        requests.add(
-            group
-                .status(peer, TIMEOUT)
-                .thenAccept(answer -> answer.ifPresent(it -> request.answers().put(peer, it)))
-                .toCompletableFuture());
-      }
-    }
+    var peers = new GroupPeers(system, name, new TreeSet<>()).all();
+    asked.add(
+        new Asked(
+            name, peers, Explanations.of(system, name, peers, TIMEOUT).toCompletableFuture()));
   }
 
   private void askNodes() {
@@ -158,23 +158,44 @@ final class StatusCollector {
     if (placement.isPresent()) {
       roster.forEach(this::locateWithoutDataDir);
     }
-    var groups = asked.stream().map(request -> group(request, dataDirs)).toList();
-    var replicas = groups.stream().flatMap(group -> group.replicas().stream()).toList();
+    var moves = placement.map(PlacementStatus::moves).orElse(List.of());
+    var groups = new ArrayList<Group>();
+    var ofPeers = new ArrayList<Problem>();
+    for (var request : asked) {
+      var rules = rules(request, dataDirs);
+      var group = rules.group(placedReplicas(request.group()));
+      groups.add(group);
+      rules.problems().filter(it -> !isInTransit(it, group, moves)).forEach(ofPeers::add);
+    }
+    groups.forEach(group -> group.replicas().forEach(replica -> locate(group.name(), replica)));
+    var nodes =
+        locations.entrySet().stream().map(it -> node(it.getKey(), it.getValue(), groups)).toList();
     var ownName = names.getOrDefault(self, configuredName());
+    var archive = ArchiveNode.get(system).status();
+    var hasJustStarted = transport.filter(RaftNode::hasJustStarted).isPresent();
+    var problems = new ArrayList<>(ClusterDiagnosis.of(nodes, groups, ofPeers, hasJustStarted));
+    warnings(ownName).forEach(problems::add);
+    archive.stream().flatMap(ClusterDiagnosis::ofArchive).forEach(problems::add);
     return new ClusterStatus(
         ClusterClock.get(system).read().instant(),
         ownName,
-        locations.entrySet().stream()
-            .map(it -> node(it.getKey(), it.getValue(), replicas))
-            .toList(),
+        nodes,
         groups,
-        placement.map(PlacementStatus::moves).orElse(List.of()),
+        moves,
         placement.filter(PlacementStatus::paused).isPresent(),
         TrafficWindow.sum(usages.values().stream().map(NodeUsage::traffic).toList()),
         readers(ownName),
         BackupNode.get(system).last(),
-        ArchiveNode.get(system).status(),
-        Stream.concat(warnings().stream(), clockWarnings(ownName)).toList());
+        archive,
+        problems);
+  }
+
+  /** A replica that a move adds or removes is expected to lack data, or to be stopped. */
+  private static boolean isInTransit(
+      Problem problem, Group group, List<PlacementStatus.Move> moves) {
+    var peer = problem.peer().orElseThrow().value();
+    return moves.stream().anyMatch(move -> move.group().equals(group.name()))
+        && group.replicas().stream().noneMatch(voter -> voter.peer().equals(peer));
   }
 
   private List<ReaderLag> readers(String ownName) {
@@ -188,37 +209,18 @@ final class StatusCollector {
     return readers;
   }
 
-  private Stream<String> clockWarnings(String ownName) {
-    return usages.entrySet().stream()
-        .flatMap(
-            usage ->
-                usage
-                    .getValue()
-                    .clock()
-                    .flatMap(it -> it.warning(nameOf(usage.getKey(), ownName)))
-                    .stream())
-        .sorted();
+  private Stream<Problem> warnings(String ownName) {
+    var byName = new TreeMap<String, NodeUsage>();
+    usages.forEach((node, usage) -> byName.put(nameOf(node, ownName), usage));
+    var open = byName.keySet().stream().filter(name -> byName.get(name).openToAnyone()).toList();
+    var clocks =
+        byName.keySet().stream()
+            .flatMap(name -> byName.get(name).clock().flatMap(it -> it.problem(name)).stream());
+    return Stream.concat(ClusterDiagnosis.ofOpenPorts(open), clocks);
   }
 
   private String nameOf(Address node, String ownName) {
     return node.equals(self) ? ownName : names.getOrDefault(node, node.hostPort());
-  }
-
-  private List<String> warnings() {
-    var open =
-        usages.keySet().stream()
-            .filter(node -> usages.get(node).openToAnyone())
-            .map(node -> names.getOrDefault(node, node.hostPort()))
-            .sorted()
-            .toList();
-    return open.isEmpty()
-        ? List.of()
-        : List.of(
-            String.format(
-                Locale.ROOT,
-                "No mutual TLS on %s: any process that reaches the port of Pekko Raft can read and"
-                    + " delete all data. Turn on mutual TLS for Artery.",
-                String.join(", ", open)));
   }
 
   private void locate(DataDir dataDir) {
@@ -234,35 +236,39 @@ final class StatusCollector {
     }
   }
 
-  private Group group(Asked request, Map<String, DataDir> dataDirs) {
-    var isPlaced = placedGroups.contains(request.group());
-    return GroupRules.group(
-        request.group(),
-        request.peers(),
-        Map.copyOf(request.answers()),
-        isPlaced ? OptionalInt.of(placed.orElseThrow().replicas().getAsInt()) : OptionalInt.empty(),
+  /** Only a voter makes its node one that the cluster counts on. */
+  private void locate(String group, Replica voter) {
+    locations.putIfAbsent(
+        voter.node(), new Location(addressOf(group, PeerId.of(voter.peer())), Optional.empty()));
+  }
+
+  private GroupRules rules(Asked request, Map<String, DataDir> dataDirs) {
+    var group = request.group();
+    return new GroupRules(
+        group,
+        PeerRegistry.get(system).groupIdOf(group),
+        request.answers().join(),
         peer ->
-            isPlaced && dataDirs.containsKey(peer.value())
+            placedGroups.contains(group) && dataDirs.containsKey(peer.value())
                 ? dataDirs.get(peer.value()).node()
-                : nameOfNode(request.group(), peer));
+                : nameOfNode(group, peer));
+  }
+
+  private OptionalInt placedReplicas(String group) {
+    return placedGroups.contains(group)
+        ? OptionalInt.of(placed.orElseThrow().replicas().getAsInt())
+        : OptionalInt.empty();
   }
 
   /** Names a node without a data directory after its peer, unless it is the only node. */
   private String nameOfNode(String group, PeerId peer) {
-    var address = addressOf(group, peer);
-    var name =
-        address
-            .map(
-                known ->
-                    names.computeIfAbsent(
-                        known,
-                        unnamed ->
-                            transport.filter(node -> !node.peersOf(group).isEmpty()).isPresent()
-                                ? peer.value()
-                                : configuredName()))
-            .orElse(peer.value());
-    locations.putIfAbsent(name, new Location(address, Optional.empty()));
-    return name;
+    var hasLocator = transport.filter(node -> !node.peersOf(group).isEmpty()).isPresent();
+    return addressOf(group, peer)
+        .map(
+            known ->
+                names.computeIfAbsent(
+                    known, unnamed -> hasLocator ? peer.value() : configuredName()))
+        .orElse(peer.value());
   }
 
   private String configuredName() {
@@ -272,8 +278,11 @@ final class StatusCollector {
         : name;
   }
 
-  private Node node(String name, Location location, List<Replica> allReplicas) {
-    var replicas = allReplicas.stream().filter(replica -> replica.node().equals(name)).toList();
+  private Node node(String name, Location location, List<Group> groups) {
+    var hasReplicas = !replicasOn(name, groups.stream()).isEmpty();
+    // As in the placement's status, which balances only the event groups.
+    var counted =
+        replicasOn(name, groups.stream().filter(it -> !it.name().equals(PlacementTable.GROUP)));
     var isUp = location.address().filter(this::isReachable).isPresent();
     var info = Optional.ofNullable(roster.get(name)).map(NodeRoster.Entry::info);
     // The placement learns a moment later than the transport that a node is down.
@@ -284,17 +293,25 @@ final class StatusCollector {
             .filter(it -> isUp || it != State.UP && it != State.DRAINING)
             .or(
                 () ->
-                    info.filter(it -> location.dataDir().isEmpty() && replicas.isEmpty())
+                    info.filter(it -> location.dataDir().isEmpty() && !hasReplicas)
                         .map(StatusCollector::stateWithoutReplicas))
             .orElse(isUp ? State.UP : State.DOWN);
     return new Node(
         name,
         state,
+        state == State.DOWN || state == State.LOST && hasReplicas,
         location.dataDir().flatMap(DataDir::zone),
-        replicas.size(),
-        (int) replicas.stream().filter(Replica::leader).count(),
+        counted.size(),
+        (int) counted.stream().filter(Replica::leader).count(),
         location.address().map(usages::get).flatMap(NodeUsage::disk),
         info);
+  }
+
+  private static List<Replica> replicasOn(String node, Stream<Group> groups) {
+    return groups
+        .flatMap(group -> group.replicas().stream())
+        .filter(it -> it.node().equals(node))
+        .toList();
   }
 
   /** The cluster counts on such a node only while it is a member. */

@@ -4,6 +4,9 @@ import io.pekkoraft.admin.ClusterStatus;
 import io.pekkoraft.admin.ClusterStatus.Group;
 import io.pekkoraft.admin.ClusterStatus.GroupState;
 import io.pekkoraft.admin.ClusterStatus.Replica;
+import io.pekkoraft.admin.Problem;
+import io.pekkoraft.admin.Problem.Kind;
+import io.pekkoraft.internal.raft.rules.diagnosis.SameProblems;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Collectors;
@@ -23,17 +26,14 @@ public final class StopRules {
       return Optional.of("Node " + cluster.self() + " does not know the groups yet.");
     }
     var damage =
-        cluster.nodes().stream()
-            .filter(it -> it.name().equals(node))
-            .flatMap(it -> it.disk().stream())
-            .flatMap(disk -> disk.damage().stream())
-            .toList();
-    if (!damage.isEmpty()) {
-      return Optional.of("It has damaged data. " + String.join(" ", damage));
+        cluster.problems(Kind.DATA_DAMAGED).stream()
+            .filter(it -> it.nodes().contains(node))
+            .findFirst();
+    if (damage.isPresent()) {
+      return damage.map(Problem::description);
     }
     var needing = cluster.groups().stream().filter(group -> needs(group, node)).toList();
-    return needing.isEmpty()
-            || cluster.downNodes().stream().anyMatch(down -> down.name().equals(node))
+    return needing.isEmpty() || downNodes(cluster).anyMatch(node::equals)
         ? Optional.empty()
         : Optional.of("Without " + node + ", " + describe(cluster, needing));
   }
@@ -65,6 +65,11 @@ public final class StopRules {
         .map(move -> "A replica of " + move.group() + " is still being replaced.");
   }
 
+  /** None while the reporting node has just started, because a silent node may be running. */
+  private static Stream<String> downNodes(ClusterStatus cluster) {
+    return cluster.problems(Kind.NODES_DOWN).stream().flatMap(problem -> problem.nodes().stream());
+  }
+
   private static boolean needs(Group group, String node) {
     var remaining = healthyNodes(group).filter(other -> !other.equals(node)).count();
     return group.replicas().stream().anyMatch(replica -> replica.node().equals(node))
@@ -78,24 +83,13 @@ public final class StopRules {
   }
 
   private static String describe(ClusterStatus cluster, List<Group> groups) {
-    var causes =
+    var problems =
         groups.stream()
             .flatMap(group -> group.replicas().stream())
-            .flatMap(
-                replica ->
-                    replica
-                        .problem()
-                        .map(
-                            problem ->
-                                " Peer "
-                                    + replica.peer()
-                                    + " of "
-                                    + replica.node()
-                                    + " "
-                                    + problem
-                                    + ".")
-                        .stream())
-            .distinct()
+            .flatMap(replica -> replica.problem().stream());
+    var causes =
+        SameProblems.merge(problems).stream()
+            .map(it -> " " + it.description())
             .collect(Collectors.joining());
     return groups.size()
         + " of "
@@ -109,7 +103,7 @@ public final class StopRules {
       return " Moves are paused: run `pekko-raft ctl placement resume`.";
     }
     var replaced = cluster.moves().stream().flatMap(move -> move.from().stream()).toList();
-    return cluster.downNodes().stream().allMatch(down -> replaced.contains(down.name()))
+    return downNodes(cluster).allMatch(replaced::contains)
         ? " `pekko-raft ctl placement` shows the progress."
         : " Start the nodes that are down, or give them up with `pekko-raft ctl declare-lost`.";
   }

@@ -1,11 +1,20 @@
 package io.pekkoraft.internal.common.util;
 
+import java.util.List;
+
 /**
  * Escapes untrusted text for log lines and terminals. An id, a header or an exception message may
  * contain control characters, which could forge log lines or control a terminal.
  */
 public final class PrintableText {
   private PrintableText() {}
+
+  /** Names up to three groups, and of more only the first. */
+  public static String groups(List<String> names) {
+    return names.size() <= 3
+        ? String.join(", ", names)
+        : names.get(0) + " and " + (names.size() - 1) + " other groups";
+  }
 
   /**
    * Returns the text as one line. Control characters, line separators, bidirectional controls and

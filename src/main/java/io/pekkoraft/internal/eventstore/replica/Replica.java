@@ -1,8 +1,8 @@
 package io.pekkoraft.internal.eventstore.replica;
 
 import io.pekkoraft.PeerId;
-import io.pekkoraft.admin.Diagnostic;
 import io.pekkoraft.internal.eventstore.Workload;
+import io.pekkoraft.internal.raft.rules.diagnosis.Diagnosis;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -133,13 +133,8 @@ final class Replica implements ReplicaStore {
     return attachment
         .map(ReplicaBinding::fullVoters)
         .filter(full -> !full.isEmpty())
-        .map(
-            full ->
-                "Replica "
-                    + name
-                    + " "
-                    + new Diagnostic.WritesRefused(PeerId.sorted(full)).description()
-                    + ".");
+        .map(full -> Diagnosis.writesRefused(PeerId.sorted(full)))
+        .map(problem -> "Replica " + name + " " + problem.description());
   }
 
   @Override

@@ -1,10 +1,10 @@
 package io.pekkoraft.internal.placement.node;
 
 import io.pekkoraft.admin.GroupCountMismatchException;
+import io.pekkoraft.admin.Problem;
 import io.pekkoraft.admin.RaftEvent.PeerFailed;
 import io.pekkoraft.admin.RaftEvent.RoleChanged;
 import io.pekkoraft.admin.RaftStatus;
-import io.pekkoraft.admin.health.ReadinessProblem;
 import io.pekkoraft.internal.common.util.Ask;
 import io.pekkoraft.internal.common.util.ClusterClock;
 import io.pekkoraft.internal.common.util.FormatVersions;
@@ -331,7 +331,7 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
     isOpen = false;
     setup.ownDataDir().ifPresent(OwnDataDir::stopPeers);
     setLeadership(PlacementTable.GROUP, false);
-    view.setProblem(Optional.of(ReadinessProblem.local(reason.getMessage())));
+    view.setProblem(Optional.of(Problem.notStarted(reason.getMessage())));
     view.refused().complete(reason);
     log.log(
         Topic.DATA_DIR_STATE,
@@ -340,7 +340,7 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
   }
 
   private void reportWaiting(String reason) {
-    view.setProblem(Optional.of(ReadinessProblem.external(reason)));
+    view.setProblem(Optional.of(Problem.notReady(reason)));
     log.log(Topic.DATA_DIR_STATE, Level.INFO, reason);
   }
 

@@ -1,7 +1,7 @@
 package io.pekkoraft.internal.placement.node;
 
 import io.pekkoraft.PeerId;
-import io.pekkoraft.admin.health.ReadinessProblem;
+import io.pekkoraft.admin.Problem;
 import io.pekkoraft.internal.placement.cluster.NodeRoster;
 import io.pekkoraft.internal.placement.gossip.NodeDirectory;
 import io.pekkoraft.internal.placement.gossip.NodeReport;
@@ -32,8 +32,8 @@ public final class PlacementView implements PeerLocator {
   private volatile Optional<NodeDirectory> directory = Optional.empty();
   private volatile Map<String, NodeRoster.Entry> roster = Map.of();
   private volatile Optional<Integer> ownDataDir = Optional.empty();
-  private volatile Optional<ReadinessProblem> problem =
-      Optional.of(ReadinessProblem.external("The placement of the event groups is not known yet."));
+  private volatile Optional<Problem> problem =
+      Optional.of(Problem.notReady("The placement of the event groups is not known yet."));
 
   private final CompletableFuture<Done> placed = new CompletableFuture<>();
   private final CompletableFuture<Done> opened = new CompletableFuture<>();
@@ -114,11 +114,11 @@ public final class PlacementView implements PeerLocator {
   /**
    * @param newProblem why this node can't use the groups; empty when it can
    */
-  void setProblem(Optional<ReadinessProblem> newProblem) {
+  void setProblem(Optional<Problem> newProblem) {
     problem = newProblem;
   }
 
-  public Optional<ReadinessProblem> problem() {
+  public Optional<Problem> problem() {
     return problem;
   }
 

@@ -1,7 +1,7 @@
 package io.pekkoraft.internal.raft.peer;
 
 import io.pekkoraft.LogIndex;
-import io.pekkoraft.admin.Diagnostic;
+import io.pekkoraft.admin.Problem;
 import io.pekkoraft.admin.RaftEvent;
 import io.pekkoraft.internal.raft.protocol.SelfMessage.RetryApply;
 import io.pekkoraft.internal.raft.rules.apply.Applier;
@@ -111,8 +111,16 @@ public final class ApplyRetry {
     return Duration.ofNanos(context.nanoTime() - failingSinceNanos);
   }
 
-  public Optional<Diagnostic> diagnostic() {
+  public Optional<Problem> problem() {
     return failedEntry.map(
-        entry -> new Diagnostic.ApplyFailing(entry.index(), entry.reason(), failingFor()));
+        entry ->
+            Problem.of(
+                Problem.Kind.APPLY_FAILING,
+                "has not been able to apply the entry at index "
+                    + entry.index()
+                    + " for "
+                    + failingFor().toMillis()
+                    + " ms, and applies nothing after it: "
+                    + entry.reason()));
   }
 }

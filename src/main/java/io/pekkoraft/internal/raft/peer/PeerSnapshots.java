@@ -2,8 +2,8 @@ package io.pekkoraft.internal.raft.peer;
 
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.RaftException.ChangeRefused;
-import io.pekkoraft.admin.Diagnostic;
 import io.pekkoraft.admin.LogPosition;
+import io.pekkoraft.admin.Problem;
 import io.pekkoraft.admin.RaftEvent;
 import io.pekkoraft.internal.common.settings.SnapshotPolicy.AppliedEntries;
 import io.pekkoraft.internal.raft.persistence.PeerEventWriter;
@@ -68,7 +68,7 @@ public final class PeerSnapshots {
   private Optional<Long> failedAtNanos = Optional.empty();
 
   /** The failure of the last attempt; empty if it succeeded. */
-  private Optional<Diagnostic> failure = Optional.empty();
+  private Optional<Problem> failure = Optional.empty();
 
   /**
    * The number of the last peer event that changed the snapshot in effect; 0 if no superseded
@@ -101,7 +101,7 @@ public final class PeerSnapshots {
     return workers;
   }
 
-  public Optional<Diagnostic> failure() {
+  public Optional<Problem> failure() {
     return failure;
   }
 
@@ -258,7 +258,8 @@ public final class PeerSnapshots {
       requester.ifPresent(replyTo -> replyTo.tell(StatusReply.success(taken.meta().position())));
     } else if (outcome instanceof NotTaken failed) {
       failedAtNanos = Optional.of(context.nanoTime());
-      failure = Optional.of(new Diagnostic.SnapshotFailed(failed.reason()));
+      var text = "could not take a snapshot, so its log grows: " + failed.reason();
+      failure = Optional.of(Problem.of(Problem.Kind.SNAPSHOT_FAILED, text));
       bytesSinceSnapshot += bytesBeforeSnapshot;
       retryAtIndex =
           applier.lastApplied().plus(context.settings().snapshots().policy().minEntries());

@@ -1,8 +1,8 @@
 package io.pekkoraft.internal.raft.role;
 
 import io.pekkoraft.LogIndex;
-import io.pekkoraft.admin.Diagnostic;
 import io.pekkoraft.admin.Explanation;
+import io.pekkoraft.admin.Problem;
 import io.pekkoraft.admin.RaftStatus;
 import io.pekkoraft.internal.common.values.RaftStatusValue;
 import io.pekkoraft.internal.raft.peer.Peer;
@@ -83,9 +83,9 @@ record PeerInspector(Peer peer, PeerState state, RoleTransitions transitions, Ro
         peer.otherGroupDetector().recentSenders());
   }
 
-  private List<Diagnostic> failures() {
-    var failures = new ArrayList<Diagnostic>();
-    peer.applyRetry().diagnostic().ifPresent(failures::add);
+  private List<Problem> failures() {
+    var failures = new ArrayList<Problem>();
+    peer.applyRetry().problem().ifPresent(failures::add);
     peer.snapshots().failure().ifPresent(failures::add);
     return failures;
   }

@@ -5,8 +5,6 @@ import io.pekkoraft.PeerId;
 import io.pekkoraft.RaftException.ChangeRefused;
 import io.pekkoraft.RaftException.NotLeader;
 import io.pekkoraft.Term;
-import io.pekkoraft.admin.Diagnostic;
-import io.pekkoraft.admin.Explanation;
 import io.pekkoraft.admin.RaftStatus;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
 import io.pekkoraft.internal.common.values.RaftStatusValue;
@@ -24,6 +22,7 @@ import io.pekkoraft.internal.raft.protocol.SelfMessage.Recovered;
 import io.pekkoraft.internal.raft.protocol.SnapshotProgress.Loaded;
 import io.pekkoraft.internal.raft.protocol.SnapshotProgress.NotLoaded;
 import io.pekkoraft.internal.raft.protocol.SnapshotProgress.State;
+import io.pekkoraft.internal.raft.rules.diagnosis.Diagnosis;
 import io.pekkoraft.internal.raft.rules.membership.PeerIdentity;
 import io.pekkoraft.internal.raft.rules.snapshot.SnapshotException;
 import io.pekkoraft.protocol.ClientMessage;
@@ -201,18 +200,7 @@ public final class Recovering extends AbstractBehavior<RaftMessage> {
 
   private Behavior<RaftMessage> onExplain(ClientMessage.Explain request) {
     var elapsed = Duration.ofNanos(nanoTime() - startedAtNanos);
-    request
-        .replyTo()
-        .tell(
-            new Explanation(
-                setup.id(),
-                setup.group(),
-                Optional.of(status().role()),
-                Term.ZERO,
-                List.of(
-                    formation
-                        .<Diagnostic>map(it -> new Diagnostic.GroupProblem(it.problem()))
-                        .orElseGet(() -> new Diagnostic.Recovering(elapsed)))));
+    request.replyTo().tell(Diagnosis.whileRecovering(status(), elapsed));
     return this;
   }
 

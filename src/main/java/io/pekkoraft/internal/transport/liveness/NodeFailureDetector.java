@@ -33,6 +33,9 @@ public final class NodeFailureDetector {
   /** The maximum number of peer announcements that are sent to a node along with each ping. */
   private static final int ANNOUNCEMENTS_PER_PING = 20;
 
+  /** Enough for the first connections to the other nodes, and for their gossip. */
+  private static final Duration START_PERIOD = Duration.ofSeconds(5);
+
   private final NodeTransport nodeTransport;
   private final PeerAddresses peerAddresses;
   private final NodeLiveness liveness;
@@ -58,6 +61,11 @@ public final class NodeFailureDetector {
    */
   private volatile boolean lastRefreshSucceeded = true;
 
+  /** When this node started, by {@link #clock}; from its first ping on, the time of that ping. */
+  private volatile long startedAt;
+
+  private volatile boolean hasPingedAny;
+
   /**
    * @param nanoTime a monotonic clock, in nanoseconds
    */
@@ -68,6 +76,7 @@ public final class NodeFailureDetector {
       LongSupplier nanoTime) {
     this.pingInterval = settings.pingInterval();
     this.clock = new MailboxClock(nanoTime, pingInterval.dividedBy(4));
+    this.startedAt = clock.now();
     this.nodeTransport = nodeTransport;
     this.peerAddresses = peerAddresses;
     this.liveness = new NodeLiveness(settings);
@@ -128,6 +137,10 @@ public final class NodeFailureDetector {
   private void pingAll(long now) {
     var next = nextAnnouncements();
     for (var node : otherNodes()) {
+      if (!hasPingedAny) {
+        hasPingedAny = true;
+        startedAt = now;
+      }
       next.forEach(announcement -> nodeTransport.send(node, announcement, 0));
       nodeTransport.send(node, new Ping(nodeTransport.self(), nodeTransport.uid(), now), 0);
     }
@@ -178,6 +191,10 @@ public final class NodeFailureDetector {
     for (var node : otherNodes()) {
       nodeTransport.send(node, new NodeLeaving(nodeTransport.self(), nodeTransport.uid()), 0);
     }
+  }
+
+  public synchronized boolean hasJustStarted() {
+    return clock.now() - startedAt < START_PERIOD.toNanos();
   }
 
   public synchronized Optional<Long> uidOf(Address node) {

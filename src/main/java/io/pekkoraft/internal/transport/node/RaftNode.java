@@ -479,6 +479,11 @@ public final class RaftNode implements Extension {
     return nodeFailureDetector.uidOf(node);
   }
 
+  /** Whether the other nodes have had too little time to answer, so their silence means nothing. */
+  public boolean hasJustStarted() {
+    return nodeFailureDetector.hasJustStarted();
+  }
+
   /**
    * Subscribes to changes in the reachability of other nodes.
    *

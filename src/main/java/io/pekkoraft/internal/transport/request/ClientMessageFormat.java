@@ -4,6 +4,7 @@ import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import com.fasterxml.jackson.core.JsonGenerator;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.databind.DeserializationContext;
+import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.JsonDeserializer;
 import com.fasterxml.jackson.databind.JsonSerializer;
 import com.fasterxml.jackson.databind.KeyDeserializer;
@@ -19,7 +20,6 @@ import io.pekkoraft.LogIndex;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.Query;
 import io.pekkoraft.ReadConsistency;
-import io.pekkoraft.admin.Diagnostic;
 import io.pekkoraft.admin.Explanation;
 import io.pekkoraft.admin.LogPosition;
 import io.pekkoraft.admin.RaftStatus;
@@ -288,14 +288,14 @@ public final class ClientMessageFormat {
       var mapper =
           RaftCbor.recordMapper()
               .registerModule(module)
-              .addMixIn(Diagnostic.class, WithTypeProperty.class)
+              // A newer node may report a kind of problem that this one lacks.
+              .enable(DeserializationFeature.READ_UNKNOWN_ENUM_VALUES_USING_DEFAULT_VALUE)
               .addMixIn(ReadConsistency.class, WithTypeProperty.class)
               .addMixIn(Propose.class, WithCommand.class)
               .addMixIn(ProposeOnce.class, WithCommand.class)
               .addMixIn(Read.class, WithQuery.class)
               .addMixIn(ReadWithIndex.class, WithQuery.class);
-      subtypesByName(Diagnostic.class)
-          .forEach((name, type) -> mapper.registerSubtypes(new NamedType(type, name)));
+
       subtypesByName(ReadConsistency.class)
           .forEach((name, type) -> mapper.registerSubtypes(new NamedType(type, name)));
       return mapper;

@@ -18,7 +18,7 @@ export function drawCluster(status) {
   redraw($('groups'), status.groups, (groups) => groups.map(tile));
   $('groups').classList.toggle('dense', status.groups.length > MAX_LABELED_GROUPS);
   text($('groups-sum'), 'select one to see its peers');
-  redraw($('risks'), risks(status.groups), (lines) => lines.map((line) => el('li', {}, line)));
+  redraw($('risks'), risks(status.problems), (lines) => lines.map((line) => el('li', {}, line)));
   $('moves-card').hidden = !status.moves.length && !status.paused;
   $('paused').hidden = !status.paused;
   redraw($('moves').tBodies[0], status.moves, (moves) => moves.map(moveRow));
@@ -27,31 +27,30 @@ export function drawCluster(status) {
 }
 
 function verdict(status) {
-  const [first = 'All data is available and fully replicated.', ...others] = status.problems;
+  const ofCluster = (level) => status.problems.filter(({ peer, severity }) => !peer && severity === level);
+  const [first = { text: 'All data is available and fully replicated.' }, ...others] = ofCluster('error');
   attribute($('verdict'), 'class', `verdict ${status.condition}`);
   text($('mark'), MARKS[status.condition]);
-  text($('headline'), first.replace(/\.$/, ''));
-  text($('subline'), [...others, outlook(status)].join(' '));
-  const { problem, lastDrill, warnings: ofArchive = [] } = status.archive ?? {};
-  const warnings = [...status.warnings, problem, lastDrill?.failure, ...ofArchive].filter(Boolean);
+  text($('headline'), first.text.replace(/\.$/, ''));
+  text($('subline'), [first.advice, ...others.map(description), outlook(status)].filter(Boolean).join(' '));
+  const warnings = ofCluster('warning').map(description);
   text($('warnings'), warnings.join(' '));
   $('warnings').hidden = !warnings.length;
   document.title = `${$('headline').textContent} \u2013 Pekko Raft`;
 }
 
-/** What a further failure would do, or what helps. */
+const description = (problem) => problem.description;
+
+/** What is served, and what a further failure would do. */
 function outlook({ condition, groups, nodes, toleratedFailures, toleratedZoneFailures }) {
-  if (condition === 'split') {
-    return 'Until then, an entity can answer from an old state.';
+  if (condition === 'split' || !groups.length) {
+    return '';
   }
   if (condition === 'unavailable') {
-    return !groups.length ? '' : nodes.some((node) => node.down)
-      ? 'Their data is neither read nor written until a quorum is back. Start the nodes that are down.'
-      : 'If no election ends this within seconds, ctl explain tells why.';
+    return 'A group without a quorum is neither read nor written.';
   }
   const continues = groups.some((group) => group.refusesWrites) ? 'Reads continue. ' : 'Reads and writes continue. ';
-  const waiting = nodes.some((node) => node.info?.membership === 'joining') && !nodes.some((node) => node.info?.membership === 'member');
-  const available = waiting ? 'No shard runs until a Pekko Cluster is founded. ' : condition === 'degraded' ? continues : '';
+  const available = condition === 'degraded' ? continues : '';
   if (nodes.length === 1) {
     return `${available}All replicas are on this one node.`;
   }
@@ -73,8 +72,8 @@ function totals(status) {
     const count = status.groups.filter((group) => group.state === state).length;
     total(id, number(count), count ? state : '');
   };
-  const expected = status.nodes.filter((node) => node.down || !['lost', 'drained'].includes(node.state));
-  const up = expected.filter((node) => !node.down).length;
+  const expected = status.nodes.filter((node) => node.up || node.down);
+  const up = expected.filter((node) => node.up).length;
   total('t-nodes', `${up} of ${expected.length}`, up < expected.length ? 'unavailable' : '');
   groupsIn('t-unavailable', 'unavailable');
   groupsIn('t-under', 'under-replicated');
@@ -152,17 +151,9 @@ function tile(group) {
   }, numbered ? numbered[1] : group.name);
 }
 
-/** One line for each node and problem, because a failed node affects many groups in the same way. */
-function risks(groups) {
-  const affected = new Map();
-  for (const group of groups) {
-    for (const { node, problem } of group.replicas.filter((replica) => replica.problem)) {
-      const cause = `The replica on ${node} ${problem}`;
-      affected.set(cause, [...affected.get(cause) ?? [], group.name]);
-    }
-  }
-  const lines = [...affected].sort(([, some], [, others]) => others.length - some.length).map(([cause, names]) => `${cause} in ${names.length > 2 ? `${names.length} groups` : names.join(' and ')}.`);
-  return lines.length > MAX_RISKS ? [...lines.slice(0, MAX_RISKS), 'ctl groups lists the others.'] : lines;
+function risks(problems) {
+  const lines = problems.filter(({ peer, severity }) => peer && severity !== 'notice').map(description);
+  return lines.length > MAX_RISKS ? [...lines.slice(0, MAX_RISKS), 'ctl explain lists the others.'] : lines;
 }
 
 function readerRow({ query, node, readers, lagMillis }) {

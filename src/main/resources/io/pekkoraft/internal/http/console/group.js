@@ -40,14 +40,14 @@ function draw() {
   }
 }
 
-function row({ peer, node, problem, role, term, diagnostics }) {
-  const diagnosis = diagnostics?.map(({ description }) => description).join('; ');
+function row({ peer, node, problem, role, term, problems = [] }) {
+  const diagnosis = problems.map((it) => (it.peer === peer ? it.text : `${it.peer} ${it.text}`)).join('; ');
   return el('tr', { 'data-peer': peer },
     el('th', { scope: 'row' }, peer),
     el('td', {}, node),
     el('td', {}, role ? el('span', { class: role === 'LEADER' ? 'state healthy' : 'state' }, role.toLowerCase().replace('_', '-')) : UNKNOWN),
     el('td', { class: 'n' }, role ? number(term) : UNKNOWN),
-    el('td', { class: problem ? 'unavailable' : 'muted' }, role ? diagnosis || problem || 'no problems found' : problem ?? diagnosis ?? UNKNOWN));
+    el('td', { class: problem ? 'unavailable' : 'muted' }, diagnosis || problem?.text || (role ? 'no problems found' : UNKNOWN)));
 }
 
 window.addEventListener('hashchange', () => {

@@ -68,10 +68,12 @@ class AdminJsonTest {
   void cluster() throws Exception {
     var json =
         """
-        {"time": "2026-01-01T00:00:00Z", "self": "n1", "paused": true, "lastBackup": null, "archive": null, "warnings": ["No TLS."],
+        {"time": "2026-01-01T00:00:00Z", "self": "n1", "paused": true, "lastBackup": null, "archive": null,
          "condition": "degraded", "toleratedFailures": 0, "toleratedZoneFailures": null,
-         "summary": "1 of 1 group is under-replicated.", "problems": ["1 of 1 group is under-replicated."],
-         "nodes": [{"name": "n1", "state": "up", "down": false, "zone": null, "replicas": 1, "leaders": 1,
+         "summary": "It is small. Add a node.",
+         "problems": [{"kind": "groups-under-replicated", "severity": "error", "nodes": [], "groups": ["g"], "peer": null,
+                       "text": "It is small.", "advice": "Add a node.", "description": "It is small. Add a node."}],
+         "nodes": [{"name": "n1", "state": "up", "up": true, "down": false, "zone": null, "replicas": 1, "leaders": 1,
                     "info": {"address": "a:1", "membership": "member", "version": "1.0.0", "appVersion": null,
                              "downSince": null,
                              "lastEviction": {"time": "2026-01-01T00:00:00Z", "reason": "it was cut off"}},
@@ -79,6 +81,7 @@ class AdminJsonTest {
                              "damage": [], "outvoted": []}}],
          "groups": [{"name": "g", "state": "under-replicated", "placed": true,
                      "healthyReplicas": 1, "refusesWrites": false, "wantedReplicas": 3,
+                     "leaderProgressing": true, "progressing": true,
                      "replicas": [{"peer": "s1", "node": "n1", "leader": true, "problem": null}]}],
          "moves": [{"group": "g", "from": "n1", "to": "n2", "progress": 0.5}],
          "readers": [{"node": "n1", "query": "all events", "readers": 2, "lagMillis": 5}],

@@ -7,8 +7,8 @@ import io.pekkoraft.admin.ClusterStatus.Group;
 import io.pekkoraft.admin.ClusterStatus.GroupState;
 import io.pekkoraft.admin.ClusterStatus.Replica;
 import io.pekkoraft.admin.PlacementStatus;
+import io.pekkoraft.admin.Problem;
 import io.pekkoraft.internal.common.values.PlacementStatusValue.MoveValue;
-import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -27,24 +27,15 @@ class StopRulesTest {
 
   private static ClusterStatus seenBy(
       String self, List<ClusterStatus.Node> nodes, String groups, PlacementStatus.Move... moves) {
-    return new ClusterStatus(
-        Instant.EPOCH,
-        self,
-        nodes,
-        Stream.of(groups.split(" ")).map(StopRulesTest::group).toList(),
-        List.of(moves),
-        false,
-        List.of(),
-        List.of(),
-        Optional.empty(),
-        Optional.empty(),
-        List.of());
+    var all = Stream.of(groups.split(" ")).map(StopRulesTest::group).toList();
+    return TestClusters.status(
+        self, nodes, all, ClusterDiagnosis.of(nodes, all, List.of(), false), moves);
   }
 
   private static Group group(String voters) {
     var replicas = voters.chars().mapToObj(StopRulesTest::replica).toList();
     var state = voters.matches("[A-Z]+") ? GroupState.HEALTHY : GroupState.UNDER_REPLICATED;
-    return new Group(voters, state, true, replicas.size(), replicas);
+    return new Group(voters, state, true, replicas.size(), replicas, true);
   }
 
   private static Replica replica(int letter) {
@@ -52,7 +43,9 @@ class StopRulesTest {
         Character.toString(letter),
         Character.toString(Character.toUpperCase(letter)),
         false,
-        Character.isUpperCase(letter) ? Optional.empty() : Optional.of("does not answer"));
+        Character.isUpperCase(letter)
+            ? Optional.empty()
+            : Optional.of(Problem.of(Problem.Kind.NO_ANSWER, "It does not answer.")));
   }
 
   @ParameterizedTest
@@ -101,16 +94,7 @@ class StopRulesTest {
   @Test
   @DisplayName("nobody is told to start a node whose replica is being replaced")
   void remedy() {
-    var lost =
-        List.of(
-            new ClusterStatus.Node(
-                "N",
-                PlacementStatus.State.LOST,
-                Optional.empty(),
-                1,
-                0,
-                Optional.empty(),
-                Optional.empty()));
+    var lost = List.of(TestClusters.node("N", true, Optional.empty()));
     var move = new MoveValue("ABn", Optional.of("N"), Optional.of("N"), 0.5);
     assertThat(StopRules.whyHoldRollout(seenBy("N", lost, "ABn")).orElseThrow())
         .contains("Start the nodes that are down");

@@ -11,7 +11,7 @@ import io.pekkoraft.admin.GroupCountMismatchException;
 import io.pekkoraft.admin.RaftStatus;
 import io.pekkoraft.admin.health.Health;
 import io.pekkoraft.internal.common.util.Slices;
-import io.pekkoraft.internal.group.LocalPeerStatus;
+import io.pekkoraft.internal.group.Explanations;
 import io.pekkoraft.internal.node.Node;
 import io.pekkoraft.sharding.Entity;
 import io.pekkoraft.sharding.EntityTypeKey;
@@ -69,12 +69,12 @@ class EntityRuntimeTest {
           .isEqualTo(new Account.Balance(1, 1));
     }
 
-    assertThat(await(LocalPeerStatus.ask(kit.system(), TIMEOUT)))
+    assertThat(await(Explanations.ofLocalPeers(kit.system(), TIMEOUT)))
         .as("one peer of the event group and one of the placement group")
         .hasSize(2);
     awaitUntil(
         () ->
-            await(LocalPeerStatus.ask(kit.system(), TIMEOUT)).stream()
+            await(Explanations.ofLocalPeers(kit.system(), TIMEOUT)).stream()
                 .allMatch(peer -> peer.status().filter(RaftStatus::quiescent).isPresent()));
   }
 
@@ -146,6 +146,6 @@ class EntityRuntimeTest {
     assertThatThrownBy(() -> sharding.init(accounts("Account")))
         .hasMessageContaining("lossy.replay-filter.mode");
     assertThat(await(Health.get(kit.system()).ready()).problems())
-        .anyMatch(problem -> problem.contains("lossy.replay-filter.mode"));
+        .anyMatch(problem -> problem.text().contains("lossy.replay-filter.mode"));
   }
 }

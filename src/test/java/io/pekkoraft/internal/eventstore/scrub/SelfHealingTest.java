@@ -14,6 +14,8 @@ import io.pekkoraft.FullTier;
 import io.pekkoraft.Notebook;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.PersistenceSystems;
+import io.pekkoraft.admin.ClusterStatus;
+import io.pekkoraft.admin.Problem;
 import io.pekkoraft.admin.health.Health;
 import io.pekkoraft.internal.eventstore.BitFlips;
 import io.pekkoraft.internal.eventstore.EventRequest;
@@ -238,7 +240,7 @@ class SelfHealingTest {
     recoverAndWrite();
     awaitValue(
         this::summary, text -> text.contains("down: n3. 4 of 4 groups are under-replicated"));
-    awaitValue(() -> ctl("explain --group events-0", 0), text -> text.contains("no reply from"));
+    awaitValue(() -> ctl("explain --group events-0", 0), text -> text.contains("has not replied"));
     assertThat(ctl("status", 0)).containsPattern("n3 +down").doesNotContain("events-");
     assertThat(ctl("placement", 0)).containsPattern("n3 .*down");
     assertThat(ctl("explain", 0)).containsOnlyOnce("n3").hasLineCount(2);
@@ -249,7 +251,7 @@ class SelfHealingTest {
     recoverAndWrite();
     awaitValue(
         () -> readinessProblems("n3"),
-        problems -> problems.size() == 1 && problems.get(0).contains("has a full disk"));
+        problems -> problems.size() == 1 && problems.get(0).text().contains("has a full disk"));
     assertThat(await(Health.get(nodes.get("n3")).started()).problems()).isEmpty();
     assertThat(ctl("explain", 0)).containsOnlyOnce("n3").hasLineCount(2);
     assertThatThrownBy(() -> await(groupsOn("n1").get(0).admin().transferLeadership(peerOf("n3"))))
@@ -258,7 +260,7 @@ class SelfHealingTest {
     PersistenceSystems.stop(nodes.get("n2"));
     awaitValue(this::summary, text -> text.contains("3 of 4 groups are refusing writes"));
     awaitValue(this::explain, text -> text.contains("refuses all writes but deletions"));
-    assertThat(ctl("status", 0)).containsOnlyOnce("n3 has a full disk");
+    assertThat(ctl("status", 0)).containsOnlyOnce("The disk is full on n3");
 
     start("n2");
     PersistenceSystems.stop(nodes.get("n3"));
@@ -283,7 +285,7 @@ class SelfHealingTest {
     scrub("n2");
 
     assertThat(status.findings()).isGreaterThan(findings);
-    assertThat(readinessProblems("n2")).anyMatch(it -> it.contains("WAL is damaged"));
+    assertThat(readinessProblems("n2")).anyMatch(it -> it.text().contains("WAL is damaged"));
     awaitValue(this::summary, it -> it.contains("WAL is damaged"));
     assertThat(ctl("may-stop n2", 1)).contains("WAL is damaged");
     awaitSound();
@@ -330,7 +332,10 @@ class SelfHealingTest {
     await(Node.get(nodes.get("n2")).ready());
     transferTo("n2");
     var engine = engineOf("n2");
-    awaitUntil(() -> await(RaftStore.get(nodes.get("n2")).status()).problems().isEmpty());
+    awaitUntil(
+        () ->
+            await(RaftStore.get(nodes.get("n2")).status()).condition()
+                == ClusterStatus.Condition.HEALTHY);
 
     await(RaftStore.get(nodes.get("n1")).backups().create(target));
 
@@ -447,7 +452,7 @@ class SelfHealingTest {
     return Shell.run(line.split(" ")).exits(exitCode).out();
   }
 
-  private List<String> readinessProblems(String node) throws Exception {
+  private List<Problem> readinessProblems(String node) throws Exception {
     return await(Health.get(nodes.get(node)).ready()).problems();
   }
 

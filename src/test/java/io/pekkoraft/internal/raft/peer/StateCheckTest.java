@@ -11,7 +11,7 @@ import io.pekkoraft.CommandHandler;
 import io.pekkoraft.Effect;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.StateMachine;
-import io.pekkoraft.admin.Diagnostic;
+import io.pekkoraft.admin.Problem;
 import io.pekkoraft.admin.RaftEvent;
 import io.pekkoraft.javadsl.RaftGroup;
 import java.time.Duration;
@@ -92,7 +92,9 @@ class StateCheckTest {
     assertThat(event.description()).contains("has a different state than", "different versions");
     assertThat(event.equalAt()).isLessThanOrEqualTo(event.differentAt());
     var explained = await(group.admin().explain()).get(event.peer());
-    assertThat(explained.diagnostics()).hasAtLeastOneElementOfType(Diagnostic.StateDiverged.class);
+    assertThat(explained.problems())
+        .extracting(Problem::kind)
+        .contains(Problem.Kind.STATE_DIVERGED);
 
     // A leader that is elected later detects the divergence again.
     transferLeadership(group.admin(), event.follower());

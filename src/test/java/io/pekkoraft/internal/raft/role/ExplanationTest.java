@@ -2,7 +2,6 @@ package io.pekkoraft.internal.raft.role;
 
 import static io.pekkoraft.internal.raft.role.GivenPeer.given;
 import static io.pekkoraft.internal.raft.role.SampleGroup.P2;
-import static io.pekkoraft.internal.raft.role.SampleGroup.P3;
 import static io.pekkoraft.internal.raft.role.SampleGroup.accepted;
 import static io.pekkoraft.internal.raft.role.SampleGroup.append;
 import static io.pekkoraft.internal.raft.role.SampleGroup.at;
@@ -13,9 +12,8 @@ import static io.pekkoraft.internal.raft.role.SnapshotDsl.probe;
 import static io.pekkoraft.internal.raft.role.SnapshotDsl.snapshot;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.pekkoraft.PeerId;
-import io.pekkoraft.admin.Diagnostic;
 import io.pekkoraft.admin.Explanation;
+import io.pekkoraft.internal.raft.protocol.SelfMessage.CheckDisk;
 import io.pekkoraft.internal.raft.protocol.SnapshotProgress.NotTaken;
 import io.pekkoraft.internal.raft.protocol.SnapshotProgress.Taken;
 import io.pekkoraft.protocol.ClientMessage.Explain;
@@ -25,12 +23,14 @@ import org.apache.pekko.actor.testkit.typed.javadsl.TestInbox;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
-/** The diagnostics that a peer reports. */
+/** The problems that a peer reports. */
 class ExplanationTest {
-  private static List<Diagnostic> diagnosticsOf(PeerUnderTest peer) {
+  private static List<String> problemsOf(PeerUnderTest peer) {
     var inbox = TestInbox.<Explanation>create();
     peer.receives(new Explain(inbox.getRef()));
-    return inbox.receiveMessage().diagnostics();
+    return inbox.receiveMessage().problems().stream()
+        .map(it -> it.peer().orElseThrow() + " " + it.text())
+        .toList();
   }
 
   @Test
@@ -38,28 +38,26 @@ class ExplanationTest {
   void reportsAMissingLeader() {
     var follower = given().inTerm(1).follower();
     follower.receives(append(1, P2, at(term(0), index(0))));
-    assertThat(diagnosticsOf(follower)).isEmpty();
+    assertThat(problemsOf(follower)).isEmpty();
     follower.receivesEndOf(P2);
     follower.advanceTime(Duration.ofMillis(10));
-    assertThat(diagnosticsOf(follower))
-        .containsExactly(new Diagnostic.NoLeader(Duration.ofMillis(10)));
+    assertThat(problemsOf(follower)).containsExactly("p1 has known no leader for 10 ms");
   }
 
   @Test
   @DisplayName("a candidate reports the peers whose votes are missing")
   void reportsMissingVotes() {
-    assertThat(diagnosticsOf(given().candidate()))
-        .contains(new Diagnostic.ElectionUndecided(PeerId.setOf("p2", "p3")));
+    assertThat(problemsOf(given().candidate()))
+        .contains("p1 has not won its election yet: no vote from [p2, p3]");
   }
 
   @Test
   @DisplayName("a leader reports for how long a follower has been silent")
   void reportsASilentFollower() {
     var leader = given().replicatingLeader();
-    assertThat(diagnosticsOf(leader)).isEmpty();
+    assertThat(problemsOf(leader)).isEmpty();
     leader.heartbeatsFor(Duration.ofMillis(350), accepted(P2, 1));
-    assertThat(diagnosticsOf(leader))
-        .containsExactly(new Diagnostic.FollowerSilent(P3, Duration.ofMillis(350)));
+    assertThat(problemsOf(leader)).containsExactly("p3 has not replied for 350 ms");
   }
 
   @Test
@@ -67,7 +65,7 @@ class ExplanationTest {
   void reportsATransfer() {
     var leader = given().replicatingLeader();
     leader.receivesTransferTo(P2);
-    assertThat(diagnosticsOf(leader)).contains(new Diagnostic.TransferringLeadership(P2));
+    assertThat(problemsOf(leader)).contains("p1 is transferring leadership to p2");
   }
 
   @Test
@@ -76,13 +74,14 @@ class ExplanationTest {
     var follower = given().inTerm(1).follower();
     follower.diskStalls();
     follower.receives(append(1, P2, at(term(0), index(0)), entry(1, "x")));
-    follower.advanceTime(Duration.ofMillis(999));
-    assertThat(diagnosticsOf(follower)).isEmpty();
-    follower.advanceTime(Duration.ofMillis(1));
-    assertThat(diagnosticsOf(follower))
-        .containsExactly(new Diagnostic.DiskStalled(Duration.ofSeconds(1)));
+    for (var check = 0; check < 10; check++) {
+      assertThat(problemsOf(follower)).noneMatch(text -> text.contains("disk"));
+      follower.advanceTime(Duration.ofMillis(100));
+      follower.receives(new CheckDisk());
+    }
+    assertThat(problemsOf(follower)).contains("p1 has been waiting for its disk for 1000 ms");
     follower.diskRecovers();
-    assertThat(diagnosticsOf(follower)).isEmpty();
+    assertThat(problemsOf(follower)).noneMatch(text -> text.contains("disk"));
   }
 
   @Test
@@ -90,8 +89,8 @@ class ExplanationTest {
   void reportsAnIncomingSnapshot() {
     var follower = given().inTerm(2).follower();
     follower.receives(probe(snapshot(at(term(2), index(5)), "a")));
-    assertThat(diagnosticsOf(follower))
-        .containsExactly(new Diagnostic.ReceivingSnapshot(at(term(2), index(5))));
+    assertThat(problemsOf(follower))
+        .contains("p1 is waiting for its leader's snapshot at " + at(term(2), index(5)));
   }
 
   @Test
@@ -101,10 +100,10 @@ class ExplanationTest {
         given().inTerm(1).withSettings("snapshots { min-entries = 1, max-entries = 1 }").follower();
     follower.receives(append(1, P2, at(term(0), index(0)), 1, entry(1, "a")));
     follower.receives(new NotTaken(at(term(1), index(1)), "No space left on device"));
-    assertThat(diagnosticsOf(follower))
-        .containsExactly(new Diagnostic.SnapshotFailed("No space left on device"));
+    assertThat(problemsOf(follower))
+        .containsExactly("p1 could not take a snapshot, so its log grows: No space left on device");
     follower.receives(append(1, P2, at(term(1), index(1)), 2, entry(1, "b")));
     follower.receives(new Taken(snapshot(at(term(1), index(2)), "a,b")));
-    assertThat(diagnosticsOf(follower)).isEmpty();
+    assertThat(problemsOf(follower)).isEmpty();
   }
 }

@@ -85,7 +85,7 @@ class RepairTest {
     peer.receives(new ClientMessage.Explain(explanation.getRef()));
 
     assertThat(peer.role()).isEqualTo(Role.FOLLOWER);
-    assertThat(explanation.receiveMessage().diagnostics().get(0).description())
+    assertThat(explanation.receiveMessage().problems().get(0).description())
         .contains("has lost data", "pekko-raft recover");
   }
 

@@ -16,11 +16,11 @@ import io.pekkoraft.SumMachine.Add;
 import io.pekkoraft.SumMachine.Get;
 import io.pekkoraft.Term;
 import io.pekkoraft.admin.Configuration;
-import io.pekkoraft.admin.Diagnostic;
 import io.pekkoraft.admin.Explanation;
 import io.pekkoraft.admin.GroupId;
 import io.pekkoraft.admin.LogPosition;
 import io.pekkoraft.admin.MembershipChange;
+import io.pekkoraft.admin.Problem;
 import io.pekkoraft.admin.RaftStatus;
 import io.pekkoraft.admin.RaftStatus.FollowerStatus;
 import io.pekkoraft.admin.VersionedConfiguration;
@@ -31,6 +31,7 @@ import io.pekkoraft.protocol.ClientMessage.Request;
 import io.pekkoraft.protocol.SerialNumber;
 import io.pekkoraft.protocol.SessionId;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
@@ -162,59 +163,34 @@ class ClientMessageFormatTest {
             Map.of(
                 P2,
                 new FollowerValue(LogIndex.of(3), LogIndex.of(4), FollowerStatus.State.REPLICATE)));
-    for (var reply :
-        List.of(
-            RaftStatusValue.recovering(P1, "kv")
-                .withRole(RaftStatus.Role.LEADER)
-                .withTerm(Term.of(3))
-                .withLeader(Optional.of(P1))
-                .withCommitIndex(LogIndex.of(5))
-                .withLastIndex(LogIndex.of(6))
-                .withFollowers(followers)
-                .withConfiguration(MEMBERS)
-                .withQuiescent(true)
-                .withGroupId(GroupId.of(300)),
-            new Explanation(
-                P1, "kv", Optional.of(RaftStatus.Role.LEADER), Term.of(3), diagnostics()))) {
+    var status =
+        RaftStatusValue.recovering(P1, "kv")
+            .withRole(RaftStatus.Role.LEADER)
+            .withTerm(Term.of(3))
+            .withLeader(Optional.of(P1))
+            .withCommitIndex(LogIndex.of(5))
+            .withLastIndex(LogIndex.of(6))
+            .withFollowers(followers)
+            .withConfiguration(MEMBERS)
+            .withQuiescent(true)
+            .withGroupId(GroupId.of(300));
+    var problems = List.of(Problem.of(Problem.Kind.DISK_FULL, "is full").withAdvice("Enlarge it."));
+    for (var reply : List.of(status, new Explanation("kv", P1, Optional.of(status), problems))) {
       assertThat(format.readReply(format.writeReply(reply))).isEqualTo(reply);
     }
   }
 
-  private static List<Diagnostic> diagnostics() {
-    var duration = Duration.ofMillis(20);
-    var all =
-        List.<Diagnostic>of(
-            new Diagnostic.Down(Optional.of("no space left")),
-            new Diagnostic.Unresponsive(duration),
-            new Diagnostic.Recovering(duration),
-            new Diagnostic.GroupProblem("waits for p2"),
-            new Diagnostic.OtherGroupDetected(P2, GroupId.of(300)),
-            new Diagnostic.NotAMember(),
-            new Diagnostic.DataLost("a snapshot"),
-            new Diagnostic.IncarnationMismatch(),
-            new Diagnostic.Quiescent(),
-            new Diagnostic.DiskStalled(duration),
-            new Diagnostic.PreparingToStop(),
-            new Diagnostic.ApplyFailing(LogIndex.of(7), "StackOverflowError", duration),
-            new Diagnostic.SnapshotFailed("no space left"),
-            new Diagnostic.ApplyingBacklog(5),
-            new Diagnostic.NoLeader(duration),
-            new Diagnostic.ElectionUndecided(PeerId.setOf("p2")),
-            new Diagnostic.ReceivingSnapshot(new LogPosition(Term.of(1), LogIndex.of(2))),
-            new Diagnostic.NoQuorum(new TreeMap<>(Map.of(P2, duration))),
-            new Diagnostic.NothingCommitted(),
-            new Diagnostic.TooManyPending(8),
-            new Diagnostic.MemoryFull(9, 8),
-            new Diagnostic.TransferringLeadership(P2),
-            new Diagnostic.ChangingMembership(PeerId.setOf("p1"), PeerId.setOf("p2")),
-            new Diagnostic.FollowerSilent(P2, duration),
-            new Diagnostic.FollowerLagging(P2, 5, FollowerStatus.State.PROBE),
-            new Diagnostic.SendingSnapshot(P2, 7),
-            new Diagnostic.DiskFull(),
-            new Diagnostic.WritesRefused(PeerId.setOf("p2")),
-            new Diagnostic.StateDiverged(P2, LogIndex.of(5), LogIndex.of(9)));
-    assertThat(all).hasSize(Diagnostic.class.getPermittedSubclasses().length);
-    return all;
+  @Test
+  @DisplayName("a problem of a kind that only a newer version has keeps its text")
+  void newerKindOfProblem() throws IOException {
+    var problems = List.of(Problem.of(Problem.Kind.DISK_FULL, "is new"));
+    var bytes = format.writeReply(new Explanation("kv", P1, Optional.empty(), problems));
+    var newer = new String(bytes, StandardCharsets.ISO_8859_1).replace("DISK_FULL", "DISK_GONE");
+
+    var read = (Explanation) format.readReply(newer.getBytes(StandardCharsets.ISO_8859_1));
+
+    assertThat(read.problems().get(0).kind()).isEqualTo(Problem.Kind.UNKNOWN);
+    assertThat(read.description()).isEqualTo("p1 is new");
   }
 
   @Test

@@ -2,9 +2,9 @@ package io.pekkoraft.internal.raft.rules.diagnosis;
 
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.PeerId;
-import io.pekkoraft.admin.Diagnostic;
 import io.pekkoraft.admin.GroupId;
 import io.pekkoraft.admin.LogPosition;
+import io.pekkoraft.admin.Problem;
 import io.pekkoraft.admin.RaftStatus;
 import io.pekkoraft.internal.raft.rules.apply.StateDigestComparison.Difference;
 import java.time.Duration;
@@ -25,7 +25,7 @@ import java.util.SortedSet;
  *     candidate nor a pre-candidate
  * @param incomingSnapshot the position of the snapshot that the leader is sending to this peer
  * @param leader the facts that only a leader knows; empty for other roles
- * @param failures the diagnostics for an entry that cannot be applied and for a failed snapshot
+ * @param failures the problems of an entry that cannot be applied and of a failed snapshot
  * @param otherGroups the peers of other groups that have recently sent messages to this peer, each
  *     with the id of its group
  */
@@ -38,7 +38,7 @@ public record PeerFacts(
     Optional<SortedSet<PeerId>> votes,
     Optional<LogPosition> incomingSnapshot,
     Optional<LeaderFacts> leader,
-    List<Diagnostic> failures,
+    List<Problem> failures,
     SortedMap<PeerId, GroupId> otherGroups) {
 
   /** The used and the maximum size of the memory budget, in bytes. */

@@ -1,5 +1,5 @@
 /**
- * Finds the reasons why a peer makes no progress, from the facts that the peer knows about itself.
- * The Raft paper has no counterpart to this package.
+ * Derives the problems of a peer from the facts that the peer knows about itself. The Raft paper
+ * has no counterpart to this package.
  */
 package io.pekkoraft.internal.raft.rules.diagnosis;

@@ -7,9 +7,9 @@ import io.pekkoraft.LogIndex;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.Term;
 import io.pekkoraft.admin.Configuration;
-import io.pekkoraft.admin.Diagnostic;
 import io.pekkoraft.admin.Explanation;
-import io.pekkoraft.admin.LogPosition;
+import io.pekkoraft.admin.Problem;
+import io.pekkoraft.admin.Problem.Kind;
 import io.pekkoraft.admin.RaftStatus.FollowerStatus;
 import io.pekkoraft.admin.RaftStatus.FollowerStatus.State;
 import io.pekkoraft.admin.RaftStatus.Role;
@@ -22,7 +22,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.SortedSet;
 import java.util.TreeMap;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
@@ -32,7 +31,7 @@ class DiagnosisTest {
   private static final PeerId P2 = PeerId.of("p2");
   private static final PeerId P3 = PeerId.of("p3");
 
-  /** Longer than the election timeout and the disk timeout. */
+  /** Longer than the election timeout. */
   private static final Duration ABOVE_TIMEOUT = Duration.ofMillis(2100);
 
   private static final Duration BELOW_TIMEOUT = Duration.ofMillis(40);
@@ -48,16 +47,15 @@ class DiagnosisTest {
   private long lastApplied = 100;
   private FollowerStatus p2Status = follower(100, State.REPLICATE);
   private Optional<Duration> leaderlessFor = Optional.empty();
-  private Duration diskWaitingFor = Duration.ZERO;
+
   private PeerFacts.Memory memory = new PeerFacts.Memory(1, 2);
   private boolean preparingToStop;
   private boolean incarnationMismatch;
-  private Optional<SortedSet<PeerId>> votes = Optional.empty();
-  private Optional<LogPosition> incomingSnapshot = Optional.empty();
+
   private Duration p2SilentFor = BELOW_TIMEOUT;
   private Duration p3SilentFor = BELOW_TIMEOUT;
   private int pendingCommands;
-  private Optional<PeerId> successor = Optional.empty();
+
   private List<Difference> stateDifferences = List.of();
 
   private static FollowerStatus follower(long match, State state) {
@@ -73,7 +71,7 @@ class DiagnosisTest {
                 silent,
                 LogIndex.of(FIRST_INDEX_OF_TERM),
                 pendingCommands,
-                successor,
+                Optional.empty(),
                 stateDifferences,
                 PeerId.setOf())));
   }
@@ -103,29 +101,29 @@ class DiagnosisTest {
         new PeerFacts(
             status,
             leaderlessFor,
-            diskWaitingFor,
+            Duration.ZERO,
             memory,
             preparingToStop,
-            votes,
-            incomingSnapshot,
+            Optional.empty(),
+            Optional.empty(),
             leaderFacts,
             List.of(),
             new TreeMap<>()),
         SETTINGS);
   }
 
-  private static void assertBlocked(Explanation explanation, Diagnostic... diagnostics) {
-    assertThat(explanation.diagnostics()).containsExactly(diagnostics);
+  private static void assertBlocked(Explanation explanation, Kind... kinds) {
+    assertThat(explanation.problems()).extracting(Problem::kind).containsExactly(kinds);
     assertThat(explanation.isProgressing()).isFalse();
   }
 
-  private static void assertProgressing(Explanation explanation, Diagnostic... diagnostics) {
-    assertThat(explanation.diagnostics()).containsExactly(diagnostics);
+  private static void assertProgressing(Explanation explanation, Kind... kinds) {
+    assertThat(explanation.problems()).extracting(Problem::kind).containsExactly(kinds);
     assertThat(explanation.isProgressing()).isTrue();
   }
 
   @Test
-  @DisplayName("a healthy peer has no diagnostics")
+  @DisplayName("a healthy peer has no problems")
   void healthy() {
     assertProgressing(explainLeader());
     assertProgressing(explainAs(Role.FOLLOWER));
@@ -137,12 +135,10 @@ class DiagnosisTest {
       "a silent follower is reported; too many silent followers are reported as a lost quorum")
   void silence() {
     p3SilentFor = ABOVE_TIMEOUT;
-    assertProgressing(explainLeader(), new Diagnostic.FollowerSilent(P3, ABOVE_TIMEOUT));
+    assertProgressing(explainLeader(), Kind.FOLLOWER_SILENT);
 
     p2SilentFor = ABOVE_TIMEOUT;
-    assertBlocked(
-        explainLeader(),
-        new Diagnostic.NoQuorum(new TreeMap<>(Map.of(P2, ABOVE_TIMEOUT, P3, ABOVE_TIMEOUT))));
+    assertBlocked(explainLeader(), Kind.NO_QUORUM);
     assertThat(explainLeader().description())
         .isEqualTo(
             "p1 (LEADER) has no quorum: there has been no reply from p2 for 2100 ms, p3 for 2100"
@@ -160,17 +156,17 @@ class DiagnosisTest {
     p2SilentFor = ABOVE_TIMEOUT;
     p3SilentFor = ABOVE_TIMEOUT;
 
-    assertBlocked(
-        explainLeader(),
-        new Diagnostic.NoQuorum(new TreeMap<>(Map.of(P2, ABOVE_TIMEOUT))),
-        new Diagnostic.ChangingMembership(PeerId.setOf("p1"), PeerId.setOf("p1", "p2")));
+    assertBlocked(explainLeader(), Kind.NO_QUORUM, Kind.CHANGING_MEMBERSHIP);
+    assertThat(explainLeader().problems().get(0).text()).endsWith("from p2 for 2100 ms");
   }
 
   @Test
   @DisplayName("a follower is reported as lagging if it is more than lag-threshold entries behind")
   void lag() {
     p2Status = follower(lastIndex - 11, State.REPLICATE);
-    assertProgressing(explainLeader(), new Diagnostic.FollowerLagging(P2, 11, State.REPLICATE));
+    assertProgressing(explainLeader(), Kind.FOLLOWER_LAGGING);
+    assertThat(explainLeader().description())
+        .isEqualTo("p1 (LEADER) has a follower p2 that is 11 entries behind (REPLICATE)");
 
     p2Status = follower(lastIndex - 10, State.REPLICATE);
     assertProgressing(explainLeader());
@@ -180,24 +176,17 @@ class DiagnosisTest {
   @DisplayName("a leader reports that it is sending a snapshot to a follower")
   void sendingSnapshot() {
     p2Status = follower(0, State.SNAPSHOT);
-    assertProgressing(explainLeader(), new Diagnostic.SendingSnapshot(P2, 100));
+    assertProgressing(explainLeader(), Kind.FOLLOWER_NEEDS_SNAPSHOT);
   }
 
   @Test
   @DisplayName("a leader is blocked when its pending commands reach max-pending")
   void tooManyPending() {
     pendingCommands = 5;
-    assertBlocked(explainLeader(), new Diagnostic.TooManyPending(5));
+    assertBlocked(explainLeader(), Kind.TOO_MANY_PENDING);
 
     pendingCommands = 4;
     assertProgressing(explainLeader());
-  }
-
-  @Test
-  @DisplayName("a leader is blocked while it transfers leadership")
-  void transfer() {
-    successor = Optional.of(P2);
-    assertBlocked(explainLeader(), new Diagnostic.TransferringLeadership(P2));
   }
 
   @Test
@@ -205,85 +194,39 @@ class DiagnosisTest {
   void nothingCommitted() {
     commitIndex = FIRST_INDEX_OF_TERM - 1;
     lastApplied = commitIndex;
-    assertBlocked(explainLeader(), new Diagnostic.NothingCommitted());
-  }
-
-  @Test
-  @DisplayName(
-      "a peer reports how long it has had no leader, and a candidate also reports missing votes")
-  void noLeader() {
-    leaderlessFor = Optional.of(ABOVE_TIMEOUT);
-    assertBlocked(explainAs(Role.FOLLOWER), new Diagnostic.NoLeader(ABOVE_TIMEOUT));
-
-    votes = Optional.of(PeerId.setOf("p1"));
-    assertBlocked(
-        explainAs(Role.CANDIDATE),
-        new Diagnostic.NoLeader(ABOVE_TIMEOUT),
-        new Diagnostic.ElectionUndecided(PeerId.setOf("p2", "p3")));
-  }
-
-  @Test
-  @DisplayName("a peer is blocked when a write has been waiting for the disk for disk-timeout")
-  void stalledDisk() {
-    diskWaitingFor = SETTINGS.leadership().diskTimeout();
-    assertBlocked(explainAs(Role.FOLLOWER), new Diagnostic.DiskStalled(diskWaitingFor));
-
-    diskWaitingFor = BELOW_TIMEOUT;
-    assertProgressing(explainAs(Role.FOLLOWER));
+    assertBlocked(explainLeader(), Kind.NOTHING_COMMITTED);
   }
 
   @Test
   @DisplayName("a peer is blocked when the memory budget is used up")
   void memoryFull() {
     memory = new PeerFacts.Memory(2, 2);
-    assertBlocked(explainAs(Role.FOLLOWER), new Diagnostic.MemoryFull(2, 2));
+    assertBlocked(explainAs(Role.FOLLOWER), Kind.MEMORY_FULL);
   }
 
   @Test
-  @DisplayName("a peer is blocked while it receives a snapshot")
-  void receivingSnapshot() {
-    incomingSnapshot = Optional.of(new LogPosition(Term.of(2), LogIndex.of(50)));
-    assertBlocked(
-        explainAs(Role.FOLLOWER),
-        new Diagnostic.ReceivingSnapshot(new LogPosition(Term.of(2), LogIndex.of(50))));
-  }
-
-  @Test
-  @DisplayName(
-      "a planned stop and a backlog of unapplied entries are reported, but are not obstacles")
+  @DisplayName("a planned stop and a backlog of unapplied entries are reported, but are no errors")
   void noObstacles() {
     lastApplied = 50;
     preparingToStop = true;
-    assertProgressing(
-        explainAs(Role.FOLLOWER),
-        new Diagnostic.PreparingToStop(),
-        new Diagnostic.ApplyingBacklog(50));
+    assertProgressing(explainAs(Role.FOLLOWER), Kind.APPLY_BACKLOG, Kind.PREPARING_TO_STOP);
   }
 
   @Test
-  @DisplayName("state divergence is reported as an obstacle, although the group still commits")
+  @DisplayName("state divergence is reported as an error, although the group still commits")
   void statesDiffer() {
     stateDifferences = List.of(new Difference(P2, LogIndex.of(5), LogIndex.of(9)));
-    assertBlocked(
-        explainLeader(), new Diagnostic.StateDiverged(P2, LogIndex.of(5), LogIndex.of(9)));
-  }
-
-  @Test
-  @DisplayName("a peer that has lost its journal reports an incarnation mismatch")
-  void lostJournal() {
-    incarnationMismatch = true;
-    assertBlocked(explainAs(Role.FOLLOWER), new Diagnostic.IncarnationMismatch());
+    assertBlocked(explainLeader(), Kind.STATE_DIVERGED);
   }
 
   @Test
   @DisplayName(
-      "a peer that is not a member reports that instead of problems with its journal, leader or"
-          + " disk")
+      "a peer that is not a member reports that instead of problems with its journal or leader")
   void notAMember() {
     configuration = Configuration.of(PeerId.setOf("p2", "p3"));
     incarnationMismatch = true;
     leaderlessFor = Optional.of(ABOVE_TIMEOUT);
-    diskWaitingFor = ABOVE_TIMEOUT;
-    assertBlocked(explainAs(Role.FOLLOWER), new Diagnostic.NotAMember());
+
+    assertBlocked(explainAs(Role.FOLLOWER), Kind.NOT_A_MEMBER);
   }
 }

@@ -1,0 +1,39 @@
+package io.pekkoraft.internal.admin.status;
+
+import io.pekkoraft.admin.ClusterStatus;
+import io.pekkoraft.admin.ClusterStatus.Group;
+import io.pekkoraft.admin.ClusterStatus.Node;
+import io.pekkoraft.admin.PlacementStatus;
+import io.pekkoraft.admin.Problem;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+
+final class TestClusters {
+  private TestClusters() {}
+
+  static Node node(String name, boolean down, Optional<String> zone) {
+    var state = down ? PlacementStatus.State.DOWN : PlacementStatus.State.UP;
+    return new Node(name, state, down, zone, 1, 0, Optional.empty(), Optional.empty());
+  }
+
+  static ClusterStatus status(
+      String self,
+      List<Node> nodes,
+      List<Group> groups,
+      List<Problem> problems,
+      PlacementStatus.Move... moves) {
+    return new ClusterStatus(
+        Instant.EPOCH,
+        self,
+        nodes,
+        groups,
+        List.of(moves),
+        false,
+        List.of(),
+        List.of(),
+        Optional.empty(),
+        Optional.empty(),
+        problems);
+  }
+}
