@@ -55,7 +55,7 @@ final class ClockExchange {
   static void start(ActorSystem<?> system, Placement placement) {
     var exchange = new ClockExchange(system, placement);
     exchange.calls.ifPresentOrElse(
-        calls -> calls.serve((request, timeout) -> Optional.of(completedStage(exchange.reply()))),
+        calls -> calls.serve((request, timeout) -> completedStage(exchange.reply())),
         () -> exchange.clock.setVoters(Set.of(), true));
     exchange.tick();
   }

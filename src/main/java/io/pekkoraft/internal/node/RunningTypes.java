@@ -43,9 +43,9 @@ public final class RunningTypes implements NodeService {
   }
 
   @Override
-  public Optional<CompletionStage<StatusReply<byte[]>>> call(byte[] name, Duration timeout) {
+  public CompletionStage<StatusReply<byte[]>> call(byte[] name, Duration timeout) {
     var reply = new byte[names.contains(new String(name, UTF_8)) ? 1 : 0];
-    return Optional.of(CompletableFuture.completedStage(StatusReply.success(reply)));
+    return CompletableFuture.completedStage(StatusReply.success(reply));
   }
 
   /**

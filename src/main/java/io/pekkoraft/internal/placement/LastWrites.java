@@ -28,7 +28,7 @@ record LastWrites(ActorSystem<?> system, RaftNode node, Function<LogEntry, Optio
 
   /** A request is the text {@code group/peer}. The reply is a time, or empty. */
   void serve() {
-    node.serve(SERVICE, (content, timeout) -> Optional.of(answer(content)));
+    node.serve(SERVICE, (content, timeout) -> answer(content));
   }
 
   private CompletionStage<StatusReply<byte[]>> answer(byte[] request) {

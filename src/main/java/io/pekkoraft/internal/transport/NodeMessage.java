@@ -89,8 +89,7 @@ public sealed interface NodeMessage {
    * Replies to a {@link NodeRequest}.
    *
    * @param content the reply, serialized by {@code ClientMessageFormat}. Empty if the peer or
-   *     service does not run on the replying node, or if the service declines the request; in these
-   *     cases the request has certainly had no effect
+   *     service does not run on the replying node; the request has certainly had no effect
    */
   record Reply(String from, RequestId id, byte[] content) implements NodeMessage {}
 

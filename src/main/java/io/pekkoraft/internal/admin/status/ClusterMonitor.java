@@ -121,7 +121,7 @@ public final class ClusterMonitor implements Extension {
                 node.serve(
                     StatusCollector.SERVICE,
                     (request, timeout) ->
-                        Optional.of(usage().thenApply(own -> StatusReply.success(own.encode())))));
+                        usage().thenApply(own -> StatusReply.success(own.encode()))));
   }
 
   private CompletionStage<NodeUsage> usage() {

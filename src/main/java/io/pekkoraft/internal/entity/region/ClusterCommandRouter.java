@@ -96,10 +96,10 @@ final class ClusterCommandRouter implements CommandRouter, NodeService {
   }
 
   @Override
-  public Optional<CompletionStage<StatusReply<byte[]>>> call(byte[] content, Duration timeout) {
+  public CompletionStage<StatusReply<byte[]>> call(byte[] content, Duration timeout) {
     var envelope = CommandEnvelope.read(content, system.address());
     var command = new InboundCommand(system, envelope);
     region.tell(new EntityRegion.FromOtherNode(command.delivery(timeout), envelope.stream()));
-    return Optional.of(command.outcome());
+    return command.outcome();
   }
 }

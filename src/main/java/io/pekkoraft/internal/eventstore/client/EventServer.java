@@ -13,7 +13,6 @@ import io.pekkoraft.internal.transport.request.NodeService;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
@@ -59,22 +58,21 @@ public final class EventServer implements NodeService {
   }
 
   @Override
-  public Optional<CompletionStage<StatusReply<byte[]>>> call(byte[] content, Duration timeout) {
+  public CompletionStage<StatusReply<byte[]>> call(byte[] content, Duration timeout) {
     return call(content, timeout, part -> {});
   }
 
   @Override
-  public Optional<CompletionStage<StatusReply<byte[]>>> call(
+  public CompletionStage<StatusReply<byte[]>> call(
       byte[] content, Duration timeout, Consumer<byte[]> earlierParts) {
-    return Optional.of(
-        transfers
-            .answer(content, earlierParts)
-            .thenApply(StatusReply::success)
-            .exceptionallyCompose(
-                failure ->
-                    Causes.unwrapped(failure) instanceof RaftException refusal
-                        ? CompletableFuture.completedStage(StatusReply.error(refusal))
-                        : CompletableFuture.failedStage(failure)));
+    return transfers
+        .answer(content, earlierParts)
+        .thenApply(StatusReply::success)
+        .exceptionallyCompose(
+            failure ->
+                Causes.unwrapped(failure) instanceof RaftException refusal
+                    ? CompletableFuture.completedStage(StatusReply.error(refusal))
+                    : CompletableFuture.failedStage(failure));
   }
 
   private CompletionStage<ByteString> submit(

@@ -76,11 +76,10 @@ public final class NodeGossip {
         SERVICE,
         new NodeService() {
           @Override
-          public Optional<CompletionStage<StatusReply<byte[]>>> call(
-              byte[] content, Duration timeout) {
+          public CompletionStage<StatusReply<byte[]>> call(byte[] content, Duration timeout) {
             var reply = new CompletableFuture<StatusReply<byte[]>>();
             inbox.accept(new Received(content, Optional.of(reply)));
-            return Optional.of(reply);
+            return reply;
           }
 
           @Override

@@ -6,7 +6,6 @@ import io.pekkoraft.internal.transport.request.NodeService;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.Arrays;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
@@ -25,17 +24,16 @@ public record ClockedCalls(RaftNode node, String service) {
         service,
         new NodeService() {
           @Override
-          public Optional<CompletionStage<StatusReply<byte[]>>> call(
-              byte[] content, Duration timeout) {
+          public CompletionStage<StatusReply<byte[]>> call(byte[] content, Duration timeout) {
             return call(content, timeout, part -> {});
           }
 
           @Override
-          public Optional<CompletionStage<StatusReply<byte[]>>> call(
+          public CompletionStage<StatusReply<byte[]>> call(
               byte[] content, Duration timeout, Consumer<byte[]> earlierParts) {
             return handler
                 .call(received(content), timeout, part -> earlierParts.accept(stamped(part)))
-                .map(result -> result.thenApply(reply -> map(reply, ClockedCalls.this::stamped)));
+                .thenApply(reply -> map(reply, ClockedCalls.this::stamped));
           }
         });
   }

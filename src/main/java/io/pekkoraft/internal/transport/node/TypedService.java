@@ -45,7 +45,7 @@ public final class TypedService<Q, R> {
     this.calls = node.map(own -> new ClockedCalls(own, name));
     this.replyType = replyType;
     this.handler = handler;
-    calls.ifPresent(it -> it.serve((content, timeout) -> Optional.of(serve(content, requestType))));
+    calls.ifPresent(it -> it.serve((content, timeout) -> serve(content, requestType)));
   }
 
   private CompletionStage<StatusReply<byte[]>> serve(byte[] content, Class<Q> requestType) {

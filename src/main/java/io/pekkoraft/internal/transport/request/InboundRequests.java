@@ -215,7 +215,7 @@ public final class InboundRequests {
     Consumer<byte[]> parts =
         part -> sendReply(from, serviceRequest, ClientMessageFormat.writePart(part));
     return Optional.ofNullable(services.get(serviceRequest.service()))
-        .flatMap(service -> service.call(serviceRequest.content(), serviceRequest.timeout(), parts))
+        .map(service -> service.call(serviceRequest.content(), serviceRequest.timeout(), parts))
         .map(reply -> withTimeout(reply, serviceRequest));
   }
 

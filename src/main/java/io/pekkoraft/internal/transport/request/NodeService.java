@@ -1,7 +1,6 @@
 package io.pekkoraft.internal.transport.request;
 
 import java.time.Duration;
-import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 import org.apache.pekko.pattern.StatusReply;
@@ -17,18 +16,16 @@ public interface NodeService {
    * @param content the request, in the format of the service
    * @param timeout how long the requester waits for the reply
    * @return a future reply in the format of the service, or with a {@link
-   *     io.pekkoraft.RaftException} that describes the failure; empty if the service declines the
-   *     request without any effect. The requester then gets the same reply as if the service did
-   *     not run on this node
+   *     io.pekkoraft.RaftException} that describes the failure
    */
-  Optional<CompletionStage<StatusReply<byte[]>>> call(byte[] content, Duration timeout);
+  CompletionStage<StatusReply<byte[]>> call(byte[] content, Duration timeout);
 
   /**
    * For a service that answers in parts, of which the result is the last.
    *
    * @param earlierParts sends a part, which may be lost or repeated. Thread-safe
    */
-  default Optional<CompletionStage<StatusReply<byte[]>>> call(
+  default CompletionStage<StatusReply<byte[]>> call(
       byte[] content, Duration timeout, Consumer<byte[]> earlierParts) {
     return call(content, timeout);
   }

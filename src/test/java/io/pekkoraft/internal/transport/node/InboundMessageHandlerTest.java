@@ -52,7 +52,6 @@ class InboundMessageHandlerTest {
   // The content of a request selects what testService does.
   private static final byte SUCCEEDS = 1;
   private static final byte FAILS = 2;
-  private static final byte DECLINES = 3;
 
   private final NodeTraffic traffic = new NodeTraffic();
   private final ConnectedNodes nodes =
@@ -230,15 +229,13 @@ class InboundMessageHandlerTest {
   }
 
   @Test
-  @DisplayName("a request fails with NotLeader if the service is unknown or declines the request")
-  void unknownOrDecliningServiceGivesNotLeader() throws Exception {
-    receiver.serve("test-service", InboundMessageHandlerTest::testService);
+  @DisplayName("a request fails with NotLeader if the service is unknown")
+  void unknownServiceGivesNotLeader() throws Exception {
     var before = receiver.counters().unknownReceivers();
-    assertThat(call(sender, "test-service", DECLINES).getError())
-        .isInstanceOf(RaftException.NotLeader.class);
+
     assertThat(call(sender, "unknown-service", SUCCEEDS).getError())
         .isInstanceOf(RaftException.NotLeader.class);
-    assertThat(receiver.counters().unknownReceivers() - before).isEqualTo(2);
+    assertThat(receiver.counters().unknownReceivers() - before).isEqualTo(1);
   }
 
   @Test
@@ -257,18 +254,13 @@ class InboundMessageHandlerTest {
     awaitUntil(() -> receiver.counters().unknownSenders() > unknownSenders);
   }
 
-  /** A service that succeeds, fails or declines, depending on the first byte of the request. */
-  private static Optional<CompletionStage<StatusReply<byte[]>>> testService(
+  /** A service that succeeds or fails, depending on the first byte of the request. */
+  private static CompletionStage<StatusReply<byte[]>> testService(
       byte[] content, Duration timeout) {
-    return switch (content[0]) {
-      case SUCCEEDS ->
-          Optional.of(CompletableFuture.completedStage(StatusReply.success(new byte[] {7})));
-      case FAILS ->
-          Optional.of(
-              CompletableFuture.completedStage(
-                  StatusReply.error(new RaftException.Overloaded("The service is full."))));
-      default -> Optional.empty();
-    };
+    return CompletableFuture.completedStage(
+        content[0] == SUCCEEDS
+            ? StatusReply.success(new byte[] {7})
+            : StatusReply.error(new RaftException.Overloaded("The service is full.")));
   }
 
   private StatusReply<?> call(RaftNode from, String service, byte content) throws Exception {

@@ -164,7 +164,7 @@ class NodeTransportFaultsTest {
         "timeout",
         (content, timeout) -> {
           timeouts.add(timeout);
-          return Optional.empty();
+          return CompletableFuture.completedStage(StatusReply.success(new byte[0]));
         });
     var format = new ClientMessageFormat(SerializationExtension.get(nodes.system("p2")));
     var content =
@@ -206,7 +206,7 @@ class NodeTransportFaultsTest {
     receiver.serve(
         "fails later",
         (content, timeout) ->
-            Optional.of(CompletableFuture.failedFuture(new IllegalStateException("test failure"))));
+            CompletableFuture.failedFuture(new IllegalStateException("test failure")));
     for (var service : List.of("throws", "fails later")) {
       var reply = sender.call(receiver.address(), service, new byte[0], Duration.ofSeconds(10));
       assertThat(((StatusReply<?>) reply.get(10, TimeUnit.SECONDS)).getError())

@@ -217,7 +217,7 @@ class RaftNodeTest {
           "silent",
           (content, timeout) -> {
             received.complete(null);
-            return Optional.of(new CompletableFuture<>());
+            return new CompletableFuture<>();
           });
       var client = "pekko://nodes@127.0.0.1:" + FreePorts.next();
       var anHour = Duration.ofHours(1).toMillis();

@@ -14,7 +14,6 @@ import io.pekkoraft.internal.transport.NodeTransport;
 import io.pekkoraft.internal.transport.StubTransport;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -74,7 +73,7 @@ class InboundRequestsTest {
         (content, timeout) -> {
           var reply = new CompletableFuture<StatusReply<byte[]>>();
           serviceReplies.add(reply);
-          return Optional.of(reply);
+          return reply;
         });
     return inboundRequests;
   }
