@@ -111,7 +111,7 @@ public final class PeerFactory {
                 .orElseGet(() -> PeerStorage.snapshotsOf(group, id, settings)),
             PeerEvents.get(system)::publish,
             MetricsExtension.createMetrics(system, group, id),
-            PeerRegistry.get(system).failureDetectorOf(group),
+            PeerRegistry.get(system).deathWatch().failureDetectorOf(group),
             MemoryBudget.get(system));
     return createPeer(
         system,

@@ -15,10 +15,8 @@ import io.pekkoraft.internal.common.util.MessageBatcher;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
 import io.pekkoraft.internal.common.util.ShutdownPhases;
 import io.pekkoraft.internal.raft.protocol.Envelope;
-import io.pekkoraft.internal.raft.protocol.PeerFailureDetector;
 import io.pekkoraft.internal.raft.protocol.PeerNetwork;
 import io.pekkoraft.internal.raft.protocol.ReadBatch;
-import io.pekkoraft.internal.raft.protocol.SelfMessage.PeerDown;
 import io.pekkoraft.internal.transport.LocalPeers;
 import io.pekkoraft.internal.transport.PeerKey;
 import io.pekkoraft.internal.transport.PeerLocator;
@@ -28,8 +26,6 @@ import io.pekkoraft.protocol.ClientMessage.PrepareToStop;
 import io.pekkoraft.protocol.ClientMessage.ReadRequest;
 import io.pekkoraft.protocol.RaftMessage;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -67,7 +63,7 @@ public final class PeerRegistry implements Extension, LocalPeers {
   private final Set<Runnable> terminationTasks = ConcurrentHashMap.newKeySet();
   private volatile boolean hasTerminated;
 
-  private final PeerDeathWatch peerDeathWatch = new PeerDeathWatch(this::downNotification);
+  private final PeerDeathWatch peerDeathWatch;
 
   /** A peer that runs in this actor system, from its start or restart to its next stop. */
   private static final class LocalPeer {
@@ -98,6 +94,7 @@ public final class PeerRegistry implements Extension, LocalPeers {
   private PeerRegistry(ActorSystem<?> system) {
     this.system = system;
     this.ask = Ask.in(system);
+    this.peerDeathWatch = new PeerDeathWatch(system, this);
 
     system.getWhenTerminated().thenRun(this::onTermination);
     UndeliveredRequests.start(system);
@@ -383,7 +380,16 @@ public final class PeerRegistry implements Extension, LocalPeers {
     return new RegistryNetwork(group, new PeerKey(group, self));
   }
 
-  private OptionalLong uidOf(PeerKey peerKey) {
+  public PeerDeathWatch deathWatch() {
+    return peerDeathWatch;
+  }
+
+  boolean isRegistered(PeerKey peerKey) {
+    return peers.containsKey(peerKey);
+  }
+
+  /** The uid of a local peer's actor, or of a remote peer's node; empty if it is not reachable. */
+  OptionalLong uidOf(PeerKey peerKey) {
     var peer = peers.get(peerKey);
     if (peer != null) {
       return OptionalLong.of(peer.actor.path().uid());
@@ -394,62 +400,11 @@ public final class PeerRegistry implements Extension, LocalPeers {
         .orElse(OptionalLong.empty());
   }
 
-  /** The notification for a watch; empty while the watched peer still runs with the watched uid. */
-  private Optional<PeerDown> downNotification(PeerDeathWatch.Watch watch) {
-    var peerKey = watch.peer();
-    var uid = watch.uid();
-    if (!uidOf(peerKey).equals(OptionalLong.of(uid))) {
-      return Optional.of(
-          new PeerDown(peerKey.peer(), uid, watch.isLocal() || hasNodeEnded(peerKey, uid)));
-    }
-    return watch.isLocal() && MessageListeners.get(system).isIsolated(peerKey)
-        ? Optional.of(new PeerDown(peerKey.peer(), uid, false))
-        : Optional.empty();
-  }
-
-  /** Notifies the watchers of a peer if it is down or isolated. */
-  public void checkWatchesOf(PeerKey peerKey) {
-    peerDeathWatch.checkWatchesOf(peerKey);
-  }
-
   /** Whether the process with {@code uid} on the peer's remote node has certainly ended. */
-  private boolean hasNodeEnded(PeerKey peerKey, long uid) {
+  boolean hasNodeEnded(PeerKey peerKey, long uid) {
     return remoteNodeOf(peerKey.group(), peerKey.peer())
         .filter(address -> node().orElseThrow().hasEnded(address, uid))
         .isPresent();
-  }
-
-  /** Tells a peer whether the other peers of its group, or their nodes, are running. */
-  PeerFailureDetector failureDetectorOf(String group) {
-    return new GroupFailureDetector(group);
-  }
-
-  private final class GroupFailureDetector implements PeerFailureDetector {
-    private final String group;
-    private final List<PeerDeathWatch.Watch> watches = new ArrayList<>();
-
-    private GroupFailureDetector(String group) {
-      this.group = group;
-    }
-
-    @Override
-    public OptionalLong uid(PeerId peer) {
-      return PeerRegistry.this.uidOf(new PeerKey(group, peer));
-    }
-
-    @Override
-    public void watch(PeerId peer, long uid, ActorRef<? super PeerDown> self) {
-      var peerKey = new PeerKey(group, peer);
-      var watch = new PeerDeathWatch.Watch(peerKey, uid, peers.containsKey(peerKey), self);
-      watches.add(watch);
-      peerDeathWatch.add(watch);
-    }
-
-    @Override
-    public void unwatchAll() {
-      watches.forEach(peerDeathWatch::remove);
-      watches.clear();
-    }
   }
 
   private final class RegistryNetwork implements PeerNetwork {

@@ -37,7 +37,7 @@ public final class FaultInjection implements Extension, MessageListeners.Listene
     isolated = Set.copyOf(updated);
     MessageListeners.get(system).add(this);
     // Quiescent peers miss no heartbeat; they rely on the failure detector.
-    PeerRegistry.get(system).checkWatchesOf(new PeerKey(group, peer));
+    PeerRegistry.get(system).deathWatch().checkWatchesOf(new PeerKey(group, peer));
   }
 
   public synchronized void heal(String group, PeerId peer) {

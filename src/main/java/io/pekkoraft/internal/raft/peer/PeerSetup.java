@@ -58,8 +58,7 @@ public record PeerSetup(
    * The parts of a peer's environment that a simulation replaces.
    *
    * @param nanoTime a monotonic clock, in nanoseconds
-   * @param snapshots opens the persistence actor of this peer's snapshots; returns the same store
-   *     each time
+   * @param snapshots opens the storage of this peer's snapshots; returns the same one each time
    * @param events receives each event that the peer publishes
    * @param memory the memory budget that all peers of the actor system share
    */
@@ -71,23 +70,5 @@ public record PeerSetup(
       Consumer<RaftEvent> events,
       RaftMetrics metrics,
       PeerFailureDetector failureDetector,
-      MemoryBudget memory) {
-    /** Creates an environment without metrics, failure detection or memory limit. */
-    public PeerEnvironment(
-        PeerNetwork network,
-        LongSupplier nanoTime,
-        RandomGenerator random,
-        Supplier<SnapshotStorage> snapshots,
-        Consumer<RaftEvent> events) {
-      this(
-          network,
-          nanoTime,
-          random,
-          snapshots,
-          events,
-          RaftMetrics.NONE,
-          PeerFailureDetector.UNKNOWN,
-          MemoryBudget.unlimited());
-    }
-  }
+      MemoryBudget memory) {}
 }

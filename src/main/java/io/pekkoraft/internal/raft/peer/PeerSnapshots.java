@@ -2,6 +2,7 @@ package io.pekkoraft.internal.raft.peer;
 
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.RaftException.ChangeRefused;
+import io.pekkoraft.RaftException.ChangeRefused.Reason;
 import io.pekkoraft.admin.LogPosition;
 import io.pekkoraft.admin.Problem;
 import io.pekkoraft.admin.RaftEvent;
@@ -208,35 +209,26 @@ public final class PeerSnapshots {
   }
 
   public void request(TakeSnapshot request) {
+    var replyTo = request.replyTo();
     if (state.dataLoss().isSnapshotLost()) {
-      var reason = state.id() + " has lost its state. Try again when the peer is repaired.";
-      request
-          .replyTo()
-          .tell(StatusReply.error(new ChangeRefused(ChangeRefused.Reason.NOT_READY, reason)));
+      refuse(replyTo, Reason.NOT_READY, "has lost its state. Try again when the peer is repaired.");
     } else if (taking) {
-      request
-          .replyTo()
-          .tell(
-              StatusReply.error(
-                  new ChangeRefused(
-                      ChangeRefused.Reason.IN_PROGRESS,
-                      state.id() + " is already taking a snapshot. Try again shortly.")));
+      refuse(replyTo, Reason.IN_PROGRESS, "is already taking a snapshot. Try again shortly.");
     } else if (includes(applier.lastApplied())) {
-      request.replyTo().tell(StatusReply.success(inEffect.get().position()));
+      replyTo.tell(StatusReply.success(inEffect.get().position()));
     } else if (state.log().isWithinSkip(applier.lastApplied())) {
-      request
-          .replyTo()
-          .tell(
-              StatusReply.error(
-                  new ChangeRefused(
-                      ChangeRefused.Reason.NOT_READY,
-                      state.id()
-                          + " can't take a snapshot while an entry is being skipped. Try again"
-                          + " shortly.")));
+      refuse(
+          replyTo,
+          Reason.NOT_READY,
+          "can't take a snapshot while an entry is being skipped. Try again shortly.");
     } else {
-      requester = Optional.of(request.replyTo());
+      requester = Optional.of(replyTo);
       take();
     }
+  }
+
+  private void refuse(ActorRef<StatusReply<LogPosition>> replyTo, Reason reason, String text) {
+    replyTo.tell(StatusReply.error(new ChangeRefused(reason, state.id() + " " + text)));
   }
 
   /** Handles the result of taking a snapshot. */
@@ -264,16 +256,8 @@ public final class PeerSnapshots {
       retryAtIndex =
           applier.lastApplied().plus(context.settings().snapshots().policy().minEntries());
       publishFailure(failed.position(), failed.reason());
-      requester.ifPresent(
-          replyTo ->
-              replyTo.tell(
-                  StatusReply.error(
-                      new ChangeRefused(
-                          ChangeRefused.Reason.FAILED,
-                          state.id()
-                              + " could not take a snapshot. Remove the cause and try again. The"
-                              + " cause is: "
-                              + failed.reason()))));
+      var advice = "could not take a snapshot. Remove the cause and try again. The cause is: ";
+      requester.ifPresent(replyTo -> refuse(replyTo, Reason.FAILED, advice + failed.reason()));
     }
     requester = Optional.empty();
     context.memory().finishedFreeing();

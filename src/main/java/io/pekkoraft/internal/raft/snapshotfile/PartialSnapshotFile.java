@@ -153,16 +153,25 @@ final class PartialSnapshotFile {
   void close() {
     if (open) {
       open = false;
-      closeQuietly();
+      try {
+        handle.close();
+      } catch (IOException ignored) {
+        // Lost content does no harm: the file is either deleted, or its blocks are verified when
+        // the transfer is resumed.
+      }
     }
   }
 
   /** Closes and deletes the file. */
   void discard() {
     if (open) {
-      open = false;
-      closeQuietly();
-      deleteQuietly();
+      close();
+      try {
+        files.delete(file);
+      } catch (IOException ignored) {
+        // The storage deletes or reuses a leftover file when it is next opened, or when it next
+        // receives a snapshot.
+      }
     }
   }
 
@@ -189,23 +198,5 @@ final class PartialSnapshotFile {
   private SnapshotException discardAfter(IOException reason) {
     discard();
     return SnapshotErrors.unwritable(file, reason);
-  }
-
-  private void closeQuietly() {
-    try {
-      handle.close();
-    } catch (IOException ignored) {
-      // Lost content does no harm: the file is either deleted, or its blocks are verified when the
-      // transfer is resumed.
-    }
-  }
-
-  private void deleteQuietly() {
-    try {
-      files.delete(file);
-    } catch (IOException ignored) {
-      // The storage deletes or reuses a leftover file when it is next opened, or when it next
-      // receives a snapshot.
-    }
   }
 }

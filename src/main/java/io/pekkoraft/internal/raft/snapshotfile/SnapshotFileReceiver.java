@@ -10,16 +10,8 @@ import java.util.Locale;
  * Appends the chunks of a leader's snapshot to a file, and verifies the length and the checksum
  * before the commit.
  */
-final class SnapshotFileReceiver implements SnapshotStorage.IncomingSnapshot {
-  private final Path path;
-  private final SnapshotMeta meta;
-  private final PartialSnapshotFile file;
-
-  SnapshotFileReceiver(Path path, SnapshotMeta meta, PartialSnapshotFile file) {
-    this.path = path;
-    this.meta = meta;
-    this.file = file;
-  }
+record SnapshotFileReceiver(Path path, SnapshotMeta meta, PartialSnapshotFile file)
+    implements SnapshotStorage.IncomingSnapshot {
 
   @Override
   public long nextOffset() {

@@ -7,25 +7,13 @@ import io.pekkoraft.internal.raft.rules.snapshot.SnapshotStorage;
 import java.nio.file.Path;
 
 /** Writes a snapshot of the peer's own state. Its length and checksum are known only at the end. */
-final class SnapshotFileWriter implements SnapshotStorage.NewSnapshot {
-  private final Path directory;
-  private final LogPosition position;
-  private final Bytes configuration;
-  private final PartialSnapshotFile file;
-  private final WriteThrottle throttle;
-
-  SnapshotFileWriter(
-      Path directory,
-      LogPosition position,
-      Bytes configuration,
-      PartialSnapshotFile file,
-      WriteThrottle throttle) {
-    this.directory = directory;
-    this.position = position;
-    this.configuration = configuration;
-    this.file = file;
-    this.throttle = throttle;
-  }
+record SnapshotFileWriter(
+    Path directory,
+    LogPosition position,
+    Bytes configuration,
+    PartialSnapshotFile file,
+    WriteThrottle throttle)
+    implements SnapshotStorage.NewSnapshot {
 
   @Override
   public void write(byte[] array, int offset, int size) {
