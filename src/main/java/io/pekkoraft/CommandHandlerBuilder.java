@@ -28,6 +28,7 @@ public final class CommandHandlerBuilder<State> {
    */
   @FunctionalInterface
   public interface WithContext<State, C, Result> {
+    /** Like {@link CommandHandler#handle}, for one type of command. */
     Effect<Result, State> handle(CommandContext context, State state, C command);
   }
 

@@ -7,6 +7,7 @@ package io.pekkoraft;
  *     entry". Never negative
  */
 public record LogIndex(long value) implements Comparable<LogIndex> {
+  /** The index before the first entry, and the last index of an empty log. */
   public static final LogIndex ZERO = new LogIndex(0);
 
   public LogIndex {
@@ -16,14 +17,25 @@ public record LogIndex(long value) implements Comparable<LogIndex> {
     }
   }
 
+  /**
+   * The index with this value.
+   *
+   * @throws IllegalArgumentException if {@code value} is negative
+   */
   public static LogIndex of(long value) {
     return new LogIndex(value);
   }
 
+  /** The index after this one. */
   public LogIndex next() {
     return plus(1);
   }
 
+  /**
+   * The index that is {@code entries} later, or earlier for a negative number.
+   *
+   * @throws IllegalArgumentException if the result would be negative
+   */
   public LogIndex plus(long entries) {
     return new LogIndex(Math.addExact(value, entries));
   }
@@ -37,18 +49,22 @@ public record LogIndex(long value) implements Comparable<LogIndex> {
     return new LogIndex(value - 1);
   }
 
+  /** Whether this index is greater than {@code other}. */
   public boolean isAfter(LogIndex other) {
     return value > other.value;
   }
 
+  /** Whether this index is greater than {@code other}, or equal to it. */
   public boolean isAtLeast(LogIndex other) {
     return value >= other.value;
   }
 
+  /** The earlier of the two indexes. */
   public LogIndex min(LogIndex other) {
     return value <= other.value ? this : other;
   }
 
+  /** The later of the two indexes. */
   public LogIndex max(LogIndex other) {
     return value >= other.value ? this : other;
   }

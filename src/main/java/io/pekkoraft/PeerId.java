@@ -22,11 +22,20 @@ public record PeerId(String value) implements Comparable<PeerId> {
     RULE.require(value);
   }
 
+  /**
+   * The id with this name.
+   *
+   * @throws IllegalArgumentException if the name breaks the rule for {@link #value}
+   */
   public static PeerId of(String value) {
     return new PeerId(value);
   }
 
-  /** Several peer ids, sorted by name: {@code PeerId.setOf("p1", "p2", "p3")}. */
+  /**
+   * Several peer ids, sorted by name: {@code PeerId.setOf("p1", "p2", "p3")}.
+   *
+   * @throws IllegalArgumentException if a name breaks the rule for {@link #value}
+   */
   public static SortedSet<PeerId> setOf(String... values) {
     var ids = new TreeSet<PeerId>();
     for (var value : values) {

@@ -37,6 +37,7 @@ public abstract sealed class RaftException extends RuntimeException {
     // Null after Java deserialization. The field is transient because Optional is not Serializable.
     private final transient @Nullable Optional<PeerId> leader;
 
+    /** Creates the error with a message that names {@code leader}, which is empty if unknown. */
     public NotLeader(Optional<PeerId> leader) {
       this(
           leader
@@ -45,6 +46,7 @@ public abstract sealed class RaftException extends RuntimeException {
           leader);
     }
 
+    /** Creates the error with another message. */
     public NotLeader(String message, Optional<PeerId> leader) {
       super(message, null);
       this.leader = leader;
@@ -98,11 +100,13 @@ public abstract sealed class RaftException extends RuntimeException {
       TOO_MANY_PEERS
     }
 
+    /** Creates the error. The message says what the operator can do. */
     public ChangeRefused(Reason reason, String message) {
       super(message, null);
       this.reason = reason;
     }
 
+    /** Tells whether to try again: {@code IN_PROGRESS} and {@code NOT_READY} pass by themselves. */
     public Reason reason() {
       return reason;
     }
@@ -114,6 +118,7 @@ public abstract sealed class RaftException extends RuntimeException {
   public static final class Overloaded extends RaftException {
     private static final long serialVersionUID = 1L;
 
+    /** Creates the error. The message says why the request can't be served. */
     public Overloaded(String message) {
       super(message, null);
     }
@@ -151,15 +156,18 @@ public abstract sealed class RaftException extends RuntimeException {
       NO_SUCH_INDEX
     }
 
+    /** Creates the error without a cause. */
     public CommandRefused(Reason reason, String message) {
       this(reason, message, null);
     }
 
+    /** Creates the error. The cause is, for example, the serializer's exception. */
     public CommandRefused(Reason reason, String message, @Nullable Throwable cause) {
       super(message, cause);
       this.reason = reason;
     }
 
+    /** Tells what to correct before the request is sent again. */
     public Reason reason() {
       return reason;
     }
@@ -172,6 +180,7 @@ public abstract sealed class RaftException extends RuntimeException {
   public static final class OutcomeUnknown extends RaftException {
     private static final long serialVersionUID = 1L;
 
+    /** Creates the error. The message says why no reply has arrived. */
     public OutcomeUnknown(String message) {
       super(message, null);
     }
@@ -181,6 +190,7 @@ public abstract sealed class RaftException extends RuntimeException {
   public static final class CommandFailed extends RaftException {
     private static final long serialVersionUID = 1L;
 
+    /** Creates the error. The cause is the exception of the application's code. */
     public CommandFailed(String message, Throwable cause) {
       super(message, cause);
     }
@@ -193,6 +203,7 @@ public abstract sealed class RaftException extends RuntimeException {
   public static final class SessionExpired extends RaftException {
     private static final long serialVersionUID = 1L;
 
+    /** Creates the error. The message says what the client can do. */
     public SessionExpired(String message) {
       super(message, null);
     }
@@ -205,6 +216,7 @@ public abstract sealed class RaftException extends RuntimeException {
   public static final class ResultLost extends RaftException {
     private static final long serialVersionUID = 1L;
 
+    /** Creates the error. The message says why the result is missing. */
     public ResultLost(String message) {
       super(message, null);
     }

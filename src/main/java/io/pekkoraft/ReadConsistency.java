@@ -79,26 +79,38 @@ public sealed interface ReadConsistency {
    */
   record Session() implements ReadConsistency {}
 
+  /** Misses no acknowledged write, and is answered by the leader: see {@link Linearizable}. */
   static ReadConsistency linearizable() {
     return new Linearizable();
   }
 
+  /**
+   * Like {@link #linearizable()}, but trusts the clocks to save a round trip: see {@link Lease}.
+   */
   static ReadConsistency lease() {
     return new Lease();
   }
 
+  /** Like {@link #linearizable()}, but any peer answers: see {@link Follower}. */
   static ReadConsistency follower() {
     return new Follower();
   }
 
+  /**
+   * May miss the writes of the last {@code maxStaleness}: see {@link Stale}.
+   *
+   * @throws IllegalArgumentException unless {@code maxStaleness} is from 0 to 36500 days
+   */
   static ReadConsistency stale(Duration maxStaleness) {
     return new Stale(maxStaleness);
   }
 
+  /** Misses nothing that the same client has written or read: see {@link Session}. */
   static ReadConsistency session() {
     return new Session();
   }
 
+  /** Misses no write up to {@code index}: see {@link AtLeast}. */
   static ReadConsistency atLeast(LogIndex index) {
     return new AtLeast(index);
   }

@@ -8,6 +8,23 @@ import org.apache.pekko.serialization.Serialization;
  * each {@link Query} is answered from it. Applications extend this class. It resembles Pekko's
  * {@code EventSourcedBehavior}, but the log contains commands instead of events.
  *
+ * <pre>{@code
+ * class Counter extends StateMachine<Long> {
+ *   record Add(long amount) implements Command<Long>, CborSerializable {}
+ *
+ *   public Long emptyState() {
+ *     return 0L;
+ *   }
+ *
+ *   public CommandHandler<Long> commandHandler() {
+ *     return newCommandHandlerBuilder()
+ *         .onCommand(Add.class, (sum, add) ->
+ *             Effect().persist(sum + add.amount()).thenReply(sum + add.amount()))
+ *         .build();
+ *   }
+ * }
+ * }</pre>
+ *
  * <p>Every peer applies the same commands in the same order and must arrive at the same state. The
  * command handler must therefore be <em>deterministic</em>: no clock, no randomness, no I/O, no
  * iteration over unordered collections. The state must be <em>immutable</em>: a handler returns a
@@ -51,10 +68,12 @@ public abstract class StateMachine<State> {
     return new Effect.Factory<>();
   }
 
+  /** A new builder for the result of {@link #commandHandler()}. */
   protected final CommandHandlerBuilder<State> newCommandHandlerBuilder() {
     return new CommandHandlerBuilder<>();
   }
 
+  /** A new builder for the result of {@link #queryHandler()}. */
   protected final QueryHandlerBuilder<State> newQueryHandlerBuilder() {
     return new QueryHandlerBuilder<>();
   }

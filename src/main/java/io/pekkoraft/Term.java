@@ -6,6 +6,7 @@ package io.pekkoraft;
  * @param value 0 before the first election, then 1, 2, 3, ...
  */
 public record Term(long value) implements Comparable<Term> {
+  /** The term before the first election. */
   public static final Term ZERO = new Term(0);
 
   public Term {
@@ -14,14 +15,21 @@ public record Term(long value) implements Comparable<Term> {
     }
   }
 
+  /**
+   * The term with this number.
+   *
+   * @throws IllegalArgumentException if {@code value} is negative
+   */
   public static Term of(long value) {
     return new Term(value);
   }
 
+  /** The term in which a peer of this term would become a candidate. */
   public Term next() {
     return new Term(Math.addExact(value, 1));
   }
 
+  /** Whether this term has a greater number than {@code other}. */
   public boolean isNewerThan(Term other) {
     return value > other.value;
   }

@@ -51,6 +51,7 @@ import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.UUID;
 import java.util.stream.Stream;
+import org.apache.pekko.annotation.ApiMayChange;
 import org.apache.pekko.annotation.InternalApi;
 import org.apache.pekko.http.javadsl.server.AllDirectives;
 import org.jspecify.annotations.NullMarked;
@@ -194,6 +195,35 @@ class ArchitectureTest {
                 }
               });
 
+  /** The public records that are complete by their meaning, and never gain a component. */
+  private static final String FIXED_VALUES =
+      ".*[.](LogIndex|Term|LogPosition|PeerId|GroupId|Incarnation|Effect|IndexedResult|ReadConsistency[$].*"
+          + "|Configuration|VersionedConfiguration|MembershipChange|EntityTypeKey|RestorableRange)";
+
+  static final ArchRule PUBLIC_RECORDS_ARE_FIXED_OR_MARKED =
+      classes()
+          .that()
+          .resideOutsideOfPackages("io.pekkoraft.internal..", "io.pekkoraft.tool..")
+          .and()
+          .arePublic()
+          .and()
+          .areRecords()
+          .and()
+          .haveNameNotMatching(FIXED_VALUES)
+          .should(
+              ArchCondition.from(
+                  DescribedPredicate.describe(
+                      "be marked with @ApiMayChange", ArchitectureTest::mayChange)))
+          .because(
+              "a new component breaks callers: make a result an interface, and an input a final"
+                  + " class");
+
+  private static boolean mayChange(JavaClass type) {
+    return type.isAnnotatedWith(ApiMayChange.class)
+        || type.getPackage().isAnnotatedWith(ApiMayChange.class)
+        || type.getEnclosingClass().filter(ArchitectureTest::mayChange).isPresent();
+  }
+
   static final ArchRule PUBLIC_PACKAGES_DECLARE_NULLNESS =
       classes()
           .that()
@@ -208,9 +238,7 @@ class ArchitectureTest {
     var visible =
         member.getModifiers().contains(JavaModifier.PUBLIC)
             || member.getModifiers().contains(JavaModifier.PROTECTED);
-    return visible
-        && !member.getModifiers().contains(JavaModifier.SYNTHETIC)
-        && !member.isAnnotatedWith(InternalApi.class);
+    return visible && !member.getModifiers().contains(JavaModifier.SYNTHETIC);
   }
 
   private static Stream<JavaType> signature(JavaMember member) {

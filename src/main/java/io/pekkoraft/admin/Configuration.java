@@ -131,6 +131,7 @@ public record Configuration(
     return union(voters, outgoing);
   }
 
+  /** Whether {@code peer} receives the log, as a voter or a learner. */
   public boolean contains(PeerId peer) {
     return isVoter(peer) || learners.contains(peer);
   }
@@ -147,6 +148,7 @@ public record Configuration(
     return learners.contains(peer) && !outgoing.contains(peer);
   }
 
+  /** Whether the voters are changing, so that the old and the new ones must both agree. */
   public boolean isJoint() {
     return !outgoing.isEmpty();
   }

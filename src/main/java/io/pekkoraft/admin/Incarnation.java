@@ -7,6 +7,7 @@ package io.pekkoraft.admin;
  * entries that it had acknowledged.
  */
 public record Incarnation(long value) {
+  /** The incarnation with any value. */
   public static Incarnation of(long value) {
     return new Incarnation(value);
   }

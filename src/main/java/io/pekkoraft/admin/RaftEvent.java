@@ -8,15 +8,20 @@ import java.time.Duration;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.SortedSet;
+import org.apache.pekko.annotation.ApiMayChange;
 
 /**
  * An event of a peer, such as a change of its role. These events are published on the actor
- * system's {@code EventStream}. To subscribe: {@code system.eventStream().tell(new
- * EventStream.Subscribe<>(RaftEvent.class, subscriber))}.
+ * system's {@code EventStream}.
+ *
+ * <pre>{@code
+ * system.eventStream().tell(new EventStream.Subscribe<>(RaftEvent.class, subscriber));
+ * }</pre>
  *
  * <p>New versions may add events and record components: code that distinguishes the event types
  * needs a default branch.
  */
+@ApiMayChange
 public sealed interface RaftEvent {
   /** The name of the peer's group. */
   String group();

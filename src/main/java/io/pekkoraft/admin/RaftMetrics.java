@@ -10,6 +10,18 @@ import org.apache.pekko.actor.typed.ActorSystem;
  * its own instance from its actor, so the methods must not block. Durations are in nanoseconds.
  * Methods that are not overridden do nothing.
  *
+ * <pre>{@code
+ * public class ElectionCounter implements RaftMetrics.Factory {
+ *   public RaftMetrics of(ActorSystem<?> system, String group, PeerId peer) {
+ *     return new RaftMetrics() {
+ *       public void electionStarted() {
+ *         elections.increment();
+ *       }
+ *     };
+ *   }
+ * }
+ * }</pre>
+ *
  * <p>{@code pekko-raft.monitoring.metrics} names the class of a {@link Factory}.
  */
 public interface RaftMetrics {

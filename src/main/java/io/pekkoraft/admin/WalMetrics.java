@@ -20,6 +20,7 @@ public interface WalMetrics {
    * Creates the metrics of a journal. Implementations need a public constructor without parameters.
    */
   interface Factory {
+    /** Creates the metrics of the actor system's journal. */
     WalMetrics of(ClassicActorSystemProvider system);
   }
 

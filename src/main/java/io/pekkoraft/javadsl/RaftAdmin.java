@@ -48,6 +48,13 @@ import org.jspecify.annotations.Nullable;
  * Administers a group: its members and leader, the status and snapshots of its peers, and the peers
  * that run in this actor system. {@link RaftGroup#admin} returns it. Thread-safe.
  *
+ * <pre>{@code
+ * var admin = group.admin();
+ * admin.spawnPeer(PeerId.of("p4"))
+ *     .thenCompose(running -> admin.members())
+ *     .thenCompose(members -> admin.changeMembership(members.change().add("p4").remove("p1")));
+ * }</pre>
+ *
  * <p>The returned futures fail with a {@link RaftException}, whose type tells whether the request
  * may have taken effect. The names of settings, such as {@code client.timeout}, are relative to
  * {@code pekko-raft}.

@@ -37,6 +37,11 @@ import org.jspecify.annotations.Nullable;
  * leader, waits while there is none, limits the requests in flight, opens a session with its first
  * command, keeps the session alive, and opens a new session if the old one has expired.
  *
+ * <pre>{@code
+ * var client = RaftClient.start(system, "counter", PeerId.setOf("p1", "p2", "p3"));
+ * client.propose(new Add(1)).whenComplete((sum, failure) -> client.close());
+ * }</pre>
+ *
  * <p>A request fails if it has no result within {@code pekko-raft.client.timeout}. The error tells
  * whether the command had no effect ({@link RaftException.NotLeader}, {@link
  * RaftException.Overloaded}) or may have taken effect ({@link RaftException.OutcomeUnknown}). The
@@ -130,8 +135,8 @@ public final class RaftClient {
   /**
    * Replicates a command. It takes effect at most once, even if it has to be sent several times.
    *
-   * @return the result of the state machine, when the command is applied. Fails with a {@link
-   *     RaftException}, or with an {@link IllegalStateException} if the client is closed
+   * @return the result of the state machine, when the command is applied. Fails like {@link
+   *     RaftGroup#propose}, or with an {@link IllegalStateException} if the client is closed
    */
   public <Result> CompletionStage<Result> propose(Command<Result> command) {
     Objects.requireNonNull(command, "command must not be null");

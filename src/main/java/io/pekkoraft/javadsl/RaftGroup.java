@@ -47,6 +47,11 @@ import org.apache.pekko.pattern.StatusReply;
  * sent through this class; {@link #admin} provides membership changes, leadership transfers and
  * status. Thread-safe.
  *
+ * <pre>{@code
+ * var counter = RaftGroup.spawn(system, "counter", PeerId.setOf("p1", "p2", "p3"), Counter::new);
+ * CompletionStage<Long> sum = counter.propose(new Add(1)).thenCompose(added -> counter.read(new Get()));
+ * }</pre>
+ *
  * <p>Requests fail with a {@link RaftException}, whose type tells whether they may have taken
  * effect. This class does not repeat a command that may have taken effect; {@link RaftClient} does
  * so safely.
@@ -307,6 +312,7 @@ public final class RaftGroup {
    * pekko-raft.node.accept-newcomers} is on.
    *
    * @param nodes the node address of each peer of the group
+   * @throws IllegalArgumentException if {@code nodes} is empty
    */
   public static RaftGroup of(
       ActorSystem<?> system, String name, Map<PeerId, Address> nodes, RaftSettings settings) {
@@ -352,8 +358,12 @@ public final class RaftGroup {
   /**
    * Replicates a command.
    *
-   * @return the result of the state machine, when the leader has applied the command. Fails with a
-   *     {@link RaftException}
+   * @return the result of the state machine, when the leader has applied the command. Fails without
+   *     effect with {@link RaftException.NotLeader} if no leader is found within {@code
+   *     pekko-raft.client.timeout}, or with {@link RaftException.Overloaded}, {@link
+   *     RaftException.CommandRefused} or {@link RaftException.CommandFailed}. After {@link
+   *     RaftException.OutcomeUnknown} the command may take effect, and after {@link
+   *     RaftException.ResultLost} it has
    */
   public <Result> CompletionStage<Result> propose(Command<Result> command) {
     requireNonNull(command, "command must not be null");
@@ -364,7 +374,9 @@ public final class RaftGroup {
    * Answers a query from a state that includes every write acknowledged before this call
    * (linearizable).
    *
-   * @return the result of the query. Fails with a {@link RaftException}
+   * @return the result of the query. Fails with {@link RaftException.CommandFailed} if the handler
+   *     throws, and with another {@link RaftException} if the query is refused or has no answer
+   *     within {@code pekko-raft.client.timeout}. A query may always be repeated
    */
   public <Result> CompletionStage<Result> read(Query<Result> query) {
     return read(query, ReadConsistency.linearizable());
@@ -374,7 +386,7 @@ public final class RaftGroup {
    * Answers a query with the given consistency. Reads that any peer can answer are distributed over
    * all peers.
    *
-   * @return the result of the query. Fails with a {@link RaftException}
+   * @return the result of the query. Fails like {@link #read(Query)}
    */
   public <Result> CompletionStage<Result> read(Query<Result> query, ReadConsistency consistency) {
     requireNonNull(query, "query must not be null");

@@ -1,10 +1,7 @@
 /**
- * The entry points of the Java API. {@code RaftGroup} spawns a group and sends requests to it, and
- * {@code RaftAdmin} administers the group. {@code RaftClient} retries commands safely in a session
- * (thesis §6.3). {@code Raft} creates the behavior of a single peer.
- *
- * <p>May depend on the value types in {@code io.pekkoraft}, on {@code journal} and on internal
- * packages. No public signature contains an internal type.
+ * For an application that replicates its own {@code StateMachine}. {@code RaftGroup} spawns a group
+ * and sends requests to it, and {@code RaftAdmin} administers the group. {@code RaftClient} retries
+ * commands safely in a session (thesis §6.3). {@code Raft} creates the behavior of a single peer.
  */
 @NullMarked
 package io.pekkoraft.javadsl;

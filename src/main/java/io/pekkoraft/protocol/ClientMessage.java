@@ -31,6 +31,7 @@ public sealed interface ClientMessage extends RaftMessage {
    * other peer replies with {@link RaftException.NotLeader}.
    */
   sealed interface Request<R> extends ClientMessage {
+    /** Receives the result, or a {@link RaftException}. */
     ActorRef<StatusReply<R>> replyTo();
   }
 

@@ -13,6 +13,11 @@ public record SessionId(long value) implements Comparable<SessionId> {
     }
   }
 
+  /**
+   * The id with this value.
+   *
+   * @throws IllegalArgumentException if {@code value} is below 1
+   */
   public static SessionId of(long value) {
     return new SessionId(value);
   }

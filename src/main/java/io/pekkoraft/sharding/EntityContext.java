@@ -10,8 +10,10 @@ import org.slf4j.Logger;
  */
 @DoNotInherit
 public interface EntityContext<Command> {
+  /** The key that was passed to {@link Entity#of}. */
   EntityTypeKey<Command> getEntityTypeKey();
 
+  /** The id that was passed to {@code entityRefFor}; unique within the type. */
   String getEntityId();
 
   /** The actor system of the node on which this instance runs. */

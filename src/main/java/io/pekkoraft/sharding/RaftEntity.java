@@ -18,6 +18,23 @@ import org.jspecify.annotations.Nullable;
  * {@code EventSourcedBehavior}, with Pekko's own handlers, effects and adapters. It is not an
  * actor, so it has no children, timers, signals or stash.
  *
+ * <pre>{@code
+ * class Account extends RaftEntity<Deposit, Deposited, Long> {
+ *   public Long emptyState() {
+ *     return 0L;
+ *   }
+ *
+ *   public CommandHandler<Deposit, Deposited, Long> commandHandler() {
+ *     return (balance, deposit) ->
+ *         Effect().persist(new Deposited(deposit.amount())).thenReply(deposit.replyTo(), sum -> sum);
+ *   }
+ *
+ *   public EventHandler<Long, Deposited> eventHandler() {
+ *     return (balance, event) -> balance + event.amount();
+ *   }
+ * }
+ * }</pre>
+ *
  * <p>An entity runs on the node that leads its group, and handles one command at a time. Its state
  * may be mutable or null. After a failed command, a new instance is loaded from the stored events.
  *

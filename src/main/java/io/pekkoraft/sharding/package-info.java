@@ -1,12 +1,8 @@
 /**
- * Value types and base classes of event-sourced entities that Raft groups replicate. An application
- * extends {@code RaftEntity} with its command and event handlers. The API is modeled on Pekko
- * Cluster Sharding and Pekko Persistence.
+ * For the author of an entity that runs at its Raft leader: {@code RaftEntity}, which is written
+ * with the handlers and effects of Pekko Persistence.
  *
- * <p>The entry points are in {@code io.pekkoraft.sharding.javadsl}.
- *
- * <p>May depend on Typesafe Config, Pekko's actors and typed persistence, {@code
- * internal.common.pekko} and {@code internal.common.util}.
+ * <p>{@code io.pekkoraft.sharding.javadsl} starts such entities, and sends commands to them.
  */
 @NullMarked
 package io.pekkoraft.sharding;

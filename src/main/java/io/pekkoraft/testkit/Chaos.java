@@ -22,6 +22,11 @@ import java.util.stream.Stream;
  * Injects random faults and sends requests, all drawn from the seed. Each run first chooses which
  * kinds of faults occur, and how often (swarm testing). If every run had all kinds, some faults
  * would hide the effects of others.
+ *
+ * <pre>{@code
+ * Simulation.of(Counter::new)
+ *     .overSeeds(10, cluster -> Chaos.run(cluster, Duration.ofSeconds(10), Counter.Add::new));
+ * }</pre>
  */
 public final class Chaos {
   private static final long NANOS_PER_MILLI = 1_000_000;

@@ -33,7 +33,11 @@ import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.apache.pekko.actor.typed.ActorRef;
 
-/** A simulated group of peers. All times are virtual. Only the test's thread may use this class. */
+/**
+ * A simulated group of peers, which {@link Simulation#run} passes to a test. All times are virtual.
+ * An unknown peer id causes an {@link IllegalArgumentException}. Only the test's thread may use
+ * this class.
+ */
 public final class Cluster {
   private static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(10);
 
@@ -385,10 +389,12 @@ public final class Cluster {
     return network.others(except);
   }
 
+  /** Whether the peer's process is alive, even if it is paused or isolated. */
   public boolean isRunning(PeerId id) {
     return processes.isRunning(network.requirePeer(id));
   }
 
+  /** The peers that {@linkplain #isRunning are running}, sorted by id. */
   public List<PeerId> running() {
     return ids.stream().filter(this::isRunning).toList();
   }

@@ -18,6 +18,7 @@ public sealed class CommandResult<Command, Event, State> permits CommandResultWi
     this.state = state;
   }
 
+  /** The command that was run. */
   public Command command() {
     return command;
   }
@@ -27,6 +28,7 @@ public sealed class CommandResult<Command, Event, State> permits CommandResultWi
     return events;
   }
 
+  /** Whether the command has persisted nothing. */
   public boolean hasNoEvents() {
     return events.isEmpty();
   }
@@ -39,6 +41,7 @@ public sealed class CommandResult<Command, Event, State> permits CommandResultWi
     return events.get(0);
   }
 
+  /** The first event, which must be an instance of {@code type}. */
   public <E extends Event> E eventOfType(Class<E> type) {
     return requireType(type, event());
   }
@@ -48,6 +51,7 @@ public sealed class CommandResult<Command, Event, State> permits CommandResultWi
     return state;
   }
 
+  /** The state after the command, which must be an instance of {@code type}. */
   public <S extends State> S stateOfType(Class<S> type) {
     return requireType(type, state);
   }

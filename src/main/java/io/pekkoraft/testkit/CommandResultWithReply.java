@@ -20,10 +20,12 @@ public final class CommandResultWithReply<Command, Event, State, Reply>
     return replies.element();
   }
 
+  /** The first reply, which must be an instance of {@code type}. */
   public <R extends Reply> R replyOfType(Class<R> type) {
     return requireType(type, reply());
   }
 
+  /** Whether no reply has arrived so far. */
   public boolean hasNoReply() {
     return replies.isEmpty();
   }

@@ -21,7 +21,7 @@ import scala.jdk.javaapi.CollectionConverters;
  * A Pekko Persistence journal on a {@link Disk}. Events are serialized by their production
  * serializers.
  */
-public final class DiskJournal extends AsyncWriteJournal {
+final class DiskJournal extends AsyncWriteJournal {
   private final Node node =
       Objects.requireNonNull(World.currentNode(), "DiskJournal works only in a simulated node.");
   private final Serialization serialization = SerializationExtension.get(context().system());

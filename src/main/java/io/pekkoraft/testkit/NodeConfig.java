@@ -7,6 +7,7 @@ import com.typesafe.config.ConfigUtil;
 import com.typesafe.config.ConfigValueFactory;
 import java.util.Set;
 import java.util.stream.Stream;
+import org.apache.pekko.annotation.InternalApi;
 
 /**
  * The configuration of the actor systems of simulated nodes.
@@ -15,6 +16,7 @@ import java.util.stream.Stream;
  * simulator with a new class loader for each mutant, and package access does not work across class
  * loaders.
  */
+@InternalApi
 public final class NodeConfig {
   /** The resolved configuration, including all defaults. */
   public static final Config COMPLETE =

@@ -14,7 +14,7 @@ import org.apache.pekko.dispatch.ExecutorServiceFactory;
  * Runs the tasks of a simulated node's dispatchers in the event loop of the simulation. A task on a
  * blocking dispatcher ({@code blocks = on}) is delayed like an operation of the node's disk.
  */
-public final class NodeExecutor extends ExecutorServiceConfigurator {
+final class NodeExecutor extends ExecutorServiceConfigurator {
   private final Node node;
   private final boolean isBlocking;
 

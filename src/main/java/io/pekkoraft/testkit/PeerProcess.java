@@ -41,14 +41,17 @@ public final class PeerProcess {
     return node;
   }
 
+  /** The peer that runs in this process. */
   public PeerId peer() {
     return node.peer();
   }
 
+  /** The name of that peer's group. */
   public String group() {
     return Processes.GROUP;
   }
 
+  /** The actor system of this process. Use it only within {@link #run}. */
   public ActorSystem<?> system() {
     return node.system();
   }
@@ -58,6 +61,7 @@ public final class PeerProcess {
     return node.nanoTime();
   }
 
+  /** False once the process has crashed. A restart creates another process. */
   public boolean isAlive() {
     return node.isAlive();
   }

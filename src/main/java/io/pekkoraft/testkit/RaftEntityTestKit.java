@@ -39,6 +39,13 @@ import org.jspecify.annotations.Nullable;
  * EventSourcedBehaviorTestKit}. It runs the production code on the calling thread, and keeps the
  * events in memory. Not thread-safe.
  *
+ * <pre>{@code
+ * RaftEntityTestKit<Deposit, Deposited, Long> kit =
+ *     RaftEntityTestKit.create(system, Entity.of(Account.KEY, context -> new Account()));
+ * var result = kit.<Long>runCommand(replyTo -> new Deposit(100, replyTo));
+ * assertEquals(new Deposited(100), result.event());
+ * }</pre>
+ *
  * <p>Each command is also checked. An {@link AssertionError} reports that:
  *
  * <ul>
@@ -78,18 +85,22 @@ public final class RaftEntityTestKit<Command, Event, State> {
    */
   public record SerializationSettings(
       boolean verifyCommands, boolean verifyEvents, boolean verifyState, boolean verifyEquality) {
+    /** Sets whether commands and replies must survive serialization. */
     public SerializationSettings withVerifyCommands(boolean value) {
       return new SerializationSettings(value, verifyEvents, verifyState, verifyEquality);
     }
 
+    /** Sets whether events must read back without a difference. */
     public SerializationSettings withVerifyEvents(boolean value) {
       return new SerializationSettings(verifyCommands, value, verifyState, verifyEquality);
     }
 
+    /** Sets whether the state must survive serialization, and equal the replayed one. */
     public SerializationSettings withVerifyState(boolean value) {
       return new SerializationSettings(verifyCommands, verifyEvents, value, verifyEquality);
     }
 
+    /** Sets whether the checked values must also be {@code equals} when read back. */
     public SerializationSettings withVerifyEquality(boolean value) {
       return new SerializationSettings(verifyCommands, verifyEvents, verifyState, value);
     }
@@ -116,6 +127,7 @@ public final class RaftEntityTestKit<Command, Event, State> {
     return new SerializationSettings(true, true, true, false);
   }
 
+  /** No checks. Events must still be serializable. */
   public static SerializationSettings disabledSerializationSettings() {
     return new SerializationSettings(false, false, false, false);
   }

@@ -69,10 +69,12 @@ public final class Request<R> {
     return message;
   }
 
+  /** Whether {@link #message} is a query. */
   public boolean isRead() {
     return message instanceof Query;
   }
 
+  /** The outcome so far. Virtual time must advance for it to change. */
   public Outcome outcome() {
     if (reply == null) {
       return process.isAlive() ? Outcome.PENDING : Outcome.UNKNOWN;

@@ -226,6 +226,7 @@ public final class SimulatedClient {
     dropsRequests = false;
   }
 
+  /** Kills the client's process. The outcome of its pending requests becomes unknown. */
   public void crash() {
     if (node.isAlive()) {
       shared.record(node.peer(), "crashes");

@@ -69,7 +69,10 @@ public final class Simulation {
     return copy;
   }
 
-  /** Sets the number of peers, which are named {@code p1}, {@code p2} and so on; 3 by default. */
+  /**
+   * Sets the number of peers, from 1 to 64; 3 by default. They are named {@code p1}, {@code p2} and
+   * so on.
+   */
   public Simulation peers(int count) {
     return with(copy -> copy.peers = numbered(count));
   }

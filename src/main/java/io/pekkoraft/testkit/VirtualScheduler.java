@@ -13,7 +13,7 @@ import scala.concurrent.duration.FiniteDuration;
  * A Pekko scheduler that runs in virtual time. Delays are measured on the node's own clock, which
  * may drift.
  */
-public final class VirtualScheduler extends AbstractScheduler {
+final class VirtualScheduler extends AbstractScheduler {
   private static final double MAX_FREQUENCY_HZ = 1e6;
 
   private final Node node;

@@ -1,10 +1,12 @@
 /**
- * Simulates a cluster: the production peers and stores run on one thread, in virtual time, over a
- * network and disks that fail. A run can be repeated with its seed.
+ * For the tests of an application. {@link io.pekkoraft.testkit.Simulation} runs the production
+ * peers and stores on one thread, in virtual time, over a network and disks that fail, and checks
+ * the safety properties of Raft (Figure 3). A run can be repeated with its seed.
  *
- * <p>Oracles check the safety properties of Raft (Figure 3) during each run. Tests begin with
- * {@link io.pekkoraft.testkit.Simulation}.
- *
- * <p>May depend on all production packages, including the internal ones.
+ * <p>{@code RaftEntityTestKit} tests one entity, and {@code Evolution} the compatibility of stored
+ * data.
  */
+@ApiMayChange
 package io.pekkoraft.testkit;
+
+import org.apache.pekko.annotation.ApiMayChange;

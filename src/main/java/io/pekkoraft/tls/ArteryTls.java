@@ -6,6 +6,10 @@ import io.pekkoraft.internal.transport.tls.TlsSettings;
 
 /**
  * Turns mutual TLS between nodes on, for a program that runs both with and without certificates.
+ *
+ * <pre>{@code
+ * var system = ActorSystem.create(guardian, "shop", ArteryTls.configure(ConfigFactory.load()));
+ * }</pre>
  */
 public final class ArteryTls {
   private ArteryTls() {}

@@ -1,4 +1,4 @@
-/** Mutual TLS between nodes from PEM files, for applications that have no TLS for Artery yet. */
+/** For an application that has no TLS for Artery yet: mutual TLS between nodes from PEM files. */
 @NullMarked
 package io.pekkoraft.tls;
 

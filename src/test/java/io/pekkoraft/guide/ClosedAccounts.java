@@ -44,6 +44,6 @@ final class ClosedAccounts extends RaftSharding {
 
   @Override
   public <Command> EntityRef<Command> entityRefFor(EntityTypeKey<Command> key, String entityId) {
-    return new TestEntityRef<>(system, key, entityId, account.unsafeUpcast());
+    return TestEntityRef.of(system, key, entityId, account.unsafeUpcast());
   }
 }

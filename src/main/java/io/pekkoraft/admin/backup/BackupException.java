@@ -21,15 +21,18 @@ public final class BackupException extends RuntimeException {
 
   private final Reason reason;
 
+  /** Creates the error without a cause. */
   public BackupException(Reason reason, String message) {
     this(reason, message, null);
   }
 
+  /** Creates the error. The message says what the operator can do. */
   public BackupException(Reason reason, String message, @Nullable Throwable cause) {
     super(message, cause);
     this.reason = reason;
   }
 
+  /** Tells whether another attempt may succeed. */
   public Reason reason() {
     return reason;
   }

@@ -8,6 +8,7 @@ import org.apache.pekko.actor.ActorSystem;
 public final class LivenessCheck implements Supplier<CompletionStage<Boolean>> {
   private final ActorSystem system;
 
+  /** Called by Pekko Management. */
   public LivenessCheck(ActorSystem system) {
     this.system = system;
   }

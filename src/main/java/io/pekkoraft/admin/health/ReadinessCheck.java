@@ -8,6 +8,7 @@ import org.apache.pekko.actor.ActorSystem;
 public final class ReadinessCheck implements Supplier<CompletionStage<Boolean>> {
   private final ActorSystem system;
 
+  /** Called by Pekko Management. */
   public ReadinessCheck(ActorSystem system) {
     this.system = system;
   }

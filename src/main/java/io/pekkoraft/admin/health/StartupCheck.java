@@ -10,6 +10,7 @@ import org.apache.pekko.actor.ActorSystem;
 public final class StartupCheck implements Supplier<CompletionStage<Boolean>> {
   private final ActorSystem system;
 
+  /** Called by Pekko Management. */
   public StartupCheck(ActorSystem system) {
     this.system = system;
   }

@@ -4,6 +4,7 @@ import io.pekkoraft.internal.http.console.Console;
 import org.apache.pekko.actor.ExtendedActorSystem;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.javadsl.Adapter;
+import org.apache.pekko.annotation.InternalApi;
 import org.apache.pekko.http.javadsl.server.Directives;
 import org.apache.pekko.http.javadsl.server.Route;
 import org.apache.pekko.management.javadsl.ManagementRouteProvider;
@@ -13,6 +14,7 @@ import org.apache.pekko.management.javadsl.ManagementRouteProviderSettings;
  * Adds {@link RaftManagement#route} to Pekko Management, under {@code /pekko-raft}. It is
  * configured in {@code reference.conf}.
  */
+@InternalApi
 public final class ManagementRoutes implements ManagementRouteProvider {
   private final ActorSystem<?> system;
 

@@ -15,6 +15,11 @@ import org.apache.pekko.http.javadsl.server.Route;
  * health checks ({@code /health}) and the metrics ({@code /metrics}), for all groups and entities
  * of a node, whenever they start.
  *
+ * <pre>{@code
+ * RaftManagement.bind(system, "127.0.0.1", 8558); // a server of its own
+ * var routes = concat(shopRoutes, pathPrefix("ops", () -> RaftManagement.route(system)));
+ * }</pre>
+ *
  * <p>Most applications need no code: the setting {@code pekko-raft.http.port} starts a server with
  * the actor system, and Pekko Management serves the routes under {@code /pekko-raft}.
  */

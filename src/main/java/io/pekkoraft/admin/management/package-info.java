@@ -1,9 +1,8 @@
 /**
- * Serves the console, the admin routes, the health checks and the metrics of a node: by a setting,
- * by one call, or through Pekko Management.
+ * For an application that serves the console, the admin routes, the health checks and the metrics
+ * of a node: by a setting, by one call of {@code RaftManagement}, or through Pekko Management.
  *
- * <p>Pekko HTTP and Pekko Management are optional dependencies. May depend on {@code http} and
- * {@code console}.
+ * <p>Pekko HTTP and Pekko Management are optional dependencies.
  */
 @NullMarked
 package io.pekkoraft.admin.management;

@@ -1,4 +1,4 @@
-/** The read journal for Java. {@code internal.plugin} implements it. May depend on Pekko only. */
+/** For projections and other readers of events, in Java: the read journal of Persistence Query. */
 @NullMarked
 package io.pekkoraft.persistence.javadsl;
 

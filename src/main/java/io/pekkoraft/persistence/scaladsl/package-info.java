@@ -1,4 +1,4 @@
-/** The read journal for Scala. {@code internal.plugin} implements it. May depend on Pekko only. */
+/** For projections and other readers of events, in Scala: the read journal of Persistence Query. */
 @NullMarked
 package io.pekkoraft.persistence.scaladsl;
 

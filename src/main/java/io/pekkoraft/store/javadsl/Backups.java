@@ -32,6 +32,12 @@ import org.apache.pekko.actor.typed.ActorSystem;
  * Backs up a running cluster, verifies backups, and founds a new cluster from one. Obtain an
  * instance from {@link RaftStore#backups}; the static methods need no actor system. Thread-safe.
  *
+ * <pre>{@code
+ * var backup = Path.of("/backups/monday");
+ * RaftStore.get(system).backups().create(backup).join();
+ * Backups.restore(backup, RestoreTarget.of(List.of(Path.of("/data/restored"))));
+ * }</pre>
+ *
  * <p>A backup has all event groups as they were at one instant, and each plain group that has a
  * peer on this node as it was at an instant of its own. It includes every write that was
  * acknowledged before the backup began.

@@ -12,6 +12,13 @@ import org.apache.pekko.Done;
  * Shows and controls the placement: which nodes hold the replicas of the event groups. Obtain an
  * instance from {@link RaftStore#placement} on any node. Thread-safe.
  *
+ * <pre>{@code
+ * var placement = RaftStore.get(system).placement();
+ * placement.drain("node-3")
+ *     .thenCompose(stored -> placement.status())
+ *     .thenAccept(status -> log.info("{} replicas are moving", status.moves().size()));
+ * }</pre>
+ *
  * <p>Replicas move to new nodes and away from lost ones automatically. The future of {@link
  * #drain}, {@link #undrain}, {@link #setReplicas}, {@link #pause} or {@link #resume} fails with a
  * {@link io.pekkoraft.RaftException} if the Raft group that stores the placement has no quorum. It

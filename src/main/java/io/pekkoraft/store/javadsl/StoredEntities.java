@@ -32,11 +32,18 @@ import java.util.concurrent.Executor;
 import java.util.function.Predicate;
 import org.apache.pekko.Done;
 import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.annotation.DoNotInherit;
 
 /**
  * Lists, reads and deletes the stored entities of one type, from any node. No handler runs, so the
  * type need not be started, and its classes need not exist. It also covers persistent actors on the
  * replicated journal whose persistence ids have the form {@code Type|id}.
+ *
+ * <pre>{@code
+ * var customers = RaftStore.get(system).storedEntities("Customer");
+ * customers.events("c-17", 1, 100)
+ *     .thenAccept(page -> page.forEach(event -> log.info("{}", customers.deserialize(event))));
+ * }</pre>
  *
  * <p>Thread-safe; callbacks may block. A stage fails with a {@link RaftException} if a group does
  * not answer within {@code pekko-raft.client.timeout}. Each operation may then be repeated.
@@ -173,13 +180,17 @@ public final class StoredEntities {
                     : CompletableFuture.completedStage(before));
   }
 
-  /**
-   * The result of {@link #removeSome}.
-   *
-   * @param removed the number of entities, without those that were already deleted
-   * @param last the argument for the next step; empty if nothing was left
-   */
-  public record RemovalStep(long removed, Optional<String> last) {}
+  /** The result of {@link #removeSome}. */
+  @DoNotInherit
+  public interface RemovalStep {
+    /** The number of removed entities, without those that were already deleted. */
+    long removed();
+
+    /** The argument for the next step; empty if nothing was left. */
+    Optional<String> last();
+  }
+
+  private record RemovalStepValue(long removed, Optional<String> last) implements RemovalStep {}
 
   /**
    * One step of {@link #removeAll}, for a caller that shows progress.
@@ -193,8 +204,8 @@ public final class StoredEntities {
                 page -> runningTypes.requireRetired(type, timeout).thenApply(retired -> page))
             .thenCompose(
                 page -> {
-                  var step =
-                      new RemovalStep(
+                  RemovalStep step =
+                      new RemovalStepValue(
                           page.stream().filter(IdSummary::exists).count(),
                           page.stream().reduce((first, second) -> second).map(this::entityId));
                   var purges =

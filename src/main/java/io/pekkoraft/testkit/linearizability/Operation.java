@@ -21,10 +21,12 @@ public record Operation(
    */
   public static final long NEVER = Long.MAX_VALUE;
 
+  /** Whether the request is a query, which can't have changed the state. */
   public boolean isRead() {
     return request instanceof Query;
   }
 
+  /** Whether the request has no result, so that it may or may not have taken effect. */
   public boolean isUnknown() {
     return result.isEmpty();
   }
