@@ -8,7 +8,8 @@ import java.util.function.LongBinaryOperator;
 import java.util.stream.IntStream;
 
 /**
- * The completed commands of an entity type, with a histogram of their latencies.
+ * The completed commands of an entity type, with a histogram of their latencies. Nodes add and
+ * subtract these 24 counters, and send them as JSON; HdrHistogram would be a further dependency.
  *
  * @param failures the commands that have failed or timed out
  * @param totalNanos the sum of all latencies

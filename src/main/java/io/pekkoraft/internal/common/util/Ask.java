@@ -2,11 +2,12 @@ package io.pekkoraft.internal.common.util;
 
 import io.pekkoraft.internal.common.pekko.AskableRef;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.Comparator;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
@@ -27,7 +28,11 @@ public final class Ask implements Extension {
   private static final ExtensionKey<Ask> ID = new ExtensionKey<>(Ask::new);
 
   private final ActorSystem<?> system;
-  private final SlotSet<Pending<?>> pending = new SlotSet<>();
+  private final AtomicLong lastNumber = new AtomicLong();
+
+  /** By their numbers, so that requests time out in the same order in each run of a simulation. */
+  private final Map<Long, Pending<?>> pending = new ConcurrentHashMap<>();
+
   private final AtomicReference<@Nullable TimeoutCheck> nextCheck = new AtomicReference<>();
   private volatile LongSupplier clock = System::nanoTime;
   private volatile boolean hasTerminated;
@@ -169,7 +174,7 @@ public final class Ask implements Extension {
   }
 
   private void add(Pending<?> request) {
-    pending.add(request);
+    pending.put(request.number, request);
     if (hasTerminated) {
       failOnTermination(request);
     } else {
@@ -204,25 +209,24 @@ public final class Ask implements Extension {
       return; // A check with an earlier due time has replaced this check.
     }
     var now = nanoTime();
-    var waitingRequests = new ArrayList<Pending<?>>();
-    pending.forEach(
-        request -> {
-          if (request.deadline - now <= 0) {
-            request.failWithTimeout();
-          } else {
-            waitingRequests.add(request);
-          }
-        });
-    waitingRequests.stream()
-        .min(Comparator.comparingLong(request -> request.deadline - now))
-        .ifPresent(first -> scheduleTimeoutCheck(first.deadline));
+    var nanosToNext = Long.MAX_VALUE;
+    for (var request : pending.values()) {
+      if (request.deadline - now <= 0) {
+        request.failWithTimeout();
+      } else {
+        nanosToNext = Math.min(nanosToNext, request.deadline - now);
+      }
+    }
+    if (nanosToNext != Long.MAX_VALUE) {
+      scheduleTimeoutCheck(now + nanosToNext);
+    }
   }
 
   /** Ends all requests, because timers and dispatchers end with the actor system. */
   private void terminated() {
     // Set the flag before the loop: if the loop misses a concurrent request, add() sees the flag.
     hasTerminated = true;
-    pending.forEach(this::failOnTermination);
+    pending.values().forEach(this::failOnTermination);
   }
 
   private void failOnTermination(Pending<?> request) {
@@ -235,8 +239,9 @@ public final class Ask implements Extension {
   private record Failure(Throwable cause) {}
 
   /** A request that waits for its reply. It also serves as the request's {@code replyTo}. */
-  private final class Pending<R> extends SlotSet.Element
-      implements ActorRef<R>, AskableRef<R>, Runnable {
+  private final class Pending<R> implements ActorRef<R>, AskableRef<R>, Runnable {
+    private final long number = lastNumber.incrementAndGet();
+
     /** The actor that was asked; null for a reply that is expected from elsewhere. */
     private final @Nullable ActorRef<?> actor;
 
@@ -285,8 +290,8 @@ public final class Ask implements Extension {
     @Override
     @SuppressWarnings("unchecked") // Only replies and failures are stored.
     public void run() {
-      if (!pending.remove(this)) {
-        return;
+      if (pending.remove(number) == null) {
+        return; // After the termination, a request may be run twice.
       }
       if (outcome.get() instanceof Failure failure) {
         callback.accept(null, failure.cause());
@@ -322,10 +327,10 @@ public final class Ask implements Extension {
       return outcome.get() != null;
     }
 
-    /** Hashes the deadline, which is cheaper than computing the identity hash code. */
+    /** Cheaper than the identity hash code, and equal in each run of a simulation. */
     @Override
     public int hashCode() {
-      return Long.hashCode(deadline);
+      return Long.hashCode(number);
     }
 
     @Override

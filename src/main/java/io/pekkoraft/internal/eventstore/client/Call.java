@@ -32,7 +32,13 @@ public final class Call<R> implements WriterClient.Message {
 
   private final Duration timeout;
   private final BiConsumer<@Nullable R, @Nullable Throwable> callback;
+
+  /**
+   * Never cleared: after one unknown outcome, no later refusal or timeout may tell the caller that
+   * nothing was stored.
+   */
   private boolean mayHaveTakenEffect;
+
   private @Nullable Throwable lastFailure;
 
   /**
@@ -62,7 +68,10 @@ public final class Call<R> implements WriterClient.Message {
     return isLoad ? ASSUMED_LOAD_BYTES : 0;
   }
 
-  /** Whether a request is sent again after this failure. */
+  /**
+   * Whether a request is sent again after this failure. An unknown outcome is among them, because
+   * the writer recognizes a write that it has stored already.
+   */
   static boolean repeatsAfter(@Nullable Throwable failure) {
     return failure instanceof NotLeader
         || failure instanceof Overloaded

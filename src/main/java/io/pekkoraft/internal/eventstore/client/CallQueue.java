@@ -58,6 +58,7 @@ final class CallQueue {
     if (waiting.isEmpty() || isPaused || listsInFlight >= maxLists || bytesInFlight >= maxBytes) {
       return List.of();
     }
+    // The first call always fits, or one that exceeds the window could never leave.
     var list = new ArrayList<Call<?>>();
     var bytes = 0L;
     while (!waiting.isEmpty() && (list.isEmpty() || fits(waiting.getFirst(), list, bytes))) {

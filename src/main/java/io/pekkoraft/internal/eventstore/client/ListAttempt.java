@@ -23,8 +23,13 @@ public final class ListAttempt {
   private final List<Call<?>> calls;
   private final Duration timeout;
   private final CompletableFuture<StatusReply<Done>> end = new CompletableFuture<>();
+
+  /** The first outcome counts. Parts of a reply may be repeated, or race with the timeout. */
   private final BitSet answered = new BitSet();
+
+  /** Answered, but not for the caller: these calls go back to the {@link WriterClient}. */
   private final BitSet unserved = new BitSet();
+
   private @Nullable Throwable reason;
 
   ListAttempt(List<Call<?>> calls, Duration timeout) {

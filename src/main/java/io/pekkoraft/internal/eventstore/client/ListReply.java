@@ -38,6 +38,7 @@ final class ListReply {
     if (--open == 0) {
       lastPart.complete(takePart());
     } else if (isNewPart) {
+      // Not at once: the other writes of the same batch end in this turn, and join the part.
       afterWriter.execute(this::sendPart);
     }
   }

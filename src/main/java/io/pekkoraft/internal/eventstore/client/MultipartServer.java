@@ -98,6 +98,8 @@ final class MultipartServer {
       if (bytes <= PART_BYTES || isClosed) {
         return;
       }
+      // A call that was admitted may go on. If it were refused halfway, two could starve each
+      // other.
       var limit = reservedBytes > 0 ? Long.MAX_VALUE : maxBytes;
       if (usedBytes.getAndUpdate(used -> used < limit ? used + bytes : used) >= limit) {
         throw new Overloaded(
@@ -126,7 +128,7 @@ final class MultipartServer {
       }
       var whole = CompletableFuture.completedStage(request.array());
       request = null;
-      waiting.remove(id);
+      waiting.remove(id); // The handler may take long, and keeps the reservation until it ends.
       return whole.thenComposeAsync(bytes -> execute(bytes, earlierParts), executor);
     }
 

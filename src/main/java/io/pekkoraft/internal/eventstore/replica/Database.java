@@ -27,6 +27,19 @@ import java.util.function.Supplier;
  * <p>A thread that needs the queued batches writes them itself, and does not wait for the writer
  * thread. The same code therefore runs on the one thread of the simulator. The monitor of this
  * object orders the writes; peers never take it.
+ *
+ * <p>The engine has no log of its own, so a crash keeps the writes up to some moment. Each write
+ * therefore leaves these invariants true:
+ *
+ * <ul>
+ *   <li>A replica's range has exactly the batches up to the one in its catalog record. Data,
+ *       record, backlogs and erasure marks change in one write.
+ *   <li>Any other range of data is marked as {@link #DISPOSABLE}. Readers find a range only through
+ *       the catalog, so none sees a partial copy.
+ * </ul>
+ *
+ * <p>The fields in memory change before the write that stores them. That is safe only because a
+ * failed write ends this instance.
  */
 final class Database {
   /** After a release of this size, the backlog is compacted without waiting for new data. */
@@ -50,7 +63,10 @@ final class Database {
   private final PartialCopies partialCopies = new PartialCopies();
   private final Map<String, StoredReplica> catalog = new TreeMap<>();
   private final List<PinnedView> pinned = new ArrayList<>();
+
+  /** Only grows, so a range identifies one copy of a replica for as long as this instance runs. */
   private int lastRange = StoredReplica.NONE.range();
+
   private volatile StorageEngine opened;
   private volatile Optional<StoreException> failure = Optional.empty();
 
@@ -200,6 +216,7 @@ final class Database {
             drop(store, CopyBacklog.RANGE);
           }
         });
+    // Only after the write: a reader that is woken opens a view, which must have its batch.
     for (var batch : batches) {
       batch.source().markIfDiverged();
       var replica = batch.source().replica();
@@ -253,7 +270,7 @@ final class Database {
     var needed = writes;
     synchronized (flushLock) {
       if (flushedWrites < needed) {
-        var included = writes;
+        var included = writes; // Read first: the flush may miss a write that runs beside it.
         run(StorageEngine::flush);
         flushedWrites = included;
       }
@@ -270,6 +287,7 @@ final class Database {
    */
   Optional<CopyCursor> receive(Replica replica, CopyPart part) {
     var name = replica.name();
+    // Each step takes the monitor anew, so that the batches of other groups pass between them.
     var at = part.from();
     for (var step : part.steps()) {
       store(name, at, step);
@@ -285,6 +303,10 @@ final class Database {
     return Optional.of(cursor(name, part.totalBytes()));
   }
 
+  /**
+   * Ignores a step unless the copy is exactly at {@code from}: parts may be lost or repeated, and
+   * come from several leaders. The cursor in the reply then tells the sender where to go on.
+   */
   private synchronized void store(String name, CopyPart.Position from, CopyPart.Step step) {
     if (from.equals(CopyPart.Position.START)) {
       dropPartialCopy(name);
@@ -367,6 +389,7 @@ final class Database {
   /** See {@link DiskState#keepChanges}. */
   void keepForCopies(long group, long after) {
     if (setNeed(group, after)) {
+      // Or a crash would forget the need, and the replay of the log would keep no batches.
       flush();
     }
     release(copyBacklog.batches(), copyBacklog::unneeded);
@@ -393,6 +416,10 @@ final class Database {
     copyBacklog.expired(nowNanos).forEach(group -> setNeed(group, CopyCursor.KEEP_NONE));
   }
 
+  /**
+   * One write names the new range in the catalog, and makes the old one disposable. A crash thus
+   * leaves the replica with one of the two, and never with less than it had.
+   */
   private synchronized void switchTo(Replica replica, StoredReplica loaded) {
     var name = replica.name();
     var before = stored(name);
@@ -416,6 +443,7 @@ final class Database {
     replica.stored(loaded.lastBatch());
   }
 
+  /** Binds the data to the group that a recovery has founded from it, and returns its fence. */
   synchronized Fence reassign(String name, GroupId group) {
     writeQueued();
     dropPartialCopy(name); // It has another history, in which an erasure would not look.
@@ -480,6 +508,7 @@ final class Database {
     release(backlog, () -> archived);
   }
 
+  /** In small steps, each of which takes the monitor, so that the writes go on meanwhile. */
   private void release(Backlog from, Supplier<Map<Long, Long>> unneeded) {
     var total = 0L;
     for (var bytes = releaseSome(from, unneeded); bytes > 0; bytes = releaseSome(from, unneeded)) {
@@ -502,6 +531,7 @@ final class Database {
     return marks.pending(inUse);
   }
 
+  /** Writes the queue first, so that the marks include each deletion that a peer has applied. */
   synchronized StoreErasure beginErasure() {
     writeQueued();
     return new StoreErasure(this, marks, backlog, copyBacklog.batches());

@@ -262,6 +262,7 @@ public final class NodeStore implements Extension, AutoCloseable {
     database().reclaimSpace(nanoTime);
   }
 
+  /** Replaces a failed database. Its bindings stay failed, until their peers restart. */
   private synchronized Database database() {
     if (database == null || database.hasFailed()) {
       var backlog =

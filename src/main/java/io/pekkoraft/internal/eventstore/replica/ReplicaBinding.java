@@ -122,6 +122,10 @@ final class ReplicaBinding implements DiskState {
     return failure.isEmpty() && applied.lastBatch() > stored.lastBatch();
   }
 
+  /**
+   * The data may be ahead of the log, whose batches are then skipped. Only the digest at the stored
+   * batch shows that they are the same batches.
+   */
   private void compareDigests(Fence applied, StoredReplica stored) {
     if (applied.lastBatch() != stored.lastBatch() || failure.isPresent()) {
       return;
@@ -169,6 +173,7 @@ final class ReplicaBinding implements DiskState {
    * @param withQueued whether the view must include the queued batches
    */
   ReplicaView view(boolean withQueued) {
+    // Until the log has confirmed the data, the queue may hold the batch that refutes it.
     if (withQueued || !matchesLog) {
       database.writeQueued();
     }
@@ -186,6 +191,9 @@ final class ReplicaBinding implements DiskState {
     return new PinnedView(this, view(true));
   }
 
+  /**
+   * A failed read loses no write, so it stops only this peer, unless the shared files are wrong.
+   */
   private void readFailed(StoreException cause) {
     fail(cause);
     if (cause.isDamage()) {
@@ -210,7 +218,7 @@ final class ReplicaBinding implements DiskState {
   @Override
   public void flush() {
     database.flush();
-    requireWorking();
+    requireWorking(); // A batch that this run has refused is not in the flush.
     checkpointBatch = Math.max(checkpointBatch, replica.lastStored());
   }
 
@@ -252,6 +260,7 @@ final class ReplicaBinding implements DiskState {
           it -> copy.readAfter(replica.name(), CopyPart.Position.decode(it.position()), newBytes));
       part = copy.toPart(checkpoint, checkpointBatch, database.size(view.stored().range()));
     }
+    // Pauses after the view is closed, so that neither compactions nor erasures wait for it.
     copyCredit = cursor.isEmpty() ? 0 : copyCredit - copy.gainedBytes();
     if (copyCredit < 0) {
       environment.copyThrottle().accept((int) -copyCredit);
@@ -263,13 +272,14 @@ final class ReplicaBinding implements DiskState {
   @Override
   public Copy storePart(Bytes content) {
     var part = RaftCbor.read(content, CopyPart.class);
+    // A replica that has the batches of the checkpoint needs no keys: data may be ahead of it.
     if (stored().lastBatch() < part.checkpointBatch()) {
       var cursor = database.receive(replica, part);
       if (cursor.isPresent()) {
         return new Copy.Partial(cursor.get());
       }
     }
-    flush();
+    flush(); // The peer now commits the checkpoint, which promises that the data is durable.
     return new Copy.Complete(part.checkpoint());
   }
 

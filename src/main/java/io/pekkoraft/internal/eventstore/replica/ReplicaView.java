@@ -17,6 +17,7 @@ final class ReplicaView implements StoreView, AutoCloseable {
     this.view = view;
     this.onFailure = onFailure;
     try {
+      // From the view itself, so that the range and the last batch belong to the same moment.
       this.stored =
           get(StoredReplica.CATALOG, StoredReplica.key(name))
               .map(StoredReplica::decode)

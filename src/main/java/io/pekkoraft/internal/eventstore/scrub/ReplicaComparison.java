@@ -35,6 +35,11 @@ import org.apache.pekko.actor.typed.ActorSystem;
  * Compares the data of this node's replicas with that of the others, one span of keys at a time.
  * All replicas pin a view, and then read the span at the newest of the pinned batches. A node
  * judges only its own replica, so no request changes another node.
+ *
+ * <p>Each span has views of its own, because a pass takes hours, and an open view delays erasures.
+ * Spans of different batches still cover all data: damage to a key stays until a batch replaces
+ * that key on all replicas. A missing answer never counts as a difference, because the verdict
+ * {@code OUTVOTED} stops all peers of this node.
  */
 final class ReplicaComparison {
   /** Part of the wire format: with another value, equal data has other digests. */
@@ -104,6 +109,7 @@ final class ReplicaComparison {
    */
   Verdict compare(int group, IntConsumer throttle) {
     var own = ownPeer(group);
+    // Names the copy that is compared. One that replaces it meanwhile must not be confirmed.
     var atStart = own.map(peer -> closedView(group, peer));
     var worst = Verdict.SOUND;
     var from = own.map(peer -> Bytes.EMPTY);
@@ -134,6 +140,7 @@ final class ReplicaComparison {
       }
       // A replica that awaits its copy, or is from before a recovery, has no say.
       pins.values().removeIf(pin -> pin.groupId() != view.group().value());
+      // A view can move forward through its recorded batches, but not back.
       var batch =
           pins.values().stream().mapToLong(Pinned::lastBatch).reduce(view.lastBatch(), Math::max);
       var reading =
