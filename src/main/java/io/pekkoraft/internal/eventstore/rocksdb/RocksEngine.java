@@ -250,7 +250,19 @@ public final class RocksEngine implements StorageEngine {
     waiter.until("a backup to end", () -> Collections.disjoint(views, older));
     flush();
     compact(ranges, options.rewrite);
-    files.awaitObsoleteTables(() -> call(this::liveFiles), waiter);
+    files.awaitObsoleteTables(() -> call(this::deleteObsoleteFiles), waiter);
+  }
+
+  /**
+   * If a lookup was the last user of a replaced table, RocksDB deletes it only with the next flush
+   * or compaction, which an idle node never has. Enabling the deletions makes it look at once.
+   *
+   * @return the files that stay
+   */
+  private RocksFiles.Live deleteObsoleteFiles() throws RocksDBException {
+    db.disableFileDeletions();
+    db.enableFileDeletions();
+    return liveFiles();
   }
 
   @Override

@@ -1,6 +1,8 @@
 package io.pekkoraft.internal.eventstore.rocksdb;
 
+import static io.pekkoraft.Futures.awaitUntil;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.pekkoraft.ChildJvm;
@@ -14,8 +16,11 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Set;
 import java.util.SplittableRandom;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.RepeatedTest;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -216,6 +221,31 @@ class RocksEngineTest extends StorageEngineContract {
       System.out.println("flushed");
       System.in.read();
     }
+  }
+
+  @RepeatedTest(20)
+  @DisplayName("an erasure ends in an idle store, also if a lookup was the last user of a table")
+  void erasesBesideLookups() {
+    store.write(changes -> changes.put(2, hex("01"), hex("02")));
+    var waits = new AtomicInteger();
+    var lookups =
+        CompletableFuture.runAsync(
+            () -> {
+              while (waits.get() < 2) {
+                try (var view = store.view()) {
+                  view.get(2, hex("01"));
+                }
+              }
+            });
+
+    store.eraseDeleted(
+        Set.of(2),
+        (subject, condition) -> {
+          if (waits.incrementAndGet() == 2) { // The compaction has ended.
+            lookups.join();
+          }
+          assertThatCode(() -> awaitUntil(condition::getAsBoolean)).doesNotThrowAnyException();
+        });
   }
 
   @Test
