@@ -45,9 +45,14 @@
     <pekko-management.version>1.1.1</pekko-management.version>
 
     <sim.soak>false</sim.soak>
-    <!-- .ci/run sets it, because it runs the simulations beside the other tests. -->
-    <sim.skip>${maven.test.skip}</sim.skip>
     <maven.test.skip>false</maven.test.skip>
+    <!-- The quick tier runs all its tests in one execution, because each new fork has to warm up. The profiles add the others. -->
+    <tests.apart>processes,packaged</tests.apart>
+    <sim.skip>true</sim.skip>
+    <processes.skip>true</processes.skip>
+    <!-- More forks than cores, because the tests also wait for timeouts and other processes. -->
+    <tests.forks>3</tests.forks>
+    <format.phase>none</format.phase>
     <tests.full>false</tests.full>
     <tests.short>false</tests.short>
     <tests.excluded>full</tests.excluded>
@@ -353,11 +358,16 @@
       </properties>
     </profile>
     <profile>
-      <!-- mvn -Pfull verify adds mutants, processes, the browser and more seeds. -->
+      <!-- mvn -Pfull verify adds mutants, processes, the browser, more seeds, the test of the jars and the check of the format. -->
       <id>full</id>
       <properties>
         <tests.full>true</tests.full>
         <tests.excluded>nothing</tests.excluded>
+        <tests.apart>simulated,processes,packaged</tests.apart>
+        <sim.skip>${maven.test.skip}</sim.skip>
+        <processes.skip>${maven.test.skip}</processes.skip>
+        <tests.forks>4</tests.forks>
+        <format.phase>verify</format.phase>
       </properties>
     </profile>
     <profile>
@@ -367,6 +377,12 @@
         <tests.full>true</tests.full>
         <tests.short>true</tests.short>
         <tests.excluded>long</tests.excluded>
+        <tests.apart>simulated,processes,packaged</tests.apart>
+        <!-- .ci/run sets it, because it runs the simulations beside the other tests. -->
+        <sim.skip>${maven.test.skip}</sim.skip>
+        <processes.skip>${maven.test.skip}</processes.skip>
+        <tests.forks>4</tests.forks>
+        <format.phase>verify</format.phase>
       </properties>
     </profile>
     <profile>
@@ -376,6 +392,7 @@
       <properties>
         <tests.quiet>false</tests.quiet>
         <tests.excluded>nothing</tests.excluded>
+        <processes.skip>${maven.test.skip}</processes.skip>
       </properties>
     </profile>
     <profile>
@@ -532,9 +549,8 @@
           <execution>
             <id>default-test</id>
             <configuration>
-              <excludedGroups>simulated,processes,packaged,${tests.excluded}</excludedGroups>
-              <!-- More forks than cores, because these tests also wait for timeouts and other processes. -->
-              <forkCount>4</forkCount>
+              <excludedGroups>${tests.apart},${tests.excluded}</excludedGroups>
+              <forkCount>${tests.forks}</forkCount>
             </configuration>
           </execution>
           <execution>
@@ -554,6 +570,7 @@
             <goals><goal>test</goal></goals>
             <configuration>
               <groups>processes</groups>
+              <skip>${processes.skip}</skip>
               <forkCount>1</forkCount>
               <includes><include>io/pekkoraft/process/*Test.java</include></includes>
             </configuration>
@@ -565,6 +582,7 @@
             <goals><goal>test</goal></goals>
             <configuration>
               <groups>packaged</groups>
+              <skip>${processes.skip}</skip>
               <forkCount>1</forkCount>
               <includes><include>**/PackagedTest.java</include></includes>
             </configuration>
@@ -779,10 +797,10 @@
           </java>
         </configuration>
         <executions>
-          <!-- Checks the format in the last phase, so that it does not delay `mvn install -DskipTests`. `mvn spotless:apply` formats the code. -->
+          <!-- The full tier and CI check the format. `mvn spotless:apply` formats the code. -->
           <execution>
             <goals><goal>check</goal></goals>
-            <phase>verify</phase>
+            <phase>${format.phase}</phase>
           </execution>
         </executions>
       </plugin>

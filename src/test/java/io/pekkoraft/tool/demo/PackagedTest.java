@@ -36,6 +36,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests the jars that {@code mvn package} writes to {@code target}. */
+@FullTier
 @Tag("packaged")
 class PackagedTest {
   private static final Path JAR = Path.of("target", "pekko-raft.jar");
@@ -54,7 +55,6 @@ class PackagedTest {
   }
 
   @Test
-  @FullTier
   @DisplayName("the jar is sufficient to run the ticket office, which reads its sales from RocksDB")
   void runsTheTicketOffice() throws Exception {
     try (var demo = DemoProcess.ofJar(JAR, "demo", "--sharding", "-p", "0", "-d", data + "")) {
@@ -70,7 +70,6 @@ class PackagedTest {
   }
 
   @Test
-  @FullTier
   @DisplayName("the jar prints its version")
   void printsVersion() {
     try (var version = DemoProcess.ofJar(JAR, "--version")) {
@@ -230,7 +229,6 @@ class PackagedTest {
   }
 
   @Test
-  @FullTier
   @DisplayName("the guide's counter example needs none of the optional dependencies")
   void counter() {
     try (var counter = startApplication(Counter.class)) {
@@ -248,7 +246,6 @@ class PackagedTest {
   }
 
   @Test
-  @FullTier
   @DisplayName("if a dependency for entities or metrics is missing, the error names it")
   void missingDependencies() {
     try (var entities = startApplication(EntityApplication.class)) {
@@ -262,7 +259,6 @@ class PackagedTest {
   }
 
   @Test
-  @FullTier
   @DisplayName("if only RocksDB is missing, the error names it")
   void missingRocksDb() {
     var classPath =
