@@ -8,8 +8,8 @@ const MIN_POINTS = 10;
 
 const trends = new Map(); // type -> rates
 
-export function drawTraffic({ entities, traffic }) {
-  $('traffic-card').hidden = !entities;
+export function drawTraffic({ eventStore, traffic }) {
+  $('traffic-card').hidden = !eventStore;
   $('traffic').hidden = !traffic.length;
   $('no-traffic').hidden = traffic.length > 0;
   $('traffic').tBodies[0].replaceChildren(...traffic.map(row));
