@@ -4,6 +4,7 @@ import io.pekkoraft.PeerId;
 import io.pekkoraft.admin.LogPosition;
 import io.pekkoraft.admin.RaftStatus;
 import io.pekkoraft.admin.RecoveryPlan;
+import io.pekkoraft.internal.common.util.Stages;
 import io.pekkoraft.internal.common.values.RecoveryPlanValue;
 import io.pekkoraft.internal.common.values.RecoveryPlanValue.GroupValue;
 import io.pekkoraft.internal.placement.driver.GroupClients;
@@ -14,6 +15,7 @@ import io.pekkoraft.internal.placement.plan.PlacementTable;
 import io.pekkoraft.internal.placement.plan.QuorumRecovery;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
@@ -121,7 +123,7 @@ public final class RecoveryOperations {
       times.put(
           choice.group(), lastWrites.of(choice.group(), PlacementTable.peerOn(choice.founder())));
     }
-    return CompletableFuture.allOf(times.values().toArray(CompletableFuture<?>[]::new))
+    return Stages.all(times.values())
         .thenApply(all -> planOf(recovery, group -> times.get(group).join()));
   }
 
@@ -170,18 +172,12 @@ public final class RecoveryOperations {
                   known.filter(stored -> stored.version() > 0).orElseThrow(PlacementGroup::noTable);
               var lost = lostDataDirs(table, lostNodes);
               var statuses = new ConcurrentHashMap<String, Map<PeerId, RaftStatus>>();
-              var asked =
-                  table.groups().keySet().stream()
-                      .map(
-                          group ->
-                              groups
-                                  .of(group)
-                                  .admin()
-                                  .status()
-                                  .thenAccept(all -> statuses.put(group, all))
-                                  .toCompletableFuture());
-              return CompletableFuture.allOf(asked.toArray(CompletableFuture<?>[]::new))
-                  .thenApply(all -> new QuorumRecovery(table, lost, statuses));
+              var asked = new ArrayList<CompletionStage<Void>>();
+              for (var group : table.groups().keySet()) {
+                asked.add(
+                    groups.of(group).admin().status().thenAccept(all -> statuses.put(group, all)));
+              }
+              return Stages.all(asked).thenApply(all -> new QuorumRecovery(table, lost, statuses));
             });
   }
 

@@ -4,6 +4,7 @@ import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.admin.PlacementStatus;
 import io.pekkoraft.admin.PlacementStatus.State;
+import io.pekkoraft.internal.common.files.DataDirectory;
 import io.pekkoraft.internal.common.util.Stages;
 import io.pekkoraft.internal.http.ProblemException;
 import java.io.IOException;
@@ -13,7 +14,6 @@ import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Comparator;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -259,10 +259,8 @@ final class TicketOfficeNodes {
   }
 
   private static void delete(Path directory) {
-    try (var files = Files.walk(directory)) {
-      for (var file : files.sorted(Comparator.reverseOrder()).toList()) {
-        Files.delete(file);
-      }
+    try {
+      DataDirectory.deleteTree(directory);
     } catch (IOException e) {
       LOG.warn(
           "Can't delete {}, the data directory of a removed node. Delete it by hand; otherwise the"

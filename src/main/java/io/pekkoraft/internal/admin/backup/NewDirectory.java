@@ -1,9 +1,9 @@
 package io.pekkoraft.internal.admin.backup;
 
 import io.pekkoraft.admin.backup.BackupException;
+import io.pekkoraft.internal.common.files.DataDirectory;
 import java.io.IOException;
 import java.nio.file.Files;
-import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.util.Collection;
 import java.util.List;
@@ -67,7 +67,7 @@ final class NewDirectory {
   void undo(Collection<Path> written, Throwable failure) {
     try {
       for (var entry : written) {
-        deleteTree(entry);
+        DataDirectory.deleteTree(entry);
       }
       for (var directory : missing) {
         Files.deleteIfExists(directory);
@@ -75,14 +75,5 @@ final class NewDirectory {
     } catch (IOException e) {
       failure.addSuppressed(e);
     }
-  }
-
-  static void deleteTree(Path root) throws IOException {
-    if (Files.isDirectory(root, LinkOption.NOFOLLOW_LINKS)) {
-      for (var entry : entriesOf(root)) {
-        deleteTree(entry);
-      }
-    }
-    Files.deleteIfExists(root);
   }
 }

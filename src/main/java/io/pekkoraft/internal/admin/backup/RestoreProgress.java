@@ -109,7 +109,7 @@ final class RestoreProgress implements AutoCloseable {
               Path.of(PlacementSettings.directoryIn(directory.toString())));
       for (var entry : NewDirectory.entriesOf(directory)) {
         if (!kept.contains(entry)) {
-          NewDirectory.deleteTree(entry);
+          DataDirectory.deleteTree(entry);
         }
       }
     }
@@ -141,7 +141,7 @@ final class RestoreProgress implements AutoCloseable {
   void delete() throws IOException {
     close();
     for (var directory : staged) {
-      NewDirectory.deleteTree(directory.resolve(DIRECTORY));
+      DataDirectory.deleteTree(directory.resolve(DIRECTORY));
     }
   }
 

@@ -7,6 +7,7 @@ import io.pekkoraft.internal.admin.api.ErasureApi.ErasureRequest;
 import io.pekkoraft.internal.admin.api.ErasureApi.NodeProgress;
 import io.pekkoraft.internal.admin.api.ErasureApi.Progress;
 import io.pekkoraft.internal.common.util.Causes;
+import io.pekkoraft.internal.common.util.Stages;
 import io.pekkoraft.internal.placement.Placement;
 import io.pekkoraft.internal.transport.node.TypedService;
 import java.time.Duration;
@@ -127,11 +128,7 @@ public final class ClusterErasure {
                               ask(dataDir, call)
                                   .thenApply(it -> new NodeProgress(dataDir.node(), it)))
                       .toList();
-              return CompletableFuture.allOf(replies.toArray(CompletableFuture<?>[]::new))
-                  .thenApply(
-                      all ->
-                          new ErasureReport(
-                              replies.stream().map(CompletableFuture::join).toList()));
+              return Stages.all(replies).thenApply(ErasureReport::new);
             });
   }
 

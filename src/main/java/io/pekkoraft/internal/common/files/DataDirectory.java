@@ -7,6 +7,7 @@ import java.io.UncheckedIOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.FileAttribute;
@@ -105,6 +106,20 @@ public final class DataDirectory {
               + UNFINISHED_MIGRATION
               + "` from this directory.");
     }
+  }
+
+  /**
+   * Deletes a file, or a directory with all its content, if it exists. Follows no symbolic link.
+   */
+  public static void deleteTree(Path root) throws IOException {
+    if (Files.isDirectory(root, LinkOption.NOFOLLOW_LINKS)) {
+      try (var entries = Files.list(root)) {
+        for (var entry : entries.toList()) {
+          deleteTree(entry);
+        }
+      }
+    }
+    Files.deleteIfExists(root);
   }
 
   private static FileAttribute<?>[] ownerOnly(Path path) {

@@ -6,7 +6,6 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Comparator;
 import org.apache.pekko.actor.AbstractExtensionId;
 import org.apache.pekko.actor.ExtendedActorSystem;
 import org.apache.pekko.actor.Extension;
@@ -55,10 +54,8 @@ record TemporaryDataDir(Config settings) implements Extension {
   }
 
   private static void delete(Path directory) {
-    try (var files = Files.walk(directory)) {
-      for (var file : files.sorted(Comparator.reverseOrder()).toList()) {
-        Files.deleteIfExists(file);
-      }
+    try {
+      DataDirectory.deleteTree(directory);
     } catch (IOException | UncheckedIOException e) {
       LOG.warn("The temporary data directory [{}] can't be deleted.", directory, e);
     }

@@ -15,7 +15,6 @@ import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Collection;
-import java.util.Comparator;
 import java.util.List;
 import java.util.TreeSet;
 import java.util.function.Predicate;
@@ -160,13 +159,8 @@ public final class FileSnapshotStorage implements SnapshotStorage {
    * @throws UncheckedIOException if a file can't be deleted
    */
   public static void delete(Path directory) {
-    if (!Files.exists(directory)) {
-      return;
-    }
-    try (var files = Files.walk(directory)) {
-      for (var file : files.sorted(Comparator.reverseOrder()).toList()) {
-        Files.delete(file);
-      }
+    try {
+      DataDirectory.deleteTree(directory);
     } catch (IOException e) {
       throw new UncheckedIOException(
           "Can't delete " + directory + ": " + e + ". Check the disk and the permissions.", e);
