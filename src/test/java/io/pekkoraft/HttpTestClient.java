@@ -95,10 +95,6 @@ public final class HttpTestClient {
     return sendAsync(request("POST", path, BodyPublishers.noBody()));
   }
 
-  public CompletableFuture<Response> getAsync(String path) {
-    return sendAsync(request("GET", path, BodyPublishers.noBody()));
-  }
-
   private CompletableFuture<Response> sendAsync(HttpRequest request) {
     return client.sendAsync(request, BodyHandlers.ofByteArray()).thenApply(Response::new);
   }

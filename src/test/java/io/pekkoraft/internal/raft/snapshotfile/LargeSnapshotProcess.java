@@ -95,16 +95,10 @@ public final class LargeSnapshotProcess {
     var writing = new AtomicBoolean(true);
     var writer = new Thread(() -> write(writing), "writer");
     writer.start();
-    timed("snapshot taken by the leader", () -> await(group.admin().takeSnapshot(leader, TIMEOUT)));
-    timed(
-        "snapshot sent to a follower that was stopped, and installed there",
-        () -> {
-          group.admin().startPeer(P3);
-          var commitIndex = leader().commitIndex();
-          awaitCatchUp(
-              () -> status(P3).map(s -> s.lastApplied().isAtLeast(commitIndex)).orElse(false));
-          return null;
-        });
+    await(group.admin().takeSnapshot(leader, TIMEOUT));
+    group.admin().startPeer(P3);
+    var commitIndex = leader().commitIndex();
+    awaitCatchUp(() -> status(P3).map(s -> s.lastApplied().isAtLeast(commitIndex)).orElse(false));
     writing.set(false);
     writer.join();
     if (elections.get() > 0) {
@@ -142,16 +136,6 @@ public final class LargeSnapshotProcess {
 
   private Optional<RaftStatus> status(PeerId peer) {
     return await(group.admin().status(peer));
-  }
-
-  private interface Step {
-    Object run() throws Exception;
-  }
-
-  private static void timed(String description, Step step) throws Exception {
-    var began = System.nanoTime();
-    step.run();
-    System.out.printf("%s: %.1f s%n", description, (System.nanoTime() - began) / 1e9);
   }
 
   private static <T> T await(CompletionStage<T> stage) {
