@@ -176,7 +176,7 @@ class PlacementOverNodesTest {
     nodes.stop("n3");
     nodes.start("n4");
     await(nodes.init("n4"));
-    awaitProblem("n4", "of n3 does not answer");
+    awaitProblem("n4", "on n3 does not answer");
     assertStarted("n4");
     awaitReady("n1");
 

@@ -107,8 +107,7 @@ class ConsoleBrowserTest {
                       "pekko-raft.http.admin-token",
                       TOKEN,
                       "pekko-raft.event-store.groups",
-                      16))
-              .withFallback(TicketOfficeConfig.cluster(seeds, name))
+                      16, "pekko-raft.event-store.node-name", name, "pekko.cluster.seed-nodes", seeds.stream().map(Address::toString).toList()))
               .withFallback(ConfigFactory.parseString(BUSY_MACHINE))
               .withFallback(placeOf(name))
               .withFallback(ConfigFactory.parseString(WITHOUT_DOWNING))
