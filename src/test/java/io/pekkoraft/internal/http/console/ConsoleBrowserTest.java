@@ -1,4 +1,4 @@
-package io.pekkoraft.tool.demo;
+package io.pekkoraft.internal.http.console;
 
 import static io.pekkoraft.Futures.await;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -11,6 +11,7 @@ import io.pekkoraft.FullTier;
 import io.pekkoraft.persistence.javadsl.RaftReadJournal;
 import io.pekkoraft.sharding.javadsl.RaftSharding;
 import io.pekkoraft.tool.cli.Shell;
+import io.pekkoraft.tool.demo.TicketOffice;
 import io.pekkoraft.tool.demo.TicketOffice.Buy;
 import io.pekkoraft.tool.demo.TicketOffice.Reply;
 import java.nio.file.Path;
@@ -107,7 +108,11 @@ class ConsoleBrowserTest {
                       "pekko-raft.http.admin-token",
                       TOKEN,
                       "pekko-raft.event-store.groups",
-                      16, "pekko-raft.event-store.node-name", name, "pekko.cluster.seed-nodes", seeds.stream().map(Address::toString).toList()))
+                      16,
+                      "pekko-raft.event-store.node-name",
+                      name,
+                      "pekko.cluster.seed-nodes",
+                      seeds.stream().map(Address::toString).toList()))
               .withFallback(ConfigFactory.parseString(BUSY_MACHINE))
               .withFallback(placeOf(name))
               .withFallback(ConfigFactory.parseString(WITHOUT_DOWNING))

@@ -1,4 +1,4 @@
-package io.pekkoraft.tool.demo;
+package io.pekkoraft.internal.http.console;
 
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
