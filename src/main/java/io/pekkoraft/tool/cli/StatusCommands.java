@@ -29,7 +29,7 @@ final class StatusCommands {
   @Command(
       name = "status",
       description = {
-        "Prints the nodes, the groups at risk, the moves, the traffic and the last backup.",
+        "Prints the nodes, the problems of peers, the moves, the traffic and the last backup.",
         "For one group, prints the role, term and log indexes of each peer."
       })
   static final class Status extends CtlCommand.GroupSubcommand {
