@@ -142,7 +142,7 @@ metadata:
 spec:
   serviceName: shop
   replicas: 3
-  # Entities start for the first time when three nodes are running. With OrderedReady the first pod
+  # The event store starts for the first time when three nodes are running. With OrderedReady the first pod
   # would never become ready, and the second one would never start.
   podManagementPolicy: Parallel
   updateStrategy: { type: RollingUpdate }

@@ -97,7 +97,7 @@ groups:
         annotations:
           summary: "The last complete backup is more than 26 hours old."
 
-  - name: pekko-raft-entities
+  - name: pekko-raft-event-store
     rules:
       - alert: RaftCommandsFail
         expr: >

@@ -82,8 +82,8 @@ public record ClusterStatus(
   /**
    * A node, with or without a data directory.
    *
-   * @param name {@code pekko-raft.event-store.node-name}; without entities, the id of the node's
-   *     peer
+   * @param name {@code pekko-raft.event-store.node-name}; without an event store, the id of the
+   *     node's peer
    * @param down whether the node does not answer, although the cluster still counts on it
    * @param replicas the number of its replicas, without that of the placement group
    * @param leaders the number of these replicas that lead their groups

@@ -4,7 +4,7 @@ import org.apache.pekko.annotation.InternalApi;
 
 /**
  * Signals that {@code pekko-raft.event-store.groups} differs from the number of groups with which
- * the entities were first started.
+ * the event store was first started.
  */
 public final class GroupCountMismatchException extends IllegalStateException {
   private static final long serialVersionUID = 1L;
@@ -24,7 +24,7 @@ public final class GroupCountMismatchException extends IllegalStateException {
     this.existing = existing;
   }
 
-  /** The number of groups that the entities have. */
+  /** The number of groups that the event store has. */
   public int existing() {
     return existing;
   }

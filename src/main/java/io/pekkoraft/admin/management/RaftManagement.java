@@ -12,8 +12,8 @@ import org.apache.pekko.http.javadsl.server.Route;
 
 /**
  * The console ({@code /console}), the admin routes that {@code ctl} uses ({@code /raft}), the
- * health checks ({@code /health}) and the metrics ({@code /metrics}), for all groups and entities
- * of a node, whenever they start.
+ * health checks ({@code /health}) and the metrics ({@code /metrics}), for all groups and the event
+ * store of a node, whenever they start.
  *
  * <pre>{@code
  * RaftManagement.bind(system, "127.0.0.1", 8558); // a server of its own

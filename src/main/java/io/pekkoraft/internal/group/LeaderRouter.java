@@ -146,11 +146,6 @@ public final class LeaderRouter {
     update(() -> retrier.answered(reply));
   }
 
-  /** Records that {@code peer} is probably the leader, so that the next requests go to it. */
-  public void markLeader(PeerId peer) {
-    update(() -> retrier.markLeader(peer));
-  }
-
   private void scheduleTick() {
     if (isTickScheduled) {
       return;

@@ -20,7 +20,7 @@ import org.apache.pekko.http.javadsl.server.PathMatchers;
 import org.apache.pekko.http.javadsl.server.Route;
 
 /**
- * The routes that show and control the placement: which nodes have the replicas of each entity
+ * The routes that show and control the placement: which nodes have the replicas of each event
  * group.
  *
  * <pre>

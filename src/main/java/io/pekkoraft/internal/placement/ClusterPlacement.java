@@ -47,7 +47,7 @@ public final class ClusterPlacement implements Placement {
   private final RaftNode node;
   private final PlacementSettings settings;
   private final PlacementView placementView = new PlacementView();
-  private final Placement.Setup entities;
+  private final Placement.Setup setup;
   private final GroupClients groups;
   private final PekkoCluster cluster;
 
@@ -61,11 +61,11 @@ public final class ClusterPlacement implements Placement {
    * @throws java.io.UncheckedIOException when the data directory can't be read or written
    * @throws IllegalStateException when a file in that directory is damaged
    */
-  public ClusterPlacement(ActorSystem<?> system, Placement.Setup entities) {
+  public ClusterPlacement(ActorSystem<?> system, Placement.Setup setup) {
     this(
         system,
-        entities,
-        checkedCluster(system, entities),
+        setup,
+        checkedCluster(system, setup),
         placementDirectory(system).map(PlacementFiles::in));
     OrderlyLeave.register(system);
   }
@@ -73,31 +73,31 @@ public final class ClusterPlacement implements Placement {
   /** For simulations. */
   public ClusterPlacement(
       ActorSystem<?> system,
-      Placement.Setup entities,
+      Placement.Setup setup,
       PekkoCluster cluster,
       Optional<PlacementStorage> directory) {
     this.system = system;
-    this.entities = entities;
+    this.setup = setup;
     this.cluster = cluster;
     this.node = RaftNode.get(system);
-    node.requireSupported(entities.raft());
+    node.requireSupported(setup.raft());
     this.settings = PlacementSettings.create(configOf(system), node.address());
-    this.groups = new GroupClients(system, placementView, entities.raft());
+    this.groups = new GroupClients(system, placementView, setup.raft());
     if (directory.isPresent()) {
       PeerFactory.validateAndOpenJournal(
-          system, PlacementTable.GROUP, new PlacementStateMachine(), entities.raft());
+          system, PlacementTable.GROUP, new PlacementStateMachine(), setup.raft());
     }
     this.ownDataDir =
         directory.map(
-            files -> new OwnDataDir(system, files, placementView, groups, entities.machine()));
+            files -> new OwnDataDir(system, files, placementView, groups, setup.machine()));
   }
 
   private static Config configOf(ActorSystem<?> system) {
     return DataDirectory.settingsOf(system);
   }
 
-  private static PekkoCluster checkedCluster(ActorSystem<?> system, Placement.Setup entities) {
-    SeedNodes.requireOtherSeedNode(system, entities.replicas());
+  private static PekkoCluster checkedCluster(ActorSystem<?> system, Placement.Setup setup) {
+    SeedNodes.requireOtherSeedNode(system, setup.replicas());
     if (Placement.hasDataDir(system)) {
       DurableStorage.require(system.settings().config(), system.address().getHost().orElseThrow());
     }
@@ -127,30 +127,27 @@ public final class ClusterPlacement implements Placement {
   @Override
   public List<RaftGroup> start() {
     var clients =
-        IntStream.range(0, entities.groups())
-            .mapToObj(Placement::groupName)
-            .map(groups::of)
-            .toList();
+        IntStream.range(0, setup.groups()).mapToObj(Placement::groupName).map(groups::of).toList();
     groups.of(PlacementTable.GROUP); // Tells the transport where the peers of this group are.
     var actor =
         system.systemActorOf(
             PlacementActor.create(
                 new PlacementActor.Setup(
                     settings,
-                    entities.groups(),
-                    entities.replicas(),
+                    setup.groups(),
+                    setup.replicas(),
                     placementView,
                     ownDataDir,
                     groups,
                     cluster)),
             "raft-placement",
             RaftDispatchers.BLOCKING);
-    var lastWrites = new LastWrites(system, node, entities.timeOf());
+    var lastWrites = new LastWrites(system, node, setup.timeOf());
     lastWrites.serve();
     operations =
         Optional.of(
             new PlacementOperations(
-                system, placementView, groups, lastWrites, actor, entities.replicas()));
+                system, placementView, groups, lastWrites, actor, setup.replicas()));
     return clients;
   }
 
@@ -180,7 +177,7 @@ public final class ClusterPlacement implements Placement {
 
   @Override
   public int replicas() {
-    return placementView.table().map(PlacementTable::replicas).orElse(entities.replicas());
+    return placementView.table().map(PlacementTable::replicas).orElse(setup.replicas());
   }
 
   @Override
@@ -274,7 +271,7 @@ public final class ClusterPlacement implements Placement {
                     "The event groups get their peers when these nodes have started for the first"
                         + " time: "
                         + founders
-                        + ". If one of them has lost its disk meanwhile, and no entity was ever"
+                        + ". If one of them has lost its disk meanwhile, and no event was ever"
                         + " used, stop all nodes and start them with empty data directories."));
   }
 
@@ -292,7 +289,7 @@ public final class ClusterPlacement implements Placement {
 
   private Optional<Problem> unreachableGroupProblem() {
     return QuorumCondition.problem(
-        IntStream.range(0, entities.groups()).mapToObj(this::peers).toList(),
+        IntStream.range(0, setup.groups()).mapToObj(this::peers).toList(),
         this::isReachable,
         this::nodeName);
   }

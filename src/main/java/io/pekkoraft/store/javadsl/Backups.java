@@ -60,8 +60,8 @@ public final class Backups {
   }
 
   /**
-   * Writes a backup to a directory on this node, while the cluster keeps running. Writes to
-   * entities wait for one or two round trips at the start, and at most 0.8 s at a time.
+   * Writes a backup to a directory on this node, while the cluster keeps running. Writes to the
+   * event store wait for one or two round trips at the start, and at most 0.8 s at a time.
    *
    * @param directory must be new or empty
    * @param bytesPerSecond the limit of the bandwidth, at least 1 MiB/s
@@ -176,7 +176,7 @@ public final class Backups {
   }
 
   /**
-   * Writes the data directories of a new cluster, with the entities as they were at a time. Plain
+   * Writes the data directories of a new cluster, with the event store as it was at a time. Plain
    * groups are those of the base backup before it. Blocks; an exception from {@code progress}
    * interrupts the restore.
    *

@@ -44,7 +44,7 @@ public final class PlacementAdmin {
   /**
    * Moves all replicas of a node to other nodes, so that the node can be stopped permanently.
    * {@link #status} shows when the node is {@link PlacementStatus.State#DRAINED}. Until it is
-   * stopped, the node can still send commands to entities.
+   * stopped, the node can still read and write through the others.
    *
    * @param node the name of the node, {@code pekko-raft.event-store.node-name}
    * @return completes when the change is stored, before the replicas move; fails with an {@link

@@ -77,8 +77,8 @@ final class BackupCommand {
       name = "backup",
       description = {
         "Writes a backup to a directory on this machine, while the cluster keeps running.",
-        "It has the entities of the whole cluster at one instant, and the plain groups of the node"
-            + " that answers."
+        "It has the event store of the whole cluster at one instant, and the plain groups of the"
+            + " node that answers."
       })
   static final class Create extends CtlCommand.Subcommand {
     /** Longer than the node waits for another node, so that its error arrives first. */
@@ -195,7 +195,8 @@ final class BackupCommand {
     @Option(
         names = "--cluster",
         negatable = true,
-        description = "For one DIR: whether its entities run on Pekko Cluster. Default: as before.")
+        description =
+            "For one DIR: whether its event store runs on Pekko Cluster. Default: as before.")
     private Boolean isCluster;
 
     @Option(
@@ -258,7 +259,7 @@ final class BackupCommand {
         return;
       }
       println(
-          "Run the entities "
+          "Run the event store "
               + (result.cluster() ? "on" : "without")
               + " Pekko Cluster, with pekko-raft.event-store { groups = "
               + result.groups()

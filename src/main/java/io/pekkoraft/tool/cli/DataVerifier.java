@@ -100,7 +100,7 @@ final class DataVerifier {
       }
       progress.advance();
     }
-    readSmallFiles(data.path().resolve("sharding"));
+    readSmallFiles(data.path().resolve("placement"));
     return new Report(data.path(), peers, damages, otherActorCount);
   }
 

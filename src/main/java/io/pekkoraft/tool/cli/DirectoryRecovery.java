@@ -1,10 +1,10 @@
 package io.pekkoraft.tool.cli;
-import io.pekkoraft.internal.common.values.RecoveryPlanValue.GroupValue;
-import io.pekkoraft.internal.common.values.RecoveryPlanValue;
 
 import io.pekkoraft.Term;
 import io.pekkoraft.admin.LogPosition;
 import io.pekkoraft.admin.RecoveryPlan;
+import io.pekkoraft.internal.common.values.RecoveryPlanValue;
+import io.pekkoraft.internal.common.values.RecoveryPlanValue.GroupValue;
 import io.pekkoraft.internal.eventstore.rocksdb.StorageEngine;
 import io.pekkoraft.internal.group.JournalEditor;
 import io.pekkoraft.internal.group.NewGroup;
@@ -90,7 +90,7 @@ final class DirectoryRecovery {
   Recovery plan(ReadOnlyDataDir data, Report report, CliCommand output) {
     if (choice.newGroup || choice.salvageTo != null) {
       refuseIfPresent(
-          "sharding",
+          "placement",
           "A node has only some of its groups, so starting again from it would destroy healthy"
               + " groups.");
       if (choice.newGroup && !report.isReadable()) {

@@ -18,7 +18,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** Commands that show and control the placement of the replicas of entities. */
+/** Commands that show and control the placement of the event store's replicas. */
 final class PlacementCommands {
   private static final String PATH = "/raft/placement";
 
@@ -41,8 +41,8 @@ final class PlacementCommands {
           ExitCode.FAILED,
           "The node at "
               + response.http().uri().getAuthority()
-              + " does not report the placement of entities. Use --endpoint to select a node that"
-              + " runs entities.");
+              + " does not report a placement. Use --endpoint to select a node that"
+              + " runs the event store.");
     }
     return response.value();
   }
@@ -274,8 +274,8 @@ final class PlacementCommands {
   @Command(
       name = "drain",
       description = {
-        "Moves all replicas of entities from a node to other nodes, and waits until the node can be"
-            + " stopped permanently.",
+        "Moves all replicas of the event store from a node to other nodes, and waits until the node"
+            + " can be stopped permanently.",
         "Ctrl-C only stops waiting; the node keeps draining."
       })
   static final class Drain extends Waiting {

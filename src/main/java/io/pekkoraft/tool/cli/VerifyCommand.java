@@ -34,9 +34,9 @@ final class VerifyCommand extends JournalCommand.DirectoryCommand {
         2. pekko-raft ctl remove PEER      on a running node
         3. Start this node with an empty directory.
         4. pekko-raft ctl add PEER         the leader sends it all data
-      A node with entities on a Pekko Cluster needs only steps 1 and 3.
+      A node with an event store on a Pekko Cluster needs only steps 1 and 3.
       If the other peers are not healthy, or are in this directory too, restore the whole directory from a backup.
-      If this is the last copy, `pekko-raft recover --data DIR --salvage-to NEW-DIR` keeps its usable part, except entities.\
+      If this is the last copy, `pekko-raft recover --data DIR --salvage-to NEW-DIR` keeps its usable part, except an event store.\
       """;
 
   @Option(names = "--json", description = "Prints JSON.")

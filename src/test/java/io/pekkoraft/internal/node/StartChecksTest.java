@@ -92,7 +92,7 @@ class StartChecksTest {
     systems.close();
     assertThatThrownBy(() -> systems.startNode("one", "store", ""))
         .hasMessageContaining("journal to-cluster");
-    assertThat(directory.resolve("one/sharding")).doesNotExist();
+    assertThat(directory.resolve("one/placement")).doesNotExist();
     var moreGroups = systems.start("one", "pekko-raft.event-store.groups = 4");
     assertThatThrownBy(() -> await(Node.get(moreGroups).ready()))
         .hasCauseInstanceOf(GroupCountMismatchException.class);

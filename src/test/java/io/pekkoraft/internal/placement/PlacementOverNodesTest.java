@@ -143,8 +143,8 @@ class PlacementOverNodesTest {
           + " node without a disk that has another number of groups")
   void refusedNodes() throws Exception {
     startThree();
-    startCopyOfN1("n4", "sharding/data-dir-id", "sharding/placement");
-    startCopyOfN1("n5", "sharding/data-dir-id");
+    startCopyOfN1("n4", "placement/data-dir-id", "placement/placement");
+    startCopyOfN1("n5", "placement/data-dir-id");
 
     nodes.configure("pekko-raft.event-store.groups = 5");
     nodes.startWithoutDisk("web");

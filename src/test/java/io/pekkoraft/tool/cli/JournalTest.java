@@ -219,7 +219,7 @@ class JournalTest {
   void forceNewGroupRefusesEntities() throws Exception {
     var directory = temporary.resolve("entities");
     var groupId = writeWithSinglePeer(directory);
-    Files.createDirectory(directory.resolve("sharding"));
+    Files.createDirectory(directory.resolve("placement"));
     var refused = Shell.run("recover", "--new-group", "--data", directory.toString(), "--yes");
     assertThat(refused.exits(ExitCode.FAILED).err()).contains("event store", "Nothing was changed");
     assertThat(writeWithSinglePeer(directory)).isEqualTo(groupId);
@@ -291,7 +291,7 @@ class JournalTest {
   @Test
   @DisplayName("a damaged placement file is reported")
   void damagedPlacement() throws IOException {
-    var file = Files.createDirectory(data.resolve("sharding")).resolve("placement");
+    var file = Files.createDirectory(data.resolve("placement")).resolve("placement");
     new ChecksummedFile(file).write("{}");
     verify().exits(ExitCode.OK);
     change(file, bytes -> flipped(bytes, 0));

@@ -26,8 +26,8 @@ import java.util.stream.Stream;
  *
  * @param format the format version of the data
  * @param time when the backup began, in ISO 8601
- * @param eventGroups 0 without entities
- * @param cluster whether the entities ran on Pekko Cluster
+ * @param eventGroups 0 without an event store
+ * @param cluster whether the event store ran on Pekko Cluster
  */
 record BackupManifest(
     int format,

@@ -37,7 +37,7 @@ public final class BackupNode implements Extension {
 
   private final AtomicLong nextExchangeNanos = new AtomicLong(System.nanoTime());
   private Optional<TypedService<Known, Known>> service = Optional.empty();
-  private volatile Optional<EventGroups> entities = Optional.empty();
+  private volatile Optional<EventGroups> eventGroups = Optional.empty();
 
   /** The last backup that the sender of a request or reply knows of. */
   record Known(Optional<BackupInfo> last) {}
@@ -54,7 +54,7 @@ public final class BackupNode implements Extension {
 
   /** Called when the event groups start on this node. */
   public void include(EventGroups data) {
-    entities = Optional.of(data);
+    eventGroups = Optional.of(data);
     service();
   }
 
@@ -72,7 +72,7 @@ public final class BackupNode implements Extension {
 
   /** A new backup as {@link Frame}s. It begins at the first read; close it in any case. */
   public InputStream stream() {
-    return new BackupStream(system, this, entities);
+    return new BackupStream(system, this, eventGroups);
   }
 
   public Optional<BackupInfo> last() {
@@ -114,7 +114,7 @@ public final class BackupNode implements Extension {
         .flatMap(
             node -> {
               var groups = SnapshotExports.get(system).groups();
-              entities.ifPresent(
+              eventGroups.ifPresent(
                   data -> data.groups().forEach(it -> groups.add(it.admin().name())));
               return groups.stream()
                   .flatMap(

@@ -55,41 +55,41 @@ public final class BackupSource implements BackupContent {
   public BackupSource(
       ActorSystem<?> system,
       BackupNode node,
-      Optional<EventGroups> entities,
+      Optional<EventGroups> eventGroups,
       BooleanSupplier isCancelled) {
     this.node = node;
     this.isCancelled = isCancelled;
     var began = ClusterClock.get(system).read().instant();
     var exports = SnapshotExports.get(system);
     var names = exports.groups();
-    if (entities.isPresent()) {
+    if (eventGroups.isPresent()) {
       names.remove(PlacementTable.GROUP);
-      entities.get().groups().forEach(group -> names.remove(group.admin().name()));
+      eventGroups.get().groups().forEach(group -> names.remove(group.admin().name()));
     } else if (names.contains(PlacementTable.GROUP) || hasEventStore(system)) {
-      throw new IllegalStateException("This node has entities, but has not started them yet.");
+      throw new IllegalStateException("This node has an event store, but has not started it yet.");
     } else if (names.isEmpty()) {
-      throw new IllegalStateException("This node has not started any entities or groups yet.");
+      throw new IllegalStateException("This node has not started an event store or any group yet.");
     }
     var plainGroups = new ArrayList<BackupManifest.PlainGroup>();
     try {
       for (var name : names) {
         plainGroups.add(takeSnapshot(exports, name));
       }
-      cut = entities.map(data -> patiently(() -> takeCut(data), CUT_BACKOFF));
+      cut = eventGroups.map(data -> patiently(() -> takeCut(data), CUT_BACKOFF));
     } catch (RuntimeException e) {
       close();
       throw e;
     }
     this.manifest =
         new BackupManifest(
-            entities
+            eventGroups
                 .map(data -> data.placement().formatVersion())
                 .orElse(FormatVersions.SUPPORTED.oldest()),
             UUID.randomUUID().toString(),
             began.toString(),
-            entities.map(data -> data.groups().size()).orElse(0),
-            entities.map(data -> data.placement().replicas()).orElse(0),
-            entities.isPresent() && Placement.isClusterNode(system),
+            eventGroups.map(data -> data.groups().size()).orElse(0),
+            eventGroups.map(data -> data.placement().replicas()).orElse(0),
+            eventGroups.isPresent() && Placement.isClusterNode(system),
             plainGroups);
   }
 
@@ -101,7 +101,7 @@ public final class BackupSource implements BackupContent {
   /** Before it is placed, this node may be configured for fewer groups than the cluster has. */
   private static ConsistentCut takeCut(EventGroups data) {
     if (!data.placement().placed().toCompletableFuture().isDone()) {
-      throw new IllegalStateException("The entities on this node have not started.");
+      throw new IllegalStateException("The event store on this node has not started.");
     }
     return ConsistentCut.take(data);
   }

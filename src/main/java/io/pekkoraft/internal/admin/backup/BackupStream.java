@@ -40,7 +40,7 @@ final class BackupStream extends InputStream {
   private boolean hasEnded;
   private volatile boolean isClosed;
 
-  BackupStream(ActorSystem<?> system, BackupNode node, Optional<EventGroups> entities) {
+  BackupStream(ActorSystem<?> system, BackupNode node, Optional<EventGroups> eventGroups) {
     this.opener =
         () ->
             CompletableFuture.supplyAsync(
@@ -48,7 +48,7 @@ final class BackupStream extends InputStream {
                     new BackupSource(
                         system,
                         node,
-                        entities,
+                        eventGroups,
                         () ->
                             isClosed || system.getWhenTerminated().toCompletableFuture().isDone()),
                 RaftDispatchers.clients(system));

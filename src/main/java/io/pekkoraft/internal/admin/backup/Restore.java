@@ -168,14 +168,14 @@ public final class Restore {
   }
 
   private void write(List<Path> directories, LongConsumer progress) throws IOException {
-    var entities =
+    var store =
         plan.groups() == 0
             ? Optional.<RestoredStore>empty()
             : Optional.of(new RestoredStore(plan, backup.manifest().format(), directories));
     if (increments.isPresent()) {
-      entities.orElseThrow().fillStores(increments.get(), notes.orElseThrow(), progress);
+      store.orElseThrow().fillStores(increments.get(), notes.orElseThrow(), progress);
     } else {
-      entities.ifPresent(present -> present.fillStores(backup, progress));
+      store.ifPresent(present -> present.fillStores(backup, progress));
     }
     var plainGroups = new LinkedHashMap<BackupManifest.PlainGroup, NewGroup>();
     for (var group : backup.manifest().plainGroups()) {
@@ -183,8 +183,8 @@ public final class Restore {
     }
     for (var index = 0; index < directories.size(); index++) {
       try (var node = new OfflineNode(directories.get(index))) {
-        if (entities.isPresent()) {
-          entities.get().addPeers(index, node);
+        if (store.isPresent()) {
+          store.get().addPeers(index, node);
         }
         for (var group : plainGroups.entrySet()) {
           addPlainPeers(index, node, group.getValue(), group.getKey(), progress);

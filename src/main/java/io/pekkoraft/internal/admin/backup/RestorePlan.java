@@ -32,7 +32,7 @@ final class RestorePlan {
     if (manifest.eventGroups() == 0) {
       require(
           target.groups().isEmpty() && target.replicas().isEmpty(),
-          "The backup has no entities, so no number of groups or replicas can be set.");
+          "The backup has no event store, so no number of groups or replicas can be set.");
       return new RestoreResultValue(backup, 0, 0, false, peers);
     }
     var nodes = target.directories().size();

@@ -21,7 +21,7 @@ public record FormatMarker(int version, @Nullable Mode mode) {
   public static final String FILE = "format";
 
   /** The WAL, the event store and the placement. */
-  private static final String DATA = "{journal.manifest,*.segment,state,sharding}";
+  private static final String DATA = "{journal.manifest,*.segment,state,placement}";
 
   /** A newer marker has to be read far enough to refuse it. */
   private static final ObjectMapper JSON =
@@ -119,7 +119,7 @@ public record FormatMarker(int version, @Nullable Mode mode) {
 
   /** For a marker that was written before markers had a mode. */
   private static Optional<Mode> modeOfFiles(Path directory) {
-    if (Files.exists(directory.resolve("sharding"))) {
+    if (Files.exists(directory.resolve("placement"))) {
       return Optional.of(Mode.CLUSTER);
     }
     if (Files.exists(directory.resolve("state"))) {

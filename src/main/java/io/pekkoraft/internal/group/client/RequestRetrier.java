@@ -209,7 +209,7 @@ public final class RequestRetrier {
   // Replies.
 
   /** Records that {@code peer} is probably the leader, and sends the requests that wait for it. */
-  public void markLeader(PeerId peer) {
+  void markLeader(PeerId peer) {
     if (leaderCache.markLeader(peer)) {
       advanceAll();
     }

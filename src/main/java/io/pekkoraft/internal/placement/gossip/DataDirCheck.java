@@ -119,8 +119,8 @@ public final class DataDirCheck {
             + ") differs from that of the other nodes (id "
             + other.table().id()
             + "): the tables were created in two separate clusters. Do not empty any data"
-            + " directory: each may have entities that the others do not have. See \"Entities were"
-            + " started in two clusters\" in docs/operations/failures.md.");
+            + " directory: each may have events that the others do not have. See \"The event store"
+            + " was started in two clusters\" in docs/operations/failures.md.");
   }
 
   private static Decision refuseAsCopy(DataDir dataDir, NodeReport other) {

@@ -58,6 +58,6 @@ public record PlacementSettings(
   }
 
   public static String directoryIn(String dataDirectory) {
-    return dataDirectory + "/sharding";
+    return dataDirectory + "/placement";
   }
 }

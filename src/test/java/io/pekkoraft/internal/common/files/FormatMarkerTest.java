@@ -28,7 +28,7 @@ class FormatMarkerTest {
     Files.createDirectory(directory.resolve("state"));
     assertThatThrownBy(() -> FormatMarker.claim(directory, FormatMarker.Mode.ONE_JVM))
         .hasMessageContaining("three replicas in one JVM");
-    Files.createDirectory(directory.resolve("sharding"));
+    Files.createDirectory(directory.resolve("placement"));
     assertThatThrownBy(() -> FormatMarker.claim(directory, FormatMarker.Mode.ONE_JVM))
         .hasMessageContaining("--no-cluster");
   }

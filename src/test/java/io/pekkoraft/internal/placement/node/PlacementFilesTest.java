@@ -25,7 +25,7 @@ class PlacementFilesTest {
   @TempDir private Path directory;
 
   private PlacementFiles files() {
-    return PlacementFiles.in(directory.resolve("sharding").toString());
+    return PlacementFiles.in(directory.resolve("placement").toString());
   }
 
   @Test
@@ -59,7 +59,7 @@ class PlacementFilesTest {
         PlacementTable.create(TABLE_ID)
             .withNewDataDir(new DataDir("d1", "n1", "", 100, "", DataDirState.UP));
     files().save(new Saved(table, new TreeSet<>()));
-    var file = new ChecksummedFile(directory.resolve("sharding/placement"));
+    var file = new ChecksummedFile(directory.resolve("placement/placement"));
     var newer = file.read().orElseThrow().replace("{\"id\"", "{\"added\":1,\"id\"");
     assertThat(newer).contains("added");
     file.write(newer);
@@ -70,13 +70,13 @@ class PlacementFilesTest {
   @DisplayName("the error for a damaged file says how to recover")
   void damaged() throws Exception {
     files().save(new Saved(PlacementTable.create(TABLE_ID), new TreeSet<>()));
-    Files.writeString(directory.resolve("sharding/placement"), "{\"table\": ");
+    Files.writeString(directory.resolve("placement/placement"), "{\"table\": ");
     assertThatThrownBy(() -> files().saved())
         .hasMessageContaining("is damaged")
         .hasMessageContaining("start this node with an empty data directory");
-    Files.writeString(directory.resolve("sharding/data-dir-id"), "?");
+    Files.writeString(directory.resolve("placement/data-dir-id"), "?");
     assertThatThrownBy(() -> files().id()).hasMessageContaining("is damaged");
-    Files.write(directory.resolve("sharding/data-dir-id"), new byte[] {(byte) 0xff});
+    Files.write(directory.resolve("placement/data-dir-id"), new byte[] {(byte) 0xff});
     assertThatThrownBy(() -> files().id()).hasMessageContaining("is damaged");
   }
 
@@ -84,7 +84,7 @@ class PlacementFilesTest {
   @DisplayName("a flipped bit or a truncation at any byte of the placement is detected")
   void anyDamage() throws Exception {
     files().save(new Saved(PlacementTable.create(TABLE_ID), new TreeSet<>()));
-    var file = directory.resolve("sharding/placement");
+    var file = directory.resolve("placement/placement");
     var intact = Files.readAllBytes(file);
     for (var at = 0; at < intact.length; at++) {
       var flipped = intact.clone();

@@ -39,7 +39,7 @@ class SavedPlacementTest {
   }
 
   private SavedPlacement readFromDisk() {
-    return new SavedPlacement(PlacementFiles.in(directory.resolve("sharding").toString()));
+    return new SavedPlacement(PlacementFiles.in(directory.resolve("placement").toString()));
   }
 
   private PlacementTable withFirstPeerMovedAway() {

@@ -24,7 +24,6 @@ import java.util.function.UnaryOperator;
 
 /** Applies committed entries to the state machine, in the order of the log. */
 public final class Applier<State> {
-  private final StateMachine<State> machine;
   private final CommandHandler<State> commandHandler;
   private final QueryHandler<State> queryHandler;
   private final CommandCodec codec;
@@ -38,7 +37,6 @@ public final class Applier<State> {
   private boolean mayHaveChanged;
 
   public Applier(StateMachine<State> machine, CommandCodec codec) {
-    this.machine = machine;
     this.commandHandler = ApplicationCode.call(machine::commandHandler);
     this.queryHandler = ApplicationCode.call(machine::queryHandler);
     this.codec = codec;

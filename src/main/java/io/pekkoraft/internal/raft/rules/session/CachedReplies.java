@@ -45,10 +45,6 @@ final class CachedReplies {
     return highest;
   }
 
-  int count() {
-    return count;
-  }
-
   /** The size of all replies in bytes, including {@link #OVERHEAD_BYTES} for each. */
   long bytes() {
     return bytes;
