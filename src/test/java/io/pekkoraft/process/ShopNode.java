@@ -1,6 +1,5 @@
 package io.pekkoraft.process;
 
-import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
@@ -249,9 +248,12 @@ final class ShopNode {
     if (process == null || process.isAlive()) {
       return;
     }
-    assertThat(onExit)
-        .withFailMessage("%s has ended by itself; see %s", this, log())
-        .isNotEqualTo(OnExit.FAIL);
+    if (onExit == OnExit.FAIL) {
+      // Only the console of CI outlives its machine.
+      var lines = Files.readAllLines(log());
+      lines.subList(Math.max(0, lines.size() - 100), lines.size()).forEach(System.out::println);
+      throw new AssertionError(this + " has ended by itself; see " + log());
+    }
     awaitExit();
     if (onExit == OnExit.RESTART) {
       wasRestarted = true;
