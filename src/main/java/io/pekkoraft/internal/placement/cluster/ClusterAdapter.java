@@ -92,6 +92,9 @@ record ClusterAdapter(ActorSystem<?> system, String role) implements PekkoCluste
     // Bootstrap off.
     var usesBootstrap =
         seedNodes().isEmpty() && config.hasPath(enabled) && config.hasPath("pekko.discovery");
+    if (usesBootstrap && provider() == Provider.NONE && discovered().nodes().isEmpty()) {
+      return false; // Bootstrap has not yet looked for members that the table does not record.
+    }
     return provider() != Provider.OTHER
         && (!usesBootstrap
             || config.getBoolean(enabled)

@@ -1,6 +1,7 @@
 package io.pekkoraft.internal.placement.cluster;
 
 import io.pekkoraft.internal.common.util.Stopwatches;
+import io.pekkoraft.internal.placement.cluster.PekkoCluster.Provider;
 import io.pekkoraft.internal.placement.plan.NodeIncarnation;
 import io.pekkoraft.internal.placement.plan.PlacementTable;
 import java.time.Duration;
@@ -47,7 +48,12 @@ final class ClusterFounder {
     var table = view.table();
     var isCurrent = nowNanos - lastTickNanos <= MAX_TICK_GAP.toNanos() && table.version() > 0;
     lastTickNanos = nowNanos;
-    var searchTime = rules.haveRestarted(table.members()) ? Duration.ZERO : SEARCH_TIME;
+    // Only the downing provider makes each member report. Without it, members that have never used
+    // the event store may survive unrecorded, and only Bootstrap or a seed node can find them.
+    var areAllRecorded = cluster.provider() == Provider.QUORUM;
+    var mayHaveSurvivors = !areAllRecorded && !cluster.discovered().members().isEmpty();
+    var searchTime =
+        areAllRecorded && rules.haveRestarted(table.members()) ? Duration.ZERO : SEARCH_TIME;
     var isLost =
         missing.hasHeld(
             searchTime, table.members(), isCurrent && rules.isClusterMissing(), nowNanos);
@@ -56,13 +62,15 @@ final class ClusterFounder {
         && view.directory().self().ledGroups().contains(PlacementTable.GROUP)) {
       var time = System.currentTimeMillis();
       var next =
-          isLost ? rules.withNewCluster(cluster.mayFound(), time) : rules.withCurrentMembers(time);
+          isLost
+              ? rules.withNewCluster(cluster.mayFound() && !mayHaveSurvivors, time)
+              : rules.withCurrentMembers(time);
       if (!next.equals(table)) {
         replaced = table.members();
         storing = store.apply(next.withVersion(table.version() + 1)).toCompletableFuture();
       }
     }
-    var isFounder = isCurrent && rules.isFounder();
+    var isFounder = isCurrent && rules.isFounder() && !mayHaveSurvivors;
     if (isFounder) {
       foundingVersion = Math.min(foundingVersion, table.version());
     }

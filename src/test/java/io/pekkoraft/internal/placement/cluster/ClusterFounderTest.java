@@ -99,6 +99,23 @@ class ClusterFounderTest {
   }
 
   @Test
+  @DisplayName(
+      "without a downing provider, no cluster is founded beside one that Bootstrap has found")
+  void unrecordedSurvivor() {
+    cluster.provider = Provider.NONE;
+    table =
+        table.withMembers(
+            List.of(NodeIncarnation.of(address(1), 11), NodeIncarnation.of(address(2), 12)));
+
+    run(4, leader.seeing(voter, node(3)));
+    assertThat(table.version()).as("while Bootstrap searches").isEqualTo(1);
+    cluster.discovered = new PekkoCluster.Discovered(List.of(address(5)), List.of(address(5)));
+    run(60, leader.seeing(voter, node(3)));
+
+    assertThat(hasFounded()).isFalse();
+  }
+
+  @Test
   @DisplayName("an evicted member shuts down, unless a downing provider decides that")
   void evictedMember() {
     table = table.withEviction(incarnation(1), Eviction.Reason.SECOND_CLUSTER, 0);

@@ -104,4 +104,17 @@ class JoiningOverNodesTest {
     nodes.initAll();
     nodes.depositInEachAccount("n4", 2);
   }
+
+  @Test
+  @DisplayName("all nodes may return with new addresses")
+  void newAddresses() throws Exception {
+    killSeeds();
+
+    nodes.configureSeedNodes();
+    nodes.startThree();
+    nodes.initAll();
+
+    nodes.depositInEachAccount("n2", 2);
+    awaitOneCluster("n1", "n2", "n3");
+  }
 }

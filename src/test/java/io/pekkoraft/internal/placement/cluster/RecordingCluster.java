@@ -17,6 +17,7 @@ final class RecordingCluster implements PekkoCluster {
   Provider provider = Provider.NONE;
   boolean mayFound = true;
   boolean isStopping;
+  Discovered discovered = Discovered.NONE;
 
   @Override
   public long selfUid() {
@@ -48,6 +49,11 @@ final class RecordingCluster implements PekkoCluster {
   @Override
   public boolean mayFound() {
     return mayFound;
+  }
+
+  @Override
+  public Discovered discovered() {
+    return discovered;
   }
 
   @Override
