@@ -27,10 +27,11 @@ public final class UnknownSettingsCheck {
       Pattern.compile(
           String.join(
               "|",
+              "[^.]*dispatcher", // An alias of another dispatcher.
               "([^.]*dispatcher|leadership\\.priorities|demo)\\..+",
               "local-journal\\.event-adapter(s|-bindings)\\..+",
               "persistence\\.(journal|snapshot-store|state)\\..+",
-              "persistence\\.(timeout|query\\.(class|namespace|write-plugin))",
+              "persistence\\.(timeout|query\\.(class|namespace|write-plugin|replay-dispatcher))",
               "version")); // Maven passes -Dpekko-raft.version on to the tests of an application.
 
   private UnknownSettingsCheck() {}

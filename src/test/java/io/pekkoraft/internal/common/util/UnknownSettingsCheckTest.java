@@ -43,6 +43,8 @@ class UnknownSettingsCheckTest {
       strings = {
         "dispatcher.thread-pool-executor.fixed-pool-size = 4",
         "own-dispatcher.type = PinnedDispatcher",
+        "blocking-dispatcher = pekko.actor.default-blocking-io-dispatcher",
+        "persistence.query.replay-dispatcher = own-dispatcher",
         "leadership.priorities.p1 = 1",
         "local-journal.recovery-event-timeout = 1m",
         "local-journal.event-adapters.own = com.example.Adapter",
