@@ -176,11 +176,7 @@ final class DirectoryRecovery {
 
   private Recovery salvage(ReadOnlyDataDir data, Report report) {
     var target = choice.salvageTo;
-    if (Files.exists(target)) {
-      throw new CommandException(
-          ExitCode.FAILED,
-          "[" + target + "] exists already. Nothing was changed. Choose a new directory.");
-    }
+    requireNew(target);
     var found = SalvagedPeer.readAll(data);
     var peers = found.stream().filter(SalvagedPeer::hasData).toList();
     if (peers.isEmpty()) {
@@ -198,11 +194,24 @@ final class DirectoryRecovery {
         requireOnePeerPerGroup(
             planOf(peers.stream().map(it -> row(it.name(), it.log().last(), false)))),
         notes,
-        () -> edit(target, node -> peers.forEach(peer -> peer.writeTo(node, target))),
+        () -> {
+          requireNew(target); // The operator may have taken long to confirm.
+          // The slow copies come first, so that a failure in them leaves no group that can start.
+          peers.forEach(peer -> peer.copySnapshotTo(target));
+          edit(target, node -> peers.forEach(peer -> peer.writeLogTo(node)));
+        },
         "Start the node with the data directory ["
             + target
             + "], which also has the snapshots. "
             + ADD_NODES);
+  }
+
+  private static void requireNew(Path target) {
+    if (Files.exists(target)) {
+      throw new CommandException(
+          ExitCode.FAILED,
+          "[" + target + "] exists already. Nothing was changed. Choose a new directory.");
+    }
   }
 
   private static void edit(Path dataDir, Consumer<OfflineNode> change) {

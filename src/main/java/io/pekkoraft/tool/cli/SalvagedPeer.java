@@ -84,9 +84,12 @@ record SalvagedPeer(PeerName name, Optional<Path> snapshotFile, SalvagedLog log)
     return intact.stream().max(Comparator.comparing(each -> each.meta().position().index()));
   }
 
-  /** Writes the data to a new directory, as that of the only peer of a new group. */
-  void writeTo(OfflineNode node, Path dataDir) {
+  void copySnapshotTo(Path dataDir) {
     snapshotFile.ifPresent(file -> copySnapshot(file, dataDir));
+  }
+
+  /** Writes the log to a new directory, as that of the only peer of a new group. */
+  void writeLogTo(OfflineNode node) {
     // The event with the former group's id may be lost, so the new id takes its place.
     var id = NewGroup.randomId();
     var before = new PeerIdentity(Incarnation.of(id.value()), id, Configuration.NONE);
