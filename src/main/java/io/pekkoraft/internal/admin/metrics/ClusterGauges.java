@@ -6,6 +6,7 @@ import io.pekkoraft.admin.ClusterStatus;
 import io.pekkoraft.admin.ClusterStatus.GroupState;
 import io.pekkoraft.admin.Problem;
 import io.pekkoraft.admin.backup.ArchiveStatus;
+import io.pekkoraft.internal.admin.api.AdminJson;
 import io.pekkoraft.internal.admin.erasure.Erasure;
 import io.pekkoraft.internal.admin.metrics.Gauges.Row;
 import io.pekkoraft.internal.admin.status.ClockStatus;
@@ -46,6 +47,7 @@ final class ClusterGauges {
     var down = status.nodes().stream().filter(ClusterStatus.Node::down);
     setRows(
         RaftMeter.CLUSTER_NODES, List.of(inState("up", up.count()), inState("down", down.count())));
+    setRows(RaftMeter.CLUSTER_PROBLEMS, problemsBySeverity(status));
     set(RaftMeter.CLUSTER_SPLIT, Optional.of(status.problems(Problem.Kind.CLUSTER_SPLIT).size()));
     set(RaftMeter.CLUSTER_MOVES, Optional.of(status.moves().size()));
     set(RaftMeter.CLUSTER_TOLERATED_FAILURES, Optional.of(status.toleratedFailures()));
@@ -79,6 +81,16 @@ final class ClusterGauges {
   void update(Downing downing) {
     set(RaftMeter.CLUSTER_EVICTIONS, downing.evictionCount().map(Long::doubleValue));
     set(RaftMeter.MEMBER_LEASE, downing.remainingLease().map(time -> time.toMillis() / 1e3));
+  }
+
+  private static List<Row> problemsBySeverity(ClusterStatus status) {
+    return Arrays.stream(Problem.Severity.values())
+        .map(
+            severity ->
+                new Row(
+                    Tags.of("severity", AdminJson.word(severity)),
+                    status.problems().stream().filter(it -> it.severity() == severity).count()))
+        .toList();
   }
 
   private static List<Row> lagOfOwnReaders(ClusterStatus status) {

@@ -74,6 +74,11 @@ public enum RaftMeter {
       Unit.SECONDS,
       "Time until this node downs itself, unless its lease is renewed."),
   CLUSTER_MOVES("cluster.moves", Kind.NODE_GAUGE, "Replicas that are being moved."),
+  CLUSTER_PROBLEMS(
+      "cluster.problems",
+      Kind.NODE_GAUGE,
+      "Problems of the cluster by severity, as this node sees them.",
+      "severity"),
   CLUSTER_SPLIT(
       "cluster.split", Kind.NODE_GAUGE, "1 while the nodes are in more than one Pekko Cluster."),
   CLUSTER_TOLERATED_FAILURES(

@@ -42,8 +42,8 @@ function verdict(status) {
 const description = (problem) => problem.description;
 
 /** What is served, and what a further failure would do. */
-function outlook({ condition, groups, nodes, toleratedFailures, toleratedZoneFailures }) {
-  if (condition === 'split' || !groups.length) {
+function outlook({ condition, groups, nodes, problems, toleratedFailures, toleratedZoneFailures }) {
+  if (condition === 'split' || !groups.length || problems.some(({ kind }) => kind === 'just-started')) {
     return '';
   }
   if (condition === 'unavailable') {

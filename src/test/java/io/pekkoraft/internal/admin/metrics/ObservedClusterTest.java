@@ -235,11 +235,13 @@ class ObservedClusterTest {
         "pekko_raft_cluster_groups{state=\"healthy\"} 17.0",
         "pekko_raft_cluster_nodes{state=\"up\"} 3.0",
         "pekko_raft_cluster_split 0.0",
+        "pekko_raft_cluster_problems{severity=\"error\"} 0.0",
         "pekko_raft_cluster_tolerated_failures 1.0");
     nodes.remove(2).shutdownTestKit();
     awaitSamples(
         "pekko_raft_cluster_groups{state=\"under_replicated\"} 17.0",
         "pekko_raft_cluster_nodes{state=\"down\"} 1.0",
+        "pekko_raft_cluster_problems{severity=\"error\"} 2.0",
         "pekko_raft_cluster_tolerated_failures 0.0");
     nodes.remove(1).shutdownTestKit();
     awaitSamples(
