@@ -62,6 +62,9 @@ public final class OutvotedFiles {
   }
 
   private CompletionStage<Released> releaseOn(String name, Address address) {
+    if (address.equals(placement.node().orElseThrow().address())) {
+      return releaseOwn(); // Without a timeout, because large files take long to delete.
+    }
     return service
         .call(Optional.of(address), new Empty(), TIMEOUT)
         .exceptionally(
