@@ -52,8 +52,9 @@ final class ClusterFounder {
     // the event store may survive unrecorded, and only Bootstrap or a seed node can find them.
     var areAllRecorded = cluster.provider() == Provider.QUORUM;
     var mayHaveSurvivors = !areAllRecorded && !cluster.discovered().members().isEmpty();
+    var isSearchOver = areAllRecorded || !view.mainCluster().isEmpty();
     var searchTime =
-        areAllRecorded && rules.haveRestarted(table.members()) ? Duration.ZERO : SEARCH_TIME;
+        isSearchOver && rules.haveRestarted(table.members()) ? Duration.ZERO : SEARCH_TIME;
     var isLost =
         missing.hasHeld(
             searchTime, table.members(), isCurrent && rules.isClusterMissing(), nowNanos);

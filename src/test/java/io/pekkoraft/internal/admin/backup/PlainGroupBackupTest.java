@@ -107,14 +107,14 @@ class PlainGroupBackupTest {
   }
 
   @Test
-  @DisplayName("a node that has stored entities, but has only started a plain group, refuses")
-  void entitiesNotStarted() throws Exception {
+  @DisplayName("a node that has an event store, but has only started a plain group, refuses")
+  void storeNotStarted() throws Exception {
     await(start("a").get(0).propose(new SumMachine.Add(1)));
     Files.createDirectory(directory.resolve("a").resolve(StorageEngine.DIRECTORY));
 
     assertThatThrownBy(
             () ->
                 await(RaftStore.get(systems.get(0)).backups().create(directory.resolve("backup"))))
-        .hasMessageContaining("has entities, but has not started them");
+        .hasMessageContaining("has an event store, but has not started it");
   }
 }
