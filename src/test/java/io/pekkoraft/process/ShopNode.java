@@ -1,6 +1,5 @@
 package io.pekkoraft.process;
 
-
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.pekkoraft.FreePorts;

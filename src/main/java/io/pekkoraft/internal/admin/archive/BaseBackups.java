@@ -1,6 +1,5 @@
 package io.pekkoraft.internal.admin.archive;
 
-
 import io.pekkoraft.admin.backup.BackupException;
 import io.pekkoraft.admin.backup.BackupInfo;
 import io.pekkoraft.internal.admin.api.AdminJson;

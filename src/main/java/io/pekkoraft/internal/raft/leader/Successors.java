@@ -1,10 +1,10 @@
 package io.pekkoraft.internal.raft.leader;
 
 import io.pekkoraft.PeerId;
+import io.pekkoraft.internal.common.settings.PeerSettings.Leadership;
 import io.pekkoraft.internal.raft.peer.LeaderContact;
 import io.pekkoraft.internal.raft.peer.PeerContext;
 import io.pekkoraft.internal.raft.peer.PeerState;
-import io.pekkoraft.internal.common.settings.PeerSettings.Leadership;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;

@@ -3,8 +3,6 @@ package io.pekkoraft.internal.raft.role;
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.RaftException.NotLeader;
-import io.pekkoraft.RaftException.Overloaded;
-import io.pekkoraft.ReadConsistency;
 import io.pekkoraft.admin.LogPosition;
 import io.pekkoraft.admin.RaftStatus;
 import io.pekkoraft.admin.RaftStatus.FollowerStatus;
