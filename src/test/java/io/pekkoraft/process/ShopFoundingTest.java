@@ -35,7 +35,7 @@ class ShopFoundingTest {
           .isEqualTo(stock);
       var status = cluster.node(2).ctl("status").out();
       cluster.report("%s", status);
-      assertThat(status).containsPattern("n1 .* a new one was founded");
+      assertThat(status).containsPattern("n1 .* a new one replaces it");
       cluster.start(1);
       cluster.poll(
           () -> cluster.node(1).ctl("status").out(),

@@ -63,7 +63,8 @@ final class RecoverCommand extends HttpCommand implements Callable<Integer> {
             lost.isEmpty() ? List.of() : List.of(warning),
             () -> PlacementCommands.change(this, "recover", new RecoverRequest(lost, plan.id())),
             "The groups are being restored. `ctl placement --wait` waits until they have all their"
-                + " replicas again.");
+                + " replicas again; add nodes if too few are left. Shards and singletons follow"
+                + " when the Pekko Cluster has formed, within about 30 s.");
     confirm(recovery);
     return carryOut(recovery);
   }

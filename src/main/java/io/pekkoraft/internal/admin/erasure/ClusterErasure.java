@@ -29,6 +29,9 @@ public final class ClusterErasure {
   private static final Duration TIMEOUT = Duration.ofSeconds(5);
   private static final long POLL_MILLIS = 250;
   private static final Progress SILENT = Progress.absent("It does not answer.");
+  private static final Progress LOST =
+      Progress.absent(
+          "It is lost. Wipe its disk; it is named here until other nodes have its replicas.");
 
   private final Placement placement;
   private final Optional<Erasure> own;
@@ -135,10 +138,11 @@ public final class ClusterErasure {
   private CompletableFuture<Progress> ask(PlacementStatus.DataDir dataDir, Call call) {
 
     var address = placement.nodeOf(PeerId.of(dataDir.peer()));
+    if (dataDir.state() == PlacementStatus.State.LOST) {
+      return CompletableFuture.completedFuture(LOST);
+    }
     // A node with another directory may have taken over the address of one that is away.
-    if (address.isEmpty()
-        || dataDir.state() == PlacementStatus.State.DOWN
-        || dataDir.state() == PlacementStatus.State.LOST) {
+    if (address.isEmpty() || dataDir.state() == PlacementStatus.State.DOWN) {
       return CompletableFuture.completedFuture(SILENT);
     }
     return service.call(address, call, TIMEOUT).exceptionally(failure -> SILENT);

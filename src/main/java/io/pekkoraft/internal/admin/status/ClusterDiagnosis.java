@@ -27,6 +27,9 @@ public final class ClusterDiagnosis {
   public static final String LAST_RESORT =
       "If the data of a quorum is gone permanently, only `pekko-raft recover` or a backup helps.";
 
+  private static final String ADD_NODES =
+      "Too few nodes are left. Add nodes with empty data directories.";
+
   /** What a full disk does to a peer. */
   private static final Set<Kind> EFFECTS_OF_FULL_DISK =
       EnumSet.of(
@@ -143,7 +146,14 @@ public final class ClusterDiagnosis {
     ofGroups(Kind.GROUPS_REFUSING_WRITES, Group::refusesWrites, "refusing writes")
         .ifPresent(problems::add);
     ofGroups(Kind.GROUPS_UNDER_REPLICATED, in(GroupState.UNDER_REPLICATED), "under-replicated")
+        .map(it -> hasTooFewNodes() ? it.withAdvice(ADD_NODES) : it)
         .ifPresent(problems::add);
+  }
+
+  /** Whether the replicas have no place to go, even when the nodes that are down return. */
+  private boolean hasTooFewNodes() {
+    var expected = nodes(node -> node.isUp() || node.down()).size();
+    return groups.stream().anyMatch(group -> group.placed() && group.wantedReplicas() > expected);
   }
 
   private String adviceForUnavailableGroups() {

@@ -11,7 +11,7 @@ public record Eviction(long number, NodeIncarnation node, Reason reason, long ti
   public static final int MAX_KEPT = 64;
 
   public enum Reason {
-    CLUSTER_REPLACED("no member of its Pekko Cluster was reachable, and a new one was founded"),
+    CLUSTER_REPLACED("no member of its Pekko Cluster was reachable, so a new one replaces it"),
     SECOND_CLUSTER("it was in a second Pekko Cluster"),
     PROCESS_ENDED("its process has ended"),
     LEASE_EXPIRED("it has not renewed its lease"),

@@ -73,6 +73,18 @@ class ClusterDiagnosisTest {
   }
 
   @Test
+  @DisplayName("the advice is to add nodes only if the replicas have no place to go")
+  void tooFewNodes() {
+    var status = status(LEADER, follower("p2"));
+    var withoutThird = status.nodes().subList(0, 2);
+
+    assertThat(status.summary()).doesNotContain("Add nodes");
+    assertThat(ClusterDiagnosis.of(withoutThird, status.groups(), List.of(), false))
+        .singleElement()
+        .matches(problem -> problem.description().contains("Add nodes"));
+  }
+
+  @Test
   @DisplayName("a full disk is reported once, and refuses writes when the quorum needs it")
   void fullDisk() {
     var full = follower("p3").withDiskFull(true).withCatchUpTarget(LogIndex.of(9));
