@@ -124,17 +124,22 @@ class PlacementOverNodesTest {
     nodes.kill("n1");
     nodes.start("n2");
     nodes.initAll();
+    // The larger cluster prevails. Between two of one node, the random ids of the tables decide.
+    nodes.start("n3");
+    nodes.initAll();
+    awaitValue(() -> await(placement("n2").status()).dataDirs(), all -> all.size() == 2);
 
     nodes.start("n1");
     nodes.awaitUp("n1"); // With one replica, its groups work as soon as it is up.
     nodes.init("n1");
     awaitProblem("n1", "two separate clusters");
 
-    nodes.start("n3");
-    await(nodes.init("n3"));
-    nodes.depositInEachAccount("n3", 1);
-    awaitReady("n2");
-    awaitReady("n3");
+    nodes.start("n4");
+    await(nodes.init("n4"));
+    nodes.depositInEachAccount("n4", 1);
+    for (var id : List.of("n2", "n3", "n4")) {
+      awaitReady(id);
+    }
   }
 
   @Test
