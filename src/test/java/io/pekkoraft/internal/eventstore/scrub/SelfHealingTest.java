@@ -243,7 +243,7 @@ class SelfHealingTest {
     awaitValue(() -> ctl("explain --group events-0", 0), text -> text.contains("has not replied"));
     assertThat(ctl("status", 0)).containsPattern("n3 +down").doesNotContain("events-");
     assertThat(ctl("placement", 0)).containsPattern("n3 .*down");
-    assertThat(ctl("explain", 0)).containsOnlyOnce("n3").hasLineCount(2);
+    awaitExplainedOnce("n3");
 
     start("n3", "\npekko-raft.event-store.min-free-space = 1 PiB");
     awaitValue(
@@ -252,8 +252,8 @@ class SelfHealingTest {
     awaitValue(
         () -> readinessProblems("n3"),
         problems -> problems.size() == 1 && problems.get(0).text().contains("has a full disk"));
-    assertThat(await(Health.get(nodes.get("n3")).started()).problems()).isEmpty();
-    assertThat(ctl("explain", 0)).containsOnlyOnce("n3").hasLineCount(2);
+    awaitValue(() -> await(Health.get(nodes.get("n3")).started()).problems(), List::isEmpty);
+    awaitExplainedOnce("n3");
     assertThatThrownBy(() -> await(groupsOn("n1").get(0).admin().transferLeadership(peerOf("n3"))))
         .hasMessageContaining("has a full disk");
 
@@ -454,6 +454,13 @@ class SelfHealingTest {
 
   private List<Problem> readinessProblems(String node) throws Exception {
     return await(Health.get(nodes.get(node)).ready()).problems();
+  }
+
+  /** On a busy machine, the report may rightly add for a moment that a peer knows no leader. */
+  private void awaitExplainedOnce(String node) throws Exception {
+    awaitValue(
+        () -> ctl("explain", 0),
+        text -> text.split(node, -1).length == 2 && text.lines().count() == 2);
   }
 
   private String summary() throws Exception {
