@@ -73,13 +73,15 @@ class MigrationNodeTest {
             pekko.cluster.seed-nodes = ["pekko://shop@127.0.0.1:%s"]
             pekko-raft { data-dir = "%s", event-store { role = absent, replicas = 1 } }
             """;
-    try (var application =
-            MigrationNode.start(
-                ConfigFactory.parseString(settings.formatted(port, port, directory.resolve("a"))));
-        var node =
+    // The node starts first. Otherwise the refusal may end it before its start has returned.
+    try (var node =
             MigrationNode.startForCopy(
                 ConfigFactory.parseString(
-                    settings.formatted(FreePorts.next(), port, directory.resolve("b"))))) {
+                    settings.formatted(FreePorts.next(), port, directory.resolve("b"))));
+        var application =
+            MigrationNode.start(
+                ConfigFactory.parseString(
+                    settings.formatted(port, port, directory.resolve("a"))))) {
       Futures.await(node.system().getWhenTerminated());
 
       assertThat(CoordinatedShutdown.get(node.system()).getShutdownReason())
