@@ -3,8 +3,8 @@ package io.pekkoraft.admin;
 import org.apache.pekko.annotation.InternalApi;
 
 /**
- * Signals that {@code pekko-raft.event-store.groups} differs from the number of groups with which
- * the event store was first started.
+ * Signals that {@code pekko-raft.event-store.min-groups} differs from the number of groups with
+ * which the event store was first started.
  */
 public final class GroupCountMismatchException extends IllegalStateException {
   private static final long serialVersionUID = 1L;
@@ -18,7 +18,7 @@ public final class GroupCountMismatchException extends IllegalStateException {
             + existing
             + ", but this node has started with "
             + configured
-            + ". Set pekko-raft.event-store.groups = "
+            + ". Set pekko-raft.event-store.min-groups = "
             + existing
             + ": only the restore of a backup can change the number.");
     this.existing = existing;

@@ -17,6 +17,7 @@ import io.pekkoraft.internal.eventstore.replica.Mutations;
 import io.pekkoraft.internal.eventstore.replica.ReplicaCommand;
 import io.pekkoraft.internal.eventstore.replica.ReplicaStateMachine;
 import io.pekkoraft.internal.eventstore.writer.EventWriters;
+import io.pekkoraft.internal.placement.plan.Grouping;
 import io.pekkoraft.sharding.Entity;
 import io.pekkoraft.sharding.EntityTypeKey;
 import java.time.Duration;
@@ -100,16 +101,20 @@ public final class SimulatedEntities {
         new EntityLimits(
             new EntitySettings(PASSIVATE_IDLE_AFTER, defaults.maxWaiting()), HEAP_BYTES);
     var processors = new ArrayList<ActorRef<GroupProcessor.Message>>();
-    for (var writer :
+    var grouping = Grouping.first(groups.size());
+    var writers =
         EventWriters.start(
             system,
-            groups,
+            () -> grouping,
+            Processes.GROUP_PREFIX,
             cluster.settings(),
             new ClusterClock(
                 () -> 1000 * (1 + cluster.time().toMillis()), () -> cluster.time().toNanos()),
             /* cores= */ 2,
             FormatVersions.SUPPORTED::newest,
-            List::of)) {
+            List::of);
+    for (var number : grouping.numbers()) {
+      var writer = writers.of(number);
       var environment =
           new EntityEnvironment(system, writer, task -> execute(process, task), process::nanoTime);
       processors.add(

@@ -24,7 +24,7 @@ final class StoreMutants {
             "a copy misses the deletions of keys that it has",
             COPY,
             Story.COPIES,
-            edit("internal/eventstore/replica/ReplicaCopy.java", "changes.delete(key);", "")),
+            edit("internal/eventstore/replica/ReplicaCopy.java", "changes::delete", "key -> {}")),
         mutant(
             "a copy continues with another history",
             COPY,
@@ -87,12 +87,12 @@ final class StoreMutants {
             "regrouping drops the gaps",
             HISTORY,
             Story.REGROUPING,
-            edit("internal/eventstore/schema/Regrouping.java", "gap.after() < end", "false")),
+            edit("internal/eventstore/schema/Opening.java", "gap.after() < lastOffset", "false")),
         mutant(
             "regrouping accepts the offsets after the end of an old group",
             HISTORY,
             Story.REGROUPING,
-            edit("internal/eventstore/schema/Regrouping.java", "end < lastOffset", "false")),
+            edit("internal/eventstore/schema/Opening.java", "lastOffset < end", "false")),
         mutant(
             "a batch of a deposed writer is accepted",
             FENCE,

@@ -28,7 +28,7 @@ final class EntityNode implements AutoCloseable {
     this.config =
         ConfigFactory.load(
             ConfigFactory.parseString(
-                    "pekko-raft.event-store { groups = 1, replicas = 1 }\n" + settings)
+                    "pekko-raft.event-store { min-groups = 1, replicas = 1 }\n" + settings)
                 .withValue(
                     "pekko-raft.data-dir", ConfigValueFactory.fromAnyRef(directory.toString())));
     this.kit = ActorTestKit.create("node", config);
@@ -45,7 +45,7 @@ final class EntityNode implements AutoCloseable {
     return sharding.entityRefFor(type.typeKey(), id);
   }
 
-  <R> R stored(EventRequest<R> request) throws Exception {
+  <R> R stored(EventRequest.IdRequest<R> request) throws Exception {
     return await(Node.get(system()).client().ask(request, TIMEOUT));
   }
 

@@ -45,7 +45,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import java.util.function.Supplier;
-import java.util.stream.IntStream;
 import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.BootstrapSetup;
 import org.apache.pekko.actor.setup.ActorSystemSetup;
@@ -152,11 +151,12 @@ final class Host {
             cluster,
             Optional.of(volume));
     NodeStore.get(system).open();
-    var names = IntStream.range(0, hosts.groups()).mapToObj(Placement::groupName).toList();
+
     var writers =
         EventWriters.start(
             system,
-            names,
+            placement,
+            Placement.GROUP_PREFIX,
             raft,
             // Both clocks jump, so that the offsets follow: the order must hold with any clocks.
             new ClusterClock(
@@ -243,7 +243,7 @@ final class Host {
   }
 
   <R> CompletableFuture<R> ask(EventRequest<R> request) {
-    return request(() -> client.ask(request, REQUEST_TIMEOUT));
+    return request(() -> client.ask(client.layout(), request, REQUEST_TIMEOUT));
   }
 
   void setClockSkew(Duration skew) {

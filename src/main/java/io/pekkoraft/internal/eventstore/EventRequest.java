@@ -338,4 +338,44 @@ public sealed interface EventRequest<R> {
       return new Watch(slice, Long.MAX_VALUE, watermark, true);
     }
   }
+
+  /** A request of a regrouping. Unlike all others, it does not wait until its group is open. */
+  sealed interface CopyRequest<R> extends EventRequest<R> {}
+
+  /**
+   * Reads whether a group serves. Linearizable.
+   *
+   * @param slice any slice of the group
+   */
+  record ReadState(int slice) implements CopyRequest<GroupState> {}
+
+  /**
+   * Has all replicas of an old group keep its batches after one, and release the earlier ones.
+   *
+   * @param slice any slice of the group
+   */
+  record KeepBatches(int slice, long afterBatch) implements CopyRequest<Done> {}
+
+  /**
+   * Reads the part of a copy that follows a position, from committed data.
+   *
+   * @param slice any slice of the old group
+   * @param newBytes about how many bytes of keys and values the part adds to the copy
+   */
+  record Export(int slice, CopyPosition from, int newBytes) implements CopyRequest<Exported> {}
+
+  /**
+   * Stores the steps of a copy, if the group is being filled and is at {@code from}. The result is
+   * the group's committed position in any case.
+   *
+   * @param slice any slice of the new group
+   * @param source the number of the old group
+   */
+  record Import(int slice, int source, CopyPosition from, List<Exported.Step> steps)
+      implements CopyRequest<CopyPosition> {
+
+    public long bytes() {
+      return steps.stream().mapToLong(step -> step.changes().size()).sum();
+    }
+  }
 }

@@ -3,9 +3,10 @@ package io.pekkoraft.internal.node;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.admin.RaftEvent.RoleChanged;
 import io.pekkoraft.admin.RaftStatus.Role;
+import io.pekkoraft.internal.placement.GroupingSource;
+import io.pekkoraft.internal.placement.plan.PlacementTable;
 import java.time.Duration;
 import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
@@ -25,7 +26,7 @@ final class LeadershipLog {
   private static final Duration INTERVAL = Duration.ofSeconds(5);
   private static final int MAX_NAMES = 8;
 
-  private final Set<String> groups;
+  private final GroupingSource groups;
   private final TimerScheduler<Object> timers;
   private final Map<String, PeerId> leaders = new HashMap<>();
   private final Set<String> gained = new TreeSet<>();
@@ -35,12 +36,12 @@ final class LeadershipLog {
     WRITE
   }
 
-  private LeadershipLog(Set<String> groups, TimerScheduler<Object> timers) {
+  private LeadershipLog(GroupingSource groups, TimerScheduler<Object> timers) {
     this.groups = groups;
     this.timers = timers;
   }
 
-  static Behavior<Object> create(List<String> groups) {
+  static Behavior<Object> create(GroupingSource groups) {
     return Behaviors.setup(
         context -> {
           var subscribe =
@@ -48,7 +49,7 @@ final class LeadershipLog {
           context.getSystem().eventStream().tell(subscribe);
           return Behaviors.withTimers(
               timers -> {
-                var log = new LeadershipLog(Set.copyOf(groups), timers);
+                var log = new LeadershipLog(groups, timers);
                 return Behaviors.receive(Object.class)
                     .onMessage(RoleChanged.class, log::onRoleChanged)
                     .onMessageEquals(Tick.WRITE, log::write)
@@ -58,7 +59,7 @@ final class LeadershipLog {
   }
 
   private Behavior<Object> onRoleChanged(RoleChanged event) {
-    if (event.role() == Role.LEADER && groups.contains(event.group())) {
+    if (event.role() == Role.LEADER && PlacementTable.numberOf(event.group()).isPresent()) {
       leaders.put(event.group(), event.peer());
       gained.add(event.group());
     } else if (leaders.remove(event.group(), event.peer())) {
@@ -73,11 +74,13 @@ final class LeadershipLog {
   }
 
   private Behavior<Object> write() {
+    var numbers = groups.grouping().numbers();
+    leaders.keySet().retainAll(numbers.stream().map(PlacementTable::groupName).toList());
     LOG.info(
         "This node leads {} of the {} event groups. In the last {} s, it was elected in {} and"
             + " stepped down in {}.",
         leaders.size(),
-        groups.size(),
+        numbers.size(),
         INTERVAL.toSeconds(),
         describe(gained),
         describe(lost));

@@ -26,13 +26,14 @@ import io.pekkoraft.internal.downing.DowningConfigCheck;
 import io.pekkoraft.internal.eventstore.client.EventClient;
 import io.pekkoraft.internal.eventstore.client.EventRouter;
 import io.pekkoraft.internal.eventstore.client.EventServer;
+import io.pekkoraft.internal.eventstore.reader.ActorHost;
+import io.pekkoraft.internal.eventstore.regroup.Regrouper;
 import io.pekkoraft.internal.eventstore.replica.NodeStore;
 import io.pekkoraft.internal.eventstore.replica.ReplicaStateMachine;
 import io.pekkoraft.internal.eventstore.schema.WriteTime;
 import io.pekkoraft.internal.eventstore.scrub.Scrub;
 import io.pekkoraft.internal.eventstore.scrub.ScrubStatus;
 import io.pekkoraft.internal.eventstore.transfer.ViewService;
-import io.pekkoraft.internal.eventstore.writer.EventWriter;
 import io.pekkoraft.internal.eventstore.writer.EventWriters;
 import io.pekkoraft.internal.group.PeerEvents;
 import io.pekkoraft.internal.placement.ClusterPlacement;
@@ -49,7 +50,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.apache.pekko.Done;
 import org.apache.pekko.actor.typed.ActorSystem;
@@ -78,9 +78,9 @@ public final class Node implements Extension {
 
   private final Placement placement;
   private final EventClient client;
-  private final List<EventWriter> writers;
+  private final EventWriters writers;
   private final RunningTypes runningTypes;
-  private final List<RaftGroup> groups;
+
   private final Optional<Scrub> scrub;
   private final ClusterErasure erasure;
   private final OutvotedFiles outvotedFiles;
@@ -106,7 +106,7 @@ public final class Node implements Extension {
     }
 
     // 2. The data directory.
-    int groupCount = settings.groups().orElseGet(() -> storedGroupCount(system, plain).orElse(1));
+    int groupCount = storedGroupCount(system, plain).orElse(settings.minGroups());
     var raft = raftSettings(system, groupCount);
     var setup =
         new Placement.Setup(
@@ -126,11 +126,12 @@ public final class Node implements Extension {
 
     // 3. The parts that follow the leaders. They precede the peers, which report an election once.
     ClockExchange.start(system, placement);
-    var names = IntStream.range(0, groupCount).mapToObj(Placement::groupName).toList();
+
     this.writers =
         EventWriters.start(
             system,
-            names,
+            placement,
+            Placement.GROUP_PREFIX,
             raft,
             ClusterClock.get(system),
             Runtime.getRuntime().availableProcessors(),
@@ -138,12 +139,13 @@ public final class Node implements Extension {
             placement::evictions);
     this.client = new EventRouter(system, placement, raft, writers);
     EventServer.start(system, placement, writers);
-    this.runningTypes = new RunningTypes(placement, groupCount);
+    this.runningTypes = new RunningTypes(placement);
     PeerEvents.get(system).rememberRoles(Placement.GROUP_PREFIX);
-    system.systemActorOf(LeadershipLog.create(names), "raft-leadership-log", RaftDispatchers.PEERS);
+    system.systemActorOf(
+        LeadershipLog.create(placement), "raft-leadership-log", RaftDispatchers.PEERS);
 
     // 4. The peers.
-    this.groups = placement.start();
+    placement.start();
     if (placement instanceof ClusterPlacement started) {
       Downing.get(system).connect(started);
     }
@@ -156,13 +158,16 @@ public final class Node implements Extension {
 
     var data =
         new EventGroups(
-            placement, groups, writers, new ViewService(system, placement.node(), writers, scrub));
+            placement, writers, new ViewService(system, placement.node(), writers, scrub));
     BackupNode.get(system).include(data);
     archive.ifPresent(it -> ArchiveNode.get(system).start(it, data, client, ready));
     ClusterMonitor.get(system)
         .include(
             new ClusterMonitor.Placed(
-                Stream.concat(names.stream(), Stream.of(PlacementTable.GROUP)).toList(),
+                Stream.concat(
+                        placement.grouping().layout().numbers().stream().map(Placement::groupName),
+                        Stream.of(PlacementTable.GROUP))
+                    .toList(),
                 placement::replicas,
                 placement::roster,
                 () -> placement.operations().flatMap(PlacementOperations::statusIfKnown)));
@@ -176,6 +181,12 @@ public final class Node implements Extension {
             placement,
             scrub.flatMap(it -> NodeStore.get(system).quarantine()),
             RaftDispatchers.blocking(system));
+    Regrouper.start(
+        placement,
+        client,
+        new ActorHost(system, "raft-regrouper", () -> System.nanoTime() / 1_000_000),
+        settings.regroupingRate(),
+        List.of());
     observeStart();
   }
 
@@ -288,6 +299,7 @@ public final class Node implements Extension {
    * recovery.
    */
   private CompletionStage<Done> whenGroupsAnswer() {
+    var groups = placement.groups();
     var requests =
         groups.stream()
             .map(group -> StartupRequest.untilAnswered(system, group.admin()::members))
@@ -337,9 +349,9 @@ public final class Node implements Extension {
     return ready;
   }
 
-  /** The groups by their numbers. */
+  /** The groups that serve, in the order of their slices. */
   public List<RaftGroup> groups() {
-    return groups;
+    return placement.groups();
   }
 
   /** Sends requests to the event store, whichever node leads their group. */
@@ -351,8 +363,7 @@ public final class Node implements Extension {
     return placement;
   }
 
-  /** The writers on this node, by the numbers of their groups. */
-  public List<EventWriter> writers() {
+  public EventWriters writers() {
     return writers;
   }
 

@@ -13,7 +13,6 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.stream.IntStream;
 import org.apache.pekko.actor.Address;
 import org.apache.pekko.pattern.StatusReply;
 
@@ -26,14 +25,12 @@ public final class RunningTypes implements NodeService {
 
   private final Set<String> names = ConcurrentHashMap.newKeySet();
   private final Placement placement;
-  private final int groupCount;
 
   /** Empty without a cluster. */
   private final Optional<RaftNode> node;
 
-  RunningTypes(Placement placement, int groupCount) {
+  RunningTypes(Placement placement) {
     this.placement = placement;
-    this.groupCount = groupCount;
     this.node = placement.node();
     node.ifPresent(own -> own.serve(SERVICE, this));
   }
@@ -57,8 +54,8 @@ public final class RunningTypes implements NodeService {
       return CompletableFuture.failedStage(inUse("this node", name));
     }
     return CompletableFuture.allOf(
-        IntStream.range(0, groupCount)
-            .mapToObj(placement::peers)
+        placement.grouping().numbers().stream()
+            .map(placement::peers)
             .flatMap(List::stream)
             .flatMap(peer -> placement.nodeOf(peer).stream())
             .distinct()

@@ -23,6 +23,7 @@ import io.pekkoraft.internal.placement.node.PlacementSettings;
 import io.pekkoraft.internal.placement.node.PlacementStorage;
 import io.pekkoraft.internal.placement.node.PlacementView;
 import io.pekkoraft.internal.placement.plan.Eviction;
+import io.pekkoraft.internal.placement.plan.Grouping;
 import io.pekkoraft.internal.placement.plan.NodeIncarnation;
 import io.pekkoraft.internal.placement.plan.PlacementTable;
 import io.pekkoraft.internal.transport.node.RaftNode;
@@ -32,7 +33,8 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeSet;
 import java.util.concurrent.CompletionStage;
-import java.util.stream.IntStream;
+import java.util.function.Consumer;
+import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.apache.pekko.Done;
 import org.apache.pekko.actor.Address;
@@ -46,7 +48,7 @@ public final class ClusterPlacement implements Placement {
   private final ActorSystem<?> system;
   private final RaftNode node;
   private final PlacementSettings settings;
-  private final PlacementView placementView = new PlacementView();
+  private final PlacementView placementView;
   private final Placement.Setup setup;
   private final GroupClients groups;
   private final PekkoCluster cluster;
@@ -79,6 +81,7 @@ public final class ClusterPlacement implements Placement {
     this.system = system;
     this.setup = setup;
     this.cluster = cluster;
+    this.placementView = new PlacementView(Grouping.first(setup.groups()));
     this.node = RaftNode.get(system);
     node.requireSupported(setup.raft());
     this.settings = PlacementSettings.create(configOf(system), node.address());
@@ -125,9 +128,8 @@ public final class ClusterPlacement implements Placement {
   }
 
   @Override
-  public List<RaftGroup> start() {
-    var clients =
-        IntStream.range(0, setup.groups()).mapToObj(Placement::groupName).map(groups::of).toList();
+  public void start() {
+    onGrouping(grouping -> grouping.numbers().forEach(this::group));
     groups.of(PlacementTable.GROUP); // Tells the transport where the peers of this group are.
     var actor =
         system.systemActorOf(
@@ -148,7 +150,31 @@ public final class ClusterPlacement implements Placement {
         Optional.of(
             new PlacementOperations(
                 system, placementView, groups, lastWrites, actor, setup.replicas()));
-    return clients;
+  }
+
+  @Override
+  public RaftGroup group(int number) {
+    return groups.of(Placement.groupName(number));
+  }
+
+  @Override
+  public Grouping grouping() {
+    return placementView.grouping();
+  }
+
+  @Override
+  public void onGrouping(Consumer<Grouping> listener) {
+    placementView.onGrouping(listener);
+  }
+
+  @Override
+  public boolean leadsPlacement() {
+    return placementView.leadsPlacement();
+  }
+
+  @Override
+  public CompletionStage<Grouping> changeGrouping(UnaryOperator<Grouping> change) {
+    return operations.orElseThrow().changeGrouping(change);
   }
 
   public PlacementView view() {
@@ -289,7 +315,7 @@ public final class ClusterPlacement implements Placement {
 
   private Optional<Problem> unreachableGroupProblem() {
     return QuorumCondition.problem(
-        IntStream.range(0, setup.groups()).mapToObj(this::peers).toList(),
+        grouping().layout().numbers().stream().map(this::peers).toList(),
         this::isReachable,
         this::nodeName);
   }

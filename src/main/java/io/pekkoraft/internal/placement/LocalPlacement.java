@@ -13,17 +13,18 @@ import io.pekkoraft.internal.common.util.RaftDispatchers;
 import io.pekkoraft.internal.group.PeerStorage;
 import io.pekkoraft.internal.placement.driver.PlacementGroup;
 import io.pekkoraft.internal.placement.driver.PlacementStateMachine;
+import io.pekkoraft.internal.placement.plan.Grouping;
 import io.pekkoraft.internal.placement.plan.PlacementRules;
 import io.pekkoraft.internal.placement.plan.PlacementTable;
 import io.pekkoraft.internal.transport.node.RaftNode;
 import io.pekkoraft.javadsl.RaftGroup;
 import io.pekkoraft.javadsl.RaftSettings;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.apache.pekko.Done;
@@ -43,6 +44,8 @@ public final class LocalPlacement implements Placement {
   private final ActorSystem<?> system;
   private final Placement.Setup setup;
   private final List<PeerId> peers;
+  private final Grouping grouping;
+  private final List<RaftGroup> groups = new CopyOnWriteArrayList<>();
   private final CompletableFuture<Done> placed = new CompletableFuture<>();
   private final CompletableFuture<Throwable> refused = new CompletableFuture<>();
   private volatile int formatVersion = FormatVersions.SUPPORTED.oldest();
@@ -51,6 +54,7 @@ public final class LocalPlacement implements Placement {
   public LocalPlacement(ActorSystem<?> system, Placement.Setup setup) {
     this.system = system;
     this.setup = setup;
+    this.grouping = Grouping.first(setup.groups());
     var config = system.settings().config();
     var replicas = config.hasPath(TEST_REPLICAS) ? config.getInt(TEST_REPLICAS) : 1;
     this.peers = IntStream.rangeClosed(1, replicas).mapToObj(LocalPlacement::peer).toList();
@@ -74,11 +78,11 @@ public final class LocalPlacement implements Placement {
   }
 
   @Override
-  public List<RaftGroup> start() {
+  public void start() {
     placementGroup = new PlacementGroup(spawn(PlacementTable.GROUP, PlacementStateMachine::new));
     var founded =
         Math.min(storedGroupCount(system, setup.raft()).orElse(Integer.MAX_VALUE), setup.groups());
-    var groups = new ArrayList<RaftGroup>();
+
     for (var number = 0; number < setup.groups(); number++) {
       var name = Placement.groupName(number);
       groups.add(
@@ -98,7 +102,16 @@ public final class LocalPlacement implements Placement {
                 refused.complete(Causes.unwrapped(failure));
               }
             });
-    return List.copyOf(groups);
+  }
+
+  @Override
+  public RaftGroup group(int number) {
+    return groups.get(number);
+  }
+
+  @Override
+  public Grouping grouping() {
+    return grouping;
   }
 
   /**

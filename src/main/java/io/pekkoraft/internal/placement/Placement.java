@@ -26,14 +26,14 @@ import org.apache.pekko.actor.typed.ActorSystem;
  * Runs the peers of the event groups, and tells where they are. Thread-safe. Callbacks on the
  * futures must not block.
  */
-public interface Placement {
+public interface Placement extends GroupingSource {
   /** The name of an event group is this prefix followed by the group's number. */
   String GROUP_PREFIX = PlacementTable.EVENT_GROUP_PREFIX;
 
   /**
    * The event groups that this node is configured for.
    *
-   * @param groups the number of groups
+   * @param groups the number of groups of a new store
    * @param replicas the number of peers of each group at the first start of a cluster
    * @param machine creates the state machine of a peer
    * @param timeOf when the data in a log entry was written, in milliseconds since 1970
@@ -60,16 +60,21 @@ public interface Placement {
   }
 
   static String groupName(int number) {
-    return GROUP_PREFIX + number;
+    return PlacementTable.groupName(number);
   }
 
-  /** Starts the peers of this node, and returns the groups by their numbers. Call it once. */
-  List<RaftGroup> start();
+  /** Starts the peers of this node. Call it once. */
+  void start();
 
-  /**
-   * Completes when this node may send commands: it knows the peers, and is configured for the
-   * stored number of groups.
-   */
+  /** The client of the event group with a number. Call it after {@link #start}. */
+  RaftGroup group(int number);
+
+  /** The groups that serve, in the order of their slices. */
+  default List<RaftGroup> groups() {
+    return grouping().layout().numbers().stream().map(this::group).toList();
+  }
+
+  /** Completes when this node may send commands: it knows the groups and their peers. */
   CompletionStage<Done> placed();
 
   /**
@@ -84,7 +89,7 @@ public interface Placement {
   /** The number of replicas that each group should have. It may change while a cluster runs. */
   int replicas();
 
-  /** The peers of a group; empty while they are unknown. */
+  /** The peers of the group with a number; empty while they are unknown. */
   List<PeerId> peers(int group);
 
   /** Connects this node to the others; empty without a cluster. */

@@ -13,6 +13,7 @@ import io.pekkoraft.internal.placement.driver.PlacementGroup;
 import io.pekkoraft.internal.placement.node.PlacementActor;
 import io.pekkoraft.internal.placement.node.PlacementView;
 import io.pekkoraft.internal.placement.plan.Eviction;
+import io.pekkoraft.internal.placement.plan.Grouping;
 import io.pekkoraft.internal.placement.plan.PlacementRules;
 import io.pekkoraft.internal.placement.plan.PlacementTable;
 import io.pekkoraft.internal.placement.plan.PlacementTable.DataDir;
@@ -31,6 +32,7 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.UnaryOperator;
 import org.apache.pekko.Done;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.ActorSystem;
@@ -83,6 +85,13 @@ public final class PlacementOperations {
         .thenApplyAsync(
             all -> placementStatus(table, moves.stream().map(CompletableFuture::join).toList()),
             RaftDispatchers.clients(system));
+  }
+
+  /** See {@link GroupingSource#changeGrouping}. */
+  CompletionStage<Grouping> changeGrouping(UnaryOperator<Grouping> change) {
+    return placementGroup
+        .change(table -> table.withGrouping(change.apply(table.grouping())))
+        .thenCompose(table -> applyLocally(table).thenApply(done -> table.grouping()));
   }
 
   private static Optional<String> nodeNameOf(PlacementTable table, int dataDir) {

@@ -6,7 +6,7 @@ import io.pekkoraft.internal.common.util.ClusterClock;
 import io.pekkoraft.internal.common.util.Namespace;
 import io.pekkoraft.internal.common.util.PersistenceIds;
 import io.pekkoraft.internal.common.util.Stages;
-import io.pekkoraft.internal.eventstore.EventRequest;
+import io.pekkoraft.internal.eventstore.EventRequest.IdRequest;
 import io.pekkoraft.internal.eventstore.Payload;
 import io.pekkoraft.internal.eventstore.client.EventClient;
 import io.pekkoraft.internal.eventstore.client.PayloadCodec;
@@ -118,7 +118,7 @@ public final class PluginStore {
   }
 
   /** See {@link EventClient#ask}. Callbacks must not run serializers or other application code. */
-  public <R> CompletionStage<R> ask(EventRequest<R> request) {
+  public <R> CompletionStage<R> ask(IdRequest<R> request) {
     return client().ask(request, shared.timeout);
   }
 

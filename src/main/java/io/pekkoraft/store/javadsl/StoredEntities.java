@@ -9,9 +9,9 @@ import io.pekkoraft.internal.common.util.Causes;
 import io.pekkoraft.internal.common.util.PersistenceIds;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
 import io.pekkoraft.internal.common.util.Slices;
-import io.pekkoraft.internal.eventstore.EventRequest;
 import io.pekkoraft.internal.eventstore.EventRequest.DeleteEntity;
 import io.pekkoraft.internal.eventstore.EventRequest.Describe;
+import io.pekkoraft.internal.eventstore.EventRequest.IdRequest;
 import io.pekkoraft.internal.eventstore.EventRequest.Purge;
 import io.pekkoraft.internal.eventstore.EventRequest.Replay;
 import io.pekkoraft.internal.eventstore.IdSummary;
@@ -121,7 +121,7 @@ public final class StoredEntities {
   /** The name of the group that stores an entity, whether or not it exists. */
   public String groupOf(String entityId) {
     var slice = Slices.sliceOf(prefix.concat(entityId));
-    return Placement.groupName(Slices.groupOfSlice(slice, client.groupCount()));
+    return Placement.groupName(client.layout().numberOfSlice(slice));
   }
 
   /**
@@ -227,7 +227,7 @@ public final class StoredEntities {
     return new IdListing(client, timeout, prefix, filter).page(after.map(prefix::concat), limit);
   }
 
-  private <R> CompletionStage<R> ask(EventRequest<R> request) {
+  private <R> CompletionStage<R> ask(IdRequest<R> request) {
     return client.ask(request, timeout);
   }
 

@@ -261,7 +261,7 @@ final class BackupCommand {
       println(
           "Run the event store "
               + (result.cluster() ? "on" : "without")
-              + " Pekko Cluster, with pekko-raft.event-store { groups = "
+              + " Pekko Cluster, with pekko-raft.event-store { min-groups = "
               + result.groups()
               + ", replicas = "
               + result.replicas()

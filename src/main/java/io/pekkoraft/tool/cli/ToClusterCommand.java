@@ -45,9 +45,9 @@ final class ToClusterCommand extends JournalCommand.DirectoryCommand {
     println(
         String.format(
             Locale.ROOT,
-            "Start one node on each of %s, with pekko-raft.event-store { groups = %d, replicas = %d"
-                + " }. Projections continue from their offsets. Later writes to [%s] do not reach"
-                + " the cluster.",
+            "Start one node on each of %s, with pekko-raft.event-store { min-groups = %d, replicas"
+                + " = %d }. Projections continue from their offsets. Later writes to [%s] do not"
+                + " reach the cluster.",
             targets,
             result.groups(),
             result.replicas(),
@@ -99,7 +99,7 @@ final class ToClusterCommand extends JournalCommand.DirectoryCommand {
             directory.toString(),
             "snapshots.dir",
             snapshots().toString(),
-            "event-store.groups",
+            "event-store.min-groups",
             groups);
     try (var node = MigrationNode.start(ConfigFactory.parseMap(settings).atKey("pekko-raft"))) {
       Node.get(node.system()).ready().toCompletableFuture().join();

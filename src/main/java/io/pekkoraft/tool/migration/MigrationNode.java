@@ -11,7 +11,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
-import java.util.stream.IntStream;
 import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.AddressFromURIString;
 import org.apache.pekko.actor.typed.ActorSystem;
@@ -105,8 +104,7 @@ public record MigrationNode(ActorSystem<Void> system) implements AutoCloseable {
     var start = System.nanoTime();
     while (true) {
       var storing =
-          IntStream.range(0, node.groups().size())
-              .boxed()
+          node.placement().grouping().numbers().stream()
               .flatMap(group -> node.placement().peers(group).stream())
               .map(
                   peer -> node.placement().nodeOf(peer).map(Address::hostPort).orElse(peer.value()))

@@ -4,14 +4,13 @@ import io.pekkoraft.RaftException.CommandRefused;
 import io.pekkoraft.internal.common.files.DataDirectory;
 import io.pekkoraft.internal.common.util.Bytes;
 import io.pekkoraft.internal.common.util.Namespace;
-import io.pekkoraft.internal.common.util.Slices;
 import io.pekkoraft.internal.eventstore.EventPage;
 import io.pekkoraft.internal.eventstore.EventRecord;
-import io.pekkoraft.internal.eventstore.EventRequest;
 import io.pekkoraft.internal.eventstore.EventRequest.Append;
 import io.pekkoraft.internal.eventstore.EventRequest.DeleteEvents;
 import io.pekkoraft.internal.eventstore.EventRequest.DeleteSnapshots;
 import io.pekkoraft.internal.eventstore.EventRequest.Describe;
+import io.pekkoraft.internal.eventstore.EventRequest.IdRequest;
 import io.pekkoraft.internal.eventstore.EventRequest.LoadSnapshot;
 import io.pekkoraft.internal.eventstore.EventRequest.LoadState;
 import io.pekkoraft.internal.eventstore.EventRequest.Purge;
@@ -36,7 +35,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletionException;
 import java.util.stream.Collectors;
-import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.apache.pekko.actor.typed.ActorSystem;
 
@@ -102,9 +100,10 @@ public final class RaftStorage {
 
   /** Any write to any namespace changes the result, and no other cluster has the same. */
   List<Long> lastOffsets() {
-    var groups = client.groupCount();
-    return IntStream.range(0, groups)
-        .mapToObj(group -> ask(Watch.end(Slices.firstSliceOf(group, groups))).lastOffset())
+    var layout = client.layout();
+    return layout.numbers().stream()
+        .map(group -> client.ask(layout, Watch.end(layout.firstSliceOf(group)), timeout))
+        .map(reply -> reply.toCompletableFuture().join().lastOffset())
         .toList();
   }
 
@@ -255,7 +254,7 @@ public final class RaftStorage {
         written.equals(read), "The target returns other data for " + id + " than was written.");
   }
 
-  private <R> R ask(EventRequest<R> request) {
+  private <R> R ask(IdRequest<R> request) {
     return client.ask(request, timeout).toCompletableFuture().join();
   }
 }

@@ -47,7 +47,7 @@ class RaftManagementTest {
   private ActorSystem<?> start(String settings) {
     var kit =
         ActorTestKit.create(
-            ConfigFactory.parseString("pekko-raft.event-store.groups = 2\n" + settings)
+            ConfigFactory.parseString("pekko-raft.event-store.min-groups = 2\n" + settings)
                 .withFallback(ConfigFactory.load("in-memory.conf")));
     kits.add(kit);
     return kit.system();

@@ -93,11 +93,11 @@ class StartChecksTest {
     assertThatThrownBy(() -> systems.startNode("one", "store", ""))
         .hasMessageContaining("journal to-cluster");
     assertThat(directory.resolve("one/placement")).doesNotExist();
-    var moreGroups = systems.start("one", "pekko-raft.event-store.groups = 4");
+    var moreGroups = systems.start("one", "pekko-raft.event-store.min-groups = 4");
     assertThatThrownBy(() -> await(Node.get(moreGroups).ready()))
         .hasCauseInstanceOf(GroupCountMismatchException.class);
     systems.close();
-    var unnamed = Node.get(systems.start("one", "pekko-raft.event-store.groups = auto"));
+    var unnamed = Node.get(systems.start("one", "pekko-raft.event-store.min-groups = auto"));
     await(unnamed.ready());
     assertThat(unnamed.groups()).as("after a refused start with more groups").hasSize(3);
     systems.close();
@@ -111,7 +111,9 @@ class StartChecksTest {
         .hasMessageContaining("Include pekko-raft-cluster");
     var cluster =
         NODES.stream()
-            .map(name -> systems.startNode(name, "store", "pekko-raft.event-store.groups = auto"))
+            .map(
+                name ->
+                    systems.startNode(name, "store", "pekko-raft.event-store.min-groups = auto"))
             .toList();
     writeFifty(cluster.get(2), "a.bc", "c");
     assertThat(Node.get(cluster.get(2)).groups()).hasSize(3);

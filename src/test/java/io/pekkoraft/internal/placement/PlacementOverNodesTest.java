@@ -40,7 +40,7 @@ import org.junit.jupiter.api.io.TempDir;
 @FullTier
 @FourEventLoops
 class PlacementOverNodesTest {
-  private static final String TWO_GROUPS = "pekko-raft.event-store.groups = 2";
+  private static final String TWO_GROUPS = "pekko-raft.event-store.min-groups = 2";
   private static final String ONE_REPLICA = TWO_GROUPS + ", pekko-raft.event-store.replicas = 1";
 
   @TempDir private Path directory;
@@ -151,7 +151,7 @@ class PlacementOverNodesTest {
     startCopyOfN1("n4", "placement/data-dir-id", "placement/placement");
     startCopyOfN1("n5", "placement/data-dir-id");
 
-    nodes.configure("pekko-raft.event-store.groups = 5");
+    nodes.configure("pekko-raft.event-store.min-groups = 5");
     nodes.startWithoutDisk("web");
     assertThatThrownBy(() -> await(nodes.init("web"))).hasMessageContaining(TWO_GROUPS);
     awaitProblem("web", TWO_GROUPS);

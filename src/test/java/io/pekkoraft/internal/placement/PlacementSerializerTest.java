@@ -10,6 +10,7 @@ import io.pekkoraft.internal.placement.driver.PlacementStateMachine.Replace;
 import io.pekkoraft.internal.placement.driver.PlacementStateMachine.State;
 import io.pekkoraft.internal.placement.gossip.NodeGossip.Gossip;
 import io.pekkoraft.internal.placement.gossip.SampleNode;
+import io.pekkoraft.internal.placement.plan.Grouping;
 import io.pekkoraft.internal.placement.plan.PlacementTable;
 import io.pekkoraft.internal.placement.plan.Recoveries;
 import io.pekkoraft.internal.placement.plan.SamplePlacement;
@@ -49,6 +50,7 @@ class PlacementSerializerTest {
           new Recoveries(
               new TreeMap<>(Map.of("events-0", new Recoveries.Generation(5, 1))),
               new TreeSet<>(Set.of("d3"))),
+          Grouping.first(1).begun(2),
           List.of(),
           List.of());
 

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.PersistenceSystems;
+import io.pekkoraft.internal.common.util.GroupLayout;
 import io.pekkoraft.internal.eventstore.EventRequest;
 import io.pekkoraft.internal.eventstore.EventRequest.Append;
 import io.pekkoraft.internal.eventstore.EventRequest.DeleteEvents;
@@ -72,12 +73,12 @@ class RecoveryPrefetchTest implements EventClient {
   }
 
   @Override
-  public int groupCount() {
-    return 1;
+  public GroupLayout layout() {
+    return new GroupLayout(0, 1);
   }
 
   @Override
-  public <R> CompletionStage<R> ask(EventRequest<R> request, Duration timeout) {
+  public <R> CompletionStage<R> ask(GroupLayout layout, EventRequest<R> request, Duration timeout) {
     requests.add(request.getClass().getSimpleName());
     return request instanceof Append
         ? mayAppend.thenApply(done -> execute(request))

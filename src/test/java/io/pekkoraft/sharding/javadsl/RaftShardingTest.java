@@ -45,7 +45,7 @@ class RaftShardingTest {
   @AutoClose("shutdownTestKit")
   private final ActorTestKit kit =
       ActorTestKit.create(
-          ConfigFactory.parseString("pekko-raft.event-store { groups = 1 }")
+          ConfigFactory.parseString("pekko-raft.event-store { min-groups = 1 }")
               .withFallback(ConfigFactory.parseString(LocalPlacement.TEST_REPLICAS + " = 3"))
               .withFallback(ConfigFactory.load("in-memory-long-timeouts.conf")));
 

@@ -30,7 +30,7 @@ class AdminTokenTest {
       ActorTestKit.create(
           "admin-token",
           ConfigFactory.parseString(
-                  "pekko-raft.event-store.groups = 1, pekko-raft.http.admin-token = " + TOKEN)
+                  "pekko-raft.event-store.min-groups = 1, pekko-raft.http.admin-token = " + TOKEN)
               .withFallback(ConfigFactory.load("in-memory-long-timeouts.conf")));
 
   private HttpTestClient http;

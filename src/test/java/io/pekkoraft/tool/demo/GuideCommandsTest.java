@@ -55,7 +55,7 @@ class GuideCommandsTest {
     var arguments = new ArrayList<>(List.of(command.substring(JAR_COMMAND.length()).split(" ")));
     arguments.addAll(List.of("--port", "0", "--data", data.toString()));
     var options = new ArrayList<>(List.of(DemoProcess.LONG_TIMEOUTS));
-    options.add("-Dpekko-raft.event-store.groups=4");
+    options.add("-Dpekko-raft.event-store.min-groups=4");
     return DemoProcess.of(options, arguments);
   }
 

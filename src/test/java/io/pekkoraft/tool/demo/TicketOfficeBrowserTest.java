@@ -37,7 +37,7 @@ class TicketOfficeBrowserTest {
                     Map.of(
                         "pekko-raft.demo.port",
                         0,
-                        "pekko-raft.event-store.groups",
+                        "pekko-raft.event-store.min-groups",
                         4,
                         "pekko-raft.data-dir",
                         data.toString()))

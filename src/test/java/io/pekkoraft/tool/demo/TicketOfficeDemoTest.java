@@ -64,7 +64,7 @@ class TicketOfficeDemoTest {
                     Map.of(
                         "pekko-raft.demo.port",
                         0,
-                        "pekko-raft.event-store.groups",
+                        "pekko-raft.event-store.min-groups",
                         4,
                         "pekko-raft.data-dir",
                         data.toString()))
@@ -198,7 +198,7 @@ class TicketOfficeDemoTest {
                     data.toString(),
                     "pekko-raft.demo.port",
                     0,
-                    "pekko-raft.event-store.groups",
+                    "pekko-raft.event-store.min-groups",
                     2))
             .withFallback(ConfigFactory.load());
     var nodes = new TicketOfficeNodes(config, Runnable::run);

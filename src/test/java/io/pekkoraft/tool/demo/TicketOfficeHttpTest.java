@@ -32,7 +32,7 @@ class TicketOfficeHttpTest {
   @AutoClose("shutdownTestKit")
   private final ActorTestKit kit =
       ActorTestKit.create(
-          ConfigFactory.parseString("pekko-raft.event-store.groups = 2")
+          ConfigFactory.parseString("pekko-raft.event-store.min-groups = 2")
               .withFallback(ConfigFactory.load("in-memory-long-timeouts.conf")));
 
   private final HttpClient client = HttpClient.newHttpClient();

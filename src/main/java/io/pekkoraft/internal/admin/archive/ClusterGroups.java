@@ -130,7 +130,7 @@ final class ClusterGroups implements Groups {
 
   @Override
   public boolean isArchiver() {
-    return data.writers().get(0).isLeading();
+    return data.writers().of(0).isLeading();
   }
 
   private boolean isThisNode(Optional<Address> node) {
@@ -213,7 +213,7 @@ final class ClusterGroups implements Groups {
   boolean isAlone() {
     return numbers()
         .allMatch(
-            group -> data.writers().get(group).isLeading() && placement.peers(group).size() == 1);
+            group -> data.writers().of(group).isLeading() && placement.peers(group).size() == 1);
   }
 
   /** Asks the archiver for a round at once, now and in each round of this node. */
@@ -298,7 +298,7 @@ final class ClusterGroups implements Groups {
   @Override
   public long settle(long atLeast) {
     var highest =
-        ofAll(group -> client.ask(Watch.end(sliceOf(group)), TIMEOUT)).stream()
+        ofAll(group -> client.ask(client.layout(), Watch.end(sliceOf(group)), TIMEOUT)).stream()
             .mapToLong(GroupProgress::lastOffset)
             .reduce(atLeast, Math::max);
     var target = Offsets.at(Offsets.microsOf(highest));
@@ -309,7 +309,7 @@ final class ClusterGroups implements Groups {
 
   private CompletionStage<GroupProgress> reach(Watch watch, long deadline) {
     return client
-        .ask(watch, TIMEOUT)
+        .ask(client.layout(), watch, TIMEOUT)
         .thenCompose(
             progress -> {
               if (progress.watermark() >= watch.atLeast()) {

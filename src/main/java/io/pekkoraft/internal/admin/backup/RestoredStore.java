@@ -11,7 +11,6 @@ import io.pekkoraft.internal.common.util.OptionalDependency;
 import io.pekkoraft.internal.eventstore.replica.Mutations;
 import io.pekkoraft.internal.eventstore.replica.NewStore;
 import io.pekkoraft.internal.eventstore.replica.ReplicaStateMachine;
-import io.pekkoraft.internal.eventstore.schema.Regrouping;
 import io.pekkoraft.internal.eventstore.schema.TimeMark;
 import io.pekkoraft.internal.eventstore.schema.WriterHandover;
 import io.pekkoraft.internal.group.NewGroup;
@@ -215,22 +214,13 @@ final class RestoredStore {
 
   private void copy(
       BackupDirectory backup, BiConsumer<Integer, Mutations> target, LongConsumer progress) {
-    var keepsGroups = plan.groups() == plan.backup().eventGroups();
-    var regrouping = new Regrouping(plan.backup().eventGroups(), plan.groups(), target);
     for (var group : IntStream.range(0, plan.backup().eventGroups()).toArray()) {
       backup.readPages(
           group,
           page -> {
-            if (keepsGroups) {
-              target.accept(group, page);
-            } else {
-              regrouping.add(group, page);
-            }
+            target.accept(group, page);
             progress.accept(Integer.BYTES + page.size());
           });
-    }
-    if (!keepsGroups) {
-      regrouping.finish();
     }
   }
 }

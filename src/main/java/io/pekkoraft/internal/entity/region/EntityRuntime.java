@@ -52,8 +52,12 @@ public final class EntityRuntime implements Extension {
     this.system = system;
     this.placement = node.placement();
     this.runningTypes = node.runningTypes();
-    this.groupCount = node.writers().size();
-    this.region = spawnRegion(spawnProcessors(node.writers(), settings));
+    this.groupCount = placement.grouping().layout().count();
+    this.region =
+        spawnRegion(
+            spawnProcessors(
+                placement.grouping().layout().numbers().stream().map(node.writers()::of).toList(),
+                settings));
     this.commands = EntityRegion.batcherFor(region);
     this.traffic = EntityTraffic.get(system);
     this.toldCommands = new ToldCommands(system);

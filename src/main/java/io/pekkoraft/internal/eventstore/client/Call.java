@@ -14,6 +14,7 @@ import io.pekkoraft.internal.eventstore.EventRequest.Replay;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -31,6 +32,7 @@ public final class Call<R> implements WriterClient.Message {
   final long bytes;
 
   private final Duration timeout;
+  private final Consumer<Call<?>> reroute;
   private final BiConsumer<@Nullable R, @Nullable Throwable> callback;
 
   /**
@@ -43,12 +45,15 @@ public final class Call<R> implements WriterClient.Message {
 
   /**
    * @param nowNanos a reading of the client's monotonic clock
+   * @param reroute gets the call, unserved, if a regrouping replaces its group
    */
   public Call(
       EventRequest<R> request,
       long nowNanos,
       Duration timeout,
+      Consumer<Call<?>> reroute,
       BiConsumer<@Nullable R, @Nullable Throwable> callback) {
+    this.reroute = reroute;
     this.request = request;
     this.deadlineNanos = nowNanos + timeout.toNanos();
     this.bytes = bytesOf(request);
@@ -59,6 +64,8 @@ public final class Call<R> implements WriterClient.Message {
   private static long bytesOf(EventRequest<?> request) {
     if (request instanceof Insertion insertion) {
       return insertion.payloadBytes();
+    } else if (request instanceof EventRequest.Import part) {
+      return part.bytes();
     }
     var isLoad =
         request instanceof Replay
@@ -76,6 +83,10 @@ public final class Call<R> implements WriterClient.Message {
     return failure instanceof NotLeader
         || failure instanceof Overloaded
         || failure instanceof OutcomeUnknown;
+  }
+
+  void reroute() {
+    reroute.accept(this);
   }
 
   void attemptFailed(Throwable failure) {

@@ -6,6 +6,7 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
+import java.util.function.Consumer;
 
 /**
  * The calls of one {@link Workload} to one group, and the window that bounds those in flight. Small
@@ -42,7 +43,10 @@ final class CallQueue {
     this.maxListCalls = workload == Workload.WRITE ? MAX_LIST_CALLS : 1;
     this.maxLists = Math.max(1, NODE_LISTS / groups);
     this.maxBytes =
-        (workload == Workload.LARGE_WRITE ? NODE_LARGE_WRITE_BYTES : NODE_BYTES) / groups;
+        (workload == Workload.LARGE_WRITE || workload == Workload.COPY
+                ? NODE_LARGE_WRITE_BYTES
+                : NODE_BYTES)
+            / groups;
   }
 
   void add(Call<?> call) {
@@ -94,6 +98,12 @@ final class CallQueue {
       waiting.addFirst(unserved.get(i));
     }
     isPaused |= !unserved.isEmpty();
+  }
+
+  void drain(Consumer<Call<?>> action) {
+    while (!waiting.isEmpty()) {
+      action.accept(waiting.remove());
+    }
   }
 
   void resume() {

@@ -1,20 +1,46 @@
 package io.pekkoraft.internal.eventstore.client;
 
+import io.pekkoraft.internal.common.util.Causes;
+import io.pekkoraft.internal.common.util.GroupLayout;
 import io.pekkoraft.internal.eventstore.EventGroup;
 import io.pekkoraft.internal.eventstore.EventRequest;
+import io.pekkoraft.internal.eventstore.EventRequest.IdRequest;
+import io.pekkoraft.internal.eventstore.Regrouped;
 import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
 
 /** The event store as any node uses it. Thread-safe. */
 public interface EventClient {
-  int groupCount();
+
+  /** The groups that serve, as far as this node knows. */
+  GroupLayout layout();
 
   /**
-   * Executes a request at the leader of its group. The request is repeated until the timeout, also
-   * after an unknown outcome, so an attempt may take effect twice or late. Requests that are under
-   * way at the same time have no order.
+   * Executes a request at the leader of its group in a layout. The request is repeated until the
+   * timeout, also after an unknown outcome, so an attempt may take effect twice or late. Requests
+   * that are under way at the same time have no order.
    *
-   * @return fails as described at {@link EventGroup#submit}. Callbacks must not block
+   * @return fails as described at {@link EventGroup#submit}. If the layout has ended, a request for
+   *     a persistence id goes on in the next one, and any other fails with {@link Regrouped}.
+   *     Callbacks must not block
    */
-  <R> CompletionStage<R> ask(EventRequest<R> request, Duration timeout);
+  <R> CompletionStage<R> ask(GroupLayout layout, EventRequest<R> request, Duration timeout);
+
+  /** Executes a request in whichever group has its persistence id. */
+  default <R> CompletionStage<R> ask(IdRequest<R> request, Duration timeout) {
+    return ask(layout(), request, timeout);
+  }
+
+  /** Runs requests to whole groups, and runs them again if their layout ends meanwhile. */
+  default <T> CompletionStage<T> inOneLayout(Function<GroupLayout, CompletionStage<T>> requests) {
+    return requests
+        .apply(layout())
+        .exceptionallyCompose(
+            failure ->
+                Causes.unwrapped(failure) instanceof Regrouped
+                    ? inOneLayout(requests)
+                    : CompletableFuture.failedStage(failure));
+  }
 }

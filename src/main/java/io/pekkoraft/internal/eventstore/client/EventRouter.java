@@ -1,26 +1,31 @@
 package io.pekkoraft.internal.eventstore.client;
 
-import io.pekkoraft.PeerId;
 import io.pekkoraft.RaftException.OutcomeUnknown;
 import io.pekkoraft.internal.common.pekko.Mailboxes;
 import io.pekkoraft.internal.common.settings.PeerSettings;
 import io.pekkoraft.internal.common.util.Ask;
+import io.pekkoraft.internal.common.util.GroupLayout;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
-import io.pekkoraft.internal.common.util.Slices;
 import io.pekkoraft.internal.eventstore.EventRequest;
-import io.pekkoraft.internal.eventstore.writer.EventWriter;
+import io.pekkoraft.internal.eventstore.EventRequest.IdRequest;
+import io.pekkoraft.internal.eventstore.Regrouped;
+import io.pekkoraft.internal.eventstore.writer.EventWriters;
 import io.pekkoraft.internal.group.GroupPeers;
 import io.pekkoraft.internal.group.client.ClientSetup;
 import io.pekkoraft.internal.placement.Placement;
+import io.pekkoraft.internal.placement.plan.Grouping;
 import io.pekkoraft.internal.placement.plan.NodeIncarnation;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeoutException;
+import java.util.function.Consumer;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.jspecify.annotations.Nullable;
@@ -30,36 +35,72 @@ public final class EventRouter implements EventClient {
   /** A {@link WriterClient} ends each request in time, unless the actor system terminates. */
   private static final Duration TIMEOUT_MARGIN = Duration.ofSeconds(5);
 
+  private final ActorSystem<?> system;
   private final Ask ask;
   private final Placement placement;
-  private final List<ActorRef<WriterClient.Message>> clients = new ArrayList<>();
+  private final PeerSettings raft;
+  private final EventWriters writers;
+
+  /** The clients of each layout that has not ended, by the indexes of its groups. */
+  private volatile Map<GroupLayout, List<ActorRef<WriterClient.Message>>> clients = Map.of();
+
+  private final Consumer<Call<?>> reroute = this::reroute;
+
+  /** Makes the names unique: a guessed layout may have the same numbers as the true one. */
+  private int spawnedClients;
+
+  private volatile GroupLayout layout;
   private volatile boolean isPlaced;
   private volatile @Nullable Throwable refusal;
 
-  /**
-   * @param writers those of this node, by the numbers of their groups
-   */
   public EventRouter(
-      ActorSystem<?> system, Placement placement, PeerSettings raft, List<EventWriter> writers) {
+      ActorSystem<?> system, Placement placement, PeerSettings raft, EventWriters writers) {
+    this.system = system;
     this.ask = Ask.in(system);
     this.placement = placement;
+    this.raft = raft;
+    this.writers = writers;
+    placement.onGrouping(this::follow);
     placement.placed().thenRun(() -> isPlaced = true);
     placement.refused().thenAccept(reason -> refusal = reason);
-    for (var group = 0; group < writers.size(); group++) {
-      var transport = new WriterLink(system, placement, writers.get(group));
-      clients.add(
-          system.systemActorOf(
-              WriterClient.create(setupOf(system, group, raft), transport, writers.size()),
-              Mailboxes.nameInGroup("raft-event-client", Placement.groupName(group)),
-              RaftDispatchers.PEERS));
-    }
   }
 
-  private ClientSetup setupOf(ActorSystem<?> system, int group, PeerSettings raft) {
-    var name = Placement.groupName(group);
+  /** The new layout is shown before the old one is taken away, so a request always finds one. */
+  private void follow(Grouping grouping) {
+    var before = clients;
+    var next = new LinkedHashMap<>(before);
+    grouping.layouts().stream()
+        .filter(it -> !grouping.hasEnded(it))
+        .forEach(it -> next.computeIfAbsent(it, this::spawnClients));
+    clients = Map.copyOf(next);
+    layout = grouping.layout();
+    var ended = next.keySet().stream().filter(grouping::hasEnded).toList();
+    ended.forEach(next::remove);
+    clients = next;
+    ended.forEach(it -> before.get(it).forEach(client -> client.tell(new WriterClient.Replaced())));
+  }
+
+  private List<ActorRef<WriterClient.Message>> spawnClients(GroupLayout of) {
+    var spawned = new ArrayList<ActorRef<WriterClient.Message>>();
+    for (var number : of.numbers()) {
+      var transport = new WriterLink(system, placement, number, writers);
+      spawned.add(
+          system.systemActorOf(
+              WriterClient.create(setupOf(of, number), transport, of.count()),
+              Mailboxes.nameInGroup(
+                  "raft-event-client-" + ++spawnedClients, Placement.groupName(number)),
+              RaftDispatchers.PEERS));
+    }
+    return spawned;
+  }
+
+  private ClientSetup setupOf(GroupLayout of, int number) {
+    var name = Placement.groupName(number);
     return new ClientSetup(
         name,
-        () -> peersOf(group),
+        // Until the groups are placed, the layout is a guess, and this number may have other
+        // slices.
+        () -> isPlaced && clients.containsKey(of) ? placement.peers(number) : List.of(),
         raft,
         new GroupPeers(system, name, new TreeSet<>()),
         ask::nanoTime,
@@ -67,18 +108,13 @@ public final class EventRouter implements EventClient {
         new SplittableRandom(placement.incarnation().map(NodeIncarnation::uid).orElse(0L)));
   }
 
-  /** Until the groups are placed, this node may be configured for another number of them. */
-  private List<PeerId> peersOf(int group) {
-    return isPlaced ? placement.peers(group) : List.of();
+  @Override
+  public GroupLayout layout() {
+    return layout;
   }
 
   @Override
-  public int groupCount() {
-    return clients.size();
-  }
-
-  @Override
-  public <R> CompletionStage<R> ask(EventRequest<R> request, Duration timeout) {
+  public <R> CompletionStage<R> ask(GroupLayout in, EventRequest<R> request, Duration timeout) {
     if (refusal != null) {
       return CompletableFuture.failedStage(refusal);
     }
@@ -94,9 +130,27 @@ public final class EventRouter implements EventClient {
                         failure instanceof TimeoutException
                             ? new OutcomeUnknown(failure.getMessage())
                             : failure));
-    clients
-        .get(Slices.groupOfSlice(request.slice(), clients.size()))
-        .tell(new Call<>(request, ask.nanoTime(), timeout, callback));
+    route(in, new Call<>(request, ask.nanoTime(), timeout, reroute, callback));
     return result;
+  }
+
+  private void route(GroupLayout in, Call<?> call) {
+    var ofLayout = clients.get(in);
+    if (ofLayout == null) {
+      reroute(call);
+    } else {
+      ofLayout.get(in.indexOf(in.numberOfSlice(call.request.slice()))).tell(call);
+    }
+  }
+
+  /**
+   * The result of a request to a whole group depends on its slices, so only its caller can go on.
+   */
+  private void reroute(Call<?> call) {
+    if (call.request instanceof IdRequest) {
+      route(layout, call);
+    } else {
+      call.complete(null, new Regrouped());
+    }
   }
 }

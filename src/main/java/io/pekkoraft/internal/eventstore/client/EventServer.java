@@ -1,10 +1,10 @@
 package io.pekkoraft.internal.eventstore.client;
 
 import io.pekkoraft.RaftException;
+import io.pekkoraft.RaftException.NotLeader;
 import io.pekkoraft.internal.common.util.Causes;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
-import io.pekkoraft.internal.common.util.Slices;
-import io.pekkoraft.internal.eventstore.writer.EventWriter;
+import io.pekkoraft.internal.eventstore.writer.EventWriters;
 import io.pekkoraft.internal.eventstore.writer.WriterRequest;
 import io.pekkoraft.internal.placement.Placement;
 import io.pekkoraft.internal.raft.persistence.MemoryBudget;
@@ -12,7 +12,7 @@ import io.pekkoraft.internal.transport.node.ClockedCalls;
 import io.pekkoraft.internal.transport.request.NodeService;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
@@ -24,14 +24,16 @@ import org.apache.pekko.util.ByteString;
 
 /** Passes the lists of other nodes to the writers of this one. Thread-safe. */
 public final class EventServer implements NodeService {
-  static final String SERVICE = "raft-events/2";
+  static final String SERVICE = "raft-events/3";
 
-  private final List<EventWriter> writers;
+  private final Placement placement;
+  private final EventWriters writers;
   private final Executor peers;
   private final MultipartServer transfers;
 
-  private EventServer(ActorSystem<?> system, List<EventWriter> writers) {
+  private EventServer(ActorSystem<?> system, Placement placement, EventWriters writers) {
     var dispatcher = RaftDispatchers.peers(system);
+    this.placement = placement;
     this.writers = writers;
     this.peers = dispatcher;
     this.transfers =
@@ -42,19 +44,16 @@ public final class EventServer implements NodeService {
             (delay, task) -> system.scheduler().scheduleOnce(delay, task, dispatcher));
   }
 
-  /**
-   * Serves once the groups are placed. Until then, this node may be configured for another number
-   * of them.
-   *
-   * @param writers by the numbers of their groups
-   */
-  public static void start(ActorSystem<?> system, Placement placement, List<EventWriter> writers) {
+  /** Serves once the groups are placed. Until then, this node only guesses their slices. */
+  public static void start(ActorSystem<?> system, Placement placement, EventWriters writers) {
     placement
         .node()
         .map(node -> new ClockedCalls(node, SERVICE))
         .ifPresent(
             calls ->
-                placement.placed().thenRun(() -> calls.serve(new EventServer(system, writers))));
+                placement
+                    .placed()
+                    .thenRun(() -> calls.serve(new EventServer(system, placement, writers))));
   }
 
   @Override
@@ -78,12 +77,13 @@ public final class EventServer implements NodeService {
   private CompletionStage<ByteString> submit(
       byte[] list, LongConsumer reservation, Consumer<byte[]> earlierParts) {
     var entries = ListFormat.readRequests(list);
-    var group = groupOf(entries.get(0));
+    var group = entries.get(0).group();
+    var layout = placement.grouping().layoutOf(group);
     var reply = new ListReply(entries.size(), earlierParts, peers);
     var requests = new ArrayList<WriterRequest>(entries.size());
     for (var entry : entries) {
-      if (groupOf(entry) != group) {
-        throw new IllegalArgumentException("A list has requests for several groups.");
+      if (layout.filter(it -> it.numberOfSlice(entry.request().slice()) != group).isPresent()) {
+        throw new IllegalArgumentException("A list has a request for another group.");
       }
       requests.add(
           new WriterRequest(
@@ -92,11 +92,11 @@ public final class EventServer implements NodeService {
               reservation,
               (result, failure) -> reply.ended(entry, result, failure)));
     }
-    writers.get(group).submit(requests);
+    if (layout.isPresent()) {
+      writers.of(group).submit(requests);
+    } else {
+      entries.forEach(entry -> reply.ended(entry, null, new NotLeader(Optional.empty())));
+    }
     return reply.lastPart;
-  }
-
-  private int groupOf(ListFormat.Entry entry) {
-    return Slices.groupOfSlice(entry.request().slice(), writers.size());
   }
 }

@@ -1,5 +1,6 @@
 package io.pekkoraft.internal.eventstore.client;
 
+import io.pekkoraft.internal.common.util.GroupLayout;
 import io.pekkoraft.internal.common.util.Slices;
 import io.pekkoraft.internal.eventstore.EventRequest.ListIds;
 import io.pekkoraft.internal.eventstore.EventRequest.ListTypes;
@@ -37,15 +38,17 @@ public final class IdListing {
 
   /** The entity types in all groups. */
   public static CompletionStage<SortedSet<String>> types(EventClient client, Duration timeout) {
+    return client.inOneLayout(layout -> types(client, layout, timeout));
+  }
+
+  private static CompletionStage<SortedSet<String>> types(
+      EventClient client, GroupLayout layout, Duration timeout) {
     CompletionStage<SortedSet<String>> all = CompletableFuture.completedStage(new TreeSet<>());
-    var count = client.groupCount();
-    for (var group = 0; group < count; group++) {
-      var request =
-          new ListTypes(
-              Slices.firstSliceOf(group, count), Slices.firstSliceOf(group + 1, count) - 1);
+    for (var group : layout.numbers()) {
+      var request = new ListTypes(layout.firstSliceOf(group), layout.lastSliceOf(group));
       all =
           all.thenCombine(
-              client.ask(request, timeout),
+              client.ask(layout, request, timeout),
               (types, more) -> {
                 types.addAll(more);
                 return types;
@@ -60,27 +63,32 @@ public final class IdListing {
    * @param after an id with the prefix, which need not exist; empty to begin with the first
    */
   public CompletionStage<List<IdSummary>> page(Optional<String> after, int limit) {
-    return fill(new ArrayList<>(), after.map(Slices::sliceOf).orElse(0), after.orElse(""), limit);
+    return client.inOneLayout(
+        layout ->
+            fill(
+                layout,
+                new ArrayList<>(),
+                after.map(Slices::sliceOf).orElse(0),
+                after.orElse(""),
+                limit));
   }
 
   private CompletionStage<List<IdSummary>> fill(
-      List<IdSummary> page, int slice, String after, int limit) {
+      GroupLayout layout, List<IdSummary> page, int slice, String after, int limit) {
     if (slice == Slices.COUNT || page.size() == limit) {
       return CompletableFuture.completedStage(page);
     }
-    var nextGroup =
-        Slices.firstSliceOf(
-            Slices.groupOfSlice(slice, client.groupCount()) + 1, client.groupCount());
+    var nextGroup = layout.lastSliceOf(layout.numberOfSlice(slice)) + 1;
     return client
-        .ask(new ListIds(slice, nextGroup - 1, prefix, after, MAX_IDS_PER_REQUEST), timeout)
+        .ask(layout, new ListIds(slice, nextGroup - 1, prefix, after, MAX_IDS_PER_REQUEST), timeout)
         .thenCompose(
             ids -> {
               ids.stream().filter(filter).limit(limit - page.size()).forEach(page::add);
               if (ids.size() < MAX_IDS_PER_REQUEST) {
-                return fill(page, nextGroup, "", limit);
+                return fill(layout, page, nextGroup, "", limit);
               }
               var last = ids.get(ids.size() - 1).persistenceId();
-              return fill(page, Slices.sliceOf(last), last, limit);
+              return fill(layout, page, Slices.sliceOf(last), last, limit);
             });
   }
 }

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * requests and outcomes.
  *
  * <pre>
- * list := MARK (position request)...
+ * list := MARK group (position request)...
  * part := MARK (position outcome)...
  * </pre>
  */
@@ -28,11 +28,15 @@ final class ListFormat {
 
   private ListFormat() {}
 
-  record Entry(int position, Sender sender, EventRequest<?> request) {}
+  /**
+   * @param group its number, which is the same in all entries of a list
+   */
+  record Entry(int group, int position, Sender sender, EventRequest<?> request) {}
 
   /** Answers the requests that can't be sent, and leaves them out. */
-  static ByteString writeRequests(ListAttempt list, Function<EventRequest<?>, Sender> senderOf) {
-    var out = new RecordOutput().number(MARK);
+  static ByteString writeRequests(
+      int group, ListAttempt list, Function<EventRequest<?>, Sender> senderOf) {
+    var out = new RecordOutput().number(MARK).number(group);
     for (var position = 0; position < list.size(); position++) {
       var request = list.request(position);
       try {
@@ -54,12 +58,13 @@ final class ListFormat {
    */
   static List<Entry> readRequests(byte[] list) {
     var in = afterMark(list);
+    var group = in.integer();
     var entries = new ArrayList<Entry>();
     var areSmallWrites = true;
     do {
       var position = in.integer();
       var received = RequestFormat.readRequest(in);
-      entries.add(new Entry(position, received.sender(), received.request()));
+      entries.add(new Entry(group, position, received.sender(), received.request()));
       areSmallWrites &= Workload.of(received.request()) == Workload.WRITE;
       if (entries.size() > (areSmallWrites ? CallQueue.MAX_LIST_CALLS : 1)) {
         throw new IllegalArgumentException(

@@ -22,13 +22,17 @@ import io.pekkoraft.internal.eventstore.EventRequest.DeleteEvents;
 import io.pekkoraft.internal.eventstore.EventRequest.DeleteSnapshots;
 import io.pekkoraft.internal.eventstore.EventRequest.DeleteState;
 import io.pekkoraft.internal.eventstore.EventRequest.Describe;
+import io.pekkoraft.internal.eventstore.EventRequest.Export;
 import io.pekkoraft.internal.eventstore.EventRequest.Fetch;
 import io.pekkoraft.internal.eventstore.EventRequest.FindTime;
+import io.pekkoraft.internal.eventstore.EventRequest.Import;
+import io.pekkoraft.internal.eventstore.EventRequest.KeepBatches;
 import io.pekkoraft.internal.eventstore.EventRequest.ListIds;
 import io.pekkoraft.internal.eventstore.EventRequest.ListTypes;
 import io.pekkoraft.internal.eventstore.EventRequest.LoadSnapshot;
 import io.pekkoraft.internal.eventstore.EventRequest.LoadState;
 import io.pekkoraft.internal.eventstore.EventRequest.Purge;
+import io.pekkoraft.internal.eventstore.EventRequest.ReadState;
 import io.pekkoraft.internal.eventstore.EventRequest.Recover;
 import io.pekkoraft.internal.eventstore.EventRequest.Replay;
 import io.pekkoraft.internal.eventstore.EventRequest.SaveSnapshot;
@@ -125,7 +129,11 @@ public final class RequestFormat {
           new Kind<>("save-state/3", SaveState.class, DONE),
           new Kind<>("delete-state/1", DeleteState.class, DONE),
           new Kind<>("list-ids/1", ListIds.class),
-          new Kind<>("list-types/1", ListTypes.class));
+          new Kind<>("list-types/1", ListTypes.class),
+          new Kind<>("read-state/1", ReadState.class),
+          new Kind<>("keep-batches/1", KeepBatches.class, DONE),
+          new Kind<>("export/1", Export.class),
+          new Kind<>("import/1", Import.class));
 
   private RequestFormat() {}
 

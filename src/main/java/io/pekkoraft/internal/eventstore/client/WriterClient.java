@@ -10,9 +10,11 @@ import io.pekkoraft.internal.group.client.ClientSetup;
 import io.pekkoraft.internal.group.client.PendingRequest;
 import io.pekkoraft.internal.group.client.RequestRetrier;
 import java.time.Duration;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Consumer;
 import org.apache.pekko.Done;
 import org.apache.pekko.actor.DeadLetterSuppression;
@@ -41,11 +43,22 @@ public final class WriterClient extends AbstractBehavior<WriterClient.Message> {
   private final EventTransport transport;
   private final RequestRetrier retrier;
   private final Map<Workload, CallQueue> queues;
+
+  /** The lists that the retrier has, in the order of their sending. */
+  private final Set<RequestList> lists = new LinkedHashSet<>();
+
+  /** Whether a regrouping has replaced the group. The retrier is then no longer used. */
+  private boolean isReplaced;
+
   private boolean isFlushQueued;
   private long expiryCheckedAt;
 
-  /** Other classes send only {@link Call}s. */
-  public sealed interface Message extends DeadLetterSuppression permits Call, Answered, Due {}
+  /** Other classes send only {@link Call}s and {@link Replaced}. */
+  public sealed interface Message extends DeadLetterSuppression
+      permits Call, Replaced, Answered, Due {}
+
+  /** From now on, each call is rerouted, unless an attempt that is under way serves it. */
+  record Replaced() implements Message {}
 
   private record Answered(PeerReply reply) implements Message {}
 
@@ -90,6 +103,7 @@ public final class WriterClient extends AbstractBehavior<WriterClient.Message> {
   public Receive<Message> createReceive() {
     return newReceiveBuilder()
         .onMessage(Call.class, this::onCall)
+        .onMessage(Replaced.class, replaced -> onReplaced())
         .onMessage(Answered.class, this::onAnswered)
         .onMessageEquals(Due.FLUSH, this::onFlush)
         .onMessageEquals(Due.TICK, this::onTick)
@@ -111,11 +125,28 @@ public final class WriterClient extends AbstractBehavior<WriterClient.Message> {
   }
 
   private Behavior<Message> onAnswered(Answered answered) {
-    retrier.answered(answered.reply());
+    if (!isReplaced) {
+      retrier.answered(answered.reply());
+    }
     return sendWaiting();
   }
 
+  private Behavior<Message> onReplaced() {
+    isReplaced = true;
+    return sendWaiting();
+  }
+
+  /** The outcome of an attempt is awaited, because a repetition could not tell it any more. */
+  private Behavior<Message> rerouteUnserved() {
+    List.copyOf(lists).stream().filter(RequestList::isAtRest).forEach(RequestList::end);
+    queues.values().forEach(queue -> queue.drain(Call::reroute));
+    return this;
+  }
+
   private Behavior<Message> onTick() {
+    if (isReplaced) {
+      return rerouteUnserved();
+    }
     queues.values().forEach(CallQueue::resume);
     retrier.tick();
     var now = now();
@@ -127,10 +158,15 @@ public final class WriterClient extends AbstractBehavior<WriterClient.Message> {
   }
 
   private Behavior<Message> sendWaiting() {
+    if (isReplaced) {
+      return rerouteUnserved();
+    }
     var now = now();
     for (var queue : queues.values()) {
       for (var calls = queue.takeList(now); !calls.isEmpty(); calls = queue.takeList(now)) {
-        retrier.add(new RequestList(queue, calls).toRequest());
+        var list = new RequestList(queue, calls);
+        lists.add(list);
+        retrier.add(list.toRequest());
       }
       if (!queue.isEmpty()) {
         tickSoon();
@@ -181,18 +217,27 @@ public final class WriterClient extends AbstractBehavior<WriterClient.Message> {
       return true;
     }
 
+    boolean isAtRest() {
+      return attempt == null || attempt.hasEnded();
+    }
+
+    void end() {
+      lists.remove(this);
+      queue.ended(calls, unserved());
+    }
+
     private List<Call<?>> unserved() {
       return attempt == null ? calls : attempt.unserved();
     }
 
     @Override
     public void succeeded(Done done) {
-      queue.ended(calls, List.of());
+      end();
     }
 
     @Override
     public void failed(Throwable failure) {
-      queue.ended(calls, unserved());
+      end();
     }
 
     /** The deadline may pass just before the attempt's own timeout, which then changes nothing. */
@@ -201,7 +246,7 @@ public final class WriterClient extends AbstractBehavior<WriterClient.Message> {
       if (attempt != null) {
         attempt.failRest(new RaftException.OutcomeUnknown("The leader has not answered."));
       }
-      queue.ended(calls, unserved());
+      end();
       queue.failExpired(now());
     }
   }

@@ -7,7 +7,7 @@ import io.pekkoraft.internal.common.util.RaftDispatchers;
 import io.pekkoraft.internal.eventstore.EventRequest;
 import io.pekkoraft.internal.eventstore.Sender;
 import io.pekkoraft.internal.eventstore.Workload;
-import io.pekkoraft.internal.eventstore.writer.EventWriter;
+import io.pekkoraft.internal.eventstore.writer.EventWriters;
 import io.pekkoraft.internal.eventstore.writer.WriterRequest;
 import io.pekkoraft.internal.placement.Placement;
 import io.pekkoraft.internal.placement.plan.NodeIncarnation;
@@ -24,7 +24,8 @@ import org.apache.pekko.pattern.StatusReply;
 final class WriterLink implements EventTransport {
   private final Ask ask;
   private final Placement placement;
-  private final EventWriter localWriter;
+  private final int group;
+  private final EventWriters writers;
   private final long uid;
 
   /** Empty without a cluster. */
@@ -33,10 +34,11 @@ final class WriterLink implements EventTransport {
   /** Encodes and decodes large values, which would delay the peers on the event loops. */
   private final Executor executor;
 
-  WriterLink(ActorSystem<?> system, Placement placement, EventWriter localWriter) {
+  WriterLink(ActorSystem<?> system, Placement placement, int group, EventWriters writers) {
     this.ask = Ask.in(system);
     this.placement = placement;
-    this.localWriter = localWriter;
+    this.group = group;
+    this.writers = writers;
     this.uid = placement.incarnation().map(NodeIncarnation::uid).orElse(Sender.LOCAL.uid());
     this.node = placement.node();
     this.executor = RaftDispatchers.blocking(system);
@@ -49,7 +51,8 @@ final class WriterLink implements EventTransport {
       submit(list);
     } else if (address.flatMap(node.orElseThrow()::uidOf).isEmpty()) {
       return false;
-    } else if (Workload.of(list.request(0)) == Workload.LARGE_WRITE) {
+    } else if (Workload.of(list.request(0)) == Workload.LARGE_WRITE
+        || list.request(0) instanceof EventRequest.Import) {
       executor.execute(() -> call(address.get(), list));
     } else {
       call(address.get(), list);
@@ -74,11 +77,11 @@ final class WriterLink implements EventTransport {
                 list.timeout(),
                 Runnable::run,
                 (end, timeout) -> Optional.ofNullable(timeout).ifPresent(list::failRest)));
-    localWriter.submit(requests);
+    writers.of(group).submit(requests);
   }
 
   private void call(Address address, ListAttempt list) {
-    var content = ListFormat.writeRequests(list, this::senderOf);
+    var content = ListFormat.writeRequests(group, list, this::senderOf);
     if (list.hasEnded()) {
       return; // None of its requests can be sent.
     }

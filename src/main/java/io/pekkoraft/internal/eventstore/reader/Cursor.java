@@ -60,12 +60,12 @@ final class Cursor {
   /** Reading ahead again would only displace the pages of another reader. */
   private boolean wasDropped;
 
-  Cursor(Readers readers, FeedReader reader, GroupWatch group) {
+  Cursor(Readers readers, FeedReader reader, FeedQuery rest, GroupWatch group) {
     this.readers = readers;
     this.reader = reader;
     this.group = group;
-    this.readTo = reader.query().after();
-    this.numbers = reader.query().numbers();
+    this.readTo = rest.after();
+    this.numbers = rest.numbers();
     this.changedTo = group.lastOffset();
   }
 

@@ -7,6 +7,7 @@ import io.pekkoraft.internal.common.util.Ask;
 import io.pekkoraft.internal.eventstore.EventRequest;
 import io.pekkoraft.internal.eventstore.EventRequest.Fetch;
 import io.pekkoraft.internal.eventstore.EventRequest.Watch;
+import io.pekkoraft.internal.eventstore.Feed;
 import io.pekkoraft.internal.eventstore.FeedPage.Entry;
 import io.pekkoraft.internal.eventstore.Offsets;
 import java.time.Duration;
@@ -37,7 +38,13 @@ public final class FeedReader {
 
   private final Readers readers;
   private final FeedQuery query;
-  private final List<GroupWatch> groups;
+  private List<GroupWatch> groups = List.of();
+
+  /** Of the last entry that the consumer has got; 0 before the first. */
+  private long deliveredOffset;
+
+  private long deliveredNumber;
+
   private final List<Cursor> cursors = new ArrayList<>();
 
   /** The requests that must be answered before the first entry. */
@@ -62,10 +69,10 @@ public final class FeedReader {
   private @Nullable Throwable failure;
   private volatile long behindSinceMillis = CAUGHT_UP;
 
-  FeedReader(Readers readers, FeedQuery query, List<GroupWatch> groups) {
+  FeedReader(Readers readers, FeedQuery query) {
     this.readers = readers;
     this.query = query;
-    this.groups = groups;
+
     this.end = query.isLive() ? Long.MAX_VALUE : 0;
   }
 
@@ -105,27 +112,58 @@ public final class FeedReader {
     return hasEnded;
   }
 
-  void start() {
+  /** What is left of the query. A feed of one id is read by its numbers. */
+  private FeedQuery rest() {
+    if (deliveredOffset == 0) {
+      return query;
+    }
+    return query.feed().kind() == Feed.Kind.EVENTS_BY_ID
+        ? new FeedQuery(
+            query.feed(),
+            query.numbers().after(deliveredNumber),
+            query.after(),
+            deliveredOffset,
+            query.isLive())
+        : FeedQuery.resuming(query.feed(), deliveredOffset, query.isLive());
+  }
+
+  /** Forgets all but what it has delivered. The answers to its requests are dropped. */
+  void leaveGroups() {
+    dropBuffers();
+    cursors.forEach(Cursor::close);
+    cursors.clear();
+    awaited = null;
+    checks = 0;
+    alignedEnd = 0;
+  }
+
+  /** Begins to read, or continues after a regrouping. */
+  void join(List<GroupWatch> ofFeed) {
+    var rest = rest();
+    // Once it has delivered, a current query keeps its end, so that it has each state once.
+    var hasEnd = deliveredOffset != 0;
+    groups = ofFeed;
     for (var group : groups) {
-      var cursor = new Cursor(readers, this, group);
+      var cursor = new Cursor(readers, this, rest, group);
       cursors.add(cursor);
       group.subscribe(cursor);
       if (!query.isLive()) {
         check(
             new Watch(group.slice, group.lastOffset(), 0, false),
             progress -> {
-              end = Math.max(end, progress.lastOffset());
+              end = hasEnd ? end : Math.max(end, progress.lastOffset());
               group.learn(progress);
             });
       }
     }
     // An empty fetch, which only asks the group of that offset whether it is of this history.
-    var seen = query.seen();
+    var seen = rest.seen();
     if (!Offsets.isImported(seen)) {
       check(
           new Fetch(Offsets.sliceOf(seen), query.feed(), query.numbers(), seen, seen, seen, 0),
           page -> {});
     }
+    advance();
   }
 
   /**
@@ -143,7 +181,7 @@ public final class FeedReader {
                 // The writer has not held the watch long enough: ask again.
                 alignedEnd = 0;
               }
-              end = Math.max(end, progress.boundary());
+              end = deliveredOffset != 0 ? end : Math.max(end, progress.boundary());
               group.learn(progress);
             });
       }
@@ -186,6 +224,8 @@ public final class FeedReader {
       if (chunk.isEmpty()) {
         requestMore();
       } else {
+        deliveredOffset = chunk.get(chunk.size() - 1).offset();
+        deliveredNumber = chunk.get(chunk.size() - 1).number();
         var written = chunk.get(0).timestamp(); // An id has none.
         behindSinceMillis = written > 0 ? written : readers.host.currentTimeMillis();
         cursors.forEach(Cursor::readAhead);

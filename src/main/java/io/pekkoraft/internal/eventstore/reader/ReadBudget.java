@@ -15,16 +15,19 @@ final class ReadBudget {
   private final long maxBufferedBytes;
 
   /** So small that the most fetches that can be under way fit their half. */
-  private final int maxPageBytes;
+  private int maxPageBytes;
 
   /** The least recently used first. */
   private final Set<FeedReader> holders = new LinkedHashSet<>();
 
   private long bufferedBytes;
 
-  ReadBudget(long maxBytes, int maxFetches) {
+  ReadBudget(long maxBytes) {
     this.maxBufferedBytes = maxBytes / 2;
-    this.maxPageBytes = (int) Math.min(FeedPage.MAX_BYTES, maxBytes / 2 / maxFetches);
+  }
+
+  void divideAmong(int maxFetches) {
+    maxPageBytes = (int) Math.min(FeedPage.MAX_BYTES, maxBufferedBytes / maxFetches);
   }
 
   int maxPageBytes() {

@@ -1,12 +1,13 @@
 package io.pekkoraft.internal.eventstore.reader;
 
-import io.pekkoraft.internal.common.util.Slices;
+import io.pekkoraft.internal.common.util.GroupLayout;
 import io.pekkoraft.internal.eventstore.EventRequest;
 import io.pekkoraft.internal.eventstore.EventRequest.Watch;
 import io.pekkoraft.internal.eventstore.Feed;
 import io.pekkoraft.internal.eventstore.GroupProgress;
 import io.pekkoraft.internal.eventstore.client.EventClient;
 import java.time.Duration;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -14,7 +15,6 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiConsumer;
 import java.util.function.IntFunction;
-import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -32,12 +32,20 @@ public final class Readers {
   final ReadBudget budget;
 
   /** For entries above {@link io.pekkoraft.internal.eventstore.FeedPage#MAX_BYTES}. */
-  final FetchQueue largeFetches = new FetchQueue(1);
+  FetchQueue largeFetches;
 
   private final EventClient client;
   private final Duration timeout;
-  private final List<GroupWatch> groups;
+
   private final Set<FeedReader> open = ConcurrentHashMap.newKeySet();
+
+  /** The readers that have begun, in that order. */
+  private final Set<FeedReader> started = new LinkedHashSet<>();
+
+  private GroupLayout layout;
+
+  /** By the indexes in {@link #layout}. */
+  private List<GroupWatch> groups;
 
   /**
    * @param timeout for each request
@@ -47,20 +55,43 @@ public final class Readers {
     this.client = client;
     this.host = host;
     this.timeout = timeout;
-    var count = client.groupCount();
-    var fetches = Math.max(MIN_FETCHES_PER_GROUP, MAX_FETCHES / count);
-    this.budget = new ReadBudget(maxBytes, count * fetches);
-    this.groups =
-        IntStream.range(0, count)
-            .mapToObj(group -> new GroupWatch(this, Slices.firstSliceOf(group, count), fetches))
+    this.budget = new ReadBudget(maxBytes);
+    watch(client.layout());
+  }
+
+  private void watch(GroupLayout next) {
+    var fetches = Math.max(MIN_FETCHES_PER_GROUP, MAX_FETCHES / next.count());
+    budget.divideAmong(next.count() * fetches);
+    layout = next;
+    largeFetches = new FetchQueue(1);
+    groups =
+        next.numbers().stream()
+            .map(group -> new GroupWatch(this, next.firstSliceOf(group), fetches))
             .toList();
+  }
+
+  /**
+   * Lets all readers continue in the groups that serve now. Nothing of the old ones is used again.
+   */
+  private void followLayout() {
+    var next = client.layout();
+    if (!next.equals(layout)) {
+      started.forEach(FeedReader::leaveGroups);
+      watch(next);
+      List.copyOf(started).forEach(reader -> reader.join(groupsOf(reader.query().feed())));
+    }
   }
 
   /** The caller must close the reader. */
   public FeedReader open(FeedQuery query) {
-    var reader = new FeedReader(this, query, groupsOf(query.feed()));
+    var reader = new FeedReader(this, query);
     open.add(reader);
-    host.execute(reader::start);
+    host.execute(
+        () -> {
+          followLayout();
+          started.add(reader);
+          reader.join(groupsOf(query.feed()));
+        });
     return reader;
   }
 
@@ -71,36 +102,42 @@ public final class Readers {
 
   /** An offset that separates the writes acknowledged before the call from those begun after it. */
   public CompletionStage<Long> currentOffset() {
-    return highest(
-            slice -> client.ask(Watch.end(slice), timeout).thenApply(GroupProgress::lastOffset))
-        .thenCompose(
-            end ->
-                groups.size() == 1
-                    ? CompletableFuture.completedStage(end)
-                    : highest(slice -> awaitWatermark(slice, end)));
+    return client.inOneLayout(this::currentOffset);
   }
 
-  private CompletionStage<Long> highest(IntFunction<CompletionStage<Long>> ofSlice) {
-    return groups.stream()
-        .map(group -> ofSlice.apply(group.slice))
+  private CompletionStage<Long> currentOffset(GroupLayout in) {
+    return highest(
+            in,
+            slice -> client.ask(in, Watch.end(slice), timeout).thenApply(GroupProgress::lastOffset))
+        .thenCompose(
+            end ->
+                in.count() == 1
+                    ? CompletableFuture.completedStage(end)
+                    : highest(in, slice -> awaitWatermark(in, slice, end)));
+  }
+
+  private static CompletionStage<Long> highest(
+      GroupLayout in, IntFunction<CompletionStage<Long>> ofSlice) {
+    return in.numbers().stream()
+        .map(group -> ofSlice.apply(in.firstSliceOf(group)))
         .reduce((one, other) -> one.thenCombine(other, Math::max))
         .orElseThrow();
   }
 
-  private CompletionStage<Long> awaitWatermark(int slice, long offset) {
+  private CompletionStage<Long> awaitWatermark(GroupLayout in, int slice, long offset) {
     return client
-        .ask(Watch.until(slice, offset), timeout)
+        .ask(in, Watch.until(slice, offset), timeout)
         .thenCompose(
             progress ->
                 progress.watermark() >= offset
                     ? CompletableFuture.completedStage(offset)
-                    : awaitWatermark(slice, offset));
+                    : awaitWatermark(in, slice, offset));
   }
 
   private List<GroupWatch> groupsOf(Feed feed) {
-    return groups.subList(
-        Slices.groupOfSlice(feed.minSlice(), groups.size()),
-        Slices.groupOfSlice(feed.maxSlice(), groups.size()) + 1);
+    return layout.numbersOfSlices(feed.minSlice(), feed.maxSlice()).stream()
+        .map(group -> groups.get(layout.indexOf(group)))
+        .toList();
   }
 
   /** Only for a reader that has not ended. */
@@ -110,11 +147,24 @@ public final class Readers {
 
   void closed(FeedReader reader) {
     open.remove(reader);
+    started.remove(reader);
   }
 
-  /** The callback runs as a task. */
+  /**
+   * The callback runs as a task. It is dropped if the layout has ended, like all that it concerns.
+   */
   <R> void ask(EventRequest<R> request, BiConsumer<@Nullable R, @Nullable Throwable> callback) {
-    client.ask(request, timeout).whenComplete(host.asTask(callback));
+    var in = layout;
+    client
+        .ask(in, request, timeout)
+        .whenComplete(
+            host.asTask(
+                (result, failure) -> {
+                  followLayout();
+                  if (in == layout) {
+                    callback.accept(result, failure);
+                  }
+                }));
   }
 
   static void warnOfOutage(Throwable failure) {

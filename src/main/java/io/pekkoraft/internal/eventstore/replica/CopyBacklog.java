@@ -2,20 +2,22 @@ package io.pekkoraft.internal.eventstore.replica;
 
 import io.pekkoraft.internal.eventstore.rocksdb.StorageEngine;
 import java.nio.ByteBuffer;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The latest batches of the groups that copy a replica to another node. Each replica of such a
- * group keeps them, because it may be the leader that continues the copy. Guarded by the monitor of
- * its {@link Database}.
+ * The latest batches of the groups that copy a replica to another node, or are regrouped. Each
+ * replica of such a group keeps them, because it may be the leader that continues the copy. Guarded
+ * by the monitor of its {@link Database}.
  *
- * <p>Beside the keys of a {@link Backlog}, its range has the id of each such group as a key. After
- * a crash, the batches that the log replays are therefore kept too.
+ * <p>Beside the keys of a {@link Backlog}, its range has a key for each {@link Holder}. After a
+ * crash, the batches that the log replays are therefore kept too.
  */
 final class CopyBacklog {
   static final int RANGE = ErasureMarks.RANGE - 1;
@@ -26,7 +28,20 @@ final class CopyBacklog {
   private static final long MIN_LIMIT = 64 << 20;
 
   private final Backlog batches;
-  private final Map<Long, Need> needs = new TreeMap<>();
+  private final Map<Holder, Need> needs = new LinkedHashMap<>();
+
+  /** The copies of a group's replica, or its regrouping. Both may go on at once. */
+  record Holder(long group, boolean isRegrouping) {
+
+    private static final int KEY_BYTES = Long.BYTES + 1;
+
+    private byte[] key() {
+      return ByteBuffer.allocate(KEY_BYTES)
+          .putLong(group)
+          .put((byte) (isRegrouping ? 1 : 0))
+          .array();
+    }
+  }
 
   private record Need(long after, CopyTimeout timeout) {}
 
@@ -38,41 +53,58 @@ final class CopyBacklog {
     return batches;
   }
 
-  private static byte[] key(long group) {
-    return ByteBuffer.allocate(Long.BYTES).putLong(group).array();
-  }
-
   void load(StorageEngine store) {
     store.forEach(
         RANGE,
         (key, value) -> {
-          if (key.length == Long.BYTES) {
-            keep(ByteBuffer.wrap(key).getLong(), 0);
+          if (key.length == Holder.KEY_BYTES) {
+            keep(new Holder(ByteBuffer.wrap(key).getLong(), key[Long.BYTES] != 0), 0);
           } else {
             batches.found(key, value);
           }
         });
   }
 
-  boolean isKeeping(long group) {
-    return needs.containsKey(group);
+  boolean isKeeping(Holder holder) {
+    return needs.containsKey(holder);
   }
 
-  void begin(long group, StorageEngine.Changes changes) {
-    changes.put(RANGE, key(group), new byte[0]);
+  void begin(Holder holder, StorageEngine.Changes changes) {
+    changes.put(RANGE, holder.key(), new byte[0]);
   }
 
-  void keep(long group, long after) {
-    needs.put(group, new Need(after, new CopyTimeout()));
+  void keep(Holder holder, long after) {
+    needs.put(holder, new Need(after, new CopyTimeout()));
   }
 
-  void end(long group, StorageEngine.Changes changes) {
-    changes.delete(RANGE, key(group));
-    needs.remove(group);
+  void end(Holder holder, StorageEngine.Changes changes) {
+    changes.delete(RANGE, holder.key());
+    needs.remove(holder);
+  }
+
+  /**
+   * @param after empty to keep none
+   */
+  void keepForRegrouping(long group, Optional<Long> after, StorageEngine.Changes changes) {
+    var holder = new Holder(group, /* isRegrouping= */ true);
+    if (after.isPresent()) {
+      begin(holder, changes);
+      keep(holder, after.get());
+    } else {
+      end(holder, changes);
+    }
+  }
+
+  /** Releases the batches of a replica that is deleted. */
+  void endAll(long group, StorageEngine.Changes changes) {
+    List.copyOf(needs.keySet()).stream()
+        .filter(holder -> holder.group == group)
+        .forEach(holder -> end(holder, changes));
   }
 
   void add(BatchQueue.Queued batch, StorageEngine.Changes changes) {
-    if (!needs.isEmpty() && isKeeping(batch.source().group().value())) {
+    var group = batch.source().group().value();
+    if (!needs.isEmpty() && needs.keySet().stream().anyMatch(holder -> holder.group == group)) {
       batches.add(batch, changes);
     }
   }
@@ -80,13 +112,13 @@ final class CopyBacklog {
   /** The last batch of each group that no copy needs. Other groups need none of theirs. */
   Map<Long, Long> unneeded() {
     var unneeded = new TreeMap<Long, Long>();
-    needs.forEach((group, need) -> unneeded.put(group, need.after()));
+    needs.forEach((holder, need) -> unneeded.merge(holder.group, need.after(), Math::min));
     return unneeded;
   }
 
-  List<Long> expired(long nowNanos) {
+  List<Holder> expired(long nowNanos) {
     return needs.keySet().stream()
-        .filter(group -> needs.get(group).timeout().hasExpired(nowNanos))
+        .filter(holder -> needs.get(holder).timeout().hasExpired(nowNanos))
         .toList();
   }
 

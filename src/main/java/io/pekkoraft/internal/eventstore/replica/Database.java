@@ -3,10 +3,12 @@ package io.pekkoraft.internal.eventstore.replica;
 import static io.pekkoraft.internal.eventstore.replica.StoredReplica.CATALOG;
 
 import io.pekkoraft.admin.GroupId;
+import io.pekkoraft.internal.common.util.Bytes;
 import io.pekkoraft.internal.eventstore.rocksdb.StorageEngine;
 import io.pekkoraft.internal.raft.persistence.DiskState;
 import io.pekkoraft.internal.raft.rules.snapshot.CopyCursor;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -232,11 +234,13 @@ final class Database {
       var stored = stored(name);
       if (batch.source().isNext(batch.fence(), stored)) {
         var range = stored.lastBatch() == 0 ? newRange() : stored.range();
-        add(batch.mutations(), range, changes);
+        var isCopied = addBatch(batch, range, changes);
         catalog.put(
             name, new StoredReplica(range, batch.source().group(), batch.fence(), stored.isCopy()));
         changed.add(name);
-        backlog.add(batch, changes);
+        if (!isCopied) {
+          backlog.add(batch, changes);
+        }
         copyBacklog.add(batch, changes);
         for (var view : pinned) {
           view.record(batch);
@@ -246,11 +250,46 @@ final class Database {
     changed.forEach(name -> changes.put(CATALOG, StoredReplica.key(name), stored(name).encode()));
   }
 
-  private void add(Mutations mutations, int range, StorageEngine.Changes changes) {
+  /** Returns whether a regrouping has copied the batch from a group that the archive follows. */
+  private boolean addBatch(BatchQueue.Queued batch, int range, StorageEngine.Changes changes) {
+    var isCopied = new boolean[1];
+    add(
+        batch.mutations(),
+        range,
+        changes,
+        (key, value) -> {
+          isCopied[0] |= Arrays.equals(key, RegroupingKeys.COPIED);
+          if (Arrays.equals(key, RegroupingKeys.KEEP)) {
+            copyBacklog.keepForRegrouping(
+                batch.source().group().value(),
+                value.map(it -> RegroupingKeys.Keep.decode(it).afterBatch()),
+                changes);
+          }
+        });
+    return isCopied[0];
+  }
+
+  /**
+   * @param regrouping gets the changes to the {@link RegroupingKeys}; no value for a deletion
+   */
+  private void add(
+      Mutations mutations,
+      int range,
+      StorageEngine.Changes changes,
+      BiConsumer<byte[], Optional<byte[]>> regrouping) {
     mutations.forEach(
-        (key, value) -> changes.put(range, key, value),
+        (key, value) -> {
+          changes.put(range, key, value);
+          if (RegroupingKeys.contains(key)) {
+            regrouping.accept(key, Optional.of(value));
+          }
+        },
         key -> {
           changes.delete(range, key);
+          if (RegroupingKeys.contains(key)) {
+            regrouping.accept(key, Optional.empty());
+            return; // It has nothing to erase.
+          }
           reclaimer.deletingIn(range);
           marks.mark(range, mutations, changes);
         });
@@ -318,7 +357,7 @@ final class Database {
             copy -> {
               write(
                   changes -> {
-                    add(step.changes(), copy.range, changes);
+                    add(step.changes(), copy.range, changes, (key, value) -> {});
                     changes.put(copy.range, DISPOSABLE, copy.moveTo(step.to()));
                   });
               reclaimer.written();
@@ -370,6 +409,11 @@ final class Database {
     return call(store -> store.estimateSize(range));
   }
 
+  int percentBefore(int range, Bytes key) {
+    long before = call(store -> store.estimateSize(range, key.toArray()));
+    return (int) Math.min(100, 100 * before / Math.max(1, size(range)));
+  }
+
   private synchronized boolean complete(
       Replica replica, CopyPart.Position end, StoredReplica source) {
     if (partialCopies.findAt(replica.name(), end).isEmpty()) {
@@ -397,23 +441,26 @@ final class Database {
 
   /** Returns whether the store has begun to keep the group's batches. */
   private synchronized boolean setNeed(long group, long after) {
-    boolean wasKeeping = call(store -> copyBacklog.isKeeping(group));
+    var holder = new CopyBacklog.Holder(group, /* isRegrouping= */ false);
+    boolean wasKeeping = call(store -> copyBacklog.isKeeping(holder));
     if (after == CopyCursor.KEEP_NONE) {
       if (wasKeeping) {
-        write(changes -> copyBacklog.end(group, changes));
+        write(changes -> copyBacklog.end(holder, changes));
       }
       return false;
     }
     if (!wasKeeping) {
-      write(changes -> copyBacklog.begin(group, changes));
+      write(changes -> copyBacklog.begin(holder, changes));
     }
-    copyBacklog.keep(group, after);
+    copyBacklog.keep(holder, after);
     return !wasKeeping;
   }
 
   private synchronized void endIdleCopies(long nowNanos) {
     partialCopies.expired(nowNanos).forEach(this::dropPartialCopy);
-    copyBacklog.expired(nowNanos).forEach(group -> setNeed(group, CopyCursor.KEEP_NONE));
+    copyBacklog
+        .expired(nowNanos)
+        .forEach(holder -> write(changes -> copyBacklog.end(holder, changes)));
   }
 
   /**
@@ -463,7 +510,15 @@ final class Database {
     writeQueued();
     dropPartialCopy(name);
     var key = StoredReplica.key(name);
-    run(store -> discard(store, stored(name).range(), it -> it.delete(CATALOG, key)));
+    run(
+        store ->
+            discard(
+                store,
+                stored(name).range(),
+                it -> {
+                  it.delete(CATALOG, key);
+                  copyBacklog.endAll(stored(name).group().value(), it);
+                }));
     catalog.remove(name);
   }
 

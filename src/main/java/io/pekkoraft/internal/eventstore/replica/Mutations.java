@@ -5,6 +5,7 @@ import com.fasterxml.jackson.annotation.JsonValue;
 import io.pekkoraft.internal.common.util.Bytes;
 import io.pekkoraft.internal.common.util.ClockReading;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -125,6 +126,23 @@ public record Mutations(Bytes bytes) {
     return stamps.isEmpty()
         ? NONE
         : new Mutations(new Bytes(bytes.array(), bytes.offset(), stamps.lastKey()));
+  }
+
+  /** Consecutive pieces, at least one. None exceeds {@code maxBytes}, unless one mutation does. */
+  public List<Mutations> dividedAt(int maxBytes) {
+    var pieces = new ArrayList<Mutations>();
+    var start = 0;
+    for (var buffer = bytes.buffer(); buffer.hasRemaining(); ) {
+      var at = buffer.position();
+      var end = at + OVERHEAD + buffer.getInt() + bodyBytes(buffer.getInt());
+      if (end - start > maxBytes && at > start) {
+        pieces.add(new Mutations(new Bytes(bytes.array(), bytes.offset() + start, at - start)));
+        start = at;
+      }
+      buffer.position(end);
+    }
+    pieces.add(new Mutations(new Bytes(bytes.array(), bytes.offset() + start, size() - start)));
+    return pieces;
   }
 
   private SortedMap<Integer, Stamp> stampsByEnd() {

@@ -205,8 +205,17 @@ public final class RocksEngine implements StorageEngine {
 
   @Override
   public long estimateSize(int range) {
+    return sizeUpTo(range, key(range + 1, FIRST));
+  }
+
+  @Override
+  public long estimateSize(int range, byte[] end) {
+    return sizeUpTo(range, key(range, end));
+  }
+
+  private long sizeUpTo(int range, byte[] end) {
     try (var from = new Slice(key(range, FIRST));
-        var to = new Slice(key(range + 1, FIRST))) {
+        var to = new Slice(end)) {
       return call(
           () ->
               db.getApproximateSizes(

@@ -50,6 +50,11 @@ public interface StorageEngine extends AutoCloseable {
   /** About how many bytes of the disk a range takes. Reads none of its data. */
   long estimateSize(int range);
 
+  /** Like {@link #estimateSize(int)}, for the keys before {@code end}; 0 if that is not known. */
+  default long estimateSize(int range, byte[] end) {
+    return 0;
+  }
+
   /** Deletes all keys of a range. */
   void drop(int range);
 

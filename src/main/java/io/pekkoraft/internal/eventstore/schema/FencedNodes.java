@@ -20,6 +20,8 @@ public final class FencedNodes {
   /** The oldest are forgotten. So many uids take at most 10 KiB, which fits into any batch. */
   public static final int MAX_KEPT = 1000;
 
+  static final FencedNodes NONE = new FencedNodes(List.of());
+
   /** The oldest first. */
   private final Set<Long> uids;
 

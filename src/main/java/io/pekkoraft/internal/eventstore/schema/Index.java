@@ -18,6 +18,8 @@ enum Index {
   /** Persistence ids, at the offset of their first event. The name is empty. */
   IDS('I');
 
+  private static final Index[] ALL = values();
+
   private final char kind;
 
   Index(char kind) {
@@ -26,6 +28,15 @@ enum Index {
 
   char kind() {
     return kind;
+  }
+
+  static boolean hasKind(byte kind) {
+    for (var index : ALL) {
+      if (index.kind == kind) {
+        return true;
+      }
+    }
+    return false;
   }
 
   /**

@@ -6,6 +6,7 @@ import io.pekkoraft.RaftException.CommandRefused;
 import io.pekkoraft.internal.common.util.Slices;
 import io.pekkoraft.internal.eventstore.Offsets;
 import io.pekkoraft.internal.eventstore.RecordOutput;
+import io.pekkoraft.internal.eventstore.replica.RegroupingKeys;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.List;
@@ -29,6 +30,7 @@ import java.util.stream.IntStream;
  * t offset                a closed one
  * c                       the ceiling: no writer has promised a watermark above it and n
  * f                       the {@link FencedNodes}
+ * m ...                   the state of a regrouping: see {@link RegroupingKeys}
  * n                       the last offset that the group has assigned
  * u slice id              the id has an unfinished change: see {@link Staging}
  * v                       the newest format version in which keys and values were written

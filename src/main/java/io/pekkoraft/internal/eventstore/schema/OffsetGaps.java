@@ -1,5 +1,6 @@
 package io.pekkoraft.internal.eventstore.schema;
 
+import io.pekkoraft.internal.common.util.GroupLayout;
 import io.pekkoraft.internal.common.util.Slices;
 import io.pekkoraft.internal.eventstore.Offsets;
 import io.pekkoraft.internal.eventstore.RecordInput;
@@ -48,10 +49,10 @@ public final class OffsetGaps {
               .toArray());
     }
 
-    /** The part for the slices of one of so many groups. */
-    Optional<Gap> within(int group, int groups) {
-      var first = Math.max(firstSlice, Slices.firstSliceOf(group, groups));
-      var last = Math.min(lastSlice, Slices.firstSliceOf(group + 1, groups) - 1);
+    /** The part for the slices of the group with a number. */
+    Optional<Gap> within(GroupLayout layout, int group) {
+      var first = Math.max(firstSlice, layout.firstSliceOf(group));
+      var last = Math.min(lastSlice, layout.lastSliceOf(group));
       return first > last ? Optional.empty() : Optional.of(new Gap(after, to, first, last));
     }
   }

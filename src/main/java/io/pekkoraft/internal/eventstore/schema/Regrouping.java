@@ -1,112 +1,131 @@
 package io.pekkoraft.internal.eventstore.schema;
 
+import io.pekkoraft.internal.common.util.GroupLayout;
 import io.pekkoraft.internal.common.util.Slices;
+import io.pekkoraft.internal.eventstore.Offsets;
 import io.pekkoraft.internal.eventstore.RecordInput;
 import io.pekkoraft.internal.eventstore.replica.Mutations;
-import io.pekkoraft.internal.eventstore.schema.OffsetGaps.Gap;
-import java.util.ArrayList;
-import java.util.Arrays;
-import java.util.List;
+import io.pekkoraft.internal.eventstore.replica.RegroupingKeys;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.BiConsumer;
-import java.util.stream.IntStream;
-import java.util.stream.Stream;
+import java.util.function.Consumer;
+import java.util.function.UnaryOperator;
 
 /**
- * Distributes the keys of all groups over another number of groups. Each key goes to the group of
- * its slice. Offsets and their gaps stay as they are, so readers continue, or are refused, as
- * before.
+ * Divides the changes of an old group among the groups of another layout. Each key goes to the
+ * group of its slice, and offsets stay as they are. {@link Opening} merges the keys without a
+ * slice.
  */
 public final class Regrouping {
-  private final int oldGroups;
-  private final int groups;
-  private final BiConsumer<Integer, Mutations> target;
-  private final Map<Integer, Mutations.Builder> pending = new TreeMap<>();
 
-  private final List<List<Gap>> oldGaps;
-  private final long[] oldLastOffsets;
+  private static final int UNKNOWN = -1;
 
-  private long ceiling;
-  private int formatVersion;
+  private final GroupLayout to;
+  private final UnaryOperator<byte[]> groupKey;
+  private final Map<Integer, Mutations.Builder> parts = new TreeMap<>();
 
   /**
-   * @param target gets the number of a new group, and the next changes of that group
+   * @param groupKey returns the key under which a key without a slice is kept; an empty one drops
+   *     it
    */
-  public Regrouping(int oldGroups, int groups, BiConsumer<Integer, Mutations> target) {
-    this.oldGroups = oldGroups;
-    this.oldGaps = Stream.<List<Gap>>generate(ArrayList::new).limit(oldGroups).toList();
-    this.oldLastOffsets = new long[oldGroups];
-    this.groups = groups;
-    this.target = target;
+  private Regrouping(GroupLayout from, int source, GroupLayout to, UnaryOperator<byte[]> groupKey) {
+    this.to = to;
+    this.groupKey = groupKey;
+    to.overlapping(from, source).forEach(target -> parts.put(target, Mutations.builder()));
   }
 
-  /** Takes the next keys of an old group, in ascending order. */
-  public void add(int oldGroup, Mutations puts) {
-    puts.forEach((key, value) -> move(oldGroup, key, value), key -> {});
-    pending.forEach((group, changes) -> target.accept(group, changes.build()));
-    pending.clear();
+  /**
+   * For a running cluster: sets the keys without a slice aside.
+   *
+   * @return by the numbers of all groups that share a slice with {@code source}
+   */
+  public static Map<Integer, Mutations> divide(
+      Mutations changes, GroupLayout from, int source, GroupLayout to) {
+    return new Regrouping(from, source, to, key -> RegroupingKeys.setAside(source, key))
+        .divide(changes);
   }
 
-  public void finish() {
-    var lastOffset = Arrays.stream(oldLastOffsets).max().orElseThrow();
-    var gaps =
-        IntStream.range(0, oldGroups).boxed().flatMap(old -> gapsOf(old, lastOffset)).toList();
-    for (var group = 0; group < groups; group++) {
-      var changes = Mutations.builder().addAll(WriterHandover.raiseCeiling(ceiling));
-      WriterHandover.putLastOffset(changes, lastOffset);
-      for (var gap : gaps) {
-        gap.within(group, groups).ifPresent(part -> part.putIn(changes));
-      }
-      if (formatVersion > 0) {
-        changes.addAll(WriterHandover.beginFormat(formatVersion));
-      }
-      target.accept(group, changes.build());
-    }
+  /**
+   * Like {@link #divide}, but drops the keys without a slice, which the new groups' opening has.
+   */
+  public static Map<Integer, Mutations> divideData(
+      Mutations changes, GroupLayout from, int source, GroupLayout to) {
+    return new Regrouping(from, source, to, key -> new byte[0]).divide(changes);
   }
 
-  /** The new groups all end at {@code lastOffset}, which adds a gap after the old group's end. */
-  private Stream<Gap> gapsOf(int oldGroup, long lastOffset) {
-    var end = oldLastOffsets[oldGroup];
-    return Stream.concat(
-            oldGaps.get(oldGroup).stream().filter(gap -> gap.after() < end),
-            Stream.of(new Gap(end, lastOffset)).filter(gap -> end < lastOffset))
-        .flatMap(gap -> gap.within(oldGroup, oldGroups).stream());
-  }
-
-  private void move(int oldGroup, byte[] key, byte[] value) {
-    switch (key[0]) {
-      case 'h', 'e', 'd', 's', 'p', 'g', 'u', 'r' -> put(key, value);
-
-      case 'n' -> oldLastOffsets[oldGroup] = new RecordInput(value).number();
-      case 't' -> copyToAll(TimeMark.decode(value), oldLastOffsets[oldGroup]);
-      case 'c' -> ceiling = Math.max(ceiling, new RecordInput(value).number());
-      case 'v' -> formatVersion = Math.max(formatVersion, WriterHandover.supportedVersion(value));
-      case 'l' -> oldGaps.get(oldGroup).add(Gap.decode(value));
-      case 'f' -> {} // The new groups belong to a new cluster, which has other nodes.
-      default -> moveIndexEntry(key, value);
-    }
-  }
-
-  private void copyToAll(TimeMark mark, long lastOfOldGroup) {
-    for (var group = 0; group < groups; group++) {
-      mark.putClosed(lastOfOldGroup, changesOf(Slices.firstSliceOf(group, groups)));
-    }
-  }
-
-  private void moveIndexEntry(byte[] key, byte[] value) {
-    if (Arrays.stream(Index.values()).noneMatch(index -> index.kind() == key[0])) {
-      throw new IllegalArgumentException("A key has the unknown kind " + key[0] + ".");
-    }
-    changesOf(Slices.sliceOf(new RecordInput(value).text())).put(key, value);
+  private Map<Integer, Mutations> divide(Mutations changes) {
+    changes.forEach(this::put, this::delete);
+    // The erasure of a new group counts from this time, which is not after any of the deletions.
+    var stamp = changes.stamps().stream().findFirst();
+    var divided = new TreeMap<Integer, Mutations>();
+    parts.forEach(
+        (target, part) -> {
+          stamp.filter(it -> part.size() > 0).ifPresent(part::stamp);
+          divided.put(target, part.build());
+        });
+    return divided;
   }
 
   private void put(byte[] key, byte[] value) {
-    changesOf(Keys.sliceOf(key)).put(key, value);
+    if (isOfGroup(key)) {
+      toAll(key, (part, kept) -> part.put(kept, value));
+    } else if (isIndexEntry(key)) {
+      toSlice(Slices.sliceOf(new RecordInput(value).text()), part -> part.put(key, value));
+    } else if (!RegroupingKeys.contains(key)) {
+      toSlice(Keys.sliceOf(key), part -> part.put(key, value));
+    }
   }
 
-  private Mutations.Builder changesOf(int slice) {
-    return pending.computeIfAbsent(
-        Slices.groupOfSlice(slice, groups), group -> Mutations.builder());
+  private void delete(byte[] key) {
+    if (isOfGroup(key)) {
+      toAll(key, Mutations.Builder::delete);
+    } else if (isIndexEntry(key)) {
+      // Only the value names the id. An imported offset has no slice, but is unique in its index.
+      var offset = Keys.numberOf(key);
+      toSlice(Offsets.isImported(offset) ? UNKNOWN : Offsets.sliceOf(offset), it -> it.delete(key));
+    } else if (!RegroupingKeys.contains(key)) {
+      toSlice(Keys.sliceOf(key), part -> part.delete(key));
+    }
+  }
+
+  private void toAll(byte[] key, BiConsumer<Mutations.Builder, byte[]> change) {
+    var kept = groupKey.apply(key);
+    if (kept.length > 0) {
+      parts.values().forEach(part -> change.accept(part, kept));
+    }
+  }
+
+  private void toSlice(int slice, Consumer<Mutations.Builder> change) {
+    if (slice == UNKNOWN) {
+      parts.values().forEach(change);
+      return;
+    }
+    var part = parts.get(to.numberOfSlice(slice));
+    if (part == null) {
+      throw new IllegalArgumentException(
+          "A group has a key of slice " + slice + ", which belongs to another group.");
+    }
+    change.accept(part);
+  }
+
+  private static boolean isOfGroup(byte[] key) {
+    return switch (key[0]) {
+      case 'c', 'f', 'l', 'n', 't', 'v' -> true;
+      default -> false;
+    };
+  }
+
+  /** Refuses an unknown kind, whose keys a regrouping would put into a wrong group. */
+  private static boolean isIndexEntry(byte[] key) {
+    return switch (key[0]) {
+      case 'h', 'e', 'd', 's', 'p', 'g', 'u', 'r', 'm' -> false;
+      default -> {
+        if (!Index.hasKind(key[0])) {
+          throw new IllegalArgumentException("A key has the unknown kind " + key[0] + ".");
+        }
+        yield true;
+      }
+    };
   }
 }

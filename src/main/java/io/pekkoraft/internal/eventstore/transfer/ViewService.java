@@ -11,13 +11,12 @@ import io.pekkoraft.internal.eventstore.replica.PinnedView;
 import io.pekkoraft.internal.eventstore.replica.PinnedView.Page;
 import io.pekkoraft.internal.eventstore.scrub.ExportCheck;
 import io.pekkoraft.internal.eventstore.scrub.Scrub;
-import io.pekkoraft.internal.eventstore.writer.EventWriter;
+import io.pekkoraft.internal.eventstore.writer.EventWriters;
 import io.pekkoraft.internal.placement.Placement;
 import io.pekkoraft.internal.transport.node.RaftNode;
 import io.pekkoraft.internal.transport.node.TypedService;
 import io.pekkoraft.internal.transport.node.TypedService.Empty;
 import java.time.Duration;
-import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -38,7 +37,7 @@ public final class ViewService {
   private static final Duration TIMEOUT = Duration.ofSeconds(20);
 
   private final ActorSystem<?> system;
-  private final List<EventWriter> writers;
+  private final EventWriters writers;
   private final Optional<Scrub> scrub;
   private final Executor blocking;
   private final HeldViews<Export> exports;
@@ -65,14 +64,10 @@ public final class ViewService {
 
   /**
    * @param node empty without a cluster
-   * @param writers those of this node, by the numbers of their groups
    * @param scrub empty on a node without a data directory
    */
   public ViewService(
-      ActorSystem<?> system,
-      Optional<RaftNode> node,
-      List<EventWriter> writers,
-      Optional<Scrub> scrub) {
+      ActorSystem<?> system, Optional<RaftNode> node, EventWriters writers, Optional<Scrub> scrub) {
     this.system = system;
     this.writers = writers;
     this.scrub = scrub;
@@ -159,7 +154,7 @@ public final class ViewService {
 
   private CompletionStage<Opened> onOpen(Open request) {
     var drained = new CompletableFuture<Void>();
-    var resume = writers.get(request.group()).pause(MAX_PAUSE, () -> drained.complete(null));
+    var resume = writers.of(request.group()).pause(MAX_PAUSE, () -> drained.complete(null));
     return drained
         .orTimeout(MAX_PAUSE.toMillis(), TimeUnit.MILLISECONDS)
         .thenApplyAsync(done -> pin(request, resume), blocking)

@@ -36,6 +36,10 @@ public final class EventWriter implements EventGroup {
     actor.tell(new WriterMessage.LeadershipGained(leader));
   }
 
+  void groupingChanged() {
+    actor.tell(new WriterMessage.GroupingChanged());
+  }
+
   void leadershipLost() {
     leading = null;
     actor.tell(new WriterMessage.LeadershipLost());

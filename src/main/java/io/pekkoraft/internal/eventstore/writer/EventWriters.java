@@ -6,13 +6,18 @@ import io.pekkoraft.admin.RaftStatus;
 import io.pekkoraft.internal.common.pekko.Mailboxes;
 import io.pekkoraft.internal.common.settings.PeerSettings;
 import io.pekkoraft.internal.common.util.ClusterClock;
+import io.pekkoraft.internal.common.util.GroupLayout;
 import io.pekkoraft.internal.common.util.LogicalClock;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
 import io.pekkoraft.internal.eventstore.replica.ReplicaStateMachine;
+import io.pekkoraft.internal.placement.GroupingSource;
 import io.pekkoraft.internal.placement.plan.Eviction;
+import io.pekkoraft.internal.placement.plan.PlacementTable;
 import io.pekkoraft.internal.raft.persistence.MemoryBudget;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.function.IntSupplier;
 import java.util.function.Supplier;
 import org.apache.pekko.actor.typed.ActorSystem;
@@ -20,21 +25,34 @@ import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.javadsl.Adapter;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 
-/** Starts the writers of a node, and connects each to the local peer that leads its group. */
+/**
+ * The writers of a node, each connected to the local peer that leads its group. A writer starts at
+ * its first use. Thread-safe.
+ */
 public final class EventWriters {
-  private EventWriters() {}
+
+  private final ActorSystem<?> system;
+  private final WriterSetup setup;
+
+  /** Replaced as a whole, so that a request takes no lock. */
+  private volatile Map<Integer, EventWriter> writers = Map.of();
+
+  private EventWriters(ActorSystem<?> system, WriterSetup setup) {
+    this.system = system;
+    this.setup = setup;
+  }
 
   /**
    * Call it once for an actor system, before the peers start: a peer reports its election only
    * once.
    *
-   * @param groups the names of the groups, which run a {@link ReplicaStateMachine}
+   * @param groupPrefix the name of a group is this prefix followed by its number
    * @param cores of this machine; a simulation passes a constant
-   * @return the writers, in the order of {@code groups}
    */
-  public static List<EventWriter> start(
+  public static EventWriters start(
       ActorSystem<?> system,
-      List<String> groups,
+      GroupingSource groups,
+      String groupPrefix,
       PeerSettings raft,
       ClusterClock time,
       int cores,
@@ -45,44 +63,58 @@ public final class EventWriters {
     var budget =
         new QueueBudget(
             memory.bytesFor(MemoryBudget.Share.REQUESTS),
-            memory.bytesFor(MemoryBudget.Share.LARGE_WRITES),
-            groups.size());
-    var setup =
-        new WriterSetup(
-            new HybridClock(LogicalClock.get(system), time),
-            groups.size(),
-            cores,
-            budget,
-            memory.bytesFor(MemoryBudget.Share.HEADS),
-            ReplicaStateMachine.maxBatchBytes(raft),
-            timeout,
-            activeFormat,
-            evictions);
-    var writers = new LinkedHashMap<String, EventWriter>();
-    for (var group : groups) {
-      var name = Mailboxes.nameInGroup("raft-writer", group);
-      writers.put(
-          group,
-          new EventWriter(
-              system.systemActorOf(WriterActor.create(setup), name, RaftDispatchers.PEERS)));
-    }
+            memory.bytesFor(MemoryBudget.Share.LARGE_WRITES));
+    var started =
+        new EventWriters(
+            system,
+            new WriterSetup(
+                new HybridClock(LogicalClock.get(system), time),
+                groups::grouping,
+                cores,
+                budget,
+                memory.bytesFor(MemoryBudget.Share.HEADS),
+                ReplicaStateMachine.maxBatchBytes(raft),
+                timeout,
+                activeFormat,
+                evictions));
     var leaders = new LinkedHashMap<String, PeerId>(); // A test may run several peers of a group.
     Behavior<RoleChanged> listener =
         Behaviors.receiveMessage(
             change -> {
-              var writer = writers.get(change.group());
-              if (writer != null && change.role() == RaftStatus.Role.LEADER) {
+              var number = GroupLayout.numberIn(change.group(), groupPrefix);
+              if (number.isPresent() && change.role() == RaftStatus.Role.LEADER) {
                 leaders.put(change.group(), change.peer());
-                writer.leadershipGained(
-                    new PeerReplica(system, change.group(), change.peer(), timeout));
+                started
+                    .of(number.get())
+                    .leadershipGained(
+                        new PeerReplica(system, change.group(), change.peer(), timeout));
               } else if (leaders.remove(change.group(), change.peer())) {
-                writer.leadershipLost();
+                started.of(number.orElseThrow()).leadershipLost();
               }
               return Behaviors.same();
             });
     var actor = system.systemActorOf(listener, "raft-writers", RaftDispatchers.PEERS);
     // Unlike the typed event stream, the classic one has subscribed when the call returns.
     system.classicSystem().eventStream().subscribe(Adapter.toClassic(actor), RoleChanged.class);
-    return List.copyOf(writers.values());
+    groups.onGrouping(grouping -> started.writers.values().forEach(EventWriter::groupingChanged));
+    return started;
+  }
+
+  /** The writer of the group with a number. That of a deleted group stays, and refuses requests. */
+  public EventWriter of(int number) {
+    var writer = writers.get(number);
+    return writer != null ? writer : spawn(number);
+  }
+
+  private synchronized EventWriter spawn(int number) {
+    if (!writers.containsKey(number)) {
+      var name = Mailboxes.nameInGroup("raft-writer", PlacementTable.groupName(number));
+      var actor =
+          system.systemActorOf(WriterActor.create(number, setup), name, RaftDispatchers.PEERS);
+      var next = new TreeMap<>(writers);
+      next.put(number, new EventWriter(actor));
+      writers = next;
+    }
+    return writers.get(number);
   }
 }

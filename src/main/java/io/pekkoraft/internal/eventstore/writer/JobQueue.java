@@ -44,8 +44,8 @@ final class JobQueue {
 
   private boolean isSweeping;
 
-  JobQueue(QueueBudget budget) {
-    this.accounts = Workload.each(budget::open);
+  JobQueue(QueueBudget budget, int groups) {
+    this.accounts = Workload.each(workload -> budget.open(workload, groups));
   }
 
   void offer(WriterRequest job) {

@@ -4,6 +4,8 @@ import io.pekkoraft.Command;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.RaftException.NotLeader;
 import io.pekkoraft.internal.common.util.Ask;
+import io.pekkoraft.internal.eventstore.EventRequest.Export;
+import io.pekkoraft.internal.eventstore.Exported;
 import io.pekkoraft.internal.eventstore.Workload;
 import io.pekkoraft.internal.eventstore.replica.Fence;
 import io.pekkoraft.internal.eventstore.replica.NodeStore;
@@ -96,5 +98,10 @@ final class PeerReplica implements LocalReplica {
   @Override
   public void markDamaged(String problem) {
     store.markDamaged(problem);
+  }
+
+  @Override
+  public void export(Export request, BiConsumer<@Nullable Exported, @Nullable Throwable> callback) {
+    store.export(request).whenComplete(callback);
   }
 }

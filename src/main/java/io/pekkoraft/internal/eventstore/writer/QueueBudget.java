@@ -10,28 +10,38 @@ import io.pekkoraft.internal.eventstore.Workload;
  */
 public final class QueueBudget {
   private static final long MIN_BYTES = 4 << 20;
+  private static final int LARGE_WORKLOADS = 2;
 
   private final Pool small;
   private final Pool large;
 
-  public QueueBudget(long smallBytes, long largeBytes, int groups) {
-    this.small = new Pool(smallBytes, groups * (Workload.values().length - 1));
-    this.large = new Pool(largeBytes, groups);
+  public QueueBudget(long smallBytes, long largeBytes) {
+    this.small = new Pool(smallBytes);
+    this.large = new Pool(largeBytes);
   }
 
-  Account open(Workload workload) {
-    return new Account(workload == Workload.LARGE_WRITE ? large : small);
+  /**
+   * @param groups how many divide the budget. During a regrouping, both layouts have it
+   */
+  Account open(Workload workload, int groups) {
+    return isLarge(workload)
+        ? new Account(large, groups * LARGE_WORKLOADS)
+        : new Account(small, groups * (Workload.values().length - LARGE_WORKLOADS));
+  }
+
+  private static boolean isLarge(Workload workload) {
+    return workload == Workload.LARGE_WRITE || workload == Workload.COPY;
   }
 
   private static final class Pool {
-    final long ownBytes;
+    final long dividedBytes;
 
     /** Negative if the last admitted requests were larger than the room that was left. */
     volatile long spareBytes;
 
-    Pool(long bytes, int queues) {
+    Pool(long bytes) {
       this.spareBytes = Math.max(MIN_BYTES, bytes) / 2;
-      this.ownBytes = spareBytes / queues;
+      this.dividedBytes = spareBytes;
     }
 
     synchronized void lend(long bytes) {
@@ -42,10 +52,12 @@ public final class QueueBudget {
   /** The bytes of one queue. For one thread at a time. */
   static final class Account {
     private final Pool pool;
+    private final long ownBytes;
     private long bytes;
 
-    private Account(Pool pool) {
+    private Account(Pool pool, int queues) {
       this.pool = pool;
+      this.ownBytes = pool.dividedBytes / queues;
     }
 
     long bytes() {
@@ -53,12 +65,12 @@ public final class QueueBudget {
     }
 
     boolean hasRoom() {
-      return bytes < pool.ownBytes || pool.spareBytes > 0;
+      return bytes < ownBytes || pool.spareBytes > 0;
     }
 
     /** Negative when a request ends. */
     void add(long delta) {
-      var borrowed = Math.max(bytes + delta, pool.ownBytes) - Math.max(bytes, pool.ownBytes);
+      var borrowed = Math.max(bytes + delta, ownBytes) - Math.max(bytes, ownBytes);
       bytes += delta;
       if (borrowed != 0) {
         pool.lend(borrowed);

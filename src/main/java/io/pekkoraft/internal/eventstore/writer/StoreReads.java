@@ -24,17 +24,14 @@ final class StoreReads {
   private final Map<Workload, Stage<WriterRequest>> stages;
 
   StoreReads(
-      WriterSetup setup, LocalReplica replica, WriterMailbox mailbox, WriterSession session) {
+      int cores, int groups, LocalReplica replica, WriterMailbox mailbox, WriterSession session) {
     this.replica = replica;
     this.mailbox = mailbox;
     this.session = session;
     this.stages =
         Workload.each(
             workload ->
-                new Stage<>(
-                    Math.max(
-                        Stage.MIN_IN_FLIGHT,
-                        workload.readerThreads(setup.cores()) / setup.groups())));
+                new Stage<>(Math.max(Stage.MIN_IN_FLIGHT, workload.readerThreads(cores) / groups)));
   }
 
   void add(WriterRequest job) {

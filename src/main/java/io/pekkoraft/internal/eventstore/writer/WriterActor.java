@@ -16,9 +16,11 @@ import io.pekkoraft.internal.eventstore.writer.WriterMessage.Claimed;
 import io.pekkoraft.internal.eventstore.writer.WriterMessage.Confirmed;
 import io.pekkoraft.internal.eventstore.writer.WriterMessage.Flush;
 import io.pekkoraft.internal.eventstore.writer.WriterMessage.GiveUp;
+import io.pekkoraft.internal.eventstore.writer.WriterMessage.GroupingChanged;
 import io.pekkoraft.internal.eventstore.writer.WriterMessage.HandoverRead;
 import io.pekkoraft.internal.eventstore.writer.WriterMessage.LeadershipGained;
 import io.pekkoraft.internal.eventstore.writer.WriterMessage.LeadershipLost;
+import io.pekkoraft.internal.eventstore.writer.WriterMessage.PartRead;
 import io.pekkoraft.internal.eventstore.writer.WriterMessage.Pause;
 import io.pekkoraft.internal.eventstore.writer.WriterMessage.Poll;
 import io.pekkoraft.internal.eventstore.writer.WriterMessage.PollFailed;
@@ -63,6 +65,7 @@ final class WriterActor {
 
   private static final Duration POLL_INTERVAL = Duration.ofMillis(50);
 
+  private final int number;
   private final WriterSetup setup;
   private final WriterMailbox mailbox;
   private final JobQueue jobs;
@@ -82,19 +85,23 @@ final class WriterActor {
 
   private boolean isFlushQueued;
 
-  private WriterActor(WriterSetup setup, WriterMailbox mailbox) {
+  private WriterActor(int number, WriterSetup setup, WriterMailbox mailbox) {
+    this.number = number;
     this.setup = setup;
     this.mailbox = mailbox;
-    this.jobs = new JobQueue(setup.budget());
+    this.jobs = new JobQueue(setup.budget(), setup.shares(number));
   }
 
-  static Behavior<WriterMessage> create(WriterSetup setup) {
+  /**
+   * @param number of the group
+   */
+  static Behavior<WriterMessage> create(int number, WriterSetup setup) {
     Behavior<WriterMessage> started =
         Behaviors.setup(
             context ->
                 Behaviors.withTimers(
                     timers ->
-                        new WriterActor(setup, new WriterMailbox(context.getSelf(), timers))
+                        new WriterActor(number, setup, new WriterMailbox(context.getSelf(), timers))
                             .idle()));
     // A restart would forget the requests, which would then wait for their timeouts.
     return ResumeOnFailure.around(WriterMessage.class, started);
@@ -151,6 +158,8 @@ final class WriterActor {
         .onMessage(StoreRead.class, thenFlush(reply -> reply.session().onStoreRead(reply)))
         .onMessage(Confirmed.class, thenFlush(reply -> reply.session().onConfirmed(reply)))
         .onMessage(ReadFailed.class, thenFlush(reply -> reply.session().end(reply.cause())))
+        .onMessage(PartRead.class, thenFlush(read -> read.session().onPartRead(read)))
+        .onMessage(GroupingChanged.class, thenFlush(changed -> {}))
         .onMessage(WatchesDue.class, thenFlush(due -> due.session().onWatchesDue()))
         .onMessage(Poll.class, thenFlush(poll -> poll(poll.session())))
         .onMessage(Polled.class, thenFlush(this::onPolled))
@@ -193,8 +202,20 @@ final class WriterActor {
     flushWithoutSession();
     if (replica.isEmpty()) {
       jobs.refuseReady(new NotLeader(Optional.empty()));
+    } else if (isReplaced()) {
+      jobs.refuseReady(replaced());
     }
     return jobs.hasReady() ? claim() : Behaviors.same();
+  }
+
+  /** Its requests go to the groups that have its slices now. */
+  private boolean isReplaced() {
+    var grouping = setup.grouping().get();
+    return grouping.layoutOf(number).map(grouping::hasEnded).orElse(true);
+  }
+
+  private static NotLeader replaced() {
+    return new NotLeader("A regrouping has replaced the group.", Optional.empty());
   }
 
   /** Claims without waiting for a request, since a deposed writer may wait for the claim. */
@@ -293,11 +314,14 @@ final class WriterActor {
 
   private Behavior<WriterMessage> beginSession(Fence fence, WriterHandover handover) {
     requestFlush();
-    return writing(new WriterSession(setup, fence, handover, replica(), mailbox, jobs));
+    return writing(new WriterSession(number, setup, fence, handover, replica(), mailbox, jobs));
   }
 
   private Behavior<WriterMessage> advance(WriterSession session) {
     isFlushQueued = false;
+    if (isReplaced()) {
+      session.end(replaced());
+    }
     if (session.hasEnded()) {
       return retire(session);
     }
@@ -306,7 +330,7 @@ final class WriterActor {
     }
     session.learnEvictions(setup.evictions().get());
     session.advance(/* mayWrite= */ pauses.isEmpty());
-    return Behaviors.same();
+    return session.hasEnded() ? retire(session) : Behaviors.same();
   }
 
   private Behavior<WriterMessage> end(WriterSession session, Throwable cause) {

@@ -1,11 +1,13 @@
 package io.pekkoraft.internal.eventstore.writer;
 
+import io.pekkoraft.internal.eventstore.Exported;
 import io.pekkoraft.internal.eventstore.replica.Fence;
 import io.pekkoraft.internal.eventstore.schema.RequestRules.Decided;
 import io.pekkoraft.internal.eventstore.schema.WriterHandover;
 import java.time.Duration;
 import java.util.List;
 import org.apache.pekko.actor.DeadLetterSuppression;
+import org.jspecify.annotations.Nullable;
 
 /** The protocol of a {@link WriterActor}. */
 sealed interface WriterMessage extends DeadLetterSuppression {
@@ -14,6 +16,8 @@ sealed interface WriterMessage extends DeadLetterSuppression {
   record LeadershipGained(LocalReplica leader) implements WriterMessage {}
 
   record LeadershipLost() implements WriterMessage {}
+
+  record GroupingChanged() implements WriterMessage {}
 
   /** See {@link EventWriter#pause}. Two pauses are never equal. */
   final class Pause implements WriterMessage {
@@ -75,6 +79,16 @@ sealed interface WriterMessage extends DeadLetterSuppression {
 
   /** A read of the store or of the fence has failed. */
   record ReadFailed(WriterSession session, Throwable cause) implements WriterMessage {}
+
+  /**
+   * @param part null after a failure
+   */
+  record PartRead(
+      WriterSession session,
+      WriterRequest request,
+      @Nullable Exported part,
+      @Nullable Throwable failure)
+      implements WriterMessage {}
 
   record WatchesDue(WriterSession session) implements WriterMessage {}
 

@@ -58,6 +58,8 @@ public final class WriterRequest {
         request.waits()
             ? 0
             : OVERHEAD_BYTES
-                + (request instanceof Insertion insertion ? insertion.payloadBytes() : 0);
+                + (request instanceof Insertion insertion
+                    ? insertion.payloadBytes()
+                    : request instanceof EventRequest.Import part ? part.bytes() : 0);
   }
 }

@@ -6,13 +6,18 @@ import io.pekkoraft.RaftException.NotLeader;
 import io.pekkoraft.RaftException.OutcomeUnknown;
 import io.pekkoraft.RaftException.Overloaded;
 import io.pekkoraft.internal.common.util.ClusterClock;
+import io.pekkoraft.internal.eventstore.EventRequest.CopyRequest;
+import io.pekkoraft.internal.eventstore.EventRequest.Export;
 import io.pekkoraft.internal.eventstore.EventRequest.Fetch;
 import io.pekkoraft.internal.eventstore.EventRequest.IdRequest;
+import io.pekkoraft.internal.eventstore.EventRequest.Import;
 import io.pekkoraft.internal.eventstore.EventRequest.Insertion;
+import io.pekkoraft.internal.eventstore.EventRequest.KeepBatches;
 import io.pekkoraft.internal.eventstore.EventRequest.Load;
 import io.pekkoraft.internal.eventstore.EventRequest.SaveSnapshot;
 import io.pekkoraft.internal.eventstore.EventRequest.Watch;
 import io.pekkoraft.internal.eventstore.FeedPage;
+import io.pekkoraft.internal.eventstore.GroupState;
 import io.pekkoraft.internal.eventstore.Offsets;
 import io.pekkoraft.internal.eventstore.Sender;
 import io.pekkoraft.internal.eventstore.SequenceConflict;
@@ -30,15 +35,22 @@ import io.pekkoraft.internal.eventstore.schema.WriterHandover;
 import io.pekkoraft.internal.eventstore.writer.WriterMessage.BatchAnswered;
 import io.pekkoraft.internal.eventstore.writer.WriterMessage.BatchFailed;
 import io.pekkoraft.internal.eventstore.writer.WriterMessage.Confirmed;
+import io.pekkoraft.internal.eventstore.writer.WriterMessage.PartRead;
 import io.pekkoraft.internal.eventstore.writer.WriterMessage.ReadFailed;
 import io.pekkoraft.internal.eventstore.writer.WriterMessage.StoreRead;
 import io.pekkoraft.internal.eventstore.writer.WriterMessage.WatchesDue;
 import io.pekkoraft.internal.placement.plan.Eviction;
+import io.pekkoraft.internal.placement.plan.Grouping;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.function.IntSupplier;
 import java.util.function.LongFunction;
+import java.util.function.Supplier;
+import org.apache.pekko.Done;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -76,6 +88,24 @@ final class WriterSession {
 
   /** The writes that came during a pause. They get their offsets after it. */
   private final List<WriterRequest> deferred = new ArrayList<>();
+
+  private final Supplier<Grouping> grouping;
+  private final RegroupingRules regrouping;
+
+  /** The requests that wait until the group is open, or is replaced. */
+  private final List<WriterRequest> held = new ArrayList<>();
+
+  /** The requests of a regrouping that wait for a batch, the oldest first. */
+  private final Deque<Stored> storing = new ArrayDeque<>();
+
+  /** Unless it is set, the session decides nothing, and commits only what a regrouping needs. */
+  private boolean isServing;
+
+  /** The batch that changes the group's state. It is the session's last. */
+  private OptionalLong closingBatch = OptionalLong.empty();
+
+  /** The last that the session has followed. Compared by identity, as the evictions are. */
+  private @Nullable Grouping followed;
 
   private final IntSupplier activeFormat;
 
@@ -132,10 +162,13 @@ final class WriterSession {
       MutationBuilder.FollowUp followUp,
       long lastOffset) {}
 
+  private record Stored(WriterRequest job, Object result, long batch) {}
+
   /** An answer or refusal that waits for a read of the fence. */
   record Reply(WriterRequest job, @Nullable Object result, @Nullable RuntimeException refusal) {}
 
   WriterSession(
+      int number,
       WriterSetup setup,
       Fence claimed,
       WriterHandover handover,
@@ -148,14 +181,17 @@ final class WriterSession {
     this.clock = setup.clock();
     this.jobs = jobs;
     this.pipeline = new BatchPipeline<>(claimed, setup.maxBatchBytes());
-    this.heads = new HeadCache(setup.headCacheBytes() / setup.groups());
-    this.reads = new StoreReads(setup, replica, mailbox, this);
+    this.grouping = setup.grouping();
+    this.regrouping = new RegroupingRules(number, grouping.get(), claimed, handover);
+    var groups = setup.shares(number);
+    this.heads = new HeadCache(setup.headCacheBytes() / groups);
+    this.reads = new StoreReads(setup.cores(), groups, replica, mailbox, this);
     this.snapshots = new LargeSnapshots(pipeline);
     this.watermark = new Watermark(clock, handover);
     this.watches =
         new Watches(
             () -> mailbox.schedule(Watches.MAX_HOLD, new WatchesDue(this)),
-            setup.groups(),
+            groups,
             jobs,
             watermark,
             pipeline::lastCommitted);
@@ -163,8 +199,11 @@ final class WriterSession {
     this.storedFormat = handover.formatVersion();
     this.fenced = handover.fenced();
     this.timeMark = handover.timeMark();
-    handover.cleanup().forEach(pipeline::addStep);
-    handover.unswept().forEach(jobs::sweep);
+    this.isServing = regrouping.state().kind() == GroupState.Kind.OPEN;
+    if (isServing) {
+      handover.cleanup().forEach(pipeline::addStep);
+      handover.unswept().forEach(jobs::sweep);
+    }
   }
 
   boolean hasEnded() {
@@ -181,7 +220,7 @@ final class WriterSession {
   }
 
   void learnEvictions(List<Eviction> evictions) {
-    if (evictions != knownEvictions) {
+    if (isServing && evictions != knownEvictions) {
       knownEvictions = evictions;
       ensureFenced(Sender.uidsOf(evictions));
     }
@@ -212,11 +251,22 @@ final class WriterSession {
   void advance(boolean mayWrite) {
     isPaused = !mayWrite;
     if (mayWrite) {
+      follow(grouping.get());
+    }
+    if (!isServing) {
+      advanceClosed();
+      return;
+    }
+    if (mayWrite) {
       deferred.forEach(jobs::repeat);
       deferred.clear();
     }
     while (jobs.hasReady() && ensureFenced(jobs.peekReady().sender.evicted())) {
       var job = jobs.takeReady();
+      if (job.request instanceof CopyRequest) {
+        copy(job);
+        continue;
+      }
       // A held watch never touches the fence. So it is not held by a stopped peer, which reports no
       // loss of leadership, nor for an evicted node, which has to be refused.
       if (job.request.waits()
@@ -240,6 +290,91 @@ final class WriterSession {
     reads.start(pipeline.lastCommitted());
     confirmations.start(Integer.MAX_VALUE, this::confirm);
   }
+
+  // Regrouping.
+
+  /**
+   * A seal follows the writes that have their offsets, and no other request is decided after it.
+   */
+  private void follow(Grouping latest) {
+    if (latest == followed || closingBatch.isPresent()) {
+      return;
+    }
+    followed = latest;
+    var transition = regrouping.transition(latest);
+    if (transition.isPresent()) {
+      isServing = false;
+      snapshots.drain(held::add);
+      transition.get().forEach(pipeline::addStep);
+      closingBatch = OptionalLong.of(pipeline.lastAdded());
+    } else if (isServing) {
+      regrouping.release(latest).ifPresent(this::addStep);
+    }
+  }
+
+  private void advanceClosed() {
+    if (closingBatch.isPresent() && pipeline.lastCommitted() >= closingBatch.getAsLong()) {
+      end(new NotLeader("The group is being regrouped.", Optional.empty()));
+      return;
+    }
+    while (jobs.hasReady()) {
+      var job = jobs.takeReady();
+      if (job.request instanceof CopyRequest && closingBatch.isEmpty()) {
+        copy(job);
+      } else {
+        held.add(job);
+      }
+    }
+    pipeline.send(this::propose);
+    confirmations.start(Integer.MAX_VALUE, this::confirm);
+  }
+
+  private void copy(WriterRequest job) {
+    if (job.request instanceof Export export) {
+      replica.export(
+          export,
+          mailbox.pipe(
+              part -> new PartRead(this, job, part, null),
+              cause -> new PartRead(this, job, null, cause)));
+    } else if (job.request instanceof Import part) {
+      store(job, part);
+    } else if (job.request instanceof KeepBatches keep && isServing) {
+      storing.add(
+          new Stored(
+              job,
+              Done.done(),
+              addStep(regrouping.keep(keep.afterBatch(), grouping.get().step()))));
+    } else {
+      answer(job, job.request instanceof KeepBatches ? Done.done() : regrouping.state());
+    }
+  }
+
+  private void store(WriterRequest job, Import part) {
+    try {
+      requireDiskSpace();
+      regrouping.store(part, pipeline.maxStepBytes()).forEach(pipeline::addStep);
+    } catch (CommandRefused | IllegalArgumentException reason) {
+      refuse(job, reason);
+      return;
+    }
+    var position = regrouping.positionOf(part.source());
+    if (pipeline.lastAdded() > pipeline.lastCommitted()) {
+      storing.add(new Stored(job, position, pipeline.lastAdded()));
+    } else {
+      answer(job, position);
+    }
+  }
+
+  /** A part has only committed data, so it needs no confirmation, and outlasts its session. */
+  void onPartRead(PartRead read) {
+    if (read.part() == null) {
+      jobs.end(read.request(), null, refusalFor(read.failure()));
+    } else {
+      jobs.end(read.request(), regrouping.marked(read.part()), null);
+    }
+  }
+
+  // Deciding.
 
   private Optional<Decision<?>> decideFromCache(WriterRequest job) {
     if (job.request instanceof Watch watch) {
@@ -266,6 +401,10 @@ final class WriterSession {
   }
 
   private void execute(WriterRequest job, Decision<?> decision) {
+    if (!isServing) {
+      held.add(job);
+      return;
+    }
     var outcome = outcomeOf(job, decision);
     if (outcome instanceof Answer answer) {
       answer(job, answer.result());
@@ -431,6 +570,10 @@ final class WriterSession {
   void learn(Fence fence) {
     pipeline.takeCommitted(fence).forEach(this::committed);
     watermark.batchCommitted(pipeline.lastCommitted());
+    while (!storing.isEmpty() && storing.getFirst().batch() <= pipeline.lastCommitted()) {
+      var stored = storing.remove();
+      jobs.end(stored.job(), stored.result(), null);
+    }
     if (fence.epoch() > epoch) {
       end(superseded());
       // The fence remembers where this epoch has ended, so the remaining batches will never be
@@ -471,6 +614,10 @@ final class WriterSession {
       reads.drain(job -> jobs.retry(job, endReason));
       watches.drain(job -> jobs.retry(job, endReason));
       deferred.forEach(job -> jobs.retry(job, endReason));
+      held.forEach(job -> jobs.retry(job, endReason));
+      // They may have taken effect, but their repetition changes nothing then.
+      storing.forEach(stored -> jobs.retry(stored.job(), endReason));
+      storing.clear();
     }
   }
 

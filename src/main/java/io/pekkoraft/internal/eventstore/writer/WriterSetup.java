@@ -1,6 +1,8 @@
 package io.pekkoraft.internal.eventstore.writer;
 
+import io.pekkoraft.internal.common.util.GroupLayout;
 import io.pekkoraft.internal.placement.plan.Eviction;
+import io.pekkoraft.internal.placement.plan.Grouping;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.IntSupplier;
@@ -9,7 +11,7 @@ import java.util.function.Supplier;
 /**
  * What the writers of a node share.
  *
- * @param groups the number of writers, among which the node's caches and threads are divided
+ * @param grouping returns that of this node's table; the same object until it changes
  * @param headCacheBytes the memory for the cached heads of all writers
  * @param maxBatchBytes the maximum size of the mutations of a batch, at least 63 KiB
  * @param doubtTimeout how long a writer tries to learn the outcome of a batch that has failed
@@ -18,11 +20,17 @@ import java.util.function.Supplier;
  */
 record WriterSetup(
     HybridClock clock,
-    int groups,
+    Supplier<Grouping> grouping,
     int cores,
     QueueBudget budget,
     long headCacheBytes,
     int maxBatchBytes,
     Duration doubtTimeout,
     IntSupplier activeFormat,
-    Supplier<List<Eviction>> evictions) {}
+    Supplier<List<Eviction>> evictions) {
+
+  /** Among how many groups the node's caches and threads are divided, for the one with a number. */
+  int shares(int number) {
+    return grouping.get().layoutOf(number).map(GroupLayout::count).orElse(1);
+  }
+}

@@ -1,6 +1,5 @@
 package io.pekkoraft.internal.placement.node;
 
-import io.pekkoraft.admin.GroupCountMismatchException;
 import io.pekkoraft.admin.Problem;
 import io.pekkoraft.admin.RaftEvent.PeerFailed;
 import io.pekkoraft.admin.RaftEvent.RoleChanged;
@@ -99,7 +98,7 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
   private Optional<ActorRef<PlacementDriver.Message>> driver = Optional.empty();
 
   /**
-   * @param groupCount the configured number of event groups
+   * @param groupCount the number of event groups of a new cluster
    * @param replicas the configured number of replicas of each group
    * @param ownDataDir empty on a node that only sends commands
    */
@@ -317,8 +316,7 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
       refuse(new IllegalStateException(refuse.reason()));
     } else if (table.isEmpty()) {
       createFirstTable(new FirstTable(directory, members, setup.replicas()));
-    } else if (summary().version() > 0 && table.get().eventGroupCount() != setup.groupCount()) {
-      refuse(new GroupCountMismatchException(table.get().eventGroupCount(), setup.groupCount()));
+
     } else if (decision instanceof Decision.Wait wait) {
       reportWaiting(wait.reason());
     } else {
@@ -482,6 +480,7 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
       ledGroups.remove(group);
     }
     if (group.equals(PlacementTable.GROUP)) {
+      view.setLeadsPlacement(leads);
       driver.ifPresent(getContext()::stop);
       driver = leads ? Optional.of(spawnDriver()) : Optional.empty();
     }

@@ -5,9 +5,11 @@ import io.pekkoraft.admin.Problem;
 import io.pekkoraft.internal.placement.cluster.NodeRoster;
 import io.pekkoraft.internal.placement.gossip.NodeDirectory;
 import io.pekkoraft.internal.placement.gossip.NodeReport;
+import io.pekkoraft.internal.placement.plan.Grouping;
 import io.pekkoraft.internal.placement.plan.PlacementRules.Observation;
 import io.pekkoraft.internal.placement.plan.PlacementTable;
 import io.pekkoraft.internal.transport.PeerLocator;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -16,6 +18,7 @@ import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.apache.pekko.Done;
@@ -38,6 +41,17 @@ public final class PlacementView implements PeerLocator {
   private final CompletableFuture<Done> placed = new CompletableFuture<>();
   private final CompletableFuture<Done> opened = new CompletableFuture<>();
   private final CompletableFuture<Throwable> refused = new CompletableFuture<>();
+
+  private final List<Consumer<Grouping>> listeners = new ArrayList<>();
+  private volatile Grouping grouping;
+  private volatile boolean leadsPlacement;
+
+  /**
+   * @param guess stands for the grouping until there is a table
+   */
+  public PlacementView(Grouping guess) {
+    this.grouping = guess;
+  }
 
   private record State(
       Optional<PlacementTable> table,
@@ -70,6 +84,32 @@ public final class PlacementView implements PeerLocator {
                 .flatMap(node -> withItsDataDirs(node, table))
                 .collect(Collectors.toSet()),
             contacts);
+    table.map(PlacementTable::grouping).ifPresent(this::setGrouping);
+  }
+
+  private synchronized void setGrouping(Grouping latest) {
+    if (!latest.equals(grouping)) {
+      grouping = latest;
+      listeners.forEach(listener -> listener.accept(latest));
+    }
+  }
+
+  public Grouping grouping() {
+    return grouping;
+  }
+
+  /** See {@code GroupingSource.onGrouping}. */
+  public synchronized void onGrouping(Consumer<Grouping> listener) {
+    listeners.add(listener);
+    listener.accept(grouping);
+  }
+
+  void setLeadsPlacement(boolean leads) {
+    leadsPlacement = leads;
+  }
+
+  public boolean leadsPlacement() {
+    return leadsPlacement;
   }
 
   /**

@@ -51,7 +51,8 @@ public record PlacementRules(Duration lostAfter, int movesPerNode) {
    */
   public static PlacementTable firstTable(
       String id, List<DataDir> dataDirs, int groups, int replicas) {
-    var table = PlacementTable.create(id).withReplicas(replicas);
+    var table =
+        PlacementTable.create(id).withReplicas(replicas).withGrouping(Grouping.first(groups));
     for (var dataDir : byName(dataDirs)) {
       table = table.withNewDataDir(dataDir);
     }
@@ -127,10 +128,25 @@ public record PlacementRules(Duration lostAfter, int movesPerNode) {
     next = withLostDataDirs(next, observation.away());
     next = withoutDeparted(next, observation.departed());
     var present = dataDirNumbers(next, usable);
+    next = withNewGroups(next, present);
     return next.paused()
         ? next
         : next.withMoves(
             new MovePlanner(next, present, movesPerNode).withLeaders(observation.leaders()).next());
+  }
+
+  /** Places the groups of a regrouping that has begun. */
+  private static PlacementTable withNewGroups(PlacementTable table, Set<Integer> present) {
+    var next = table;
+    for (var number : table.grouping().change().map(it -> it.to().numbers()).orElse(List.of())) {
+      var group = PlacementTable.groupName(number);
+      if (!next.groups().containsKey(group) && present.size() >= table.replicas()) {
+        next =
+            next.withGroup(
+                group, new MovePlanner(next, present, 1).foundersOf(group, table.replicas()));
+      }
+    }
+    return next;
   }
 
   /**

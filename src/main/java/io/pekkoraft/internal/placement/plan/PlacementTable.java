@@ -3,6 +3,7 @@ package io.pekkoraft.internal.placement.plan;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.internal.common.util.FormatVersions;
+import io.pekkoraft.internal.common.util.GroupLayout;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -40,6 +41,7 @@ import org.apache.pekko.actor.AddressFromURIString;
  * @param moves the replicas that are being moved; the target directory of a move is not in {@code
  *     groups} yet
  * @param recoveries the results of loss-of-quorum recoveries
+ * @param grouping which event groups serve, and the regrouping that replaces them
  * @param evictions the last {@link Eviction#MAX_KEPT} evictions, the oldest first
  * @param members the members of the one Pekko Cluster, or the node that may found it; recorded only
  *     with the library's downing provider
@@ -55,6 +57,7 @@ public record PlacementTable(
     SortedMap<String, SortedSet<Integer>> groups,
     List<Move> moves,
     Recoveries recoveries,
+    Grouping grouping,
     @JsonInclude(JsonInclude.Include.NON_EMPTY) List<Eviction> evictions,
     @JsonInclude(JsonInclude.Include.NON_EMPTY) List<NodeIncarnation> members)
     implements PlacementSerializable {
@@ -170,6 +173,7 @@ public record PlacementTable(
         new TreeMap<>(),
         List.of(),
         Recoveries.NONE,
+        Grouping.first(1),
         List.of(),
         List.of());
   }
@@ -194,9 +198,18 @@ public record PlacementTable(
         .toList();
   }
 
-  /** The number of groups besides {@link #GROUP}. It never changes. */
+  /** The number of event groups that serve. */
   public int eventGroupCount() {
-    return groups.size() - 1;
+    return grouping.layout().count();
+  }
+
+  public static String groupName(int number) {
+    return EVENT_GROUP_PREFIX + number;
+  }
+
+  /** The number in the name of an event group; empty for any other group. */
+  public static Optional<Integer> numberOf(String group) {
+    return GroupLayout.numberIn(group, EVENT_GROUP_PREFIX);
   }
 
   /** The number of the data directory with this id. */
@@ -300,6 +313,7 @@ public record PlacementTable(
         newGroups,
         newMoves,
         recoveries,
+        grouping,
         evictions,
         members);
   }
@@ -316,6 +330,7 @@ public record PlacementTable(
         groups,
         moves,
         recoveries,
+        grouping,
         evictions,
         members);
   }
@@ -332,6 +347,7 @@ public record PlacementTable(
         groups,
         moves,
         recoveries,
+        grouping,
         evictions,
         members);
   }
@@ -348,6 +364,7 @@ public record PlacementTable(
         groups,
         moves,
         recoveries,
+        grouping,
         evictions,
         members);
   }
@@ -364,6 +381,7 @@ public record PlacementTable(
         groups,
         moves,
         recoveries,
+        grouping,
         evictions,
         members);
   }
@@ -383,6 +401,7 @@ public record PlacementTable(
         groups,
         moves,
         recoveries,
+        grouping,
         evictions,
         members);
   }
@@ -439,6 +458,28 @@ public record PlacementTable(
     return with(dataDirs, groups, remaining);
   }
 
+  /** Also removes the groups that it no longer has. {@link PlacementRules} places its new ones. */
+  public PlacementTable withGrouping(Grouping next) {
+    var kept = new TreeMap<>(groups);
+    grouping.numbers().stream()
+        .filter(number -> next.layoutOf(number).isEmpty())
+        .forEach(number -> kept.remove(groupName(number)));
+    return new PlacementTable(
+        id,
+        version,
+        formatVersion,
+        paused,
+        replicas,
+        highestDataDirNumber,
+        dataDirs,
+        kept,
+        moves.stream().filter(move -> kept.containsKey(move.group())).toList(),
+        recoveries,
+        next,
+        evictions,
+        members);
+  }
+
   PlacementTable withRecoveries(Recoveries next) {
     return new PlacementTable(
         id,
@@ -451,6 +492,7 @@ public record PlacementTable(
         groups,
         moves,
         next,
+        grouping,
         evictions,
         members);
   }
@@ -481,6 +523,7 @@ public record PlacementTable(
         groups,
         moves,
         recoveries,
+        grouping,
         next.subList(Math.max(0, next.size() - Eviction.MAX_KEPT), next.size()),
         members);
   }
@@ -497,6 +540,7 @@ public record PlacementTable(
         groups,
         moves,
         recoveries,
+        grouping,
         evictions,
         next);
   }

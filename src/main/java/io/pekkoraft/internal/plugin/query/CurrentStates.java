@@ -1,12 +1,14 @@
 package io.pekkoraft.internal.plugin.query;
 
+import io.pekkoraft.internal.common.util.Causes;
+import io.pekkoraft.internal.common.util.GroupLayout;
 import io.pekkoraft.internal.common.util.Namespace;
-import io.pekkoraft.internal.common.util.Slices;
 import io.pekkoraft.internal.eventstore.EventRequest.Fetch;
 import io.pekkoraft.internal.eventstore.EventRequest.LoadState;
 import io.pekkoraft.internal.eventstore.Feed;
 import io.pekkoraft.internal.eventstore.FeedPage;
 import io.pekkoraft.internal.eventstore.FeedPage.Entry;
+import io.pekkoraft.internal.eventstore.Regrouped;
 import io.pekkoraft.internal.eventstore.StateRecord;
 import io.pekkoraft.internal.eventstore.client.EventClient;
 import io.pekkoraft.internal.eventstore.reader.FeedQuery;
@@ -19,6 +21,9 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import org.apache.pekko.NotUsed;
 import org.apache.pekko.japi.Pair;
+import org.apache.pekko.japi.pf.PFBuilder;
+import org.apache.pekko.stream.Graph;
+import org.apache.pekko.stream.SourceShape;
 import org.apache.pekko.stream.javadsl.Source;
 
 /**
@@ -60,16 +65,7 @@ final class CurrentStates {
   }
 
   private Source<Entry, NotUsed> missed() {
-    var groups = client.groupCount();
-    return Source.range(
-            Slices.groupOfSlice(feed.minSlice(), groups),
-            Slices.groupOfSlice(feed.maxSlice(), groups))
-        .flatMapConcat(
-            group ->
-                Source.unfoldAsync(
-                    Optional.of(new Fetch(Slices.firstSliceOf(group, groups), feed, readTo)),
-                    this::nextPage))
-        .mapConcat(FeedPage::entries)
+    return changed()
         // A state in its first revision was created after the query began, and so was not missed.
         .filter(entry -> entry.number() > 1 && delivered.add(entry.persistenceId()))
         .map(Entry::persistenceId)
@@ -80,12 +76,32 @@ final class CurrentStates {
         .mapConcat(found -> found);
   }
 
+  /** Begins again after a regrouping, and so may repeat entries. */
+  private Source<Entry, NotUsed> changed() {
+    var layout = client.layout();
+    return Source.from(layout.numbersOfSlices(feed.minSlice(), feed.maxSlice()))
+        .flatMapConcat(
+            group ->
+                Source.unfoldAsync(
+                    Optional.of(new Fetch(layout.firstSliceOf(group), feed, readTo)),
+                    next -> nextPage(layout, next)))
+        .mapConcat(FeedPage::entries)
+        .recoverWithRetries(
+            1,
+            new PFBuilder<Throwable, Graph<SourceShape<Entry>, NotUsed>>()
+                .match(
+                    Throwable.class,
+                    failure -> Causes.unwrapped(failure) instanceof Regrouped,
+                    failure -> changed())
+                .build());
+  }
+
   private CompletionStage<Optional<Pair<Optional<Fetch>, FeedPage>>> nextPage(
-      Optional<Fetch> next) {
+      GroupLayout layout, Optional<Fetch> next) {
     return next.isEmpty()
         ? CompletableFuture.completedFuture(Optional.empty())
         : client
-            .ask(next.get(), timeout)
+            .ask(layout, next.get(), timeout)
             .thenApply(page -> Optional.of(Pair.create(next.get().next(page), page)));
   }
 

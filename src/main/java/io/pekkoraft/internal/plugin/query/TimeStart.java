@@ -2,7 +2,7 @@ package io.pekkoraft.internal.plugin.query;
 
 import io.pekkoraft.internal.common.util.ClusterClock;
 import io.pekkoraft.internal.common.util.EpochMicros;
-import io.pekkoraft.internal.common.util.Slices;
+import io.pekkoraft.internal.common.util.GroupLayout;
 import io.pekkoraft.internal.eventstore.EventRequest.FindTime;
 import io.pekkoraft.internal.eventstore.Feed;
 import io.pekkoraft.internal.eventstore.FeedPage.Entry;
@@ -16,30 +16,40 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
 
 /**
  * Where a query from a time begins, and which entries it has.
  *
- * @param ranges of the groups of the feed, by their numbers
+ * @param ranges of the groups of the feed, by their numbers. They stay true after a regrouping,
+ *     whose offsets are above their ends
  */
-record TimeStart(long millis, boolean isOfFuture, int groupCount, Map<Integer, TimeRanges> ranges) {
+record TimeStart(
+    long millis, boolean isOfFuture, GroupLayout layout, Map<Integer, TimeRanges> ranges) {
   /** Far beyond all offsets, and yet a lead can be added. */
   private static final long MAX_MICROS = 1L << 60;
 
   static CompletionStage<TimeStart> find(
       Feed feed, Instant time, ClusterClock.Moment now, EventClient client, Duration timeout) {
+    return client.inOneLayout(
+        layout -> find(feed, time, now, layout, request -> client.ask(layout, request, timeout)));
+  }
+
+  private static CompletionStage<TimeStart> find(
+      Feed feed,
+      Instant time,
+      ClusterClock.Moment now,
+      GroupLayout layout,
+      Function<FindTime, CompletionStage<TimeRanges>> ask) {
     var micros = Math.max(0, Math.min(EpochMicros.of(time), MAX_MICROS));
     var present = Math.max(now.micros(), now.steadyMicros());
-    var count = client.groupCount();
+
     var replies = new HashMap<Integer, CompletableFuture<TimeRanges>>();
-    for (var group = Slices.groupOfSlice(feed.minSlice(), count);
-        group <= Slices.groupOfSlice(feed.maxSlice(), count);
-        group++) {
-      var request =
-          new FindTime(Slices.firstSliceOf(group, count), micros, present, now.lineStart());
-      replies.put(group, client.ask(request, timeout).toCompletableFuture());
+    for (var group : layout.numbersOfSlices(feed.minSlice(), feed.maxSlice())) {
+      var request = new FindTime(layout.firstSliceOf(group), micros, present, now.lineStart());
+      replies.put(group, ask.apply(request).toCompletableFuture());
     }
-    var start = new TimeStart(micros / 1000, micros > present, count, new HashMap<>());
+    var start = new TimeStart(micros / 1000, micros > present, layout, new HashMap<>());
     return CompletableFuture.allOf(replies.values().toArray(CompletableFuture<?>[]::new))
         .thenApply(
             all -> {
@@ -63,7 +73,7 @@ record TimeStart(long millis, boolean isOfFuture, int groupCount, Map<Integer, T
     return Offsets.isImported(entry.offset())
         ? entry.timestamp() >= millis
         : ranges
-            .get(Slices.groupOfSlice(Offsets.sliceOf(entry.offset()), groupCount))
+            .get(layout.numberOfSlice(Offsets.sliceOf(entry.offset())))
             .contains(entry.offset());
   }
 

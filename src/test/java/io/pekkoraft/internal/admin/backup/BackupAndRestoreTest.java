@@ -189,7 +189,7 @@ class BackupAndRestoreTest {
     PersistenceSystems.stop(unaware);
 
     var system =
-        systems.start("five", SETTINGS + "pekko-raft.event-store { groups = 5, replicas = 1 }");
+        systems.start("five", SETTINGS + "pekko-raft.event-store { min-groups = 5, replicas = 1 }");
     var sum = RaftGroup.spawn(system, "sum", PeerId.setOf("x"), SumMachine::new);
     assertThat(await(sum.read(new SumMachine.Get()))).isEqualTo(42);
     await(Notebook.write(system, "Note|1", "d"));
@@ -224,7 +224,7 @@ class BackupAndRestoreTest {
     PersistenceSystems.stop(first);
 
     restore(directory, shared.resolve("second"), "--groups", 5).exits(0);
-    var second = systems.start("second", SETTINGS + "pekko-raft.event-store.groups = 5");
+    var second = systems.start("second", SETTINGS + "pekko-raft.event-store.min-groups = 5");
     await(Notebook.write(second, "Note|1", "e"));
 
     for (var offset : discarded) {

@@ -119,7 +119,7 @@ class BackupOverNodesTest {
   @BeforeAll
   void start(@TempDir Path temporary) throws Exception {
     directory = temporary;
-    nodes = new ClusterNodes(directory, "pekko-raft.event-store.groups = " + GROUPS);
+    nodes = new ClusterNodes(directory, "pekko-raft.event-store.min-groups = " + GROUPS);
     nodes.startThree();
     nodes.initAll();
     awaitUntil(() -> await(RaftStore.get(nodes.system("n1")).placement().status()).balanced());
@@ -157,7 +157,7 @@ class BackupOverNodesTest {
             Map.of(
                 "pekko-raft.data-dir",
                 data.toString(),
-                "pekko-raft.event-store.groups",
+                "pekko-raft.event-store.min-groups",
                 GROUPS,
                 "pekko-raft.event-store.replicas",
                 1));

@@ -90,7 +90,8 @@ class ErasureTest {
     return Shell.run(("ctl -e " + endpoint + " " + command).split(" "));
   }
 
-  private static void store(ActorSystem<?> node, EventRequest<?> request) throws Exception {
+  private static void store(ActorSystem<?> node, EventRequest.IdRequest<?> request)
+      throws Exception {
     await(Node.get(node).client().ask(request, Notebook.TIMEOUT));
   }
 
@@ -98,12 +99,12 @@ class ErasureTest {
     return new Payload(20, "", Bytes.wrap(marker.bytes()));
   }
 
-  private static EventRequest<?> state(long revision, Marker marker) {
+  private static EventRequest.IdRequest<?> state(long revision, Marker marker) {
     return new EventRequest.SaveState(
         "State|a", new StateRecord(revision, 0, revision, Optional.of(payload(marker)), ""));
   }
 
-  private static EventRequest<?> snapshot(Marker marker) {
+  private static EventRequest.IdRequest<?> snapshot(Marker marker) {
     return new EventRequest.SaveSnapshot(
         "Note|b", new SnapshotRecord(1, 0, payload(marker), Optional.empty()));
   }

@@ -55,7 +55,9 @@ class EntityRuntimeTest {
   @DisplayName("ten types share one group, keep their entities apart, and are quiescent at rest")
   void typesShareQuiescentGroups() throws Exception {
     var sharding =
-        start("pekko-raft { event-store.groups = auto, election-timeout { min = 1s, max = 2s } }");
+        start(
+            "pekko-raft { event-store.min-groups = auto, election-timeout { min = 1s, max = 2s }"
+                + " }");
     await(Node.get(kit.system()).ready()); // The groups start without any type.
 
     for (var i = 0; i < 10; i++) {
@@ -96,7 +98,7 @@ class EntityRuntimeTest {
   @Test
   @DisplayName("a told command that fails is logged and becomes a dead letter")
   void toldCommandFails() throws Exception {
-    var sharding = start("pekko-raft.event-store { groups = 1, replicas = 1 }");
+    var sharding = start("pekko-raft.event-store { min-groups = 1, replicas = 1 }");
     await(sharding.init(accounts("Account")));
     var deadLetters = kit.createDeadLetterProbe();
     var command = new Account.Throw(kit.system().ignoreRef());
@@ -115,10 +117,10 @@ class EntityRuntimeTest {
   @Test
   @DisplayName("a store of 16 groups keeps them if the settings name no number")
   void keepsGroupsByDefault() throws Exception {
-    await(start("pekko-raft.event-store.groups = 16").init(accounts("Account")));
+    await(start("pekko-raft.event-store.min-groups = 16").init(accounts("Account")));
     kit.shutdownTestKit();
 
-    var sharding = start("pekko-raft.event-store.groups = auto");
+    var sharding = start("pekko-raft.event-store.min-groups = auto");
 
     await(sharding.init(accounts("Account")));
     assertThat(RaftStore.get(kit.system()).groups()).hasSize(16);
@@ -127,15 +129,16 @@ class EntityRuntimeTest {
   @Test
   @DisplayName("a restart with another number of groups is refused, and names the stored number")
   void keepsNumberOfGroups() throws Exception {
-    await(start("pekko-raft.event-store { groups = 2, replicas = 1 }").init(accounts("Account")));
+    await(
+        start("pekko-raft.event-store { min-groups = 2, replicas = 1 }").init(accounts("Account")));
     kit.shutdownTestKit();
 
     var started =
-        start("pekko-raft.event-store { groups = 1, replicas = 1 }").init(accounts("Account"));
+        start("pekko-raft.event-store { min-groups = 1, replicas = 1 }").init(accounts("Account"));
 
     assertThatThrownBy(() -> await(started))
         .hasCauseInstanceOf(GroupCountMismatchException.class)
-        .hasMessageContaining("pekko-raft.event-store.groups = 2");
+        .hasMessageContaining("pekko-raft.event-store.min-groups = 2");
   }
 
   @Test

@@ -49,7 +49,7 @@ class ShardingOverNodesTest {
 
   @BeforeAll
   void start() throws Exception {
-    nodes = new ClusterNodes(directory, "pekko-raft.event-store.groups = 4");
+    nodes = new ClusterNodes(directory, "pekko-raft.event-store.min-groups = 4");
     nodes.startThree();
     nodes.initAll();
     await(RaftStore.get(nodes.system("n1")).placement().pause()); // The leaders stay in place.

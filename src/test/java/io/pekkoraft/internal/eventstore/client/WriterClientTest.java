@@ -87,6 +87,7 @@ class WriterClientTest implements EventTransport, PeerTransport {
   private final List<PeerId> searched = new ArrayList<>();
   private final List<Sent> lists = new ArrayList<>();
   private final List<byte[]> parts = new ArrayList<>();
+  private final List<Call<?>> rerouted = new ArrayList<>();
   private boolean isHolding;
   private final List<PeerId> asked = new ArrayList<>();
   private final List<PeerId> unreachable = new ArrayList<>();
@@ -127,7 +128,7 @@ class WriterClientTest implements EventTransport, PeerTransport {
   @Override
   public boolean send(PeerId to, ListAttempt list) {
     asked.add(to);
-    var content = ListFormat.writeRequests(list, request -> Sender.LOCAL).toArray();
+    var content = ListFormat.writeRequests(0, list, request -> Sender.LOCAL).toArray();
     var entries = ListFormat.readRequests(content);
     var reply = new ListReply(entries.size(), parts::add, host::execute);
     reply.lastPart.thenAccept(part -> ListFormat.readPart(part.toArray(), list));
@@ -150,7 +151,7 @@ class WriterClientTest implements EventTransport, PeerTransport {
 
   private <R> CompletableFuture<R> ask(EventRequest<R> request, Duration timeout) {
     var result = new CompletableFuture<R>();
-    client.tell(new Call<>(request, now(), timeout, Ask.completing(result)));
+    client.tell(new Call<>(request, now(), timeout, rerouted::add, Ask.completing(result)));
     return result;
   }
 

@@ -60,20 +60,7 @@ class RegroupingTest {
 
     Groups regrouped(int count) {
       var target = new Groups(count);
-      var regrouping =
-          new Regrouping(
-              all.size(), count, (group, changes) -> target.all.get(group).write(changes));
-      for (var group : all) {
-        regrouping.add(all.indexOf(group), FencedNodes.read(group).with(List.of(7L)).toStep());
-        group.scan(
-            new byte[0],
-            new byte[] {-1},
-            (key, value) -> {
-              regrouping.add(all.indexOf(group), Mutations.builder().put(key, value).build());
-              return true;
-            });
-      }
-      regrouping.finish();
+      OfflineRegrouping.copy(all, target.all);
       return target;
     }
 
@@ -136,7 +123,7 @@ class RegroupingTest {
     assertSameContent(regrouped, old);
 
     IDS.forEach(id -> regrouped.execute(new Purge(id)));
-    assertThat(regrouped.all()).allSatisfy(group -> assertThat(keyKinds(group)).matches("cl*n"));
+    assertThat(regrouped.all()).allSatisfy(group -> assertThat(keyKinds(group)).matches("cfl*n"));
   }
 
   @Test
@@ -156,7 +143,7 @@ class RegroupingTest {
     for (var group : old.regrouped(2).all()) {
       FEEDS.forEach(feed -> assertThat(TestEvents.entries(group, feed)).isEmpty());
       WriterHandover.read(group).cleanup().forEach(group::write);
-      assertThat(keyKinds(group)).isEqualTo("cn");
+      assertThat(keyKinds(group)).isEqualTo("cfn");
     }
   }
 

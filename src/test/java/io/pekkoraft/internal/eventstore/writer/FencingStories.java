@@ -38,6 +38,7 @@ import io.pekkoraft.internal.group.GroupPeers;
 import io.pekkoraft.internal.group.client.ClientSetup;
 import io.pekkoraft.internal.group.client.PeerTransport;
 import io.pekkoraft.internal.placement.plan.Eviction;
+import io.pekkoraft.internal.placement.plan.Grouping;
 import io.pekkoraft.protocol.ClientMessage.Request;
 import io.pekkoraft.testkit.Cluster;
 import io.pekkoraft.testkit.PeerProcess;
@@ -67,6 +68,7 @@ import org.apache.pekko.pattern.StatusReply;
  * crash.
  */
 public final class FencingStories {
+  private static final Grouping ONE_GROUP = Grouping.first(1);
   private static final Duration LENGTH = Duration.ofMinutes(2);
   private static final Duration TIMEOUT = Duration.ofSeconds(3);
   private static final Duration ATTEMPT_TIMEOUT = Duration.ofSeconds(1);
@@ -109,14 +111,15 @@ public final class FencingStories {
       this.writer =
           EventWriters.start(
                   system,
-                  List.of(self.group()),
+                  () -> ONE_GROUP,
+                  self.group().replaceAll("0$", ""),
                   PeerSettings.create(system),
                   new ClusterClock(
                       () -> 1000 * (1 + cluster.time().toMillis()), () -> cluster.time().toNanos()),
                   /* cores= */ 2,
                   FormatVersions.SUPPORTED::newest,
                   () -> known)
-              .get(0);
+              .of(0);
 
       this.member = new Incarnation(this);
     }
@@ -167,7 +170,12 @@ public final class FencingStories {
       process.self.run(
           () ->
               client.tell(
-                  new Call<>(request, process.self.nanoTime(), TIMEOUT, Ask.completing(result))));
+                  new Call<>(
+                      request,
+                      process.self.nanoTime(),
+                      TIMEOUT,
+                      call -> {},
+                      Ask.completing(result))));
       return result;
     }
 

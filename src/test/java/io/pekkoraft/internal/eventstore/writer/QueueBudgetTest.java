@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 class QueueBudgetTest {
   private static final int MIB = 1 << 20;
 
-  private final QueueBudget budget = new QueueBudget(16 * MIB, 8 * MIB, 16);
+  private final QueueBudget budget = new QueueBudget(16 * MIB, 8 * MIB);
 
   private static long fill(QueueBudget.Account account) {
     while (account.hasRoom()) {
@@ -24,7 +24,7 @@ class QueueBudgetTest {
   void bounded() {
     var sizes =
         Stream.of(Workload.values())
-            .flatMap(workload -> Stream.generate(() -> budget.open(workload)).limit(16))
+            .flatMap(workload -> Stream.generate(() -> budget.open(workload, 16)).limit(16))
             .mapToLong(QueueBudgetTest::fill)
             .summaryStatistics();
 
@@ -35,10 +35,10 @@ class QueueBudgetTest {
   @Test
   @DisplayName("a queue borrows what another has returned, also beside a very large write")
   void borrows() {
-    var first = budget.open(Workload.WRITE);
+    var first = budget.open(Workload.WRITE, 16);
     first.add(-fill(first));
-    budget.open(Workload.LARGE_WRITE).add(64 * MIB);
+    budget.open(Workload.LARGE_WRITE, 16).add(64 * MIB);
 
-    assertThat(fill(budget.open(Workload.WRITE))).isEqualTo(8 * MIB + MIB / 8);
+    assertThat(fill(budget.open(Workload.WRITE, 16))).isEqualTo(8 * MIB + MIB / 8);
   }
 }

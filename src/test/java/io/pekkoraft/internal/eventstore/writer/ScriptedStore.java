@@ -2,6 +2,7 @@ package io.pekkoraft.internal.eventstore.writer;
 
 import io.pekkoraft.RaftException.NotLeader;
 import io.pekkoraft.internal.common.util.ClusterClock;
+import io.pekkoraft.internal.common.util.GroupLayout;
 import io.pekkoraft.internal.common.util.Slices;
 import io.pekkoraft.internal.eventstore.EventRequest;
 import io.pekkoraft.internal.eventstore.EventRequest.Fetch;
@@ -36,14 +37,15 @@ public final class ScriptedStore implements EventClient {
   }
 
   @Override
-  public int groupCount() {
-    return groups.size();
+  public GroupLayout layout() {
+    return new GroupLayout(0, groups.size());
   }
 
   @Override
-  public synchronized <R> CompletableFuture<R> ask(EventRequest<R> request, Duration timeout) {
+  public synchronized <R> CompletableFuture<R> ask(
+      GroupLayout layout, EventRequest<R> request, Duration timeout) {
     requests++;
-    var number = Slices.groupOfSlice(request.slice(), groupCount());
+    var number = Slices.groupOfSlice(request.slice(), groups.size());
     if (number == unavailableGroup) {
       var reply = new CompletableFuture<R>();
       unanswered.add(() -> reply.completeExceptionally(new NotLeader(Optional.empty())));
@@ -65,7 +67,7 @@ public final class ScriptedStore implements EventClient {
   }
 
   public void write(EventRequest<?> request) {
-    ask(request, Duration.ZERO).join();
+    ask(layout(), request, Duration.ZERO).join();
   }
 
   public synchronized void pass(Duration time) {

@@ -14,7 +14,7 @@ import io.pekkoraft.internal.eventstore.Offsets;
 import io.pekkoraft.internal.eventstore.TestEvents;
 import io.pekkoraft.internal.eventstore.replica.Mutations;
 import io.pekkoraft.internal.eventstore.schema.InMemoryEventGroup;
-import io.pekkoraft.internal.eventstore.schema.Regrouping;
+import io.pekkoraft.internal.eventstore.schema.OfflineRegrouping;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -85,11 +85,7 @@ class TimeTest {
         Stream.generate(() -> new InMemoryEventGroup(TestEvents.MAX_BATCH_BYTES, () -> 1))
             .limit(2)
             .toList();
-    var regrouping = new Regrouping(1, 2, (half, changes) -> halves.get(half).write(changes));
-    var keys = Mutations.builder();
-    group.data().scan(new byte[0], new byte[] {-1}, (key, value) -> keys.put(key, value) != null);
-    regrouping.add(0, keys.build());
-    regrouping.finish();
+    OfflineRegrouping.copy(List.of(group.data()), halves);
     halves.forEach(half -> assertThat(foundSince(time, half, written)).isEqualTo(expected));
   }
 

@@ -107,7 +107,7 @@ class ConsoleBrowserTest {
                       httpPort,
                       "pekko-raft.http.admin-token",
                       TOKEN,
-                      "pekko-raft.event-store.groups",
+                      "pekko-raft.event-store.min-groups",
                       16,
                       "pekko-raft.event-store.node-name",
                       name,

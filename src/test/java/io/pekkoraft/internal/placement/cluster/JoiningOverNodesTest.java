@@ -41,7 +41,7 @@ class JoiningOverNodesTest {
 
   @BeforeEach
   void startThree() throws Exception {
-    nodes = new ClusterNodes(directory, "pekko-raft.event-store.groups = 2");
+    nodes = new ClusterNodes(directory, "pekko-raft.event-store.min-groups = 2");
     nodes.configureSeedNodes();
     nodes.startThree();
     nodes.initAll();

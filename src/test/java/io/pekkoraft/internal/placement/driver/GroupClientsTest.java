@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.internal.common.settings.PeerSettings;
 import io.pekkoraft.internal.placement.node.PlacementView;
+import io.pekkoraft.internal.placement.plan.Grouping;
 import io.pekkoraft.internal.placement.plan.PlacementTable;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.junit.jupiter.api.AutoClose;
@@ -20,7 +21,8 @@ class GroupClientsTest {
   @DisplayName("quiescence applies to event groups, but not to the placement group")
   void placementGroupStaysAwake() {
     var system = kit.system();
-    var groups = new GroupClients(system, new PlacementView(), PeerSettings.create(system));
+    var groups =
+        new GroupClients(system, new PlacementView(Grouping.first(1)), PeerSettings.create(system));
 
     assertThat(groups.settingsOf("events-0").quiescence().isOn()).isTrue();
     assertThat(groups.settingsOf(PlacementTable.GROUP).quiescence().isOn()).isFalse();

@@ -8,6 +8,7 @@ import static io.pekkoraft.internal.placement.plan.SamplePlacement.tableWithData
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.PeerId;
+import io.pekkoraft.internal.placement.plan.Grouping;
 import io.pekkoraft.internal.placement.plan.PlacementTable;
 import io.pekkoraft.internal.placement.plan.PlacementTable.Move;
 import java.util.List;
@@ -22,7 +23,7 @@ class PlacementViewTest {
   private static final PeerId S1 = PeerId.of("s1");
   private static final PeerId S4 = PeerId.of("s4");
 
-  private final PlacementView view = new PlacementView();
+  private final PlacementView view = new PlacementView(Grouping.first(1));
 
   private static PlacementTable table() {
     return tableWithDataDirs(4)

@@ -7,6 +7,7 @@ import static io.pekkoraft.internal.eventstore.TestEvents.state;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.pekkoraft.internal.common.util.GroupLayout;
 import io.pekkoraft.internal.eventstore.EventRequest;
 import io.pekkoraft.internal.eventstore.EventRequest.Append;
 import io.pekkoraft.internal.eventstore.EventRequest.SaveState;
@@ -147,15 +148,16 @@ class FeedsTest {
     var client =
         new EventClient() {
           @Override
-          public int groupCount() {
-            return 1;
+          public GroupLayout layout() {
+            return new GroupLayout(0, 1);
           }
 
           @Override
-          public <R> CompletionStage<R> ask(EventRequest<R> request, Duration timeout) {
+          public <R> CompletionStage<R> ask(
+              GroupLayout layout, EventRequest<R> request, Duration timeout) {
             return request instanceof Watch watch && watch.atLeast() > 0
                 ? CompletableFuture.failedStage(new AssertionError(watch))
-                : group.ask(request, timeout);
+                : group.ask(layout, request, timeout);
           }
         };
     var ownReaders = new Readers(client, HOST, Duration.ZERO, 1 << 20);

@@ -1,0 +1,41 @@
+package io.pekkoraft.internal.eventstore;
+
+/**
+ * Whether a group serves. A group stores it with its data, and its writer changes it as the
+ * placement table says.
+ *
+ * @param step of the table from which the writer has taken this state
+ * @param filledBatch the last batch of the copy that has filled the group. The group's own history,
+ *     which the archive needs, follows it. 0 for a group of a new or restored cluster
+ * @param filledDigest that of the group's fence after that batch
+ */
+public record GroupState(Kind kind, long step, long filledBatch, long filledDigest) {
+
+  /** The order is part of the format on disk. */
+  public enum Kind {
+    /** A regrouping copies data into the group. It has never served. */
+    FILLING,
+    OPEN,
+
+    /** The group commits nothing, so that a regrouping can copy its end. */
+    SEALED
+  }
+
+  public static GroupState decode(byte[] value) {
+    var in = new RecordInput(value);
+    return new GroupState(Kind.values()[in.integer()], in.number(), in.number(), in.number());
+  }
+
+  public byte[] encode() {
+    return new RecordOutput()
+        .number(kind.ordinal())
+        .number(step)
+        .number(filledBatch)
+        .number(filledDigest)
+        .toArray();
+  }
+
+  public GroupState as(Kind next, long nextStep) {
+    return new GroupState(next, nextStep, filledBatch, filledDigest);
+  }
+}

@@ -1,0 +1,178 @@
+package io.pekkoraft.internal.eventstore.regroup;
+
+import io.pekkoraft.internal.eventstore.CopyPosition;
+import io.pekkoraft.internal.eventstore.EventRequest.Export;
+import io.pekkoraft.internal.eventstore.EventRequest.Import;
+import io.pekkoraft.internal.eventstore.EventRequest.KeepBatches;
+import io.pekkoraft.internal.eventstore.Exported;
+import io.pekkoraft.internal.eventstore.client.EventClient;
+import io.pekkoraft.internal.eventstore.replica.Mutations;
+import io.pekkoraft.internal.eventstore.schema.Regrouping;
+import io.pekkoraft.internal.placement.plan.Grouping.Change;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
+import java.util.function.Function;
+
+/**
+ * Copies one old group into the new groups that share its slices, round by round. All that must
+ * last is in those groups, so any node can continue. It runs in the tasks of one executor.
+ */
+final class SourceCopy {
+
+  private static final Duration TIMEOUT = Duration.ofSeconds(10);
+
+  /** How often the replicas learn that they may release batches. */
+  private static final long RELEASE_MILLIS = 2_000;
+
+  /** Far below the time after which a replica gives up the batches of an idle copy. */
+  private static final long RENEWAL_MILLIS = 60_000;
+
+  private final EventClient client;
+  private final Executor tasks;
+  private final Change change;
+  private final int source;
+  private final List<Integer> targets;
+
+  /** Of the new groups, as they have last answered. Empty after a failure. */
+  private final Map<Integer, CopyPosition> positions = new TreeMap<>();
+
+  private long keptAfter = -1;
+  private long keptAtMillis;
+
+  /**
+   * The result of a round, for the new group that is furthest behind.
+   *
+   * @param seal see {@link CopyPosition#seal}
+   * @see Exported
+   */
+  record Round(
+      boolean hasCaughtUp, boolean isLost, int gainedBytes, int percent, long seal, long floor) {
+
+    private Round and(Round other) {
+      return new Round(
+          hasCaughtUp && other.hasCaughtUp,
+          isLost || other.isLost,
+          gainedBytes + other.gainedBytes,
+          Math.min(percent, other.percent),
+          seal == other.seal ? seal : 0,
+          Math.max(floor, other.floor));
+    }
+  }
+
+  SourceCopy(EventClient client, Executor tasks, Change change, int source) {
+    this.client = client;
+    this.tasks = tasks;
+    this.change = change;
+    this.source = source;
+    this.targets = change.to().overlapping(change.from(), source);
+  }
+
+  int targetCount() {
+    return targets.size();
+  }
+
+  /**
+   * Call it again only after it has completed.
+   *
+   * @param newBytes about how many bytes the round gains on the writes
+   * @param isUrgent whether requests wait for the copy
+   */
+  CompletionStage<Round> round(int newBytes, boolean isUrgent, long nowMillis) {
+    var unknown = targets.stream().filter(target -> !positions.containsKey(target)).toList();
+    return all(unknown, target -> store(target, CopyPosition.START, List.of()))
+        .thenComposeAsync(known -> keepBatches(isUrgent, nowMillis), tasks)
+        .thenComposeAsync(kept -> all(byPosition(), same -> copy(same, newBytes)), tasks)
+        .thenApply(rounds -> rounds.stream().reduce(Round::and).orElseThrow());
+  }
+
+  /** A crash may leave the new groups at different positions. Those at one share a read. */
+  private List<List<Integer>> byPosition() {
+    var same = new LinkedHashMap<CopyPosition, List<Integer>>();
+    positions.forEach(
+        (target, at) -> same.computeIfAbsent(at, it -> new ArrayList<>()).add(target));
+    return List.copyOf(same.values());
+  }
+
+  /** It is committed before the first read, so that each replica has the batches after that. */
+  private CompletionStage<?> keepBatches(boolean isUrgent, long nowMillis) {
+    var needed = positions.values().stream().mapToLong(CopyPosition::batch).min().orElseThrow();
+    // Its own batch is no reason for the next one.
+    var interval = needed > keptAfter + 1 ? RELEASE_MILLIS : RENEWAL_MILLIS;
+    if (isUrgent || keptAfter >= 0 && nowMillis - keptAtMillis < interval) {
+      return CompletableFuture.completedStage(needed);
+    }
+    return client
+        .ask(change.from(), new KeepBatches(slice(), needed), TIMEOUT)
+        .thenRunAsync(
+            () -> {
+              keptAfter = needed;
+              keptAtMillis = nowMillis;
+            },
+            tasks);
+  }
+
+  private int slice() {
+    return change.from().firstSliceOf(source);
+  }
+
+  private CompletionStage<Round> copy(List<Integer> same, int newBytes) {
+    var from = positions.get(same.get(0));
+    return client
+        .ask(change.from(), new Export(slice(), from, newBytes), TIMEOUT)
+        .thenComposeAsync(part -> deliver(same, from, part), tasks);
+  }
+
+  /** Also sends a part without changes: the old groups are sealed only if the new ones answer. */
+  private CompletionStage<Round> deliver(List<Integer> same, CopyPosition from, Exported part) {
+    var steps = new TreeMap<Integer, List<Exported.Step>>();
+    same.forEach(target -> steps.put(target, new ArrayList<>()));
+    for (var step : part.steps()) {
+      var divided =
+          Regrouping.divide(Mutations.parse(step.changes()), change.from(), source, change.to());
+      steps.forEach(
+          (target, own) -> own.add(new Exported.Step(divided.get(target).bytes(), step.to())));
+    }
+    var end = part.steps().isEmpty() ? from : part.steps().get(part.steps().size() - 1).to();
+    return all(same, target -> store(target, from, steps.get(target)))
+        .thenApply(
+            reached -> {
+              var isStored = reached.stream().allMatch(end::equals);
+              return new Round(
+                  isStored && part.hasCaughtUp(),
+                  part.isLost(),
+                  part.gainedBytes(),
+                  part.percent(),
+                  isStored && part.hasCaughtUp() ? end.seal() : 0,
+                  part.floor());
+            });
+  }
+
+  private CompletionStage<CopyPosition> store(
+      int target, CopyPosition from, List<Exported.Step> steps) {
+    var request = new Import(change.to().firstSliceOf(target), source, from, steps);
+    positions.remove(target); // Until it answers, the group may be at either end of the part.
+    return client
+        .ask(change.to(), request, TIMEOUT)
+        .thenApplyAsync(
+            reached -> {
+              positions.put(target, reached);
+              return reached;
+            },
+            tasks);
+  }
+
+  /** Fails only when all have ended, so that no request of a round outlasts it. */
+  static <T, R> CompletionStage<List<R>> all(
+      List<T> items, Function<T, CompletionStage<R>> request) {
+    var replies = items.stream().map(item -> request.apply(item).toCompletableFuture()).toList();
+    return CompletableFuture.allOf(replies.toArray(CompletableFuture<?>[]::new))
+        .thenApply(done -> replies.stream().map(CompletableFuture::join).toList());
+  }
+}

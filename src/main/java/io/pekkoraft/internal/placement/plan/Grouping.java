@@ -1,0 +1,155 @@
+package io.pekkoraft.internal.placement.plan;
+
+import io.pekkoraft.internal.common.util.GroupLayout;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/**
+ * The event groups that serve, and the regrouping that replaces them. It is part of the placement
+ * table; docs/internals/decisions/regrouping.md has the design. Immutable.
+ *
+ * @param layout the groups that serve
+ * @param nextNumber no group has had this number, or a higher one
+ * @param step rises whenever the serving groups must be sealed or unsealed, or must begin or cease
+ *     to keep their batches. A group ignores a lower step than it has stored
+ */
+public record Grouping(GroupLayout layout, int nextNumber, long step, Optional<Change> change) {
+
+  public enum Phase {
+    /** The old groups serve, and the new ones are filled. */
+    COPYING,
+
+    /** The old groups hold all requests, and the new ones get their last batches. */
+    SEALING,
+
+    /** The new groups serve. The old ones are deleted when nothing needs them any more. */
+    SWITCHED
+  }
+
+  /**
+   * A regrouping.
+   *
+   * @param percent an estimate of the data that is copied, from 0 to 100
+   * @param floor once switched: the old groups have neither assigned nor promised a higher offset
+   */
+  public record Change(GroupLayout from, GroupLayout to, Phase phase, int percent, long floor) {
+
+    private Change in(Phase next) {
+      return new Change(from, to, next, percent, floor);
+    }
+  }
+
+  /** Of a new or restored cluster. Only these groups serve without having been filled. */
+  public static Grouping first(int groups) {
+    return new Grouping(new GroupLayout(0, groups), groups, 0, Optional.empty());
+  }
+
+  /** The layouts whose groups exist, the oldest first. */
+  public List<GroupLayout> layouts() {
+    return change.map(it -> List.of(it.from, it.to)).orElse(List.of(layout));
+  }
+
+  /** The numbers of all groups that exist, ascending. */
+  public List<Integer> numbers() {
+    return layouts().stream().flatMap(it -> it.numbers().stream()).toList();
+  }
+
+  /** Empty for a group that is deleted, or that only a newer table has. */
+  public Optional<GroupLayout> layoutOf(int number) {
+    return Stream.concat(Stream.of(layout), layouts().stream())
+        .filter(it -> it.contains(number))
+        .findFirst();
+  }
+
+  /** Whether the groups of a layout have been replaced, or will never serve. */
+  public boolean hasEnded(GroupLayout other) {
+    return !other.equals(layout) && change.filter(it -> it.to.equals(other)).isEmpty();
+  }
+
+  public boolean isIn(Phase phase) {
+    return change.filter(it -> it.phase == phase).isPresent();
+  }
+
+  // The transitions.
+
+  /**
+   * @throws IllegalArgumentException if the number is out of range
+   * @throws IllegalStateException if a regrouping is under way
+   */
+  public Grouping begun(int groups) {
+    if (change.isPresent()) {
+      throw new IllegalStateException(
+          "The store is still changing from "
+              + change.get().from.count()
+              + " to "
+              + change.get().to.count()
+              + " groups. Wait until that has ended, or cancel it.");
+    }
+    var to = new GroupLayout(nextNumber, groups);
+    return new Grouping(
+        layout,
+        nextNumber + groups,
+        step + 1,
+        Optional.of(new Change(layout, to, Phase.COPYING, 0, 0)));
+  }
+
+  /**
+   * Gives the new groups up. Does nothing without a regrouping.
+   *
+   * @throws IllegalStateException if the new groups serve already
+   */
+  public Grouping cancelled() {
+    if (isIn(Phase.SWITCHED)) {
+      throw new IllegalStateException(
+          "The regrouping can no longer be cancelled, because its "
+              + layout.count()
+              + " new groups serve already. Change the number again when it has ended.");
+    }
+    return change.isEmpty() ? this : new Grouping(layout, nextNumber, step + 1, Optional.empty());
+  }
+
+  /** Copies again into other groups, because the copy can't be continued. */
+  public Grouping restarted() {
+    return cancelled().begun(change.orElseThrow().to.count());
+  }
+
+  public Grouping copiedTo(int percent) {
+    var now = require(Phase.COPYING);
+    return with(step, new Change(now.from, now.to, now.phase, percent, now.floor));
+  }
+
+  public Grouping sealing() {
+    return with(step + 1, require(Phase.COPYING).in(Phase.SEALING));
+  }
+
+  public Grouping unsealed() {
+    return with(step + 1, require(Phase.SEALING).in(Phase.COPYING));
+  }
+
+  /** Only after all new groups have copied the old ones as they were sealed at {@link #step}. */
+  public Grouping switched(long floor) {
+    var now = require(Phase.SEALING);
+    return new Grouping(
+        now.to,
+        nextNumber,
+        step,
+        Optional.of(new Change(now.from, now.to, Phase.SWITCHED, 100, floor)));
+  }
+
+  /** Gives the old groups up. Only after all new ones have opened. */
+  public Grouping finished() {
+    require(Phase.SWITCHED);
+    return new Grouping(layout, nextNumber, step, Optional.empty());
+  }
+
+  private Grouping with(long nextStep, Change next) {
+    return new Grouping(layout, nextNumber, nextStep, Optional.of(next));
+  }
+
+  private Change require(Phase phase) {
+    return change
+        .filter(it -> it.phase == phase)
+        .orElseThrow(() -> new IllegalStateException(this + " is not " + phase + "."));
+  }
+}
