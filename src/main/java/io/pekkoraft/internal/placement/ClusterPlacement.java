@@ -149,7 +149,7 @@ public final class ClusterPlacement implements Placement {
     operations =
         Optional.of(
             new PlacementOperations(
-                system, placementView, groups, lastWrites, actor, setup.replicas()));
+                system, placementView, groups, lastWrites, actor, StoreSettings.of(system)));
   }
 
   @Override
@@ -175,6 +175,11 @@ public final class ClusterPlacement implements Placement {
   @Override
   public CompletionStage<Grouping> changeGrouping(UnaryOperator<Grouping> change) {
     return operations.orElseThrow().changeGrouping(change);
+  }
+
+  @Override
+  public void reportRaftEntities() {
+    placementView.reportRaftEntities();
   }
 
   public PlacementView view() {

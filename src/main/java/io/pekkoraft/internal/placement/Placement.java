@@ -107,6 +107,12 @@ public interface Placement extends GroupingSource {
    */
   Optional<PlacementOperations> operations();
 
+  /**
+   * Tells the cluster that this node runs {@code RaftEntity}. Entities run beside the leaders, so
+   * the store then gets a group for each storing node.
+   */
+  default void reportRaftEntities() {}
+
   /** Whether this node of a cluster started with a data directory that had yet to be filled. */
   default boolean hasNewDataDir() {
     return false;

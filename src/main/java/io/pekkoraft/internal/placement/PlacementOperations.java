@@ -47,7 +47,7 @@ public final class PlacementOperations {
   private final LastWrites lastWrites;
   private final PlacementGroup placementGroup;
   private final ActorRef<PlacementActor.Message> actor;
-  private final int configuredReplicas;
+  private final StoreSettings settings;
 
   PlacementOperations(
       ActorSystem<?> system,
@@ -55,14 +55,14 @@ public final class PlacementOperations {
       GroupClients groups,
       LastWrites lastWrites,
       ActorRef<PlacementActor.Message> actor,
-      int configuredReplicas) {
+      StoreSettings settings) {
     this.system = system;
     this.placementView = placementView;
     this.groups = groups;
     this.lastWrites = lastWrites;
     this.placementGroup = new PlacementGroup(groups);
     this.actor = actor;
-    this.configuredReplicas = configuredReplicas;
+    this.settings = settings;
   }
 
   /**
@@ -92,6 +92,36 @@ public final class PlacementOperations {
     return placementGroup
         .change(table -> table.withGrouping(change.apply(table.grouping())))
         .thenCompose(table -> applyLocally(table).thenApply(done -> table.grouping()));
+  }
+
+  /**
+   * Begins a regrouping, and pins its number. The present number, and that of a regrouping under
+   * way, are only pinned.
+   *
+   * @return the stored grouping; fails with an {@link IllegalArgumentException} that has the reason
+   *     if the regrouping is refused
+   */
+  public CompletionStage<Grouping> regroup(int groups) {
+    return changeGrouping(
+        it -> {
+          if (groups < settings.minGroups()) {
+            throw new IllegalArgumentException(
+                "The number of groups must be at least pekko-raft.event-store.min-groups = "
+                    + settings.minGroups()
+                    + ".");
+          }
+          return (groups == it.targetCount() ? it : it.begun(groups)).withPinned(true);
+        });
+  }
+
+  /** Lets the number of groups change by itself again. Completes with the stored grouping. */
+  public CompletionStage<Grouping> regroupAutomatically() {
+    return changeGrouping(it -> it.withPinned(false));
+  }
+
+  /** See {@link Grouping#cancelled(Grouping.End)}. Completes with the stored grouping. */
+  public CompletionStage<Grouping> cancelRegrouping() {
+    return changeGrouping(Grouping::cancelled);
   }
 
   private static Optional<String> nodeNameOf(PlacementTable table, int dataDir) {
@@ -150,7 +180,7 @@ public final class PlacementOperations {
         table.paused(),
         table.replicas(),
         table.replicasToChange(),
-        configuredReplicas,
+        settings.replicas(),
         dataDirs,
         moves,
         isBalanced,

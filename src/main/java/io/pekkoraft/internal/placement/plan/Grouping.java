@@ -13,8 +13,31 @@ import java.util.stream.Stream;
  * @param nextNumber no group has had this number, or a higher one
  * @param step rises whenever the serving groups must be sealed or unsealed, or must begin or cease
  *     to keep their batches. A group ignores a lower step than it has stored
+ * @param pinned whether the number of groups no longer changes by itself, because an operator has
+ *     chosen it, or a regrouping was cancelled
+ * @param lastEnd how the last regrouping has ended; empty while one is under way
  */
-public record Grouping(GroupLayout layout, int nextNumber, long step, Optional<Change> change) {
+public record Grouping(
+    GroupLayout layout,
+    int nextNumber,
+    long step,
+    Optional<Change> change,
+    boolean pinned,
+    Optional<End> lastEnd) {
+
+  /** How a regrouping has ended. In all cases but the first, the old groups still serve. */
+  public enum End {
+    FINISHED,
+
+    /** By an operator. */
+    CANCELLED,
+
+    /** It has cancelled itself, because a disk was nearly full. */
+    OUT_OF_SPACE,
+
+    /** The recovery of a lost quorum has cancelled it. */
+    QUORUM_LOST
+  }
 
   public enum Phase {
     /** The old groups serve, and the new ones are filled. */
@@ -42,7 +65,8 @@ public record Grouping(GroupLayout layout, int nextNumber, long step, Optional<C
 
   /** Of a new or restored cluster. Only these groups serve without having been filled. */
   public static Grouping first(int groups) {
-    return new Grouping(new GroupLayout(0, groups), groups, 0, Optional.empty());
+    return new Grouping(
+        new GroupLayout(0, groups), groups, 0, Optional.empty(), false, Optional.empty());
   }
 
   /** The layouts whose groups exist, the oldest first. */
@@ -91,27 +115,46 @@ public record Grouping(GroupLayout layout, int nextNumber, long step, Optional<C
         layout,
         nextNumber + groups,
         step + 1,
-        Optional.of(new Change(layout, to, Phase.COPYING, 0, 0)));
+        Optional.of(new Change(layout, to, Phase.COPYING, 0, 0)),
+        pinned,
+        Optional.empty());
+  }
+
+  /** The number of groups once the regrouping has ended, if there is one. */
+  public int targetCount() {
+    return change.map(Change::to).orElse(layout).count();
+  }
+
+  public Grouping withPinned(boolean next) {
+    return new Grouping(layout, nextNumber, step, change, next, lastEnd);
+  }
+
+  /** Cancelled by an operator; see {@link #cancelled(End)}. */
+  public Grouping cancelled() {
+    return cancelled(End.CANCELLED);
   }
 
   /**
-   * Gives the new groups up. Does nothing without a regrouping.
+   * Gives the new groups up, and pins the number, so that the regrouping does not begin again by
+   * itself. Does nothing without a regrouping.
    *
    * @throws IllegalStateException if the new groups serve already
    */
-  public Grouping cancelled() {
+  public Grouping cancelled(End why) {
     if (isIn(Phase.SWITCHED)) {
       throw new IllegalStateException(
           "The regrouping can no longer be cancelled, because its "
               + layout.count()
               + " new groups serve already. Change the number again when it has ended.");
     }
-    return change.isEmpty() ? this : new Grouping(layout, nextNumber, step + 1, Optional.empty());
+    return change.isEmpty()
+        ? this
+        : new Grouping(layout, nextNumber, step + 1, Optional.empty(), true, Optional.of(why));
   }
 
   /** Copies again into other groups, because the copy can't be continued. */
   public Grouping restarted() {
-    return cancelled().begun(change.orElseThrow().to.count());
+    return cancelled().withPinned(pinned).begun(targetCount());
   }
 
   public Grouping copiedTo(int percent) {
@@ -134,17 +177,20 @@ public record Grouping(GroupLayout layout, int nextNumber, long step, Optional<C
         now.to,
         nextNumber,
         step,
-        Optional.of(new Change(now.from, now.to, Phase.SWITCHED, 100, floor)));
+        Optional.of(new Change(now.from, now.to, Phase.SWITCHED, 100, floor)),
+        pinned,
+        lastEnd);
   }
 
   /** Gives the old groups up. Only after all new ones have opened. */
   public Grouping finished() {
     require(Phase.SWITCHED);
-    return new Grouping(layout, nextNumber, step, Optional.empty());
+    return new Grouping(
+        layout, nextNumber, step, Optional.empty(), pinned, Optional.of(End.FINISHED));
   }
 
   private Grouping with(long nextStep, Change next) {
-    return new Grouping(layout, nextNumber, nextStep, Optional.of(next));
+    return new Grouping(layout, nextNumber, nextStep, Optional.of(next), pinned, lastEnd);
   }
 
   private Change require(Phase phase) {
