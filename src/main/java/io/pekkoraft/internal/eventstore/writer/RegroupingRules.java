@@ -150,7 +150,8 @@ final class RegroupingRules {
             .dividedAt(maxStepBytes - COPIED.size())
             .forEach(piece -> steps.add(Mutations.builder().addAll(COPIED).addAll(piece).build()));
       }
-      if (!step.to().equals(positionOf(source))) {
+      // A deposed leader exports the same end without its seal, on which the switch may rely.
+      if (!step.to().equals(positionOf(source)) && !isOlderSeal(step.to(), positionOf(source))) {
         steps.add(
             Mutations.builder()
                 .addAll(COPIED)
@@ -160,5 +161,9 @@ final class RegroupingRules {
       }
     }
     return steps;
+  }
+
+  private static boolean isOlderSeal(CopyPosition next, CopyPosition stored) {
+    return next.seal() < stored.seal() && next.sealedAt(stored.seal()).equals(stored);
   }
 }

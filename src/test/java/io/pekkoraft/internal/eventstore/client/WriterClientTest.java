@@ -338,6 +338,27 @@ class WriterClientTest implements EventTransport, PeerTransport {
   }
 
   @Test
+  @DisplayName("once the group is replaced, each call gets its outcome or is rerouted, never both")
+  void replaced() {
+    var writes = holdWrites(2);
+    client.tell(new WriterClient.Replaced());
+    ask(append("B|1", 1, 1));
+    host.runTasks();
+    assertThat(rerouted).hasSize(1);
+
+    lists.get(0).end(0, null);
+    lists.get(0).end(1, new NotLeader(Optional.empty()));
+    host.pass(Duration.ofSeconds(1));
+
+    assertThat(writes.get(0)).isCompleted();
+    assertThat(writes.get(1)).isNotDone();
+    assertThat(rerouted)
+        .extracting(call -> ((EventRequest.Append) call.request).persistenceId())
+        .containsExactly("B|1", "A|1");
+    assertThat(lists).hasSize(1);
+  }
+
+  @Test
   @DisplayName("a write that hangs delays no other, and a repeated part changes nothing")
   void stalledWrite() {
     var writes = holdWrites(3);

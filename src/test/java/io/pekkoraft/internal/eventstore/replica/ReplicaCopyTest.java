@@ -6,6 +6,9 @@ import io.pekkoraft.PeerId;
 import io.pekkoraft.admin.GroupId;
 import io.pekkoraft.internal.common.util.Bytes;
 import io.pekkoraft.internal.common.util.ClockReading;
+import io.pekkoraft.internal.eventstore.CopyPosition;
+import io.pekkoraft.internal.eventstore.EventRequest;
+import io.pekkoraft.internal.eventstore.Exported;
 import io.pekkoraft.internal.eventstore.replica.ReplicaCommand.Batch;
 import io.pekkoraft.internal.raft.persistence.DiskState;
 import io.pekkoraft.internal.raft.rules.snapshot.CopyCursor;
@@ -129,6 +132,36 @@ class ReplicaCopyTest {
   private void commit(Mutations batch) {
     first.apply(batch);
     second.apply(batch);
+  }
+
+  @Test
+  @DisplayName(
+      "a regrouping's batches stay through a restart and beside a copy, until it releases them")
+  void keptForRegrouping() {
+    commit(
+        Mutations.builder()
+            .put(RegroupingKeys.KEEP, new RegroupingKeys.Keep(0, 1).encode())
+            .build());
+    var begun = export(first, CopyPosition.START).steps();
+    var position = begun.get(begun.size() - 1).to();
+    commit(delete(0));
+    second.disk.keepChanges(CopyCursor.KEEP_NONE);
+    second.restart();
+    second.store.reclaimSpace(() -> 0);
+
+    assertThat(export(second, position).isLost()).isFalse();
+
+    commit(Mutations.builder().delete(RegroupingKeys.KEEP).build());
+    second.store.reclaimSpace(() -> 0);
+    assertThat(export(second, position).isLost()).isTrue();
+  }
+
+  private static Exported export(Node from, CopyPosition position) {
+    return from.store
+        .replica("g", PEER)
+        .export(new EventRequest.Export(0, position, PART_BYTES))
+        .toCompletableFuture()
+        .join();
   }
 
   private Bytes read(Node leader) {
