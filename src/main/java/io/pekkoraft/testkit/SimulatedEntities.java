@@ -21,13 +21,13 @@ import io.pekkoraft.internal.placement.plan.Grouping;
 import io.pekkoraft.sharding.Entity;
 import io.pekkoraft.sharding.EntityTypeKey;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
+import java.util.function.IntFunction;
 import java.util.random.RandomGenerator;
 import java.util.stream.IntStream;
 import org.apache.pekko.actor.typed.ActorRef;
@@ -100,7 +100,7 @@ public final class SimulatedEntities {
     var limits =
         new EntityLimits(
             new EntitySettings(PASSIVATE_IDLE_AFTER, defaults.maxWaiting()), HEAP_BYTES);
-    var processors = new ArrayList<ActorRef<GroupProcessor.Message>>();
+
     var grouping = Grouping.first(groups.size());
     var writers =
         EventWriters.start(
@@ -113,18 +113,22 @@ public final class SimulatedEntities {
             /* cores= */ 2,
             FormatVersions.SUPPORTED::newest,
             List::of);
-    for (var number : grouping.numbers()) {
-      var writer = writers.of(number);
-      var environment =
-          new EntityEnvironment(system, writer, task -> execute(process, task), process::nanoTime);
-      processors.add(
-          system.systemActorOf(
-              GroupProcessor.create(
-                  id -> types.get(PersistenceIds.typeOf(id)), environment, limits),
-              "processor-" + processors.size(),
-              Props.empty()));
-    }
-    routers.put(process.peer(), new SimulatedRouter(cluster, process, routers, processors));
+    IntFunction<ActorRef<GroupProcessor.Message>> processors =
+        number ->
+            system.systemActorOf(
+                GroupProcessor.create(
+                    id -> types.get(PersistenceIds.typeOf(id)),
+                    new EntityEnvironment(
+                        system,
+                        writers.of(number),
+                        task -> execute(process, task),
+                        process::nanoTime),
+                    limits),
+                "processor-" + number,
+                Props.empty());
+    routers.put(
+        process.peer(),
+        new SimulatedRouter(cluster, process, routers, grouping.layout(), processors));
     siblings.forEach(group -> group.start(process.node()));
   }
 

@@ -2,6 +2,7 @@ package io.pekkoraft.testkit;
 
 import io.pekkoraft.PeerId;
 import io.pekkoraft.RaftException.OutcomeUnknown;
+import io.pekkoraft.internal.common.util.GroupLayout;
 import io.pekkoraft.internal.entity.region.CommandDelivery;
 import io.pekkoraft.internal.entity.region.CommandRouter;
 import io.pekkoraft.internal.entity.region.CommandStream;
@@ -16,6 +17,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
+import java.util.function.IntFunction;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.Props;
 import org.apache.pekko.pattern.StatusReply;
@@ -40,7 +42,8 @@ final class SimulatedRouter implements CommandRouter {
       Cluster cluster,
       PeerProcess process,
       Map<PeerId, SimulatedRouter> routers,
-      List<ActorRef<GroupProcessor.Message>> processors) {
+      GroupLayout layout,
+      IntFunction<ActorRef<GroupProcessor.Message>> processors) {
     this.cluster = cluster;
     this.process = process;
     this.routers = routers;
@@ -51,7 +54,7 @@ final class SimulatedRouter implements CommandRouter {
                 EntityRegion.create(Processes.GROUP_PREFIX, processors, this, delivery -> true),
                 "region",
                 Props.empty());
-    region.tell(new EntityRegion.Started(Optional.empty()));
+    region.tell(new EntityRegion.Serve(layout));
   }
 
   PeerProcess process() {

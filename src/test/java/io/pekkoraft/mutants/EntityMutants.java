@@ -58,6 +58,6 @@ final class EntityMutants {
             edit(
                 "internal/entity/region/CommandChannel.java",
                 "enqueue(command, /* waitsForLeader= */ true);",
-                "enqueue(new Numbered(++lastNumber, command.delivery()), true);")));
+                "enqueue(new Numbered(++shared.lastNumber, command.delivery()), true);")));
   }
 }

@@ -141,6 +141,10 @@ final class ActiveEntities {
     }
   }
 
+  boolean hasBusy() {
+    return !busy.isEmpty();
+  }
+
   boolean hasRetries() {
     return !waitingToRetry.isEmpty();
   }

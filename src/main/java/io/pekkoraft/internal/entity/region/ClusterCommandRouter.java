@@ -20,14 +20,14 @@ import org.apache.pekko.pattern.StatusReply;
  * Routes commands between the nodes of a cluster, as requests to a {@link NodeService}. The
  * service's reply has the outcome of the command, with the entity's reply to an ask.
  */
-final class ClusterCommandRouter implements CommandRouter, NodeService {
-  private static final String SERVICE = "raft-region/1";
+public final class ClusterCommandRouter implements CommandRouter, NodeService {
+  private static final String SERVICE = "raft-region/2";
 
   private final ActorSystem<?> system;
   private final Placement placement;
   private volatile ActorRef<EntityRegion.Message> region;
 
-  ClusterCommandRouter(ActorSystem<?> system, Placement placement) {
+  public ClusterCommandRouter(ActorSystem<?> system, Placement placement) {
     this.system = system;
     this.placement = placement;
   }

@@ -9,6 +9,7 @@ import io.pekkoraft.internal.entity.region.CommandDelivery.DeliveryState;
 import io.pekkoraft.internal.group.client.LeaderCache;
 import java.time.Duration;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.OptionalLong;
@@ -31,6 +32,8 @@ import org.jspecify.annotations.Nullable;
  *   <li>A command is repeated only after {@link NotLeader}, so it never runs twice.
  *   <li>The commands to an entity keep their order across elections: they are in flight on only one
  *       {@link CommandStream} at a time, and a refused one returns to its place in the queue.
+ *   <li>The same holds across a regrouping, because all channels of a node share the numbers of the
+ *       commands and the record of those in flight. A replaced channel only passes its commands on.
  * </ul>
  */
 final class CommandChannel {
@@ -52,6 +55,7 @@ final class CommandChannel {
 
   private static final int MAX_TICKS_PER_SEARCH = 25;
 
+  private final int group;
   private final LocalLeader local;
   private final Shared shared;
   private final LeaderCache leader;
@@ -60,13 +64,12 @@ final class CommandChannel {
   private final TreeMap<Long, Numbered> waiting = new TreeMap<>();
 
   private final Map<String, TreeMap<Long, Numbered>> waitingByEntity = new HashMap<>();
-  private final Map<String, InFlight> inFlightByEntity = new HashMap<>();
 
   /** The stream that is open or being opened. Present whenever the leader is known. */
   private OptionalLong streamId = OptionalLong.empty();
 
   private long nextStreamId = ThreadLocalRandom.current().nextLong();
-  private long lastNumber;
+  private boolean isReplaced;
   private boolean isWaitingForCapacity;
   private boolean isTickScheduled;
   private int ticksSinceSearch;
@@ -82,22 +85,28 @@ final class CommandChannel {
     private final LongSupplier nanoTime;
     private final BiConsumer<Duration, Runnable> timer;
     private final Executor region;
+    private final Function<String, CommandChannel> channelOf;
+    private final Map<String, InFlight> inFlightByEntity = new HashMap<>();
+    private long lastNumber;
     private int waiting;
     private int inFlight;
 
     /**
      * @param timer runs a task after a delay, in the region's actor
      * @param region runs a task in the region's actor; thread-safe
+     * @param channelOf the current channel of a persistence id
      */
     Shared(
         CommandRouter router,
         LongSupplier nanoTime,
         BiConsumer<Duration, Runnable> timer,
-        Executor region) {
+        Executor region,
+        Function<String, CommandChannel> channelOf) {
       this.router = router;
       this.nanoTime = nanoTime;
       this.timer = timer;
       this.region = region;
+      this.channelOf = channelOf;
     }
   }
 
@@ -120,6 +129,7 @@ final class CommandChannel {
   }
 
   CommandChannel(int group, LocalLeader local, Shared shared) {
+    this.group = group;
     this.local = local;
     this.shared = shared;
     this.leader = new LeaderCache(() -> shared.router.peers(group), SEARCH_BACKOFF.toNanos());
@@ -147,6 +157,15 @@ final class CommandChannel {
     sendWaiting();
   }
 
+  /** Moves the waiting commands to the channels of the groups that have replaced this one. */
+  void replace() {
+    isReplaced = true;
+    for (var command : List.copyOf(waiting.values())) {
+      dequeue(command);
+      shared.channelOf.apply(command.entity()).enqueue(command, true);
+    }
+  }
+
   // Sending.
 
   /**
@@ -154,7 +173,7 @@ final class CommandChannel {
    * command there then waits only for its own entity.
    */
   void submit(CommandDelivery delivery) {
-    var command = new Numbered(++lastNumber, delivery);
+    var command = new Numbered(++shared.lastNumber, delivery);
     var result = isWaitingForCapacity ? SendResult.WAIT_FOR_CAPACITY : SendResult.WAIT_FOR_LEADER;
     if (waiting.isEmpty() || hasLeader() && !isWaitingForCapacity) {
       result = send(command);
@@ -174,9 +193,9 @@ final class CommandChannel {
     }
     var stream =
         hasLeader()
-            ? new CommandStream(streamId.orElseThrow(), false)
-            : new CommandStream(nextStreamId, true);
-    var earlier = inFlightByEntity.get(command.entity());
+            ? new CommandStream(group, streamId.orElseThrow(), false)
+            : new CommandStream(group, nextStreamId, true);
+    var earlier = shared.inFlightByEntity.get(command.entity());
     if (earlier != null && earlier.streamId() != stream.id()) {
       return SendResult.WAIT_FOR_EARLIER;
     }
@@ -228,7 +247,7 @@ final class CommandChannel {
   }
 
   private void countInFlight(Numbered command, CommandStream stream) {
-    inFlightByEntity.compute(
+    shared.inFlightByEntity.compute(
         command.entity(),
         (same, earlier) -> new InFlight(stream.id(), earlier == null ? 1 : earlier.count() + 1));
   }
@@ -336,7 +355,11 @@ final class CommandChannel {
   /** Queues a refused command again, and sends the commands that have waited for the attempt. */
   private void attemptEnded(
       Numbered command, @Nullable Throwable failure, boolean mayHaveNewLeader) {
-    inFlightByEntity.computeIfPresent(
+    if (isReplaced) {
+      shared.channelOf.apply(command.entity()).attemptEnded(command, failure, false);
+      return;
+    }
+    shared.inFlightByEntity.computeIfPresent(
         command.entity(),
         (same, sent) -> sent.count() == 1 ? null : new InFlight(sent.streamId(), sent.count() - 1));
     if (failure instanceof NotLeader) {

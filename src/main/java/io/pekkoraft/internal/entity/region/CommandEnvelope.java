@@ -48,6 +48,7 @@ record CommandEnvelope(
   byte[] toBytes() {
     var bytes = new ByteArrayOutputStream(USUAL_HEADER_BYTES + command.size());
     try (var out = new DataOutputStream(bytes)) {
+      out.writeInt(stream.group());
       out.writeLong(stream.id());
       out.writeBoolean(stream.isFirst());
       out.writeUTF(persistenceId);
@@ -71,7 +72,7 @@ record CommandEnvelope(
   static CommandEnvelope read(byte[] bytes, Address self) {
     try (var in = new DataInputStream(new ByteArrayInputStream(bytes))) {
       return new CommandEnvelope(
-          new CommandStream(in.readLong(), in.readBoolean()),
+          new CommandStream(in.readInt(), in.readLong(), in.readBoolean()),
           in.readUTF(),
           in.readBoolean() ? Optional.of(readAsker(in, self)) : Optional.empty(),
           new Bytes(bytes, bytes.length - in.available(), in.available()));

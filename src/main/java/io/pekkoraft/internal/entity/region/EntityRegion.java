@@ -5,19 +5,20 @@ import io.pekkoraft.RaftException.NotLeader;
 import io.pekkoraft.admin.RaftEvent.PeerFailed;
 import io.pekkoraft.admin.RaftEvent.RoleChanged;
 import io.pekkoraft.internal.common.util.Ask;
+import io.pekkoraft.internal.common.util.GroupLayout;
 import io.pekkoraft.internal.common.util.MessageBatcher;
 import io.pekkoraft.internal.common.util.MessageBatcher.Batch;
 import io.pekkoraft.internal.common.util.Slices;
 import io.pekkoraft.internal.group.PeerEvents;
 import io.pekkoraft.internal.group.PeerRegistry;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
+import java.util.function.IntFunction;
 import java.util.function.Predicate;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.Behavior;
@@ -33,17 +34,22 @@ import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
  * Receives the commands to all entities on this node and sends them to the node that leads the
  * entity's group.
  *
- * <p>At the start, commands wait until the configured number of groups has been compared with the
- * number that the cluster has stored. If the numbers differ, all commands fail, because entities
- * would be hashed to the wrong groups and appear to be empty. Commands also wait while their group
- * has no leader.
+ * <p>Commands wait until the region knows the groups that serve, and while their group has no
+ * leader. Each new layout gets new {@link CommandChannel}s and processors.
  */
 public final class EntityRegion extends AbstractBehavior<EntityRegion.Message> {
 
-  private final Map<String, Integer> numbersByName = new HashMap<>();
+  private final String groupNamePrefix;
+  private final IntFunction<ActorRef<GroupProcessor.Message>> processors;
 
-  /** By the numbers of their groups. */
-  private final List<CommandChannel> channels = new ArrayList<>();
+  /** By the numbers of the groups, also of those that do not serve: a peer reports a role once. */
+  private final Map<Integer, LocalLeader> locals = new HashMap<>();
+
+  /** Until the groups are known, one channel holds all commands. */
+  private GroupLayout layout = new GroupLayout(0, 1);
+
+  /** By the indexes of their groups in the layout. */
+  private List<CommandChannel> channels;
 
   private final CommandChannel.Shared shared;
   private final UnknownTypeBuffer unknownTypes;
@@ -56,16 +62,14 @@ public final class EntityRegion extends AbstractBehavior<EntityRegion.Message> {
   /** Several commands from senders on this node. */
   record RouteAll(Batch<CommandDelivery> deliveries) implements Message {}
 
-  /** A command from another node, which expects that this node leads the group. */
+  /** A command from another node, which expects that this node leads the stream's group. */
   public record FromOtherNode(CommandDelivery delivery, CommandStream stream) implements Message {}
 
-  /**
-   * The groups have started, or can't start. A failure may follow a start, because a node sends
-   * commands before it has checked its store. A failure is final.
-   *
-   * @param failure why the groups can't start; empty when they have started
-   */
-  public record Started(Optional<Throwable> failure) implements Message {}
+  /** The groups that serve, by this node's placement table. Never a guess. */
+  public record Serve(GroupLayout layout) implements Message {}
+
+  /** This node must not use the groups, for example with a copied data directory. It is final. */
+  record Refuse(Throwable reason) implements Message {}
 
   /**
    * @param roleChange what a peer on this node reports; empty if it has failed
@@ -83,10 +87,12 @@ public final class EntityRegion extends AbstractBehavior<EntityRegion.Message> {
       ActorContext<Message> context,
       TimerScheduler<Message> timers,
       String groupNamePrefix,
-      List<ActorRef<GroupProcessor.Message>> processors,
+      IntFunction<ActorRef<GroupProcessor.Message>> processors,
       CommandRouter commandRouter,
       Predicate<CommandDelivery> isTypeStarted) {
     super(context);
+    this.groupNamePrefix = groupNamePrefix;
+    this.processors = processors;
     BiConsumer<Duration, Runnable> timer =
         (delay, task) -> timers.startSingleTimer(new Due(task), delay);
     this.unknownTypes = new UnknownTypeBuffer(isTypeStarted, timer);
@@ -94,11 +100,12 @@ public final class EntityRegion extends AbstractBehavior<EntityRegion.Message> {
     var outcomes = new MessageBatcher<Runnable>(batch -> self.tell(new Continue(batch)));
     this.shared =
         new CommandChannel.Shared(
-            commandRouter, PeerRegistry.get(context.getSystem())::nanoTime, timer, outcomes::tell);
-    for (var group = 0; group < processors.size(); group++) {
-      numbersByName.put(groupNamePrefix + group, group);
-      channels.add(new CommandChannel(group, new LocalLeader(processors.get(group)), shared));
-    }
+            commandRouter,
+            PeerRegistry.get(context.getSystem())::nanoTime,
+            timer,
+            outcomes::tell,
+            this::channelOf);
+    this.channels = newChannels();
 
     var events = context.getSystem().eventStream();
     var roles =
@@ -120,12 +127,12 @@ public final class EntityRegion extends AbstractBehavior<EntityRegion.Message> {
    * Creates the region of a node.
    *
    * @param groupNamePrefix a group's name is this prefix followed by the group's number
-   * @param processors the processors of the groups, by their numbers
+   * @param processors starts the processor of the group with a number
    * @param isTypeStarted whether this node has started the entity type of a command
    */
   public static Behavior<Message> create(
       String groupNamePrefix,
-      List<ActorRef<GroupProcessor.Message>> processors,
+      IntFunction<ActorRef<GroupProcessor.Message>> processors,
       CommandRouter commandRouter,
       Predicate<CommandDelivery> isTypeStarted) {
     return Behaviors.setup(
@@ -166,7 +173,8 @@ public final class EntityRegion extends AbstractBehavior<EntityRegion.Message> {
         .onMessage(RouteAll.class, all -> onRoute(all.deliveries().take()))
         .onMessage(Route.class, one -> onRoute(List.of(one.delivery())))
         .onMessage(FromOtherNode.class, this::onFromOtherNode)
-        .onMessage(Started.class, this::onStarted)
+        .onMessage(Serve.class, serve -> onServe(serve.layout()))
+        .onMessage(Refuse.class, refuse -> refuseAll(delivery -> refuse.reason()))
         .onMessage(LeaderChanged.class, this::onLeaderChanged)
         .onMessage(Continue.class, ended -> run(ended.outcomes().take()))
         .onMessage(Due.class, due -> run(List.of(due.task())))
@@ -174,12 +182,22 @@ public final class EntityRegion extends AbstractBehavior<EntityRegion.Message> {
         .build();
   }
 
-  private CommandChannel channelOf(CommandDelivery delivery) {
-    return channels.get(Slices.groupOf(delivery.persistenceId(), channels.size()));
+  private CommandChannel channelOf(String persistenceId) {
+    return channels.get(Slices.groupOf(persistenceId, channels.size()));
+  }
+
+  private LocalLeader localOf(int group) {
+    return locals.computeIfAbsent(group, absent -> new LocalLeader());
+  }
+
+  private List<CommandChannel> newChannels() {
+    return layout.numbers().stream()
+        .map(group -> new CommandChannel(group, localOf(group), shared))
+        .toList();
   }
 
   private Behavior<Message> onRoute(List<CommandDelivery> deliveries) {
-    deliveries.forEach(delivery -> channelOf(delivery).submit(delivery));
+    deliveries.forEach(delivery -> channelOf(delivery.persistenceId()).submit(delivery));
     return this;
   }
 
@@ -188,12 +206,21 @@ public final class EntityRegion extends AbstractBehavior<EntityRegion.Message> {
     return this;
   }
 
-  private Behavior<Message> onStarted(Started message) {
-    if (message.failure().isPresent()) {
-      return refuseAll(delivery -> message.failure().get());
+  private Behavior<Message> onServe(GroupLayout next) {
+    if (shared.isStarted && next.equals(layout)) {
+      return this;
     }
+    var replaced = channels;
+    layout = next;
+    channels = newChannels();
+    for (var channel : replaced) {
+      unknownTypes.leadershipLost(channel.local());
+      channel.local().close();
+      channel.replace();
+    }
+    next.numbers().forEach(group -> localOf(group).open(processors.apply(group)));
     shared.isStarted = true;
-    channels.forEach(CommandChannel::sendWaiting);
+    channels.forEach(CommandChannel::leaderChanged);
     return this;
   }
 
@@ -204,8 +231,11 @@ public final class EntityRegion extends AbstractBehavior<EntityRegion.Message> {
   }
 
   private Behavior<Message> onFromOtherNode(FromOtherNode message) {
-    var local = channelOf(message.delivery()).local();
-    var isServing = shared.isStarted && shared.refusal == null;
+    var group = message.stream().group();
+    var local = localOf(group);
+    // The sender's table may be older or newer than this node's.
+    var isServing =
+        shared.refusal == null && group == layout.numberOfId(message.delivery().persistenceId());
     if (isServing && local.isLedHere() && local.admit(message.stream())) {
       unknownTypes.deliver(local, message.delivery());
     } else {
@@ -215,14 +245,16 @@ public final class EntityRegion extends AbstractBehavior<EntityRegion.Message> {
   }
 
   private Behavior<Message> onLeaderChanged(LeaderChanged change) {
-    var group = numbersByName.get(change.group());
-    if (group == null || channels.get(group).local().ignores(change.peer(), change.roleChange())) {
+    var group = GroupLayout.numberIn(change.group(), groupNamePrefix).orElse(null);
+    if (group == null || localOf(group).ignores(change.peer(), change.roleChange())) {
       return this;
     }
-    var channel = channels.get(group);
-    unknownTypes.leadershipLost(channel.local());
-    channel.local().leaderChanged(change.roleChange());
-    channel.leaderChanged();
+    var local = localOf(group);
+    unknownTypes.leadershipLost(local);
+    local.leaderChanged(change.roleChange());
+    if (layout.contains(group)) {
+      channels.get(layout.indexOf(group)).leaderChanged();
+    }
     return this;
   }
 }

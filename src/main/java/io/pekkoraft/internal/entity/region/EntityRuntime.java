@@ -2,34 +2,35 @@ package io.pekkoraft.internal.entity.region;
 
 import io.pekkoraft.internal.common.pekko.Mailboxes;
 import io.pekkoraft.internal.common.util.ExtensionKey;
+import io.pekkoraft.internal.common.util.GroupLayout;
 import io.pekkoraft.internal.common.util.MessageBatcher;
 import io.pekkoraft.internal.common.util.PersistenceIds;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
 import io.pekkoraft.internal.common.util.Slices;
 import io.pekkoraft.internal.entity.EntityEnvironment;
-import io.pekkoraft.internal.eventstore.writer.EventWriter;
+import io.pekkoraft.internal.eventstore.writer.EventWriters;
 import io.pekkoraft.internal.group.EntityTraffic;
 import io.pekkoraft.internal.node.Node;
 import io.pekkoraft.internal.node.RunningTypes;
 import io.pekkoraft.internal.placement.Placement;
 import io.pekkoraft.internal.raft.persistence.MemoryBudget;
 import io.pekkoraft.sharding.Entity;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.function.IntFunction;
 import java.util.stream.Stream;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.Extension;
 
 /**
- * Runs the replicated entities of all types on this node: a processor for each group, and the
- * region that routes commands. The first {@code RaftSharding.init} starts it on top of the {@link
- * Node}, so an application of the journal has none. Thread-safe.
+ * Runs the replicated entities of all types on this node: a processor for each group that serves,
+ * and the region that routes commands. The first {@code RaftSharding.init} starts it on top of the
+ * {@link Node}, so an application of the journal has none. Thread-safe.
  */
 public final class EntityRuntime implements Extension {
 
@@ -39,12 +40,32 @@ public final class EntityRuntime implements Extension {
   private final Map<String, Entity<?>> types = new ConcurrentHashMap<>();
   private final RunningTypes runningTypes;
   private final Placement placement;
-  private final int groupCount;
+
   private final ActorRef<EntityRegion.Message> region;
   private final MessageBatcher<CommandDelivery> commands;
-  private final Map<String, List<AskAdmission>> admissionsByType = new ConcurrentHashMap<>();
+
   private final ToldCommands toldCommands;
   private final EntityTraffic traffic;
+
+  /** Until the groups are placed, all asks wait in one queue. */
+  private volatile Admissions admissions = new Admissions(new GroupLayout(0, 1));
+
+  /** The admission controls of one layout: for each type, one for each group. */
+  private record Admissions(GroupLayout layout, Map<String, List<AskAdmission>> byType) {
+    Admissions(GroupLayout layout) {
+      this(layout, new ConcurrentHashMap<>());
+    }
+
+    AskAdmission of(String type, String persistenceId) {
+      var ofType = byType.get(type); // Unlike computeIfAbsent, it never takes a lock.
+      if (ofType == null) {
+        ofType =
+            byType.computeIfAbsent(
+                type, absent -> Stream.generate(AskAdmission::new).limit(layout.count()).toList());
+      }
+      return ofType.get(Slices.groupOf(persistenceId, layout.count()));
+    }
+  }
 
   private EntityRuntime(ActorSystem<?> system) {
     var settings = EntitySettings.of(system);
@@ -52,19 +73,19 @@ public final class EntityRuntime implements Extension {
     this.system = system;
     this.placement = node.placement();
     this.runningTypes = node.runningTypes();
-    this.groupCount = placement.grouping().layout().count();
-    this.region =
-        spawnRegion(
-            spawnProcessors(
-                placement.grouping().layout().numbers().stream().map(node.writers()::of).toList(),
-                settings));
+    this.region = spawnRegion(processors(node.writers(), settings));
     this.commands = EntityRegion.batcherFor(region);
     this.traffic = EntityTraffic.get(system);
     this.toldCommands = new ToldCommands(system);
-    placement
-        .refused()
-        .thenAccept(reason -> region.tell(new EntityRegion.Started(Optional.of(reason))));
-    placement.placed().thenRun(() -> region.tell(new EntityRegion.Started(Optional.empty())));
+    placement.refused().thenAccept(reason -> region.tell(new EntityRegion.Refuse(reason)));
+    placement.placed().thenRun(() -> placement.onGrouping(grouping -> serve(grouping.layout())));
+  }
+
+  private void serve(GroupLayout layout) {
+    if (!layout.equals(admissions.layout())) {
+      admissions = new Admissions(layout);
+    }
+    region.tell(new EntityRegion.Serve(layout));
   }
 
   /**
@@ -79,8 +100,8 @@ public final class EntityRuntime implements Extension {
     return system.hasExtension(ID) ? Optional.of(get(system)) : Optional.empty();
   }
 
-  private List<ActorRef<GroupProcessor.Message>> spawnProcessors(
-      List<EventWriter> writers, EntitySettings settings) {
+  private IntFunction<ActorRef<GroupProcessor.Message>> processors(
+      EventWriters writers, EntitySettings settings) {
     var limits =
         new EntityLimits(settings, MemoryBudget.get(system).bytesFor(MemoryBudget.Share.ENTITIES));
     // Few executors, so that a thread that wakes up finds several tasks. Each group uses all.
@@ -90,22 +111,18 @@ public final class EntityRuntime implements Extension {
             .toList();
     Executor anyExecutor =
         task -> executors.get(ThreadLocalRandom.current().nextInt(executors.size())).execute(task);
-    var processors = new ArrayList<ActorRef<GroupProcessor.Message>>();
-    for (var number = 0; number < writers.size(); number++) {
-      var environment =
-          new EntityEnvironment(system, writers.get(number), anyExecutor, System::nanoTime);
-      processors.add(
-          system.systemActorOf(
-              GroupProcessor.create(
-                  id -> types.get(PersistenceIds.typeOf(id)), environment, limits),
-              Mailboxes.nameInGroup("raft-processor", Placement.groupName(number)),
-              RaftDispatchers.PEERS));
-    }
-    return processors;
+    return number ->
+        system.systemActorOf(
+            GroupProcessor.create(
+                id -> types.get(PersistenceIds.typeOf(id)),
+                new EntityEnvironment(system, writers.of(number), anyExecutor, System::nanoTime),
+                limits),
+            Mailboxes.nameInGroup("raft-processor", Placement.groupName(number)),
+            RaftDispatchers.PEERS);
   }
 
   private ActorRef<EntityRegion.Message> spawnRegion(
-      List<ActorRef<GroupProcessor.Message>> processors) {
+      IntFunction<ActorRef<GroupProcessor.Message>> processors) {
     return system.systemActorOf(
         EntityRegion.create(
             Placement.GROUP_PREFIX,
@@ -142,10 +159,7 @@ public final class EntityRuntime implements Extension {
 
   /** Each type has its own admission control, so that a slow type does not shut out the others. */
   public AskAdmission admissionOf(String type, String persistenceId) {
-    return admissionsByType
-        .computeIfAbsent(
-            type, absent -> Stream.generate(AskAdmission::new).limit(groupCount).toList())
-        .get(Slices.groupOf(persistenceId, groupCount));
+    return admissions.of(type, persistenceId);
   }
 
   /** Sends a command to the leader of its group. The delivery's listener gets the outcome. */

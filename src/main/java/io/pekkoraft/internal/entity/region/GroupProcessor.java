@@ -31,6 +31,7 @@ public final class GroupProcessor extends AbstractBehavior<GroupProcessor.Messag
   private final TimerScheduler<Message> timers;
   private final Duration passivationInterval;
   private final ActiveEntities entities;
+  private boolean isStopping;
 
   public sealed interface Message {}
 
@@ -42,6 +43,9 @@ public final class GroupProcessor extends AbstractBehavior<GroupProcessor.Messag
 
   /** The peer of this node no longer leads the group. */
   record LeadershipLost() implements Message {}
+
+  /** A regrouping has replaced the group, and this node has ceased to lead it. */
+  record Stop() implements Message {}
 
   /** The continuations of attempts that have finished on other threads. */
   private record Continue(Batch<Runnable> continuations) implements Message {}
@@ -93,6 +97,7 @@ public final class GroupProcessor extends AbstractBehavior<GroupProcessor.Messag
             message -> run(() -> message.continuations().take().forEach(Runnable::run)))
         .onMessage(LeadershipGained.class, message -> run(entities::leadershipGained))
         .onMessage(LeadershipLost.class, message -> run(entities::leadershipLost))
+        .onMessage(Stop.class, message -> run(() -> isStopping = true))
         .onMessageEquals(Tick.PASSIVATE, () -> run(entities::passivateIdle))
         .onMessageEquals(Tick.RETRY, () -> run(entities::retry))
         .build();
@@ -101,6 +106,10 @@ public final class GroupProcessor extends AbstractBehavior<GroupProcessor.Messag
   /** Runs a handler, and then sets the timers that the entities need. */
   private Behavior<Message> run(Runnable handler) {
     handler.run();
+    // The sender of a running command needs its outcome, and sends nothing after it until then.
+    if (isStopping && !entities.hasBusy()) {
+      return Behaviors.stopped();
+    }
     if (entities.hasIdle() && !timers.isTimerActive(Tick.PASSIVATE)) {
       timers.startSingleTimer(Tick.PASSIVATE, passivationInterval);
     }

@@ -8,18 +8,21 @@ import java.util.LinkedHashSet;
 import java.util.Optional;
 import java.util.Set;
 import org.apache.pekko.actor.typed.ActorRef;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Whether this node leads a group, and the {@link CommandStream}s that it therefore accepts. Passes
- * commands and changes of the leadership to the group's processor, in their order. Not thread-safe.
+ * Whether this node leads a group that serves, and the {@link CommandStream}s that it therefore
+ * accepts. Passes commands and changes of the leadership to the group's processor, in their order.
+ * Not thread-safe.
  */
 final class LocalLeader {
   private static final int MAX_ACCEPTED_STREAMS = 1000;
 
-  /** The actor that handles the group's commands while this node leads the group. */
-  private final ActorRef<GroupProcessor.Message> processor;
+  /** Handles the group's commands while this node leads it. Null unless the group serves. */
+  private @Nullable ActorRef<GroupProcessor.Message> processor;
 
-  private final MessageBatcher<CommandDelivery> deliveries;
+  private final MessageBatcher<CommandDelivery> deliveries =
+      new MessageBatcher<>(batch -> processor.tell(new GroupProcessor.Deliver(batch)));
 
   /** The last change of role or leader that this node's peer has reported. */
   private Optional<RoleChanged> lastRoleChange = Optional.empty();
@@ -27,10 +30,19 @@ final class LocalLeader {
   /** The latest streams that other nodes have opened since this node began to lead the group. */
   private final Set<Long> acceptedStreams = new LinkedHashSet<>();
 
-  LocalLeader(ActorRef<GroupProcessor.Message> processor) {
-    this.processor = processor;
-    this.deliveries =
-        new MessageBatcher<>(batch -> processor.tell(new GroupProcessor.Deliver(batch)));
+  /** The group begins to serve. Its peer may have been elected long before. */
+  void open(ActorRef<GroupProcessor.Message> started) {
+    processor = started;
+    beginLeading();
+  }
+
+  /** A regrouping has replaced the group. Its processor returns the commands, and stops. */
+  void close() {
+    endLeading();
+    if (processor != null) {
+      tellProcessor(new GroupProcessor.Stop());
+      processor = null;
+    }
   }
 
   void deliver(CommandDelivery delivery) {
@@ -50,18 +62,30 @@ final class LocalLeader {
    *     failed
    */
   void leaderChanged(Optional<RoleChanged> roleChange) {
+    endLeading();
+    lastRoleChange = roleChange;
+    beginLeading();
+  }
+
+  private void beginLeading() {
+    if (isLedHere()) {
+      tellProcessor(new GroupProcessor.LeadershipGained(lastRoleChange.get().peer()));
+    }
+  }
+
+  private void endLeading() {
     if (isLedHere()) {
       acceptedStreams.clear();
       tellProcessor(new GroupProcessor.LeadershipLost());
     }
-    lastRoleChange = roleChange;
-    if (isLedHere()) {
-      tellProcessor(new GroupProcessor.LeadershipGained(roleChange.get().peer()));
-    }
   }
 
   boolean isLedHere() {
-    return lastRoleChange.filter(last -> last.role() == RaftStatus.Role.LEADER).isPresent();
+    return processor != null && isElected();
+  }
+
+  private boolean isElected() {
+    return lastRoleChange.isPresent() && lastRoleChange.get().role() == RaftStatus.Role.LEADER;
   }
 
   /**
@@ -71,7 +95,7 @@ final class LocalLeader {
    * @param roleChange empty if the peer has failed
    */
   boolean ignores(PeerId peer, Optional<RoleChanged> roleChange) {
-    if (!isLedHere() || lastRoleChange.get().peer().equals(peer)) {
+    if (!isElected() || lastRoleChange.get().peer().equals(peer)) {
       return false;
     }
     return roleChange

@@ -16,12 +16,12 @@ class CommandEnvelopeTest {
     var node = new Address("pekko", "app", "10.0.0.1", 7400);
     var envelope =
         new CommandEnvelope(
-            new CommandStream(-7, true),
+            new CommandStream(3, -7, true),
             "A|1",
             Optional.of(new CommandEnvelope.Asker(node, "r1")),
             Bytes.wrap(new byte[] {1, 2}));
 
-    var bytes = GoldenFile.matching("service/raft-region/1", envelope.toBytes());
+    var bytes = GoldenFile.matching("service/raft-region/2", envelope.toBytes());
 
     assertThat(CommandEnvelope.read(bytes, node)).isEqualTo(envelope);
   }

@@ -8,10 +8,10 @@ import io.pekkoraft.RaftException.NotLeader;
 import io.pekkoraft.RaftException.OutcomeUnknown;
 import io.pekkoraft.RaftException.Overloaded;
 import io.pekkoraft.Term;
-import io.pekkoraft.admin.GroupCountMismatchException;
 import io.pekkoraft.admin.RaftEvent.PeerFailed;
 import io.pekkoraft.admin.RaftEvent.RoleChanged;
 import io.pekkoraft.admin.RaftStatus.Role;
+import io.pekkoraft.internal.common.util.GroupLayout;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -42,8 +42,8 @@ class EntityRegionTest {
   private static final PeerId R1 = PeerId.of("r1");
   private static final PeerId R2 = PeerId.of("r2");
   private static final PeerId R3 = PeerId.of("r3");
-  private static final CommandStream STREAM_OPENING = new CommandStream(7, true);
-  private static final CommandStream STREAM_CONTINUATION = new CommandStream(7, false);
+  private static final CommandStream STREAM_OPENING = new CommandStream(0, 7, true);
+  private static final CommandStream STREAM_CONTINUATION = new CommandStream(0, 7, false);
 
   @AutoClose("shutdownTestKit")
   private final ActorTestKit kit = ActorTestKit.create(ConfigFactory.load("in-memory.conf"));
@@ -62,11 +62,11 @@ class EntityRegionTest {
     isTypeStarted = true;
     processor = kit.createTestProbe(GroupProcessor.Message.class);
     spawnRegion();
-    region.tell(new EntityRegion.Started(Optional.empty()));
+    region.tell(new EntityRegion.Serve(new GroupLayout(0, 1)));
   }
 
   /**
-   * Spawns a region for one group with a new name. The region has not received {@code Started} yet.
+   * Spawns a region for one group with a new name. The region has not received {@code Serve} yet.
    */
   private void spawnRegion() throws InterruptedException {
     router = new ManualRouter(R1, R2, R3);
@@ -74,7 +74,7 @@ class EntityRegionTest {
     region =
         kit.spawn(
             EntityRegion.create(
-                prefix(++regionCount), List.of(processor.getRef()), router, any -> isTypeStarted));
+                prefix(++regionCount), group -> processor.getRef(), router, any -> isTypeStarted));
     router.awaitStart();
   }
 
@@ -350,7 +350,7 @@ class EntityRegionTest {
 
     var later = router.next();
     assertThat(later.to()).isEqualTo(R2);
-    assertThat(later.stream()).isEqualTo(new CommandStream(slow.stream().id(), false));
+    assertThat(later.stream()).isEqualTo(new CommandStream(0, slow.stream().id(), false));
   }
 
   @Test
@@ -492,7 +492,7 @@ class EntityRegionTest {
 
     arriveFromOtherNode("c3", STREAM_CONTINUATION);
     assertThat(nextFailure()).isInstanceOf(NotLeader.class);
-    arriveFromOtherNode("c3", new CommandStream(8, true));
+    arriveFromOtherNode("c3", new CommandStream(0, 8, true));
     requireDecidedHere("c3");
   }
 
@@ -560,25 +560,10 @@ class EntityRegionTest {
     route("late", Duration.ofNanos(-1));
     route("in time", Duration.ofSeconds(20));
 
-    region.tell(new EntityRegion.Started(Optional.empty()));
+    region.tell(new EntityRegion.Serve(new GroupLayout(0, 1)));
 
     assertThat(router.next().command()).isEqualTo("in time");
     assertThat(nextFailure()).isInstanceOf(NotLeader.class);
-  }
-
-  @Test
-  @DisplayName("when the number of groups differs, waiting and later commands fail")
-  void groupCountMismatch() throws Exception {
-    spawnRegion();
-    var mismatch = new GroupCountMismatchException(2, 4);
-    route("waiting", Duration.ofSeconds(20));
-
-    region.tell(new EntityRegion.Started(Optional.of(mismatch)));
-    route("later", Duration.ofSeconds(20));
-
-    assertThat(nextFailure()).isEqualTo(mismatch);
-    assertThat(nextFailure()).isEqualTo(mismatch);
-    assertThat(router.sent()).isEmpty();
   }
 
   @Test
@@ -586,8 +571,8 @@ class EntityRegionTest {
   void failureAfterStart() throws Exception {
     var refusal = new IllegalStateException("The directory is a copy.");
 
-    region.tell(new EntityRegion.Started(Optional.of(refusal)));
-    region.tell(new EntityRegion.Started(Optional.empty())); // A late report changes nothing.
+    region.tell(new EntityRegion.Refuse(refusal));
+    region.tell(new EntityRegion.Serve(new GroupLayout(0, 1))); // A late report changes nothing.
     route("later", Duration.ofSeconds(20));
 
     assertThat(nextFailure()).isEqualTo(refusal);
@@ -603,7 +588,7 @@ class EntityRegionTest {
     router.disconnect(R2, R3);
     route("waiting", Duration.ofSeconds(20));
 
-    region.tell(new EntityRegion.Started(Optional.of(refusal)));
+    region.tell(new EntityRegion.Refuse(refusal));
 
     assertThat(nextFailure()).isEqualTo(refusal);
   }

@@ -48,7 +48,7 @@ class InboundCommandTest {
       var delivery =
           CommandDelivery.of("A|1", new Question(List.of(ref.replyTo())), listener, TIMEOUT);
       var bytes =
-          CommandEnvelope.of(asker, leader.address(), new CommandStream(1, true), delivery)
+          CommandEnvelope.of(asker, leader.address(), new CommandStream(0, 1, true), delivery)
               .toBytes();
       inbound = new InboundCommand(leader, CommandEnvelope.read(bytes, leader.address()));
     }
