@@ -145,7 +145,7 @@ final class JournalMutants {
             Story.BACKUP_CUT,
             edit(
                 "internal/admin/backup/ConsistentCut.java",
-                "!latest.get(group).equals(views.get(group))",
+                "!latest.get(index).equals(views.get(index))",
                 "false")),
         mutant(
             "a backup checks a view before all views exist",
@@ -153,9 +153,9 @@ final class JournalMutants {
             Story.BACKUP_CUT,
             edit(
                 "internal/admin/backup/ConsistentCut.java",
-                "var views = forAll(count, hold, deadline, \"did not pause\"); var latest ="
-                    + " forAll(count, read,",
-                "var views = new ArrayList<Long>(); var latest = forAll(count, g ->"
+                "var views = forAll(layout, hold, deadline, \"did not pause\"); var latest ="
+                    + " forAll(layout, read,",
+                "var views = new ArrayList<Long>(); var latest = forAll(layout, g ->"
                     + " hold.apply(g).thenAccept(views::add).thenCompose(held ->"
                     + " read.apply(g)),")));
   }

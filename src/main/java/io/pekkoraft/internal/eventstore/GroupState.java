@@ -1,5 +1,7 @@
 package io.pekkoraft.internal.eventstore;
 
+import io.pekkoraft.internal.common.util.GroupLayout;
+
 /**
  * Whether a group serves. A group stores it with its data, and its writer changes it as the
  * placement table says.
@@ -18,7 +20,15 @@ public record GroupState(Kind kind, long step, long filledBatch, long filledDige
     OPEN,
 
     /** The group commits nothing, so that a regrouping can copy its end. */
-    SEALED
+    SEALED;
+
+    /**
+     * Of a group that has stored no state. Only a cluster's first groups serve without being
+     * filled.
+     */
+    public static Kind firstIn(GroupLayout layout) {
+      return layout.first() == 0 ? OPEN : FILLING;
+    }
   }
 
   public static GroupState decode(byte[] value) {

@@ -332,7 +332,7 @@ final class ClusterGroups implements Groups {
 
   private <T> List<T> ofAll(IntFunction<CompletionStage<T>> request) {
     return ConsistentCut.forAll(
-        data.groups().size(), request, System.nanoTime() + TIMEOUT.toNanos(), "did not answer");
+        data.layout(), request, System.nanoTime() + TIMEOUT.toNanos(), "did not answer");
   }
 
   @Override

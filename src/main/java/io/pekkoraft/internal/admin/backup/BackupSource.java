@@ -7,6 +7,7 @@ import io.pekkoraft.internal.common.files.DataDirectory;
 import io.pekkoraft.internal.common.util.Bytes;
 import io.pekkoraft.internal.common.util.ClusterClock;
 import io.pekkoraft.internal.common.util.FormatVersions;
+import io.pekkoraft.internal.common.util.GroupLayout;
 import io.pekkoraft.internal.eventstore.replica.Fence;
 import io.pekkoraft.internal.eventstore.replica.Mutations;
 import io.pekkoraft.internal.eventstore.rocksdb.StorageEngine;
@@ -64,7 +65,8 @@ public final class BackupSource implements BackupContent {
     var names = exports.groups();
     if (eventGroups.isPresent()) {
       names.remove(PlacementTable.GROUP);
-      eventGroups.get().groups().forEach(group -> names.remove(group.admin().name()));
+      // Also the groups that a regrouping fills, or has replaced.
+      names.removeIf(name -> GroupLayout.numberIn(name, Placement.GROUP_PREFIX).isPresent());
     } else if (names.contains(PlacementTable.GROUP) || hasEventStore(system)) {
       throw new IllegalStateException("This node has an event store, but has not started it yet.");
     } else if (names.isEmpty()) {
@@ -87,7 +89,7 @@ public final class BackupSource implements BackupContent {
                 .orElse(FormatVersions.SUPPORTED.oldest()),
             UUID.randomUUID().toString(),
             began.toString(),
-            eventGroups.map(data -> data.groups().size()).orElse(0),
+            cut.map(it -> it.layout().count()).orElse(0),
             eventGroups.map(data -> data.placement().replicas()).orElse(0),
             eventGroups.isPresent() && Placement.isClusterNode(system),
             plainGroups);
@@ -155,8 +157,13 @@ public final class BackupSource implements BackupContent {
   }
 
   @Override
-  public Mutations nextPage(int group) {
-    return cut.orElseThrow().nextPage(group);
+  public GroupLayout layout() {
+    return cut.orElseThrow().layout();
+  }
+
+  @Override
+  public Mutations nextPage(int index) {
+    return cut.orElseThrow().nextPage(index);
   }
 
   @Override

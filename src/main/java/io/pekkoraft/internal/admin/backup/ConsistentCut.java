@@ -3,6 +3,8 @@ package io.pekkoraft.internal.admin.backup;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.admin.RaftStatus;
 import io.pekkoraft.internal.common.util.Causes;
+import io.pekkoraft.internal.common.util.GroupLayout;
+import io.pekkoraft.internal.eventstore.GroupState;
 import io.pekkoraft.internal.eventstore.replica.Fence;
 import io.pekkoraft.internal.eventstore.replica.Mutations;
 import io.pekkoraft.internal.eventstore.replica.ReplicaCommand;
@@ -13,6 +15,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
@@ -21,7 +24,6 @@ import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.IntFunction;
-import java.util.stream.IntStream;
 
 /**
  * Views of all event groups that show one instant, held by the nodes of their leaders.
@@ -32,16 +34,25 @@ import java.util.stream.IntStream;
  * were in these states between the two passes. The pause of the writers only makes that likely; no
  * clock, leader change or lost message can make a wrong cut pass.
  *
+ * <p>The views also show whether their groups served at that instant, so an outdated placement
+ * table can't make a wrong cut pass either.
+ *
  * <p>The methods block. Not thread-safe.
  */
 public final class ConsistentCut implements AutoCloseable {
   private static final Duration LOCATE_TIMEOUT = Duration.ofSeconds(10);
 
+  private final GroupLayout layout;
+
+  /** By the numbers of the groups, as are the fences. */
   private final Map<Integer, CompletableFuture<RemoteView>> views = new ConcurrentHashMap<>();
+
   private final Map<Integer, Fence> fences = new ConcurrentSkipListMap<>();
   private long renewedNanos;
 
-  private ConsistentCut() {}
+  private ConsistentCut(GroupLayout layout) {
+    this.layout = layout;
+  }
 
   /**
    * Makes one attempt. No writer pauses unless all groups have a leader.
@@ -49,15 +60,16 @@ public final class ConsistentCut implements AutoCloseable {
    * @throws IllegalStateException with the reason if the attempt fails
    */
   static ConsistentCut take(EventGroups data) {
-    var count = data.groups().size();
+    var layout = data.layout();
     var leaders =
-        forAll(count, group -> locate(data, group), deadline(LOCATE_TIMEOUT), "has no leader");
-    var cut = new ConsistentCut();
+        forAll(layout, group -> locate(data, group), deadline(LOCATE_TIMEOUT), "has no leader");
+    var cut = new ConsistentCut(layout);
     try {
       collectTwice(
-          count,
-          group -> cut.hold(data, group, leaders.get(group)),
+          layout,
+          group -> cut.hold(data, group, leaders.get(layout.indexOf(group))),
           group -> readFence(data, group).thenApply(fence -> cut.note(group, fence)));
+      requireServing(layout, group -> cut.views.get(group).join().state());
       cut.renew();
       return cut;
     } catch (RuntimeException e) {
@@ -67,21 +79,51 @@ public final class ConsistentCut implements AutoCloseable {
   }
 
   /**
-   * @param hold takes the view of a group, and returns its last batch
+   * @param hold takes the view of the group with a number, and returns its last batch
    * @param read returns the last batch of a group
    * @throws IllegalStateException unless the views show one instant
    */
   static void collectTwice(
-      int count, IntFunction<CompletionStage<Long>> hold, IntFunction<CompletionStage<Long>> read) {
+      GroupLayout layout,
+      IntFunction<CompletionStage<Long>> hold,
+      IntFunction<CompletionStage<Long>> read) {
     var deadline = deadline(ViewService.MAX_PAUSE);
-    var views = forAll(count, hold, deadline, "did not pause");
-    var latest = forAll(count, read, deadline, "did not answer");
-    for (var group = 0; group < count; group++) {
-      if (!latest.get(group).equals(views.get(group))) {
+    var views = forAll(layout, hold, deadline, "did not pause");
+    var latest = forAll(layout, read, deadline, "did not answer");
+    for (var index = 0; index < layout.count(); index++) {
+      if (!latest.get(index).equals(views.get(index))) {
         throw new IllegalStateException(
-            "Group " + Placement.groupName(group) + " has changed while it should pause.");
+            "Group "
+                + Placement.groupName(layout.numberAt(index))
+                + " has changed while it should pause.");
       }
     }
+  }
+
+  /**
+   * A regrouping switches only when all old groups are sealed, and they then stay so. One open
+   * group therefore proves that no later layout has a write.
+   *
+   * @param stored the state in the view of the group with a number
+   * @throws IllegalStateException unless the views have all acknowledged writes
+   */
+  static void requireServing(GroupLayout layout, IntFunction<Optional<GroupState>> stored) {
+    var kinds =
+        layout.numbers().stream()
+            .map(
+                group ->
+                    stored
+                        .apply(group)
+                        .map(GroupState::kind)
+                        .orElse(GroupState.Kind.firstIn(layout)))
+            .toList();
+    if (kinds.contains(GroupState.Kind.FILLING) || !kinds.contains(GroupState.Kind.OPEN)) {
+      throw new IllegalStateException("A regrouping is switching to its new groups.");
+    }
+  }
+
+  GroupLayout layout() {
+    return layout;
   }
 
   private long note(int group, Fence fence) {
@@ -94,7 +136,7 @@ public final class ConsistentCut implements AutoCloseable {
   }
 
   private static CompletionStage<Fence> readFence(EventGroups data, int group) {
-    return data.groups().get(group).read(new ReplicaCommand.ReadFence());
+    return data.placement().group(group).read(new ReplicaCommand.ReadFence());
   }
 
   /**
@@ -106,7 +148,7 @@ public final class ConsistentCut implements AutoCloseable {
         .thenCompose(
             fence -> {
               var leader = new CompletableFuture<PeerId>();
-              var admin = data.groups().get(group).admin();
+              var admin = data.placement().group(group).admin();
               Consumer<RaftStatus> found = status -> leader.complete(status.id());
               CompletableFuture.allOf(
                       admin.peers().stream()
@@ -136,14 +178,14 @@ public final class ConsistentCut implements AutoCloseable {
   }
 
   /**
-   * Asks all groups at once, and waits for their answers.
+   * Asks all groups at once by their numbers, and returns their answers by their indexes.
    *
    * @param deadline a value of {@link System#nanoTime}
    * @throws IllegalStateException with the first group that fails, and {@code problem}
    */
   public static <T> List<T> forAll(
-      int count, IntFunction<CompletionStage<T>> request, long deadline, String problem) {
-    var replies = IntStream.range(0, count).mapToObj(request).toList();
+      GroupLayout layout, IntFunction<CompletionStage<T>> request, long deadline, String problem) {
+    var replies = layout.numbers().stream().map(request::apply).toList();
     var results = new ArrayList<T>();
     for (var reply : replies) {
       try {
@@ -153,7 +195,7 @@ public final class ConsistentCut implements AutoCloseable {
                 .orTimeout(deadline - System.nanoTime(), TimeUnit.NANOSECONDS)
                 .join());
       } catch (CompletionException e) {
-        var group = Placement.groupName(results.size());
+        var group = Placement.groupName(layout.numberAt(results.size()));
         throw new IllegalStateException(
             "Group " + group + " " + problem + " (" + Causes.reasonOf(e) + ").", e);
       }
@@ -162,12 +204,12 @@ public final class ConsistentCut implements AutoCloseable {
   }
 
   /** See {@link RemoteView#nextPage}. */
-  Mutations nextPage(int group) {
+  Mutations nextPage(int index) {
     // Keeps the views of the groups whose turn comes later.
     if (System.nanoTime() - renewedNanos > ViewService.LEASE.toNanos() / 6) {
       renew();
     }
-    return views.get(group).join().nextPage();
+    return views.get(layout.numberAt(index)).join().nextPage();
   }
 
   private void renew() {

@@ -10,6 +10,7 @@ import io.pekkoraft.internal.common.util.EpochMicros;
 import io.pekkoraft.internal.common.util.OptionalDependency;
 import io.pekkoraft.internal.eventstore.replica.Mutations;
 import io.pekkoraft.internal.eventstore.replica.NewStore;
+import io.pekkoraft.internal.eventstore.replica.RegroupingKeys;
 import io.pekkoraft.internal.eventstore.replica.ReplicaStateMachine;
 import io.pekkoraft.internal.eventstore.schema.TimeMark;
 import io.pekkoraft.internal.eventstore.schema.WriterHandover;
@@ -158,6 +159,7 @@ final class RestoredStore {
         });
   }
 
+  /** The target takes a group's index, which is its number in the new cluster. */
   private interface Filler {
     void fill(BiConsumer<Integer, Mutations> target, Runnable flush);
   }
@@ -179,8 +181,10 @@ final class RestoredStore {
         }
       }
       filler.fill(
-          (group, changes) ->
-              stores.forEach(store -> store.write(Placement.groupName(group), changes)),
+          (group, changes) -> {
+            var data = RegroupingKeys.removedFrom(changes);
+            stores.forEach(store -> store.write(Placement.groupName(group), data));
+          },
           () -> stores.forEach(NewStore::flush));
       raiseCeilings(stores, assigned);
       stores.forEach(NewStore::flush);

@@ -11,6 +11,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 
 /**
  * Puts and deletes, which take effect in their order. They are held in serialized form, so that a
@@ -143,6 +144,24 @@ public record Mutations(Bytes bytes) {
     }
     pieces.add(new Mutations(new Bytes(bytes.array(), bytes.offset() + start, size() - start)));
     return pieces;
+  }
+
+  /** Leaves out the puts and deletes of some keys. The stamps move to the end. */
+  Mutations without(Predicate<byte[]> isDropped) {
+    var kept = builder();
+    forEach(
+        (key, value) -> {
+          if (!isDropped.test(key)) {
+            kept.put(key, value);
+          }
+        },
+        key -> {
+          if (!isDropped.test(key)) {
+            kept.delete(key);
+          }
+        });
+    stamps().forEach(kept::stamp);
+    return kept.build();
   }
 
   private SortedMap<Integer, Stamp> stampsByEnd() {

@@ -15,7 +15,7 @@ import java.util.concurrent.CompletableFuture;
 /**
  * The data of a replica after one batch, to be read in pages. Backups, bases of the archive, copies
  * and the scrub all read through it. While it is open, the engine keeps the values that later
- * batches replace, and an erasure waits. Thread-safe.
+ * batches replace, and an erasure waits. It outlasts the deletion of its replica. Thread-safe.
  *
  * <p>A view may also <em>record</em> the batches that are stored after it. It can then be read at
  * any of them, so replicas can be compared at the same batch while no write waits.
@@ -84,6 +84,11 @@ public final class PinnedView implements AutoCloseable {
   /** The last batch at the time of pinning. */
   public long lastBatch() {
     return view.lastBatch();
+  }
+
+  /** The value of a key at the time of pinning. Blocks. */
+  public Optional<byte[]> get(byte[] key) {
+    return view.get(key);
   }
 
   /** Ignores the batches of other replicas and other runs, and all after a gap. */

@@ -33,6 +33,11 @@ public final class RegroupingKeys {
     return key.length > 0 && key[0] == KIND;
   }
 
+  /** The changes of the data alone, with their stamps. */
+  public static Mutations removedFrom(Mutations changes) {
+    return changes.without(RegroupingKeys::contains);
+  }
+
   public static byte[] position(int source) {
     return ByteBuffer.allocate(SOURCE_END).put(POSITIONS).putInt(source).array();
   }

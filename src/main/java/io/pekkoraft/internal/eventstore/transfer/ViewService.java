@@ -4,11 +4,13 @@ import io.pekkoraft.PeerId;
 import io.pekkoraft.internal.common.util.Bytes;
 import io.pekkoraft.internal.common.util.Causes;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
+import io.pekkoraft.internal.eventstore.GroupState;
 import io.pekkoraft.internal.eventstore.replica.HeldViews;
 import io.pekkoraft.internal.eventstore.replica.Mutations;
 import io.pekkoraft.internal.eventstore.replica.NodeStore;
 import io.pekkoraft.internal.eventstore.replica.PinnedView;
 import io.pekkoraft.internal.eventstore.replica.PinnedView.Page;
+import io.pekkoraft.internal.eventstore.replica.RegroupingKeys;
 import io.pekkoraft.internal.eventstore.scrub.ExportCheck;
 import io.pekkoraft.internal.eventstore.scrub.Scrub;
 import io.pekkoraft.internal.eventstore.writer.EventWriters;
@@ -48,7 +50,7 @@ public final class ViewService {
 
   private record Open(int group, PeerId peer) {}
 
-  private record Opened(long view, long lastBatch) {}
+  private record Opened(long view, long lastBatch, Optional<GroupState> state) {}
 
   private record Read(long view, Bytes from) {}
 
@@ -87,6 +89,7 @@ public final class ViewService {
    * Pauses the writer on the node of a group's leader, and pins that replica once no batch is in
    * flight. The pause lasts until the view is renewed or closed, at most {@link #MAX_PAUSE}.
    *
+   * @param group its number
    * @param node that of {@code leader}; empty without a cluster
    */
   public CompletableFuture<RemoteView> open(int group, PeerId leader, Optional<Address> node) {
@@ -111,6 +114,11 @@ public final class ViewService {
 
     public long lastBatch() {
       return opened.lastBatch();
+    }
+
+    /** Empty if the group has stored none. */
+    public Optional<GroupState> state() {
+      return opened.state();
     }
 
     /**
@@ -169,7 +177,9 @@ public final class ViewService {
   private Opened pin(Open request, Runnable resumeWriter) {
     var check = scrub.flatMap(it -> it.exportCheck(request.group(), request.peer()));
     var view = NodeStore.get(system).pin(Placement.groupName(request.group()), request.peer());
-    return new Opened(exports.hold(new Export(view, resumeWriter, check)), view.lastBatch());
+    var held = exports.hold(new Export(view, resumeWriter, check));
+    return new Opened(
+        held, view.lastBatch(), view.get(RegroupingKeys.STATE).map(GroupState::decode));
   }
 
   /** The comparison precedes the reply, so that a replica that is outvoted fails its reader. */

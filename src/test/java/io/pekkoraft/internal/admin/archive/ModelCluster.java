@@ -11,6 +11,7 @@ import io.pekkoraft.internal.admin.objectstore.ObjectStore;
 import io.pekkoraft.internal.common.util.Bytes;
 import io.pekkoraft.internal.common.util.ClusterClock;
 import io.pekkoraft.internal.common.util.FormatVersions;
+import io.pekkoraft.internal.common.util.GroupLayout;
 import io.pekkoraft.internal.common.util.LogicalClock;
 import io.pekkoraft.internal.common.util.Slices;
 import io.pekkoraft.internal.eventstore.EventRequest;
@@ -311,6 +312,11 @@ final class ModelCluster {
     @Override
     public List<Fence> fences() {
       return fences;
+    }
+
+    @Override
+    public GroupLayout layout() {
+      return new GroupLayout(0, groupCount);
     }
 
     @Override
