@@ -10,16 +10,17 @@ import java.util.stream.IntStream;
 
 /** Products that give the store a size. Each has a delivery with a random note. */
 record Catalog(ShopCluster cluster, int products) {
+  /** 4 MB, or {@code -Dprocess.megabytes}. */
+  static final long BYTES = Long.getLong("process.megabytes", 4) * 1_000_000;
+
   private static final int NOTE_BYTES = 40_000;
 
   private interface Request {
     Object send(String path) throws Exception;
   }
 
-  /** Stores 4 MB, or {@code -Dprocess.megabytes}. */
   static Catalog write(ShopCluster cluster) throws Exception {
-    var catalog =
-        new Catalog(cluster, Integer.getInteger("process.megabytes", 4) * (1_000_000 / NOTE_BYTES));
+    var catalog = new Catalog(cluster, (int) (BYTES / NOTE_BYTES));
     catalog.forEach(
         8,
         path ->
@@ -33,10 +34,6 @@ record Catalog(ShopCluster cluster, int products) {
     var bytes = new byte[NOTE_BYTES * 3 / 4];
     ThreadLocalRandom.current().nextBytes(bytes);
     return Base64.getEncoder().encodeToString(bytes);
-  }
-
-  long bytes() {
-    return (long) products * NOTE_BYTES;
   }
 
   /** Requires that each product has its delivery. Up to 200 products recover at once. */

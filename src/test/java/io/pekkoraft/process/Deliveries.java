@@ -3,9 +3,6 @@ package io.pekkoraft.process;
 import static io.pekkoraft.Futures.awaitValue;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.pekkoraft.FreePorts;
-import java.sql.Connection;
-import java.sql.DriverManager;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -21,13 +18,11 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
-import java.util.stream.LongStream;
-import org.h2.tools.Server;
 import shop.BulkShop;
 
 /**
- * The clients of a {@link BulkShop}, and the database of its view, which outlives the nodes. Each
- * client has its own products, so each reply shows a lost or repeated write at once.
+ * The clients of a {@link BulkShop} and its view. Each client has its own products, so each reply
+ * shows a lost or repeated write at once.
  */
 final class Deliveries implements AutoCloseable {
   static final int CLIENTS = 8;
@@ -40,8 +35,7 @@ final class Deliveries implements AutoCloseable {
   private static final int PAUSE_MILLIS = 100;
 
   private final ShopCluster cluster;
-  private final Server server;
-  private final Connection view;
+  private final SharedDatabase view;
   private final ExecutorService threads = Executors.newFixedThreadPool(CLIENTS);
   private final List<Future<?>> running = new ArrayList<>();
 
@@ -60,14 +54,9 @@ final class Deliveries implements AutoCloseable {
     this.cluster = cluster;
     this.known = new long[CLIENTS * productsPerClient];
     this.sent = new long[known.length];
-    this.view = DriverManager.getConnection("jdbc:h2:mem:stock");
-    this.server = Server.createTcpServer("-tcpPort", "" + FreePorts.next()).start();
-    try (var sql = view.createStatement()) {
-      sql.execute(BulkShop.CREATE_VIEW);
-      sql.execute("INSERT INTO stock SELECT x - 1, 0 FROM SYSTEM_RANGE(1, " + known.length + ")");
-    }
-    cluster.set(
-        "shop.database = \"jdbc:h2:tcp://127.0.0.1:%d/mem:stock\"".formatted(server.getPort()));
+    this.view = new SharedDatabase(cluster);
+    view.execute(BulkShop.CREATE_VIEW);
+    view.execute("INSERT INTO stock SELECT x - 1, 0 FROM SYSTEM_RANGE(1, " + known.length + ")");
   }
 
   /** The events that are known to be stored. */
@@ -153,22 +142,11 @@ final class Deliveries implements AutoCloseable {
           }
           cluster.runFor(Duration.ofMillis(200));
           if (stored() - projected > MAX_LAG / 2) {
-            projected = LongStream.of(readView()).sum();
+            projected = view.numbers("SELECT SUM(units) FROM stock").get(0);
           }
           return condition.call();
         },
         Boolean::booleanValue);
-  }
-
-  private long[] readView() throws SQLException {
-    var units = new long[known.length];
-    try (var sql = view.createStatement();
-        var rows = sql.executeQuery("SELECT product, units FROM stock")) {
-      while (rows.next()) {
-        units[rows.getInt(1)] = rows.getLong(2);
-      }
-    }
-    return units;
   }
 
   /** Stops the clients, recovers each product from the store, and requires an exact view. */
@@ -178,14 +156,14 @@ final class Deliveries implements AutoCloseable {
     cluster.poll(
         () -> {
           readProducts(); // A delivery that has timed out may still take effect.
-          var units = readView();
+          var units = view.numbers("SELECT units FROM stock ORDER BY product");
           return IntStream.range(0, known.length)
-              .filter(product -> units[product] != known[product])
+              .filter(product -> units.get(product) != known[product])
               .limit(10)
               .mapToObj(
                   product ->
                       "%d has %d units, and %d in the view"
-                          .formatted(product, known[product], units[product]))
+                          .formatted(product, known[product], units.get(product)))
               .toList();
         },
         List::isEmpty);
@@ -211,7 +189,7 @@ final class Deliveries implements AutoCloseable {
   @Override
   public void close() throws SQLException {
     threads.shutdownNow();
-    server.stop();
+
     view.close();
   }
 }

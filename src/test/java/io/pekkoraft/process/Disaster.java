@@ -25,7 +25,12 @@ final class Disaster {
 
   Disaster(ShopCluster cluster) {
     this.cluster = cluster;
-    archiveTo(location("first"));
+    archiveTo(location());
+  }
+
+  /** That of the cluster before {@link #strike}. */
+  String location() {
+    return location("first");
   }
 
   private String location(String name) {
@@ -39,17 +44,13 @@ final class Disaster {
   /** The value of the metric on any node. */
   double age() throws Exception {
     return Double.parseDouble(
-        AGE.matcher(admin("/metrics").body()).results().findFirst().orElseThrow().group(1));
+        AGE.matcher(cluster.admin("/metrics").body()).results().findFirst().orElseThrow().group(1));
   }
 
   /** The restorable instant in the console of any node. */
   Instant shown() throws Exception {
-    var newest = admin("/raft/cluster").json().at("/archive/newest");
+    var newest = cluster.admin("/raft/cluster").json().at("/archive/newest");
     return newest.isTextual() ? Instant.parse(newest.asText()) : Instant.EPOCH;
-  }
-
-  private ShopNode.Response admin(String path) throws Exception {
-    return cluster.poll(() -> cluster.anyNode().admin(path), ShopNode.Response::isOk);
   }
 
   /**
@@ -76,7 +77,7 @@ final class Disaster {
     var nodes = cluster.nodes(1, 2, 3);
     nodes.forEach(ShopNode::wipe);
 
-    var location = location("first");
+    var location = location();
     var target = RestoreTarget.of(nodes.stream().map(ShopNode::dataDir).toList());
     assertThatThrownBy(
             () -> Backups.restoreArchive(location, Optional.empty(), target, Disaster::interrupt))

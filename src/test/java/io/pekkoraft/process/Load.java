@@ -44,8 +44,12 @@ final class Load implements AutoCloseable {
 
   Load(ShopCluster cluster) {
     this.cluster = cluster;
+    var count = Math.max(MIN_CLIENTS, cluster.groups());
+    // Even distances between their slices reach each group of any layout with at most that many.
     this.clients =
-        IntStream.range(0, Math.max(MIN_CLIENTS, cluster.groups())).mapToObj(Client::new).toList();
+        IntStream.range(0, count)
+            .mapToObj(i -> new Client((2 * i + 1) * Slices.COUNT / (2 * count)))
+            .toList();
   }
 
   /**
@@ -181,12 +185,11 @@ final class Load implements AutoCloseable {
     private volatile long unanswered;
     private volatile long sold;
 
-    Client(int number) {
-      var group = number % cluster.groups();
+    Client(int slice) {
       product =
           Stream.iterate(0, i -> i + 1)
-              .map(i -> i + "-of-client-" + number)
-              .filter(id -> Slices.groupOf("Product|" + id, cluster.groups()) == group)
+              .map(i -> i + "-in-slice-" + slice)
+              .filter(id -> Slices.sliceOf("Product|" + id) == slice)
               .findFirst()
               .orElseThrow();
     }

@@ -96,21 +96,20 @@ class RaftEntityNetworkTest {
       follower.withdraw();
       network.cut(List.of(follower), cluster.nodes(1, 2));
       load.auditProducts();
-      var catalog = Catalog.write(cluster);
+      Catalog.write(cluster);
       network.limitInbound(follower, 16);
       var before = network.receivedBytes(follower);
 
       network.heal();
-      cluster.poll(
-          () -> network.receivedBytes(follower) - before, bytes -> bytes > catalog.bytes());
+      cluster.poll(() -> network.receivedBytes(follower) - before, bytes -> bytes > Catalog.BYTES);
       cluster.start(3);
       cluster.node(1).withdraw();
       network.cut(cluster.nodes(1), cluster.nodes(2, 3)); // Now each quorum needs the follower.
       load.auditProducts();
 
       var received = network.receivedBytes(follower) - before;
-      cluster.report("n3 has received %d bytes for %d", received, catalog.bytes());
-      assertThat(received).isLessThan(2 * catalog.bytes());
+      cluster.report("n3 has received %d bytes for %d", received, Catalog.BYTES);
+      assertThat(received).isLessThan(2 * Catalog.BYTES);
     }
 
     private void firstSeedRestartsAloneWithNewcomer() throws Exception {

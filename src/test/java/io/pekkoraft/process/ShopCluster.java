@@ -14,6 +14,7 @@ import java.time.LocalTime;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentSkipListMap;
@@ -61,7 +62,8 @@ final class ShopCluster implements AutoCloseable {
   /**
    * @param main {@link Shop}, or {@link RaftEntityShop}, which gets seed nodes and no downing
    *     provider
-   * @param groups {@link TestMatrix#groups}, unless the test needs a certain number
+   * @param groups those of the new store, and the least: {@link TestMatrix#groups}, unless the test
+   *     needs a certain number
    */
   ShopCluster(String name, Class<?> main, int groups, IntFunction<Host> hosts) throws IOException {
     this.directory = Jvm.DIRECTORY.resolve(name);
@@ -134,7 +136,7 @@ final class ShopCluster implements AutoCloseable {
    * override.
    */
   String groupsOption() {
-    return "-D" + TestMatrix.GROUPS + "=" + (groups == 1 ? "auto" : groups);
+    return "-D" + TestMatrix.GROUPS + "=" + groups;
   }
 
   List<ShopNode> nodes(int... numbers) {
@@ -201,10 +203,43 @@ final class ShopCluster implements AutoCloseable {
             .collect(Collectors.joining(" ")));
   }
 
+  /** Asks serving nodes until one answers. */
+  ShopNode.Response admin(String path) throws Exception {
+    return poll(() -> anyNode().admin(path), ShopNode.Response::isOk);
+  }
+
+  /** A node has another peer id after the loss of its disk. Empty while the node is down. */
+  String peerOf(ShopNode node) throws Exception {
+    for (var dataDir : admin("/raft/placement").json().get("dataDirs")) {
+      if (dataDir.get("node").asText().equals(node.toString())
+          && dataDir.get("state").asText().equals("up")) {
+        return dataDir.get("peer").asText();
+      }
+    }
+    return "";
+  }
+
+  /** Waits until a serving node leads the group. */
+  ShopNode leaderOf(String group) throws Exception {
+    return poll(
+            () -> {
+              var leader =
+                  admin("/raft/status?group=" + group).json().path("leader").asText("none");
+              for (var node : serving()) {
+                if (peerOf(node).equals(leader)) {
+                  return Optional.of(node);
+                }
+              }
+              return Optional.<ShopNode>empty();
+            },
+            Optional::isPresent)
+        .orElseThrow();
+  }
+
   /** Waits until replicas and leaders are spread over the serving nodes. */
   void awaitBalanced() throws Exception {
     poll(
-        () -> poll(() -> anyNode().admin("/raft/placement"), ShopNode.Response::isOk).json(),
+        () -> admin("/raft/placement").json(),
         placement ->
             placement.path("balanced").asBoolean()
                 && placement.path("dataDirs").findValues("replicas").stream()

@@ -2,14 +2,12 @@ package io.pekkoraft.process;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import io.pekkoraft.store.javadsl.RaftStore;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
-import java.util.Optional;
 import java.util.function.ToLongFunction;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
@@ -110,7 +108,8 @@ class ShopGrowthTest {
     emptied.wipe();
     if (!IS_LARGE) {
       cluster.poll(
-          () -> leader().ctl("snapshot", peerOf(leader()), GROUP), it -> it.exitCode() == 0);
+          () -> leader().ctl("snapshot", cluster.peerOf(leader()), GROUP),
+          it -> it.exitCode() == 0);
     }
     var began = System.nanoTime();
     var before = deliveries.stored();
@@ -139,7 +138,7 @@ class ShopGrowthTest {
         PATIENCE,
         () ->
             leader() == emptied
-                || leader().ctl("transfer", peerOf(emptied), GROUP).exitCode() == 0);
+                || leader().ctl("transfer", cluster.peerOf(emptied), GROUP).exitCode() == 0);
     var stored = deliveries.stored();
     deliveries.await(PATIENCE, () -> deliveries.stored() > stored);
     deliveries.audit();
@@ -159,43 +158,13 @@ class ShopGrowthTest {
     return response.isOk() ? Integer.parseInt(response.body()) : 0;
   }
 
-  private JsonNode admin(String path) throws Exception {
-    return cluster.poll(() -> cluster.anyNode().admin(path), ShopNode.Response::isOk).json();
-  }
-
-  private JsonNode status() throws Exception {
-    return admin("/raft/status?group=" + RaftStore.groupName(0));
-  }
-
-  /** A node has another peer id after the loss of its disk. Empty while the node is down. */
-  private String peerOf(ShopNode node) throws Exception {
-    for (var dataDir : admin("/raft/placement").get("dataDirs")) {
-      if (dataDir.get("node").asText().equals(node.toString())
-          && dataDir.get("state").asText().equals("up")) {
-        return dataDir.get("peer").asText();
-      }
-    }
-    return "";
-  }
-
   private boolean isVoter(ShopNode node) throws Exception {
-    return status().at("/configuration/voters").toString().contains('"' + peerOf(node) + '"');
+    var status = cluster.admin("/raft/status?group=" + RaftStore.groupName(0)).json();
+    return status.at("/configuration/voters").toString().contains('"' + cluster.peerOf(node) + '"');
   }
 
   private ShopNode leader() throws Exception {
-    return cluster
-        .poll(
-            () -> {
-              var leader = status().path("leader").asText("none");
-              for (var node : cluster.serving()) {
-                if (peerOf(node).equals(leader)) {
-                  return Optional.of(node);
-                }
-              }
-              return Optional.<ShopNode>empty();
-            },
-            Optional::isPresent)
-        .orElseThrow();
+    return cluster.leaderOf(RaftStore.groupName(0));
   }
 
   private record Sample(long nanoTime, long events, List<Footprint> nodes) {
