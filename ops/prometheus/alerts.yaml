@@ -46,6 +46,12 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "A follower is {{ $value }} entries behind its leader."
+      - alert: RaftRegroupingStuck
+        expr: max by (job) (pekko_raft_regrouping_stuck) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "A change of the number of groups keeps failing. `ctl status` says why."
       - alert: RaftArchiveBehind
         # The maximum also finds a node that does not reach the archive, and could not take it over.
         expr: max by (job) (pekko_raft_archive_age_seconds) > 60

@@ -19,7 +19,12 @@ import org.apache.pekko.annotation.InternalApi;
  *
  * @param self the name of the node that has collected the status
  * @param nodes sorted by name
- * @param groups the event groups, the placement group, and the groups with a peer on this node
+ * @param groups the event groups that serve, the placement group, and the other groups with a peer
+ *     on this node
+ * @param inactiveGroups during a regrouping: the new groups until they serve, and then the old
+ *     ones. No request depends on them, so they count neither for the condition nor for the
+ *     problems
+ * @param layout empty unless the event store runs in a Pekko Cluster
  * @param moves the replicas that are being moved
  * @param paused whether moving replicas and leaders is paused
  * @param traffic of the nodes that answer, sorted by type
@@ -36,6 +41,8 @@ public record ClusterStatus(
     String self,
     List<Node> nodes,
     List<Group> groups,
+    List<Group> inactiveGroups,
+    Optional<LayoutStatus> layout,
     List<PlacementStatus.Move> moves,
     boolean paused,
     List<Traffic> traffic,
@@ -48,6 +55,7 @@ public record ClusterStatus(
   public ClusterStatus {
     nodes = List.copyOf(nodes);
     groups = List.copyOf(groups);
+    inactiveGroups = List.copyOf(inactiveGroups);
     moves = List.copyOf(moves);
     traffic = List.copyOf(traffic);
     readers = List.copyOf(readers);
@@ -87,6 +95,8 @@ public record ClusterStatus(
    * @param down whether the node does not answer, although the cluster still counts on it
    * @param replicas the number of its replicas, without that of the placement group
    * @param leaders the number of these replicas that lead their groups
+   * @param whyNoReplica why it has no replica although it is up and has a data directory, as
+   *     sentences
    * @param disk empty if the node has not reported it, or keeps its data in memory
    * @param info empty unless the node runs the event store in a Pekko Cluster
    */
@@ -97,6 +107,7 @@ public record ClusterStatus(
       Optional<String> zone,
       int replicas,
       int leaders,
+      Optional<String> whyNoReplica,
       Optional<Disk> disk,
       Optional<NodeInfo> info) {
 

@@ -25,6 +25,9 @@ public interface PlacementStatus {
    */
   int configuredReplicas();
 
+  /** The event groups that serve, and the regrouping that replaces them. */
+  LayoutStatus layout();
+
   /** The data directories of all nodes, sorted by the names of the nodes. */
   List<DataDir> dataDirs();
 
@@ -72,11 +75,16 @@ public interface PlacementStatus {
     /** The zone of the node; empty if none is configured. */
     Optional<String> zone();
 
-    /** The number of replicas on the directory. */
+    /**
+     * The number of replicas on the directory; during a regrouping, of the old and the new groups.
+     */
     int replicas();
 
     /** The number of these replicas that lead their groups. */
     int leaders();
+
+    /** Why the directory has no replica although it is {@link State#UP}, as sentences. */
+    Optional<String> whyNoReplica();
   }
 
   /** A replica that is being moved. */

@@ -169,6 +169,9 @@ public record Problem(
     /** The archive does not advance, has a warning, or has failed its restore drill. */
     ARCHIVE(Severity.WARNING),
 
+    /** A regrouping keeps failing. It goes on trying until it is cancelled. */
+    REGROUPING_STUCK(Severity.WARNING),
+
     /** A kind that only a newer version knows, as during a rolling upgrade. */
     @JsonEnumDefaultValue
     UNKNOWN(Severity.WARNING);

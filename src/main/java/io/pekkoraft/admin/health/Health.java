@@ -95,12 +95,24 @@ public class Health implements Extension {
    * Peers that have failed are ignored.
    */
   public CompletionStage<HealthReport> alive() {
+    return peers().thenApply(peers -> report(Check.ALIVE, peers, List.of()));
+  }
+
+  /**
+   * Leaves out the groups that a regrouping founds or deletes. That happens on all nodes at once,
+   * so they would all fail the check.
+   */
+  private CompletionStage<List<Explanation>> peers() {
     return Explanations.ofLocalPeers(system, timeout)
-        .thenApply(peers -> report(Check.ALIVE, peers, List.of()));
+        .thenApply(
+            all ->
+                all.stream()
+                    .filter(peer -> !onNode(node -> node.isInactive(peer.group())))
+                    .toList());
   }
 
   private CompletionStage<HealthReport> run(Check check) {
-    return Explanations.ofLocalPeers(system, timeout)
+    return peers()
         .thenApply(
             all ->
                 all.stream()

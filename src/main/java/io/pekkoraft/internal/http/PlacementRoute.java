@@ -1,5 +1,6 @@
 package io.pekkoraft.internal.http;
 
+import io.pekkoraft.internal.admin.api.ClusterApi.GroupsRequest;
 import io.pekkoraft.internal.admin.api.ClusterApi.NodeRequest;
 import io.pekkoraft.internal.admin.api.ClusterApi.PlanRequest;
 import io.pekkoraft.internal.admin.api.ClusterApi.RecoverRequest;
@@ -28,6 +29,9 @@ import org.apache.pekko.http.javadsl.server.Route;
  *   POST /raft/placement/drain    {"node": NAME} moves all replicas of a node to other nodes
  *   POST /raft/placement/undrain  {"node": NAME} lets the node have replicas again
  *   POST /raft/placement/replicas {"replicas": N} changes the number of replicas of all groups
+ *   POST /raft/placement/groups   {"groups": N} begins a regrouping, and pins the number of groups
+ *   POST /raft/placement/automatic-groups   lets that number change by itself again
+ *   POST /raft/placement/cancel-regrouping  keeps the old groups, and pins their number
  *   POST /raft/placement/pause    prevents new moves and leadership transfers
  *   POST /raft/placement/resume   ends the pause
  *   POST /raft/placement/declare-lost   {"node": NAME} recreates the replicas of a dead node
@@ -63,6 +67,9 @@ final class PlacementRoute extends AdminDirectives {
                     "replicas",
                     ReplicasRequest.class,
                     body -> admin().setReplicas(body.replicas())),
+                change("groups", GroupsRequest.class, body -> admin().setGroups(body.groups())),
+                change("automatic-groups", PlacementAdmin::setGroupsAutomatically),
+                change("cancel-regrouping", PlacementAdmin::cancelRegrouping),
                 change(
                     "recover",
                     RecoverRequest.class,
@@ -74,8 +81,8 @@ final class PlacementRoute extends AdminDirectives {
                 path("erasure", () -> adminRead(run(ErasureRequest.class, this::erasureProgress))),
                 path("upgrade", () -> get(run(() -> upgrade().status()))),
                 path("finalize", () -> adminPost(run(() -> upgrade().finalizeUpgrade()))),
-                path("pause", () -> adminPost(run(() -> statusAfter(admin().pause())))),
-                path("resume", () -> adminPost(run(() -> statusAfter(admin().resume()))))));
+                change("pause", PlacementAdmin::pause),
+                change("resume", PlacementAdmin::resume)));
   }
 
   private PlacementAdmin admin() {
@@ -100,6 +107,10 @@ final class PlacementRoute extends AdminDirectives {
 
   private CompletionStage<?> statusAfter(CompletionStage<Done> change) {
     return change.thenCompose(done -> admin().status());
+  }
+
+  private Route change(String name, Function<PlacementAdmin, CompletionStage<Done>> change) {
+    return path(name, () -> adminPost(run(() -> statusAfter(change.apply(admin())))));
   }
 
   private <T extends Record> Route change(

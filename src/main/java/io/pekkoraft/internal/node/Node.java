@@ -43,14 +43,12 @@ import io.pekkoraft.internal.placement.PlacementOperations;
 import io.pekkoraft.internal.placement.StartupRequest;
 import io.pekkoraft.internal.placement.StoreSettings;
 import io.pekkoraft.internal.placement.cluster.MembershipView;
-import io.pekkoraft.internal.placement.plan.PlacementTable;
 import io.pekkoraft.javadsl.RaftGroup;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.stream.Stream;
 import org.apache.pekko.Done;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.Extension;
@@ -161,16 +159,6 @@ public final class Node implements Extension {
             placement, writers, new ViewService(system, placement.node(), writers, scrub));
     BackupNode.get(system).include(data);
     archive.ifPresent(it -> ArchiveNode.get(system).start(it, data, client, ready));
-    ClusterMonitor.get(system)
-        .include(
-            new ClusterMonitor.Placed(
-                Stream.concat(
-                        placement.grouping().layout().numbers().stream().map(Placement::groupName),
-                        Stream.of(PlacementTable.GROUP))
-                    .toList(),
-                placement::replicas,
-                placement::roster,
-                () -> placement.operations().flatMap(PlacementOperations::statusIfKnown)));
     var erasing =
         Optional.of(ownErasure)
             .filter(it -> Placement.hasDataDir(system) && NodeStore.get(system).hasFiles());
@@ -181,12 +169,21 @@ public final class Node implements Extension {
             placement,
             scrub.flatMap(it -> NodeStore.get(system).quarantine()),
             RaftDispatchers.blocking(system));
-    Regrouper.start(
-        placement,
-        client,
-        new ActorHost(system, "raft-regrouper", () -> System.nanoTime() / 1_000_000),
-        settings.regroupingRate(),
-        List.of());
+    var regrouper =
+        Regrouper.start(
+            placement,
+            client,
+            new ActorHost(system, "raft-regrouper", () -> System.nanoTime() / 1_000_000),
+            settings.regroupingRate(),
+            List.of());
+    ClusterMonitor.get(system)
+        .include(
+            new ClusterMonitor.Placed(
+                placement::grouping,
+                regrouper::problem,
+                placement::replicas,
+                placement::roster,
+                () -> placement.operations().flatMap(PlacementOperations::statusIfKnown)));
     observeStart();
   }
 

@@ -313,7 +313,10 @@ public final class ClusterPlacement implements Placement {
         .flatMap(
             self ->
                 missing.stream()
-                    .filter(group -> !placementView.isMoving(group, self))
+                    .filter(
+                        group ->
+                            !placementView.isMoving(group, self)
+                                && !placementView.isInactive(group))
                     .map(group -> Problem.notStarted(group + "/" + self + " has not started.")))
         .toList();
   }

@@ -1,10 +1,13 @@
 package io.pekkoraft.internal.placement;
 
+import io.pekkoraft.admin.LayoutStatus;
 import io.pekkoraft.admin.PlacementStatus;
 import io.pekkoraft.admin.PlacementStatus.State;
 import io.pekkoraft.admin.RaftStatus;
 import io.pekkoraft.internal.common.util.Ask;
+import io.pekkoraft.internal.common.util.GroupLayout;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
+import io.pekkoraft.internal.common.values.LayoutStatusValue;
 import io.pekkoraft.internal.common.values.PlacementStatusValue;
 import io.pekkoraft.internal.common.values.PlacementStatusValue.DataDirValue;
 import io.pekkoraft.internal.common.values.PlacementStatusValue.MoveValue;
@@ -181,10 +184,32 @@ public final class PlacementOperations {
         table.replicas(),
         table.replicasToChange(),
         settings.replicas(),
+        layoutStatus(table.grouping(), Optional.empty()),
         dataDirs,
         moves,
         isBalanced,
         RaftNode.get(system).hasJustStarted() ? List.of() : withoutQuorum(table, observation));
+  }
+
+  private static LayoutStatus layoutStatus(Grouping grouping, Optional<String> whyWaiting) {
+    return new LayoutStatusValue(
+        namesOf(grouping.layout()),
+        grouping.pinned(),
+        grouping
+            .change()
+            .map(
+                it ->
+                    new LayoutStatusValue.RegroupingValue(
+                        namesOf(it.from()),
+                        namesOf(it.to()),
+                        LayoutStatus.Phase.valueOf(it.phase().name()),
+                        it.percent())),
+        grouping.lastEnd().map(it -> LayoutStatus.End.valueOf(it.name())),
+        whyWaiting);
+  }
+
+  private static List<String> namesOf(GroupLayout layout) {
+    return layout.numbers().stream().map(PlacementTable::groupName).toList();
   }
 
   private static List<String> withoutQuorum(
@@ -207,7 +232,8 @@ public final class PlacementOperations {
         stateOf(dataDir, groups, leaderCounts),
         Optional.of(dataDir.zone()).filter(zone -> !zone.isEmpty()),
         eventGroups(groups).size(),
-        leaderCounts.getOrDefault(dataDir.id(), 0));
+        leaderCounts.getOrDefault(dataDir.id(), 0),
+        Optional.empty());
   }
 
   /** The given groups without {@link PlacementTable#GROUP}. */

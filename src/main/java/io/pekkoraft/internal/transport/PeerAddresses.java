@@ -101,6 +101,11 @@ public final class PeerAddresses {
     return locator != null && locator.checksQuorums();
   }
 
+  public boolean isInactive(String group) {
+    var locator = locatorsByGroup.get(group);
+    return locator != null && locator.isInactive(group);
+  }
+
   public boolean isMoving(String group, PeerId peer) {
     var locator = locatorsByGroup.get(group);
     return locator != null && locator.isMoving(group, peer);

@@ -22,6 +22,11 @@ public interface PeerLocator {
     return false;
   }
 
+  /** Whether no request depends on the group, because it does not serve yet, or no longer. */
+  default boolean isInactive(String group) {
+    return false;
+  }
+
   /**
    * Whether a readiness condition of its own decides what an unreachable quorum of these groups
    * means for the node.

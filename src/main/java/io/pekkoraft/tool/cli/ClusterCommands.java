@@ -2,8 +2,6 @@ package io.pekkoraft.tool.cli;
 
 import io.pekkoraft.admin.ClusterStatus;
 import io.pekkoraft.admin.ClusterStatus.Group;
-import io.pekkoraft.admin.ClusterStatus.GroupState;
-import io.pekkoraft.admin.ClusterStatus.Replica;
 import io.pekkoraft.admin.Problem;
 import io.pekkoraft.admin.Problem.Kind;
 import io.pekkoraft.admin.backup.BackupInfo;
@@ -14,13 +12,11 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import picocli.CommandLine.Command;
 
 /** Prints what concerns all groups of a cluster, from {@code GET /raft/cluster}. */
 final class ClusterCommands {
-  private static final String PATH = "/raft/cluster";
+  static final String PATH = "/raft/cluster";
   private static final int NOT_FOUND = 404;
   private static final int MAX_PEER_PROBLEMS = 20;
   private static final List<String> BYTE_UNITS = List.of("B", "KiB", "MiB", "GiB", "TiB");
@@ -51,6 +47,10 @@ final class ClusterCommands {
   static void printStatus(CtlCommand ctl, ClusterStatus cluster) {
     ctl.println(cluster.summary());
     printSection(ctl, nodes(cluster.nodes()));
+    cluster
+        .nodes()
+        .forEach(
+            node -> PlacementCommands.printWhyNoReplica(ctl, node.name(), node.whyNoReplica()));
     if (cluster.nodes().stream().anyMatch(node -> node.info().isPresent())) {
       printSection(ctl, members(cluster));
     }
@@ -74,6 +74,7 @@ final class ClusterCommands {
     if (cluster.paused()) {
       ctl.println("Moves are paused. Continue with `ctl placement resume`.");
     }
+    cluster.layout().map(GroupsCommand::describe).ifPresent(ctl::println);
     ctl.println(
         "Nodes that may fail: "
             + cluster.toleratedFailures()
@@ -178,36 +179,6 @@ final class ClusterCommands {
     return time.toHours() < 1 ? time.toMinutes() + " min" : time.toHours() + " h";
   }
 
-  private static Table groups(List<Group> groups) {
-    var table = new Table("GROUP", "STATE", "HEALTHY", "LEADER", "NODES", "PROBLEMS");
-    for (var group : groups) {
-      var replicas = group.replicas();
-      table.styledRow(
-          group.state() == GroupState.UNAVAILABLE ? "red" : "",
-          group.name(),
-          AdminJson.word(group.state()),
-          group.healthyReplicas() + " of " + group.wantedReplicas(),
-          nodesOf(replicas.stream().filter(Replica::leader).toList()),
-          nodesOf(replicas),
-          problemsOf(group));
-    }
-    return table;
-  }
-
-  private static String problemsOf(Group group) {
-    return group.replicas().stream()
-        .flatMap(it -> it.problem().map(problem -> it.node() + " " + problem.text()).stream())
-        .collect(Collectors.joining("; "));
-  }
-
-  private static String nodesOf(List<Replica> replicas) {
-    return replicas.stream()
-        .map(Replica::node)
-        .sorted()
-        .distinct()
-        .collect(Collectors.joining(","));
-  }
-
   private static Table traffic(List<ClusterStatus.Traffic> traffic) {
     var table = new Table("TYPE", "PER SECOND", "FAILED", "P50 MS", "P99 MS");
     for (var type : traffic) {
@@ -237,21 +208,5 @@ final class ClusterCommands {
       value /= 1024;
     }
     return String.format(Locale.ROOT, "%.1f %s", value, BYTE_UNITS.get(unit));
-  }
-
-  @Command(
-      name = "groups",
-      description = "Lists all groups with their states and nodes. With --json, one on each line.")
-  static final class Groups extends CtlCommand.Subcommand {
-    @Override
-    public Integer call() {
-      var groups = ctl.endpoints().get(PATH, ClusterStatus.class).value().groups();
-      if (ctl.isJson()) {
-        groups.forEach(ctl::printJson);
-      } else {
-        groups(groups).print(ctl.out());
-      }
-      return ExitCode.OK;
-    }
   }
 }

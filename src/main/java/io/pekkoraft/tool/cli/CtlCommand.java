@@ -24,14 +24,14 @@ final class CtlCommand extends HttpCommand {
               "See",
               StatusCommands.Status.class,
               StatusCommands.Watch.class,
-              StatusCommands.Explain.class,
-              ClusterCommands.Groups.class),
+              StatusCommands.Explain.class),
           new CommandGroup(
               "Change the placement of the event store",
               PlacementCommands.Placement.class,
               PlacementCommands.Drain.class,
               PlacementCommands.Undrain.class,
-              PlacementCommands.Replicas.class),
+              PlacementCommands.Replicas.class,
+              GroupsCommand.class),
           new CommandGroup(
               "Change one group",
               StatusCommands.Members.class,

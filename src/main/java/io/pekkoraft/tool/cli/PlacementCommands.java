@@ -9,6 +9,7 @@ import io.pekkoraft.internal.placement.plan.PlacementTable;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.ToIntFunction;
@@ -83,10 +84,12 @@ final class PlacementCommands {
           dir.leaders());
     }
     table.print(ctl.out());
+    placement.dataDirs().forEach(dir -> printWhyNoReplica(ctl, dir.node(), dir.whyNoReplica()));
     if (!placement.moves().isEmpty()) {
       ctl.out().println();
       moves(placement.moves()).print(ctl.out());
     }
+    ctl.println(GroupsCommand.describe(placement.layout()));
     ctl.println(summary(placement));
     if (placement.replicas() != placement.configuredReplicas()) {
       ctl.println(
@@ -96,6 +99,10 @@ final class PlacementCommands {
               + placement.configuredReplicas()
               + ", which has no effect.");
     }
+  }
+
+  static void printWhyNoReplica(CtlCommand ctl, String node, Optional<String> reason) {
+    reason.ifPresent(it -> ctl.println(node + " has no replica. " + it));
   }
 
   static Table moves(List<PlacementStatus.Move> moves) {
@@ -131,7 +138,7 @@ final class PlacementCommands {
 
   /** A subcommand that can wait for moves. */
   abstract static class Waiting extends CtlCommand.Subcommand {
-    @Mixin private ProgressBar progress;
+    @Mixin ProgressBar progress;
 
     /**
      * Waits until no replica is left to move, and shows the progress.
@@ -160,8 +167,7 @@ final class PlacementCommands {
           progress.end();
           ctl.warn(whyIdle(placement));
         }
-        TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);
-        placement = poll();
+        placement = next(placement);
       }
       progress.end();
       return placement;
@@ -176,14 +182,17 @@ final class PlacementCommands {
               + " node move after `ctl declare-lost`.";
     }
 
-    private PlacementStatus poll() {
+    /** The placement a moment later. Another endpoint may answer, which knows only an older one. */
+    final PlacementStatus next(PlacementStatus known) throws InterruptedException {
+      TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);
       try {
-        return fetchPlacement(ctl);
+        var latest = fetchPlacement(ctl);
+        return latest.version() < known.version() ? known : latest;
       } catch (CommandException e) {
         throw new CommandException(
             ExitCode.UNKNOWN,
-            "The progress is unknown. The moves do not depend on this command; repeat it to wait"
-                + " for them.\n"
+            "The progress is unknown. The change does not depend on this command; repeat the"
+                + " command to wait for it.\n"
                 + e.getMessage());
       }
     }
@@ -264,10 +273,7 @@ final class PlacementCommands {
                     + " data");
       }
       var stored = change(ctl, "replicas", new ReplicasRequest(replicas));
-      // Another endpoint may answer, which does not know of the change yet.
-      ToIntFunction<PlacementStatus> countLeft =
-          latest -> (latest.version() < stored.version() ? stored : latest).replicasToChange();
-      return show(ctl, noWait ? stored : awaitMoves(stored, countLeft));
+      return show(ctl, noWait ? stored : awaitMoves(stored, PlacementStatus::replicasToChange));
     }
   }
 

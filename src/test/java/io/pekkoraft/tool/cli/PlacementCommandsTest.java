@@ -16,7 +16,7 @@ class PlacementCommandsTest {
     var statuses = List.of(200, 503).iterator();
     var content =
         """
-        {"status": STATUS, "detail": "status STATUS", "withoutQuorum": [],
+        {"status": STATUS, "detail": "status STATUS", "layout": {"groups": ["events-0"]}, "withoutQuorum": [],
          "moves": [], "dataDirs": [{"peer": "s1", "node": "n1", "state": "draining", "replicas": 1}]}
         """;
     try (var server = StubServer.start(statuses::next, content)) {
@@ -35,7 +35,7 @@ class PlacementCommandsTest {
          "groups": [{"name": "events-0", "node": "n1", "last": {"index": 7, "term": 2},
                      "lastWrite": "2026-03-02T09:15:42.123Z"},
                     {"name": "events-1", "node": "n1"}],
-         "dataDirs": [], "moves": [], "withoutQuorum": []}
+         "dataDirs": [], "moves": [], "layout": {"groups": ["events-0"]}, "withoutQuorum": []}
         """;
     try (var server =
         StubServer.start(
@@ -74,7 +74,7 @@ class PlacementCommandsTest {
   void refill() throws IOException {
     var content =
         """
-        {"withoutQuorum": [],
+        {"layout": {"groups": ["events-0"]}, "withoutQuorum": [],
          "moves": [{"group": "events-0", "from": "n1", "to": "n1", "progress": 0.4}],
          "dataDirs": [{"peer": "s1", "node": "n1", "state": "lost"},
                       {"peer": "s5", "node": "n1", "state": "up"},
@@ -93,7 +93,7 @@ class PlacementCommandsTest {
       throws IOException {
     var content =
         """
-        {"status": STATUS, "detail": "status STATUS", "withoutQuorum": ["%s"],
+        {"status": STATUS, "detail": "status STATUS", "layout": {"groups": ["events-0"]}, "withoutQuorum": ["%s"],
          "moves": [], "dataDirs": [{"peer": "s1", "node": "n1", "state": "lost"}]}
         """;
     try (var server =

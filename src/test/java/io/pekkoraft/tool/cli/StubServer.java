@@ -6,6 +6,7 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.util.function.IntSupplier;
+import java.util.function.Supplier;
 
 /** An HTTP server on the loopback address that returns canned responses. */
 final class StubServer implements AutoCloseable {
@@ -21,13 +22,19 @@ final class StubServer implements AutoCloseable {
    *     status
    */
   static StubServer start(IntSupplier statuses, String content) throws IOException {
+    return start(statuses, () -> content);
+  }
+
+  /** Like {@link #start(IntSupplier, String)}, with a body for each response. */
+  static StubServer start(IntSupplier statuses, Supplier<String> contents) throws IOException {
     var server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
     server.createContext(
         "/",
         exchange -> {
           exchange.getRequestBody().readAllBytes();
           var status = statuses.getAsInt();
-          var bytes = content.replace("STATUS", "" + status).getBytes(StandardCharsets.UTF_8);
+          var bytes =
+              contents.get().replace("STATUS", "" + status).getBytes(StandardCharsets.UTF_8);
           exchange.sendResponseHeaders(status, bytes.length == 0 ? -1 : bytes.length);
           exchange.getResponseBody().write(bytes);
           exchange.close();

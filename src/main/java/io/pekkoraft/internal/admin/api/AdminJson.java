@@ -21,6 +21,7 @@ import io.pekkoraft.PeerId;
 import io.pekkoraft.Term;
 import io.pekkoraft.admin.ClusterStatus;
 import io.pekkoraft.admin.GroupId;
+import io.pekkoraft.admin.LayoutStatus;
 import io.pekkoraft.admin.NodeInfo;
 import io.pekkoraft.admin.PlacementStatus;
 import io.pekkoraft.admin.Problem;
@@ -143,6 +144,8 @@ public final class AdminJson {
       addWords(Problem.Severity.class);
       add(Problem.Kind.class, String.class, AdminJson::word, Scalars::kindOf);
       addWords(PlacementStatus.State.class);
+      addWords(LayoutStatus.Phase.class);
+      addWords(LayoutStatus.End.class);
       addWords(NodeInfo.Membership.class);
       addWords(ErasureApi.State.class);
     }

@@ -9,6 +9,8 @@ public interface ClusterApi {
 
   record ReplicasRequest(int replicas) {}
 
+  record GroupsRequest(int groups) {}
+
   /**
    * @param lost the names of the nodes whose data is gone permanently
    */

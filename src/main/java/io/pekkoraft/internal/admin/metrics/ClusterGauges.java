@@ -4,6 +4,7 @@ import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Tags;
 import io.pekkoraft.admin.ClusterStatus;
 import io.pekkoraft.admin.ClusterStatus.GroupState;
+import io.pekkoraft.admin.LayoutStatus;
 import io.pekkoraft.admin.Problem;
 import io.pekkoraft.admin.backup.ArchiveStatus;
 import io.pekkoraft.internal.admin.api.AdminJson;
@@ -50,6 +51,13 @@ final class ClusterGauges {
     setRows(RaftMeter.CLUSTER_PROBLEMS, problemsBySeverity(status));
     set(RaftMeter.CLUSTER_SPLIT, Optional.of(status.problems(Problem.Kind.CLUSTER_SPLIT).size()));
     set(RaftMeter.CLUSTER_MOVES, Optional.of(status.moves().size()));
+    set(RaftMeter.CLUSTER_EVENT_GROUPS, status.layout().map(it -> it.groups().size()));
+    set(
+        RaftMeter.REGROUPING_PROGRESS,
+        status.layout().flatMap(LayoutStatus::regrouping).map(it -> it.percent() / 100.0));
+    set(
+        RaftMeter.REGROUPING_STUCK,
+        Optional.of(status.problems(Problem.Kind.REGROUPING_STUCK).size()));
     set(RaftMeter.CLUSTER_TOLERATED_FAILURES, Optional.of(status.toleratedFailures()));
     set(
         RaftMeter.CLUSTER_BACKUP_TIME,

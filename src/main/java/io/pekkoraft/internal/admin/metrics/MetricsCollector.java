@@ -172,6 +172,7 @@ final class MetricsCollector {
                 () -> {
                   clusterGauges.update(status);
                   clusterGauges.updateClock(monitor.clock());
+                  meterRegistration.removeGroups(monitor::isDeleted);
                 });
   }
 

@@ -74,6 +74,12 @@ public enum RaftMeter {
       Unit.SECONDS,
       "Time until this node downs itself, unless its lease is renewed."),
   CLUSTER_MOVES("cluster.moves", Kind.NODE_GAUGE, "Replicas that are being moved."),
+  CLUSTER_EVENT_GROUPS("cluster.event.groups", Kind.NODE_GAUGE, "Event groups that serve."),
+  REGROUPING_PROGRESS(
+      "regrouping.progress",
+      Kind.NODE_GAUGE,
+      "Share of the data that the regrouping has copied, from 0 to 1; NaN without one."),
+  REGROUPING_STUCK("regrouping.stuck", Kind.NODE_GAUGE, "1 while a regrouping keeps failing."),
   CLUSTER_PROBLEMS(
       "cluster.problems",
       Kind.NODE_GAUGE,
@@ -248,7 +254,7 @@ public enum RaftMeter {
     }
   }
 
-  private static final String PREFIX = "pekko.raft.";
+  static final String PREFIX = "pekko.raft.";
 
   /**
    * The upper bounds of a timer's buckets. There are only a few buckets, because each is a time

@@ -3,15 +3,16 @@ package io.pekkoraft.internal.admin.status;
 import io.pekkoraft.admin.ClusterStatus;
 import io.pekkoraft.admin.ClusterStatus.Disk;
 import io.pekkoraft.admin.PlacementStatus;
+import io.pekkoraft.admin.Problem;
 import io.pekkoraft.internal.common.util.ClusterClock;
 import io.pekkoraft.internal.common.util.ExtensionKey;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
 import io.pekkoraft.internal.group.EntityTraffic;
 import io.pekkoraft.internal.group.Explanations;
 import io.pekkoraft.internal.placement.cluster.NodeRoster;
+import io.pekkoraft.internal.placement.plan.Grouping;
 import io.pekkoraft.internal.transport.node.RaftNode;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -39,11 +40,13 @@ public final class ClusterMonitor implements Extension {
   /**
    * The groups whose members the placement chooses.
    *
+   * @param regrouping the problem of the regrouping that this node drives
    * @param placement empty without a cluster, and while this node knows no placement
    */
   @InternalApi
   public record Placed(
-      List<String> groups,
+      Supplier<Grouping> grouping,
+      Supplier<Optional<Problem>> regrouping,
       IntSupplier replicas,
       Supplier<Map<String, NodeRoster.Entry>> roster,
       Supplier<Optional<CompletionStage<PlacementStatus>>> placement) {}
@@ -83,16 +86,28 @@ public final class ClusterMonitor implements Extension {
 
   /** The names of the groups in the {@link #status}, without asking them. */
   public List<String> groupNames() {
-    var names = new ArrayList<>(placedGroups());
-    var others = Explanations.localGroups(system);
-    names.forEach(others::remove);
-    names.addAll(others);
-    return names;
+    return groupNames(placedNow());
   }
 
-  /** The event groups and the placement group; empty until they have started on this node. */
+  private List<String> groupNames(PlacedGroups groups) {
+    return groups.and(Explanations.localGroups(system));
+  }
+
+  /**
+   * The event groups that exist, and the placement group; empty until they have started on this
+   * node.
+   */
   public List<String> placedGroups() {
-    return placed.map(Placed::groups).orElse(List.of());
+    return placedNow().names();
+  }
+
+  /** Whether this is the name of an event group that a regrouping has deleted. */
+  public boolean isDeleted(String group) {
+    return placedNow().isDeleted(group);
+  }
+
+  private PlacedGroups placedNow() {
+    return new PlacedGroups(placed.map(it -> it.grouping().get()));
   }
 
   /** Empty unless this node runs the event store: nothing else compares the clocks. */
@@ -110,7 +125,15 @@ public final class ClusterMonitor implements Extension {
   /** Like {@link #status}, but with no answer from before this call. */
   public CompletionStage<ClusterStatus> freshStatus() {
     serveOtherNodes();
-    return new StatusCollector(system, placed, this::usage).collect(groupNames());
+    var groups = placedNow();
+    // The groups that were asked as the serving ones may have been deleted before they answered.
+    return new StatusCollector(system, placed, groups, this::usage)
+        .collect(groupNames(groups))
+        .thenCompose(
+            it ->
+                groups.hasSameGroupsAs(placedNow())
+                    ? CompletableFuture.completedStage(it)
+                    : freshStatus());
   }
 
   /** The transport may start after this extension, so this method is called repeatedly. */
@@ -128,7 +151,15 @@ public final class ClusterMonitor implements Extension {
     var recent = traffic.recent(System.nanoTime(), EntityTraffic.get(system).snapshot());
     var isOpen = RaftNode.find(system).filter(RaftNode::isOpenToAnyone).isPresent();
     return disk.get()
-        .thenApply(own -> new NodeUsage(own, recent, QueryUsage.of(system), isOpen, clock()));
+        .thenApply(
+            own ->
+                new NodeUsage(
+                    own,
+                    recent,
+                    QueryUsage.of(system),
+                    isOpen,
+                    clock(),
+                    placed.flatMap(it -> it.regrouping().get())));
   }
 
   private void sampleTraffic() {

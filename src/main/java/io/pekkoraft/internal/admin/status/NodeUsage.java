@@ -1,6 +1,7 @@
 package io.pekkoraft.internal.admin.status;
 
 import io.pekkoraft.admin.ClusterStatus.Disk;
+import io.pekkoraft.admin.Problem;
 import io.pekkoraft.internal.admin.api.AdminJson;
 import java.util.List;
 import java.util.Optional;
@@ -15,7 +16,8 @@ record NodeUsage(
     TrafficWindow.Recent traffic,
     List<QueryUsage> queries,
     boolean openToAnyone,
-    Optional<ClockStatus> clock) {
+    Optional<ClockStatus> clock,
+    Optional<Problem> regrouping) {
   byte[] encode() {
     return AdminJson.write(this);
   }

@@ -40,6 +40,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.apache.pekko.actor.Address;
@@ -54,6 +55,7 @@ final class StatusCollector {
   private final Optional<RaftNode> transport;
   private final Optional<Placed> placed;
   private final Set<String> placedGroups;
+  private final Predicate<String> isInactive;
   private final Supplier<CompletionStage<NodeUsage>> ownUsage;
   private final Address self;
   private final Map<String, NodeRoster.Entry> roster;
@@ -78,11 +80,13 @@ final class StatusCollector {
   StatusCollector(
       ActorSystem<?> system,
       Optional<Placed> placed,
+      PlacedGroups groups,
       Supplier<CompletionStage<NodeUsage>> ownUsage) {
     this.system = system;
     this.transport = RaftNode.find(system);
     this.placed = placed;
-    this.placedGroups = Set.copyOf(placed.map(Placed::groups).orElse(List.of()));
+    this.placedGroups = Set.copyOf(groups.names());
+    this.isInactive = groups::isInactive;
     this.ownUsage = ownUsage;
     this.roster = placed.map(it -> it.roster().get()).orElse(Map.of());
     this.self = transport.map(RaftNode::address).orElse(system.address());
@@ -160,16 +164,22 @@ final class StatusCollector {
     }
     var moves = placement.map(PlacementStatus::moves).orElse(List.of());
     var groups = new ArrayList<Group>();
+    var inactive = new ArrayList<Group>();
     var ofPeers = new ArrayList<Problem>();
     for (var request : asked) {
       var rules = rules(request, dataDirs);
       var group = rules.group(placedReplicas(request.group()));
-      groups.add(group);
-      rules.problems().filter(it -> !isInTransit(it, group, moves)).forEach(ofPeers::add);
+      if (isInactive.test(group.name())) {
+        inactive.add(group);
+      } else {
+        groups.add(group);
+        rules.problems().filter(it -> !isInTransit(it, group, moves)).forEach(ofPeers::add);
+      }
     }
     groups.forEach(group -> group.replicas().forEach(replica -> locate(group.name(), replica)));
+    var all = Stream.concat(groups.stream(), inactive.stream()).toList();
     var nodes =
-        locations.entrySet().stream().map(it -> node(it.getKey(), it.getValue(), groups)).toList();
+        locations.entrySet().stream().map(it -> node(it.getKey(), it.getValue(), all)).toList();
     var ownName = names.getOrDefault(self, configuredName());
     var archive = ArchiveNode.get(system).status();
     var hasJustStarted = transport.filter(RaftNode::hasJustStarted).isPresent();
@@ -181,6 +191,8 @@ final class StatusCollector {
         ownName,
         nodes,
         groups,
+        inactive,
+        placement.map(PlacementStatus::layout),
         moves,
         placement.filter(PlacementStatus::paused).isPresent(),
         TrafficWindow.sum(usages.values().stream().map(NodeUsage::traffic).toList()),
@@ -216,7 +228,8 @@ final class StatusCollector {
     var clocks =
         byName.keySet().stream()
             .flatMap(name -> byName.get(name).clock().flatMap(it -> it.problem(name)).stream());
-    return Stream.concat(ClusterDiagnosis.ofOpenPorts(open), clocks);
+    var regrouping = byName.values().stream().flatMap(it -> it.regrouping().stream()).limit(1);
+    return Stream.of(ClusterDiagnosis.ofOpenPorts(open), clocks, regrouping).flatMap(it -> it);
   }
 
   private String nameOf(Address node, String ownName) {
@@ -224,7 +237,7 @@ final class StatusCollector {
   }
 
   private void locate(DataDir dataDir) {
-    var address = addressOf(placed.orElseThrow().groups().get(0), PeerId.of(dataDir.peer()));
+    var address = addressOf(PlacementTable.GROUP, PeerId.of(dataDir.peer()));
     address.ifPresent(known -> names.put(known, dataDir.node()));
     locations.put(dataDir.node(), new Location(address, Optional.of(dataDir)));
   }
@@ -303,6 +316,7 @@ final class StatusCollector {
         location.dataDir().flatMap(DataDir::zone),
         counted.size(),
         (int) counted.stream().filter(Replica::leader).count(),
+        location.dataDir().filter(it -> isUp).flatMap(DataDir::whyNoReplica),
         location.address().map(usages::get).flatMap(NodeUsage::disk),
         info);
   }

@@ -4,6 +4,7 @@ import io.pekkoraft.admin.ClusterStatus;
 import io.pekkoraft.admin.ClusterStatus.Group;
 import io.pekkoraft.admin.ClusterStatus.GroupState;
 import io.pekkoraft.admin.ClusterStatus.Replica;
+import io.pekkoraft.admin.LayoutStatus;
 import io.pekkoraft.admin.Problem;
 import io.pekkoraft.admin.Problem.Kind;
 import io.pekkoraft.internal.raft.rules.diagnosis.SameProblems;
@@ -32,7 +33,7 @@ public final class StopRules {
     if (damage.isPresent()) {
       return damage.map(Problem::description);
     }
-    var needing = cluster.groups().stream().filter(group -> needs(group, node)).toList();
+    var needing = counted(cluster).filter(group -> needs(group, node)).toList();
     return needing.isEmpty() || downNodes(cluster).anyMatch(node::equals)
         ? Optional.empty()
         : Optional.of("Without " + node + ", " + describe(cluster, needing));
@@ -45,7 +46,7 @@ public final class StopRules {
    */
   static Optional<String> whyHoldRollout(ClusterStatus cluster) {
     var waiting =
-        cluster.groups().stream()
+        counted(cluster)
             .filter(group -> group.placed() && group.state() != GroupState.HEALTHY)
             .filter(group -> healthyNodes(group).noneMatch(cluster.self()::equals))
             .filter(
@@ -63,6 +64,19 @@ public final class StopRules {
         .filter(move -> move.from().equals(self))
         .findFirst()
         .map(move -> "A replica of " + move.group() + " is still being replaced.");
+  }
+
+  /** The new groups of a regrouping count, because they may begin to serve at any moment. */
+  private static Stream<Group> counted(ClusterStatus cluster) {
+    var coming =
+        cluster
+            .layout()
+            .flatMap(LayoutStatus::regrouping)
+            .map(LayoutStatus.Regrouping::newGroups)
+            .orElse(List.of());
+    return Stream.concat(
+        cluster.groups().stream(),
+        cluster.inactiveGroups().stream().filter(it -> coming.contains(it.name())));
   }
 
   /** None while the reporting node has just started, because a silent node may be running. */
@@ -93,7 +107,7 @@ public final class StopRules {
             .collect(Collectors.joining());
     return groups.size()
         + " of "
-        + cluster.groups().size()
+        + counted(cluster).count()
         + " groups would have no quorum."
         + causes;
   }

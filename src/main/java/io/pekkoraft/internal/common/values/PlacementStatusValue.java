@@ -1,5 +1,6 @@
 package io.pekkoraft.internal.common.values;
 
+import io.pekkoraft.admin.LayoutStatus;
 import io.pekkoraft.admin.PlacementStatus;
 import java.util.List;
 import java.util.Optional;
@@ -10,6 +11,7 @@ public record PlacementStatusValue(
     int replicas,
     int replicasToChange,
     int configuredReplicas,
+    LayoutStatus layout,
     List<DataDir> dataDirs,
     List<Move> moves,
     boolean balanced,
@@ -22,7 +24,13 @@ public record PlacementStatusValue(
   }
 
   public record DataDirValue(
-      String node, String peer, State state, Optional<String> zone, int replicas, int leaders)
+      String node,
+      String peer,
+      State state,
+      Optional<String> zone,
+      int replicas,
+      int leaders,
+      Optional<String> whyNoReplica)
       implements DataDir {}
 
   public record MoveValue(String group, Optional<String> from, Optional<String> to, double progress)

@@ -1,5 +1,6 @@
 package io.pekkoraft.internal.eventstore.regroup;
 
+import io.pekkoraft.admin.Problem;
 import io.pekkoraft.internal.common.util.Causes;
 import io.pekkoraft.internal.eventstore.EventRequest.ReadState;
 import io.pekkoraft.internal.eventstore.GroupState;
@@ -61,6 +62,11 @@ public final class Regrouper {
 
   private boolean isPollDue;
 
+  /** Outlasts a run, because a regrouping that begins again is another run. */
+  private Setbacks setbacks = new Setbacks();
+
+  private volatile Optional<Problem> problem = Optional.empty();
+
   private Regrouper(
       GroupingSource table,
       EventClient client,
@@ -79,7 +85,7 @@ public final class Regrouper {
    * @param bytesPerSecond by how much the copy gains on the writes
    * @param releases each says whether the old groups of a switched regrouping may be deleted
    */
-  public static void start(
+  public static Regrouper start(
       GroupingSource table,
       EventClient client,
       ReaderHost host,
@@ -87,6 +93,12 @@ public final class Regrouper {
       List<Function<Change, CompletionStage<Boolean>>> releases) {
     var regrouper = new Regrouper(table, client, host, bytesPerSecond, releases);
     table.onGrouping(grouping -> host.execute(regrouper::reconcile));
+    return regrouper;
+  }
+
+  /** Why the regrouping that this node drives is stuck. Any thread may call it. */
+  public Optional<Problem> problem() {
+    return problem;
   }
 
   /** Polls only while there is a regrouping, so an idle cluster has no timer. */
@@ -102,6 +114,11 @@ public final class Regrouper {
     if (run != null) {
       run.advance();
     }
+    // After the switch, the new groups report their own problems, and so does the archive.
+    if (own.filter(it -> it.phase() != Phase.SWITCHED).isEmpty()) {
+      setbacks = new Setbacks();
+    }
+    problem = setbacks.problem(host.currentTimeMillis());
     if (change.isPresent() && !isPollDue) {
       isPollDue = true;
       host.schedule(
@@ -153,6 +170,7 @@ public final class Regrouper {
         LOG.warn(
             "The regrouping begins again: the leader of an old group lacks the batches at which the"
                 + " copy has stopped.");
+        setbacks.restarted();
         store(grouping, Grouping::restarted);
       } else if (grouping.isIn(Phase.SEALING)) {
         switchOrUnseal(grouping);
@@ -189,6 +207,7 @@ public final class Regrouper {
                 + " again. It tries again later. Check that all groups have their quorum.",
             patience);
         failedSeals++;
+        setbacks.unsealed();
         // The old groups serve most of the time, however often that repeats.
         nextSealAt = host.currentTimeMillis() + 5 * patience;
         store(grouping, Grouping::unsealed);
@@ -242,6 +261,7 @@ public final class Regrouper {
     }
 
     void failed(Throwable failure) {
+      setbacks.failed(Causes.reasonOf(failure), host.currentTimeMillis());
       LOG.debug("A step of the regrouping has failed, and is repeated.", failure);
       if (host.currentTimeMillis() - warnedAt >= WARNING_MILLIS) {
         warnedAt = host.currentTimeMillis();

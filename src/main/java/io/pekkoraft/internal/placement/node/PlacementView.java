@@ -254,6 +254,11 @@ public final class PlacementView implements PeerLocator {
   }
 
   @Override
+  public boolean isInactive(String group) {
+    return PlacementTable.isInactive(group, grouping);
+  }
+
+  @Override
   public Set<Address> nodes() {
     return state.nodes();
   }

@@ -212,6 +212,11 @@ public record PlacementTable(
     return GroupLayout.numberIn(group, EVENT_GROUP_PREFIX);
   }
 
+  /** Whether this is the name of an event group that does not serve yet, or no longer. */
+  public static boolean isInactive(String group, Grouping grouping) {
+    return numberOf(group).filter(number -> !grouping.layout().contains(number)).isPresent();
+  }
+
   /** The number of the data directory with this id. */
   public Optional<Integer> dataDirNumberOf(String id) {
     return dataDirs.entrySet().stream()

@@ -358,6 +358,11 @@ public final class RaftNode implements Extension {
     return peerAddresses.isMoving(group, peer);
   }
 
+  /** See {@link PeerLocator#isInactive}. */
+  public boolean isInactive(String group) {
+    return peerAddresses.isInactive(group);
+  }
+
   /** The peers of a group that its locator lists, or that were announced to this node. */
   public SortedSet<PeerId> peersOf(String group) {
     return peerAddresses.peersOf(group);

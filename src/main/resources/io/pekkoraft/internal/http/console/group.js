@@ -11,7 +11,7 @@ let asking = false;
 const selected = () => groups.find(({ name }) => location.hash === `#group=${encodeURIComponent(name)}`);
 
 export function drawGroup(status) {
-  groups = status.groups;
+  groups = [...status.groups, ...status.inactiveGroups];
   refresh();
 }
 
@@ -30,7 +30,7 @@ async function refresh() {
 function draw() {
   const group = selected();
   $('peers-card').hidden = !group;
-  for (const tile of $('groups').children) {
+  for (const tile of $('groups').querySelectorAll('a')) {
     attribute(tile, 'aria-current', tile.dataset.group === group?.name);
   }
   if (group) {

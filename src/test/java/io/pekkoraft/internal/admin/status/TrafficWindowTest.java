@@ -45,7 +45,8 @@ class TrafficWindowTest {
             new TrafficWindow.Recent(5, counters(100, 14)),
             List.of(new QueryUsage("all events", 1, 2)),
             false,
-            Optional.of(new ClockStatus(ClockStatus.Fault.JUMPED, -5000, false)));
+            Optional.of(new ClockStatus(ClockStatus.Fault.JUMPED, -5000, false)),
+            Optional.empty());
 
     var sum = TrafficWindow.sum(List.of(fast, NodeUsage.decode(slow.encode()).traffic())).get(0);
 

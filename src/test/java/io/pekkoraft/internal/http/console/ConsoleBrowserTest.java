@@ -242,6 +242,34 @@ class ConsoleBrowserTest {
   }
 
   @Test
+  @Order(2)
+  @DisplayName("the page shows a regrouping with its old and new groups, and why a node is a spare")
+  void regrouping() {
+    // The later tests need this cluster's groups, so the test adds the regrouping to its status.
+    browser.run(
+        """
+        const fetchOriginal = window.fetch;
+        window.fetch = async (url, options) => {
+          const response = await fetchOriginal(url, options);
+          if (!String(url).endsWith('raft/cluster')) return response;
+          const status = await response.json();
+          const newGroups = [16, 17, 18, 19].map((number) => `events-${number}`);
+          status.inactiveGroups = newGroups.map((name) => ({ ...status.groups[0], name, state: 'unavailable' }));
+          status.layout.regrouping = { oldGroups: status.layout.groups, newGroups, phase: 'copying', percent: 40 };
+          status.nodes[3].whyNoReplica = 'The store is too small to be split.';
+          return Response.json(status);
+        };
+        """);
+
+    awaitText("#regrouping", "Changing from 16 to 4 event groups: 40 %");
+    awaitText("#spares", "n4 has no replica. The store is too small to be split.");
+    assertThat(browser.text("#groups"))
+        .containsPattern("(?s)Old, serving.*15.*New, being filled\\s+16");
+    assertThat(browser.count("#groups .inactive")).isEqualTo(4);
+    assertSaysFirst("regrouping", HEALTHY);
+  }
+
+  @Test
   @Order(3)
   @DisplayName("with one node of three dead, the page says so first, and so does ctl")
   void oneNodeDead() {
