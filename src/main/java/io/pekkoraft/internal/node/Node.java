@@ -175,7 +175,9 @@ public final class Node implements Extension {
             client,
             new ActorHost(system, "raft-regrouper", () -> System.nanoTime() / 1_000_000),
             settings.regroupingRate(),
-            List.of());
+            List.of(
+                change ->
+                    CompletableFuture.completedStage(ArchiveNode.get(system).releases(change))));
     ClusterMonitor.get(system)
         .include(
             new ClusterMonitor.Placed(

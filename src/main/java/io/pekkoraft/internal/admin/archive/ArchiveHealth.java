@@ -12,6 +12,10 @@ import java.util.Optional;
 
 /** Derives a node's {@link ArchiveStatus} from the index that it has read. */
 final class ArchiveHealth {
+  private static final String AWAITED =
+      " Until the archive continues or is turned off, the regrouping can't end, and its old groups"
+          + " keep their disk space.";
+
   private ArchiveHealth() {}
 
   /**
@@ -42,7 +46,7 @@ final class ArchiveHealth {
         location,
         newest,
         age.truncatedTo(ChronoUnit.MILLIS),
-        problem,
+        problem.map(it -> archiver.filter(Archiver::isAwaited).isPresent() ? it + AWAITED : it),
         archiver.flatMap(Archiver::lastDrill),
         index.map(it -> warnings(it, settings, times.now())).orElse(List.of()));
   }

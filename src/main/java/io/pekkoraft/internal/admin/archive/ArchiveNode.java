@@ -7,18 +7,21 @@ import io.pekkoraft.internal.common.files.DataDirectory;
 import io.pekkoraft.internal.common.util.Causes;
 import io.pekkoraft.internal.common.util.ClusterClock;
 import io.pekkoraft.internal.common.util.ExtensionKey;
+import io.pekkoraft.internal.common.util.GroupLayout;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
 import io.pekkoraft.internal.common.util.ShutdownPhases;
 import io.pekkoraft.internal.common.util.Throttle;
 import io.pekkoraft.internal.eventstore.client.EventClient;
 import io.pekkoraft.internal.eventstore.replica.BatchPosition;
 import io.pekkoraft.internal.placement.Placement;
+import io.pekkoraft.internal.placement.plan.Grouping;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CancellationException;
@@ -241,9 +244,9 @@ public final class ArchiveNode implements Extension {
   }
 
   /** A last batch without a write, such as a new ceiling, need not be archived. */
-  private boolean restores(Optional<Index> end, List<BatchPosition> applied) {
+  private boolean restores(Optional<Index> end, Map<GroupLayout, List<BatchPosition>> applied) {
     return end.filter(index -> index.current().isPresent())
-        .filter(index -> running.orElseThrow().groups().hasNoWrites(index.positions(), applied))
+        .filter(index -> running.orElseThrow().groups().hasNoWrites(index, applied))
         .isPresent();
   }
 
@@ -321,6 +324,11 @@ public final class ArchiveNode implements Extension {
 
   private Optional<String> problem() {
     return segments.problem.or(() -> bases.problem);
+  }
+
+  /** Whether the old groups of a switched regrouping may be deleted. Does not block. */
+  public boolean releases(Grouping.Change change) {
+    return running.isEmpty() || archiver.filter(it -> it.hasCrossed(change)).isPresent();
   }
 
   /** Empty if the archive is off. Does not block. */

@@ -5,6 +5,8 @@ import io.pekkoraft.admin.backup.RestoreDrill;
 import io.pekkoraft.internal.common.util.Causes;
 import io.pekkoraft.internal.common.util.ClockReading;
 import io.pekkoraft.internal.common.util.ClusterClock;
+import io.pekkoraft.internal.common.util.GroupLayout;
+import io.pekkoraft.internal.placement.plan.Grouping;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -76,6 +78,12 @@ final class Archiver {
     /** Its upload has failed, and may yet arrive. So its name can get no other content. */
     Optional<Upload> unconfirmed = Optional.empty();
 
+    /**
+     * Sealed groups look idle, while others that this node's table lacks may serve. So they must
+     * answer before the archive's time advances.
+     */
+    boolean mayBeSealed = true;
+
     Generation(Takeover.Start start) {
       this.claim = start.claim();
       this.end = start.index();
@@ -86,7 +94,7 @@ final class Archiver {
     }
   }
 
-  private record Upload(Index index, byte[] segment, boolean isCutShort) {}
+  private record Upload(Index index, byte[] segment, boolean isCutShort, boolean endsWithSeal) {}
 
   /** What a node needs from its surroundings, which a simulation replaces. */
   record Environment(
@@ -127,6 +135,16 @@ final class Archiver {
   /** Like {@link #confirmed}, but empty unless this node is the archiver. */
   Optional<Index> written() {
     return confirmed.filter(it -> isWriting);
+  }
+
+  /** Whether the archive needs nothing more from the groups that a regrouping has replaced. */
+  boolean hasCrossed(Grouping.Change change) {
+    return confirmed.filter(it -> it.groups().equals(change.to())).isPresent();
+  }
+
+  /** Whether a regrouping waits for {@link #hasCrossed}. */
+  boolean isAwaited() {
+    return groups.switched().filter(it -> !hasCrossed(it)).isPresent();
   }
 
   /** It outlasts the loss of the location, so that an alert does not end with it. */
@@ -175,7 +193,7 @@ final class Archiver {
             hasReadBookmark = true;
           }
           if (groups.isArchiver()) {
-            return write(Function.identity());
+            return writeUnlessSwitched();
           }
           endGeneration();
           problem = Optional.empty();
@@ -291,6 +309,20 @@ final class Archiver {
 
   // The archiver.
 
+  /** A switch fails the requests to the old groups, which is no problem to report. */
+  private boolean writeUnlessSwitched() {
+    var layout = groups.grouping().layout();
+    try {
+      return write(Function.identity());
+    } catch (IllegalStateException e) {
+      if (layout.equals(groups.grouping().layout())) {
+        throw e;
+      }
+      problem = Optional.empty();
+      return true;
+    }
+  }
+
   private boolean write(Function<Index, Index> change) {
     try {
       var isBehind = holdsGeneration() && append(generation.orElseThrow(), change);
@@ -326,7 +358,7 @@ final class Archiver {
 
   private boolean append(Generation own, Function<Index, Index> change) {
     var isRepeated = own.unconfirmed.isPresent();
-    var upload = own.unconfirmed.orElseGet(() -> next(own.claim, change.apply(own.end)));
+    var upload = own.unconfirmed.orElseGet(() -> next(own, change.apply(own.end)));
     own.unconfirmed = Optional.of(upload);
     var object = upload.index().mark().object();
     if (!isRepeated || !archive.has(object)) {
@@ -342,6 +374,7 @@ final class Archiver {
     }
     own.unconfirmed = Optional.empty();
     own.end = upload.index();
+    own.mayBeSealed = upload.endsWithSeal();
     confirm(own.end);
     isWriting = true;
     return isRepeated || upload.isCutShort();
@@ -361,67 +394,106 @@ final class Archiver {
     }
   }
 
-  private Upload next(Claim claim, Index before) {
+  private Upload next(Generation own, Index before) {
+    var claim = own.claim;
     var began = clock.read();
-    var surveys = groups.survey();
-    if (Index.clusterOf(surveys.stream().map(Groups.Survey::newest).toList()) != before.cluster()) {
-      endGeneration();
-      throw Takeover.ofAnotherCluster(archive);
-    }
-    var builder = new SegmentBuilder(before, surveys, segmentBytes);
+    var layout = before.groups();
     var needed =
         before.inventory().bases().stream()
             .mapToLong(Base::offset)
             .reduce(before.end().offset(), Math::max);
-    if (before.isAtBeginning()) {
-      return upload(claim, before, emptyAtNewest(needed), Optional.of(began));
-    } else if (needed == before.end().offset() && builder.isIdle()) {
-      return upload(claim, before, Segment.empty(needed, before.positions()), Optional.of(began));
+    if (!groups.grouping().layouts().contains(layout)) {
+      var cause = "A regrouping has deleted groups whose last writes it lacks.";
+      return passOver(claim, before, cause, needed, began);
     }
+    var surveys = groups.survey(layout);
+    if (Index.clusterOf(surveys.stream().map(Groups.Survey::newest).toList()) != before.cluster()) {
+      endGeneration();
+      throw Takeover.ofAnotherCluster(archive);
+    } else if (before.isAtBeginning()) {
+      return passOver(claim, before, "", needed, began);
+    }
+    var builder = new SegmentBuilder(before, surveys, segmentBytes);
+    var switched = groups.switched().filter(it -> it.from().equals(layout));
     try {
-      var segment = builder.build(groups.settle(needed), groups.fences());
-      return upload(claim, before, segment, Optional.of(began).filter(it -> !builder.isCutShort()));
+      if (switched.isPresent()) {
+        // The new groups may have earlier writes, so this round's time does not count.
+        var ends = groups.fences(layout);
+        var to = switched.get().to();
+        return Groups.positionsAt(ends, surveys).equals(before.positions())
+            ? upload(
+                claim, before, to, SegmentBuilder.crossing(before, groups, to), Optional.empty())
+            : upload(
+                claim,
+                before,
+                layout,
+                builder.build(switched.get().floor(), ends),
+                Optional.empty());
+      } else if (needed == before.end().offset() && builder.isIdle() && !own.mayBeSealed) {
+        var segment = Segment.empty(needed, before.positions());
+        return upload(claim, before, layout, segment, Optional.of(began));
+      }
+      var segment = builder.build(groups.settle(layout, needed), groups.fences(layout));
+      return upload(
+          claim, before, layout, segment, Optional.of(began).filter(it -> !builder.isCutShort()));
     } catch (SegmentBuilder.Diverged e) {
       endGeneration();
       throw e;
     } catch (SegmentBuilder.Gap gap) {
-      if (!isPermanent(surveys)) {
+      if (!isPermanent(gap)) {
         throw gap;
       }
-      var after = before.withHole(gap.getMessage());
-      LOG.warn("{}", after.inventory().lastLoss().orElseThrow().reason());
-      return upload(claim, after, emptyAtNewest(needed), Optional.of(began));
+      return passOver(claim, before, gap.getMessage(), needed, began);
     }
   }
 
   /** A replica that does not answer may still have the batch. */
-  private boolean isPermanent(List<Groups.Survey> surveys) {
+  private boolean isPermanent(SegmentBuilder.Gap gap) {
     if (gapRounds++ == 0) {
       gapSinceNanos = nanoTime.getAsLong();
     }
     return gapRounds > GAP_ROUNDS
-        && (surveys.stream().allMatch(Groups.Survey::isComplete)
-            || nanoTime.getAsLong() - gapSinceNanos >= GAP_PATIENCE.toNanos());
-  }
-
-  /** Passes over all batches so far. A base that begins after it has them. */
-  private Segment emptyAtNewest(long atLeast) {
-    var positions = Groups.positionsAt(groups.fences(), groups.survey());
-    return Segment.empty(groups.settle(atLeast), positions);
+        && (gap.haveAllAnswered || nanoTime.getAsLong() - gapSinceNanos >= GAP_PATIENCE.toNanos());
   }
 
   /**
-   * @param began empty if the segment was cut short
+   * Passes over all batches so far, to the groups that serve. A base that begins after it has them.
+   *
+   * @param cause of the hole, unless the index has one at its end
    */
-  private Upload upload(Claim claim, Index before, Segment segment, Optional<ClockReading> began) {
+  private Upload passOver(
+      Claim claim, Index before, String cause, long atLeast, ClockReading began) {
+    var layout = groups.grouping().layout();
+    groups.settle(layout, 0); // New groups keep no backlog before their opening.
+    var positions = Groups.positionsAt(groups.fences(layout), groups.survey(layout));
+    var segment = Segment.empty(groups.settle(layout, atLeast), positions);
+    var after = before;
+    if (!before.isAtBeginning()) {
+      after = before.withHole(cause);
+      LOG.warn("{}", after.inventory().lastLoss().orElseThrow().reason());
+    }
+    return upload(claim, after, layout, segment, Optional.of(began));
+  }
+
+  /**
+   * @param began empty unless the segment has all writes that were acknowledged before it
+   */
+  private Upload upload(
+      Claim claim,
+      Index before,
+      GroupLayout layout,
+      Segment segment,
+      Optional<ClockReading> began) {
     var round =
         new Timeline.Round(
             began, clock.steadyMicros() / 1000, clock.steadySinceMillis(), clock.refuted());
     var times = before.timeline().after(before.end().segment() + 1, segment, round);
     var content = Archive.compress(segment);
     return new Upload(
-        before.after(claim, groups.format(), segment, content.length, times, elapsed.take()),
+        before.after(
+            claim, groups.format(), layout, segment, content.length, times, elapsed.take()),
         content,
-        began.isEmpty());
+        began.isEmpty(),
+        segment.endsWithSeal());
   }
 }

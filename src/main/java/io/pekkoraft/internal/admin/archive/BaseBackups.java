@@ -56,7 +56,7 @@ final class BaseBackups {
     if (unlisted.isPresent()) {
       list(unlisted.get());
       return;
-    } else if (!isDue(index) || archiver.report().problem().isPresent()) {
+    } else if (!isDue(index) || archiver.isAwaited() || archiver.report().problem().isPresent()) {
       return;
     }
     // Expiry deletes whole generations, so a base should be at the beginning of one.
@@ -92,11 +92,15 @@ final class BaseBackups {
             groups.isArchiver()
                 && archiver.written().filter(it -> it.mark().claim().equals(claim)).isPresent();
     try (var cut = groups.openCut()) {
-      var offset = groups.settle(before.end().offset());
+      var layout = before.groups();
+      if (!cut.layout().equals(layout)) {
+        return; // The next segment would not continue it.
+      }
+      var offset = groups.settle(layout, before.end().offset());
       attempts = attemptsIn.equals(Optional.of(claim)) ? attempts + 1 : 1;
       attemptsIn = Optional.of(claim);
       var files = new LinkedHashMap<>(cut.files());
-      var positions = AdminJson.write(Groups.positionsAt(cut.fences(), groups.survey()));
+      var positions = AdminJson.write(Groups.positionsAt(cut.fences(), groups.survey(layout)));
       files.put(Archive.POSITIONS, List.of(Bytes.wrap(positions)).iterator());
       var stored = upload(claim, files, isWanted);
       unlisted =

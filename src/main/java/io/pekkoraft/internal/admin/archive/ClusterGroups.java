@@ -7,10 +7,12 @@ import io.pekkoraft.internal.admin.backup.BackupNode;
 import io.pekkoraft.internal.admin.backup.BackupSource;
 import io.pekkoraft.internal.admin.backup.ConsistentCut;
 import io.pekkoraft.internal.admin.backup.EventGroups;
+import io.pekkoraft.internal.common.util.GroupLayout;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
-import io.pekkoraft.internal.common.util.Slices;
+import io.pekkoraft.internal.eventstore.EventRequest.ReadState;
 import io.pekkoraft.internal.eventstore.EventRequest.Watch;
 import io.pekkoraft.internal.eventstore.GroupProgress;
+import io.pekkoraft.internal.eventstore.GroupState;
 import io.pekkoraft.internal.eventstore.Offsets;
 import io.pekkoraft.internal.eventstore.client.EventClient;
 import io.pekkoraft.internal.eventstore.replica.Backlog;
@@ -19,6 +21,7 @@ import io.pekkoraft.internal.eventstore.replica.Fence;
 import io.pekkoraft.internal.eventstore.replica.NodeStore;
 import io.pekkoraft.internal.eventstore.replica.ReplicaCommand;
 import io.pekkoraft.internal.placement.Placement;
+import io.pekkoraft.internal.placement.plan.Grouping;
 import io.pekkoraft.internal.transport.node.RaftNode;
 import io.pekkoraft.internal.transport.node.TypedService;
 import io.pekkoraft.internal.transport.node.TypedService.Empty;
@@ -28,6 +31,7 @@ import java.util.Collections;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -36,7 +40,6 @@ import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
 import java.util.function.IntFunction;
 import java.util.stream.Collectors;
-import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.typed.ActorSystem;
@@ -119,8 +122,9 @@ final class ClusterGroups implements Groups {
                 () -> blockingHandler.apply(it), RaftDispatchers.blocking(system)));
   }
 
-  private IntStream numbers() {
-    return IntStream.range(0, data.groups().size());
+  @Override
+  public Grouping grouping() {
+    return placement.grouping();
   }
 
   @Override
@@ -130,16 +134,15 @@ final class ClusterGroups implements Groups {
 
   @Override
   public boolean isArchiver() {
-    return data.writers().of(0).isLeading();
+    return data.writers().of(data.layout().first()).isLeading();
   }
 
   private boolean isThisNode(Optional<Address> node) {
     return node.equals(placement.node().map(RaftNode::address));
   }
 
-  private Stream<OwnPeer> ownPeers() {
-    return numbers()
-        .boxed()
+  private Stream<OwnPeer> ownPeers(List<Integer> numbers) {
+    return numbers.stream()
         .flatMap(group -> placement.peers(group).stream().map(peer -> new OwnPeer(group, peer)))
         .filter(it -> isThisNode(placement.nodeOf(it.peer())));
   }
@@ -153,8 +156,8 @@ final class ClusterGroups implements Groups {
   /** Reads each position after the status of its peer, so it has all that was applied. Blocks. */
   private Replica[] ownReplicas() {
     var statuses = new LinkedHashMap<OwnPeer, CompletableFuture<Optional<RaftStatus>>>();
-    for (var own : ownPeers().toList()) {
-      var status = data.groups().get(own.group()).admin().status(own.peer()).toCompletableFuture();
+    for (var own : ownPeers(grouping().numbers()).toList()) {
+      var status = placement.group(own.group()).admin().status(own.peer()).toCompletableFuture();
       status.completeOnTimeout(
           Optional.empty(), SURVEY_TIMEOUT.toMillis() / 2, TimeUnit.MILLISECONDS);
       statuses.put(own, status);
@@ -202,8 +205,12 @@ final class ClusterGroups implements Groups {
     return replies.stream().flatMap(CompletableFuture::join).toList();
   }
 
+  /**
+   * During a regrouping, a node with another table may take either first group for the right one.
+   */
   private Stream<Optional<Address>> otherCandidates() {
-    return placement.peers(0).stream()
+    return grouping().layouts().stream()
+        .flatMap(layout -> placement.peers(layout.first()).stream())
         .map(placement::nodeOf)
         .filter(node -> node.isPresent() && !isThisNode(node))
         .distinct();
@@ -211,7 +218,7 @@ final class ClusterGroups implements Groups {
 
   /** Whether this node needs no other to write the archive. */
   boolean isAlone() {
-    return numbers()
+    return grouping().numbers().stream()
         .allMatch(
             group -> data.writers().of(group).isLeading() && placement.peers(group).size() == 1);
   }
@@ -221,17 +228,26 @@ final class ClusterGroups implements Groups {
     isStopping = true;
   }
 
-  /** Of the replicas on this node. Blocks. */
-  List<BatchPosition> ownPositions() {
-    return ownPeers().flatMap(own -> positionOf(own).stream()).toList();
+  /** Of the replicas on this node that serve, or have served. Blocks. */
+  Map<GroupLayout, List<BatchPosition>> ownPositions() {
+    var grouping = grouping();
+    return grouping.layouts().stream()
+        .filter(layout -> layout.first() <= grouping.layout().first())
+        .collect(
+            Collectors.toMap(
+                layout -> layout,
+                layout ->
+                    ownPeers(layout.numbers()).flatMap(own -> positionOf(own).stream()).toList()));
   }
 
-  /** Whether the batches between two sets of positions are known to have no write. Blocks. */
-  boolean hasNoWrites(List<BatchPosition> from, List<BatchPosition> to) {
-    return to.stream()
+  /** Whether the batches between an index and some positions are known to have no write. Blocks. */
+  boolean hasNoWrites(Index from, Map<GroupLayout, List<BatchPosition>> to) {
+    return to.keySet().stream()
+        .filter(layout -> layout.first() >= from.groups().first())
+        .flatMap(layout -> to.get(layout).stream())
         .allMatch(
             end ->
-                from.stream()
+                from.positions().stream()
                     .anyMatch(start -> start.group() == end.group() && hasNoWrites(start, end)));
   }
 
@@ -245,10 +261,9 @@ final class ClusterGroups implements Groups {
   }
 
   @Override
-  public List<Survey> survey() {
+  public List<Survey> survey(GroupLayout layout) {
     var others =
-        numbers()
-            .boxed()
+        layout.numbers().stream()
             .flatMap(group -> placement.peers(group).stream())
             .map(placement::nodeOf)
             .filter(node -> !isThisNode(node));
@@ -261,8 +276,8 @@ final class ClusterGroups implements Groups {
         replies.stream()
             .flatMap(CompletableFuture::join)
             .collect(Collectors.groupingBy(holder -> holder.report().group()));
-    return numbers()
-        .mapToObj(group -> surveyOf(group, holders.getOrDefault(group, List.of())))
+    return layout.numbers().stream()
+        .map(group -> surveyOf(group, holders.getOrDefault(group, List.of())))
         .toList();
   }
 
@@ -296,43 +311,47 @@ final class ClusterGroups implements Groups {
   }
 
   @Override
-  public long settle(long atLeast) {
+  public long settle(GroupLayout layout, long atLeast) {
     var highest =
-        ofAll(group -> client.ask(client.layout(), Watch.end(sliceOf(group)), TIMEOUT)).stream()
+        ofAll(layout, group -> client.ask(layout, Watch.end(layout.firstSliceOf(group)), TIMEOUT))
+            .stream()
             .mapToLong(GroupProgress::lastOffset)
             .reduce(atLeast, Math::max);
     var target = Offsets.at(Offsets.microsOf(highest));
     var deadline = System.nanoTime() + TIMEOUT.toNanos();
-    ofAll(group -> reach(Watch.until(sliceOf(group), target), deadline));
+    ofAll(
+        layout, group -> reach(layout, Watch.until(layout.firstSliceOf(group), target), deadline));
     return target;
   }
 
-  private CompletionStage<GroupProgress> reach(Watch watch, long deadline) {
+  private CompletionStage<GroupProgress> reach(GroupLayout layout, Watch watch, long deadline) {
     return client
-        .ask(client.layout(), watch, TIMEOUT)
+        .ask(layout, watch, TIMEOUT)
         .thenCompose(
             progress -> {
               if (progress.watermark() >= watch.atLeast()) {
                 return CompletableFuture.completedStage(progress);
               }
               return System.nanoTime() - deadline < 0
-                  ? reach(watch, deadline)
+                  ? reach(layout, watch, deadline)
                   : CompletableFuture.failedStage(new TimeoutException());
             });
   }
 
-  private int sliceOf(int group) {
-    return Slices.firstSliceOf(group, data.groups().size());
+  @Override
+  public List<Fence> fences(GroupLayout layout) {
+    return ofAll(layout, group -> placement.group(group).read(new ReplicaCommand.ReadFence()));
   }
 
   @Override
-  public List<Fence> fences() {
-    return ofAll(group -> data.groups().get(group).read(new ReplicaCommand.ReadFence()));
+  public List<GroupState> states(GroupLayout layout) {
+    return ofAll(
+        layout, group -> client.ask(layout, new ReadState(layout.firstSliceOf(group)), TIMEOUT));
   }
 
-  private <T> List<T> ofAll(IntFunction<CompletionStage<T>> request) {
+  private static <T> List<T> ofAll(GroupLayout layout, IntFunction<CompletionStage<T>> request) {
     return ConsistentCut.forAll(
-        data.layout(), request, System.nanoTime() + TIMEOUT.toNanos(), "did not answer");
+        layout, request, System.nanoTime() + TIMEOUT.toNanos(), "did not answer");
   }
 
   @Override

@@ -2,6 +2,7 @@ package io.pekkoraft.internal.admin.archive;
 
 import io.pekkoraft.admin.backup.BackupException;
 import io.pekkoraft.internal.common.util.ClusterClock;
+import io.pekkoraft.internal.common.util.GroupLayout;
 import io.pekkoraft.internal.common.values.RestoreDrillValue;
 import io.pekkoraft.internal.eventstore.replica.BatchPosition;
 import java.time.Instant;
@@ -35,7 +36,8 @@ final class Drill {
 
   private record Comparison(List<String> differences, double share) {}
 
-  private record Expected(Base base, List<BatchPosition> positions, Fingerprint fingerprint) {}
+  private record Expected(
+      Base base, GroupLayout layout, List<BatchPosition> positions, Fingerprint fingerprint) {}
 
   /**
    * @param maxKeys how many changed keys it holds in memory. With more, it reads in several passes,
@@ -63,6 +65,8 @@ final class Drill {
     if (due.isEmpty()) {
       return;
     }
+    // After a regrouping, a restore writes other groups than those that were read.
+    expected = expected.filter(it -> it.layout().first() >= index.groups().first());
     if (!expected.map(Expected::base).equals(due)) {
       expected = Optional.of(readStore(due.get()));
     }
@@ -72,16 +76,16 @@ final class Drill {
 
   private Expected readStore(Base base) {
     try (var cut = groups.openCut()) {
-      var positions = Groups.positionsAt(cut.fences(), groups.survey());
+      var positions = Groups.positionsAt(cut.fences(), groups.survey(cut.layout()));
       // Each base has other hashes, so that partial drills compare other keys.
-      var fingerprint = new Fingerprint(positions.size(), base.offset());
+      var fingerprint = new Fingerprint(cut.layout(), base.offset());
       for (var group = 0; group < positions.size(); group++) {
         for (var page = cut.nextPage(group); page.size() > 0; page = cut.nextPage(group)) {
           fingerprint.add(group, page, key -> true);
           pace(page.size());
         }
       }
-      return new Expected(base, positions, fingerprint);
+      return new Expected(base, cut.layout(), positions, fingerprint);
     }
   }
 
@@ -94,6 +98,7 @@ final class Drill {
 
   private static boolean hasReached(Index index, Expected store) {
     return index.current().filter(it -> it.base().equals(store.base())).isPresent()
+        && index.groups().equals(store.layout())
         && IntStream.range(0, store.positions().size())
             .allMatch(it -> index.positions().get(it).batch() >= store.positions().get(it).batch());
   }
@@ -169,13 +174,9 @@ final class Drill {
     var steps = stepsOf(index, store.base()).endingAt(store.positions());
     while (steps.applyNext(
         (group, changes) -> restored.apply(group, changes, changed), this::pace)) {}
-    for (var group : IntStream.range(0, store.positions().size()).toArray()) {
+    for (var part = 0; part < steps.base().info().eventGroups(); part++) {
       steps.readPages(
-          group,
-          page -> {
-            restored.add(group, page, changed::isUnchanged);
-            pace(page.size());
-          });
+          part, (group, page) -> restored.add(group, page, changed::isUnchanged), this::pace);
     }
     return steps.positions();
   }

@@ -1,6 +1,8 @@
 package io.pekkoraft.internal.admin.archive;
 
+import io.pekkoraft.internal.common.util.GroupLayout;
 import io.pekkoraft.internal.eventstore.replica.Mutations;
+import io.pekkoraft.internal.eventstore.replica.RegroupingKeys;
 import io.pekkoraft.internal.placement.Placement;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -11,26 +13,28 @@ import java.util.zip.CRC32C;
 
 /**
  * For each group and bucket of keys, their number and the sum of a hash of each key with its value.
- * A sum does not depend on the order, so a store can be compared without being built. Not
- * thread-safe.
+ * A sum does not depend on the order, so a store can be compared without being built. It leaves out
+ * the {@link RegroupingKeys}, as a restore does. Not thread-safe.
  */
 final class Fingerprint {
   static final int BUCKETS = 256;
 
+  private final GroupLayout layout;
   private final long seed;
   private final long[][] keys;
   private final long[][] sums;
   private final CRC32 low = new CRC32();
   private final CRC32C high = new CRC32C();
 
-  Fingerprint(int groups, long seed) {
+  Fingerprint(GroupLayout layout, long seed) {
+    this.layout = layout;
     this.seed = seed;
-    this.keys = new long[groups][BUCKETS];
-    this.sums = new long[groups][BUCKETS];
+    this.keys = new long[layout.count()][BUCKETS];
+    this.sums = new long[layout.count()][BUCKETS];
   }
 
   Fingerprint emptyCopy() {
-    return new Fingerprint(keys.length, seed);
+    return new Fingerprint(layout, seed);
   }
 
   static int bucketOf(long keyHash) {
@@ -43,24 +47,26 @@ final class Fingerprint {
    * @param isWanted gets the hash of each key
    */
   void add(int group, Mutations puts, LongPredicate isWanted) {
-    puts.forEach(
-        (key, value) -> {
-          var hash = hash(seed + group, key);
-          if (isWanted.test(hash)) {
-            replace(group, hash, ChangedKeys.ABSENT, hash(hash, value));
-          }
-        },
-        key -> {});
+    RegroupingKeys.removedFrom(puts)
+        .forEach(
+            (key, value) -> {
+              var hash = hash(seed + group, key);
+              if (isWanted.test(hash)) {
+                replace(group, hash, ChangedKeys.ABSENT, hash(hash, value));
+              }
+            },
+            key -> {});
   }
 
   /** Applies puts and deletes. They replace only keys that have come through this method. */
   void apply(int group, Mutations changes, ChangedKeys changed) {
-    changes.forEach(
-        (key, value) -> {
-          var hash = hash(seed + group, key);
-          change(group, hash, hash(hash, value), changed);
-        },
-        key -> change(group, hash(seed + group, key), ChangedKeys.ABSENT, changed));
+    RegroupingKeys.removedFrom(changes)
+        .forEach(
+            (key, value) -> {
+              var hash = hash(seed + group, key);
+              change(group, hash, hash(hash, value), changed);
+            },
+            key -> change(group, hash(seed + group, key), ChangedKeys.ABSENT, changed));
   }
 
   private void change(int group, long key, long entry, ChangedKeys changed) {
@@ -103,7 +109,7 @@ final class Fingerprint {
       var missing =
           Arrays.stream(store.keys[group], from, to).sum()
               - Arrays.stream(keys[group], from, to).sum();
-      var name = Placement.groupName(group);
+      var name = Placement.groupName(layout.numberAt(group));
       if (missing != 0) {
         differences.add(name + (missing > 0 ? " lacks keys" : " has further keys"));
       } else if (!Arrays.equals(sums[group], from, to, store.sums[group], from, to)) {

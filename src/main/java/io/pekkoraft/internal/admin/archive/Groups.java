@@ -1,19 +1,31 @@
 package io.pekkoraft.internal.admin.archive;
 
 import io.pekkoraft.internal.admin.backup.BackupContent;
+import io.pekkoraft.internal.common.util.GroupLayout;
+import io.pekkoraft.internal.eventstore.GroupState;
 import io.pekkoraft.internal.eventstore.replica.Backlog;
 import io.pekkoraft.internal.eventstore.replica.BatchPosition;
 import io.pekkoraft.internal.eventstore.replica.Fence;
+import io.pekkoraft.internal.placement.plan.Grouping;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.IntStream;
 
 /**
- * The event groups as the archive needs them. Lists are by the numbers of the groups. The methods
+ * The event groups as the archive needs them. Lists are by the indexes of the groups. The methods
  * block, and throw if a group does not answer.
  */
 interface Groups {
   /** The cluster's active format version. */
   int format();
+
+  /** That of this node's table, which may be outdated. */
+  Grouping grouping();
+
+  /** The regrouping whose new groups serve, while its old ones are not deleted yet. */
+  default Optional<Grouping.Change> switched() {
+    return grouping().change().filter(it -> it.phase() == Grouping.Phase.SWITCHED);
+  }
 
   /** Whether this node should write the archive. If two think so, the newer claim wins. */
   boolean isArchiver();
@@ -22,7 +34,7 @@ interface Groups {
   List<ArchiveReport> reports();
 
   /** Asks the replicas, without waking a group. */
-  List<Survey> survey();
+  List<Survey> survey(GroupLayout layout);
 
   /**
    * @param newest of the replica that has applied most
@@ -43,9 +55,10 @@ interface Groups {
 
   /**
    * Returns an offset that is at least {@code atLeast} and each offset that was committed before
-   * the call. All writes up to it are committed.
+   * the call. All writes up to it are committed. Only groups that serve answer, so no other layout
+   * has such a write.
    */
-  long settle(long atLeast);
+  long settle(GroupLayout layout, long atLeast);
 
   /** The fences with the ids of their groups. */
   static List<BatchPosition> positionsAt(List<Fence> fences, List<Survey> surveys) {
@@ -55,7 +68,10 @@ interface Groups {
   }
 
   /** Linearizable. */
-  List<Fence> fences();
+  List<Fence> fences(GroupLayout layout);
+
+  /** Linearizable. The groups must not have been replaced. */
+  List<GroupState> states(GroupLayout layout);
 
   /** Removes archived batches from the backlog of this node. */
   void release(List<BatchPosition> archived);

@@ -1,6 +1,7 @@
 package io.pekkoraft.internal.admin.archive;
 
 import io.pekkoraft.admin.backup.RestorableRange;
+import io.pekkoraft.internal.common.util.GroupLayout;
 import io.pekkoraft.internal.eventstore.replica.BatchPosition;
 import java.time.Instant;
 import java.util.ArrayDeque;
@@ -20,6 +21,7 @@ import java.util.Optional;
  * @param elapsedMillis the time that archivers have seen passing. No wall clock has a part in it,
  *     and it stands still while no node runs
  * @param generations those that have segments and have not expired, the oldest first
+ * @param layouts those of the segments that have not expired, the oldest first
  */
 record Index(
     int format,
@@ -29,6 +31,7 @@ record Index(
     long bytes,
     long elapsedMillis,
     List<Generation> generations,
+    List<Layout> layouts,
     Timeline timeline,
     Inventory inventory) {
 
@@ -37,19 +40,43 @@ record Index(
    */
   record Generation(Claim claim, long firstSegment) {}
 
+  /**
+   * The groups whose batches some consecutive segments have.
+   *
+   * @param cluster see {@link #clusterOf}
+   */
+  record Layout(GroupLayout groups, long cluster, long firstSegment) {}
+
   /** What precedes the first segment. */
-  static Index empty(List<BatchPosition> positions) {
+  static Index empty(GroupLayout groups, List<BatchPosition> positions) {
+    var layouts = List.of(new Layout(groups, clusterOf(positions), 0));
     return new Index(
-        0, 0, Point.ORIGIN, positions, 0, 0, List.of(), Timeline.EMPTY, Inventory.EMPTY);
+        0, 0, Point.ORIGIN, positions, 0, 0, List.of(), layouts, Timeline.EMPTY, Inventory.EMPTY);
   }
 
-  /** Group ids are random, and change with each restore or recovery. So they identify a cluster. */
+  /**
+   * Group ids are random, and change with each restore or recovery. So they identify a cluster, for
+   * as long as it has these groups.
+   */
   static long clusterOf(List<BatchPosition> positions) {
     return positions.stream().mapToLong(BatchPosition::group).sum();
   }
 
   long cluster() {
     return clusterOf(positions);
+  }
+
+  /** The groups of {@link #positions}. */
+  GroupLayout groups() {
+    return layoutOf(end.segment()).groups();
+  }
+
+  Layout layoutOf(long segment) {
+    var found = layouts.get(0);
+    for (var layout : layouts) {
+      found = layout.firstSegment() <= segment ? layout : found;
+    }
+    return found;
   }
 
   long firstSegment() {
@@ -83,12 +110,30 @@ record Index(
 
   Index withConsents(long count) {
     return new Index(
-        format, count, end, positions, bytes, elapsedMillis, generations, timeline, inventory);
+        format,
+        count,
+        end,
+        positions,
+        bytes,
+        elapsedMillis,
+        generations,
+        layouts,
+        timeline,
+        inventory);
   }
 
   Index with(Inventory changed) {
     return new Index(
-        format, consents, end, positions, bytes, elapsedMillis, generations, timeline, changed);
+        format,
+        consents,
+        end,
+        positions,
+        bytes,
+        elapsedMillis,
+        generations,
+        layouts,
+        timeline,
+        changed);
   }
 
   /** The next segment then passes over all batches so far, and a new base follows. */
@@ -112,12 +157,19 @@ record Index(
   /**
    * The index of the next segment.
    *
+   * @param groups those of its batches
    * @param size of its compressed writes
    * @param times the timeline with its readings
    * @param passedMillis the time that has really passed since this index
    */
   Index after(
-      Claim claim, int newFormat, Segment segment, int size, Timeline times, long passedMillis) {
+      Claim claim,
+      int newFormat,
+      GroupLayout groups,
+      Segment segment,
+      int size,
+      Timeline times,
+      long passedMillis) {
     var number = end.segment() + 1;
     var kept = new ArrayList<>(generations);
     if (kept.isEmpty() || !mark().claim().equals(claim)) {
@@ -135,8 +187,20 @@ record Index(
         bytes + size,
         elapsed,
         List.copyOf(kept),
+        layoutsWith(new Layout(groups, clusterOf(segment.positions()), number), first),
         times.from(first),
         inventory.reaching(newEnd, elapsed));
+  }
+
+  private List<Layout> layoutsWith(Layout next, long firstKept) {
+    var kept = new ArrayList<>(layouts);
+    if (next.cluster() != cluster()) {
+      kept.add(next);
+    }
+    while (kept.size() > 1 && kept.get(1).firstSegment() <= firstKept) {
+      kept.remove(0);
+    }
+    return List.copyOf(kept);
   }
 
   /** What each base can restore, the oldest base first. */

@@ -10,6 +10,7 @@ import java.util.function.IntConsumer;
  * due from the {@link Index}, so any node can continue it. Not thread-safe.
  */
 final class Maintenance {
+  private final Groups groups;
   private final Archiver archiver;
   private final List<Consumer<Index>> tasks;
 
@@ -25,6 +26,7 @@ final class Maintenance {
       Archiver.Environment environment,
       IntConsumer throttle,
       int maxDrillKeys) {
+    this.groups = groups;
     this.archiver = archiver;
     var clock = environment.clock();
     var patrol = new Patrol(archive, archiver, environment.nanoTime());
@@ -38,6 +40,7 @@ final class Maintenance {
 
   /** Does what is due. A task that fails does not hold up the others. Blocks. */
   void run() {
+    var layout = groups.grouping().layout();
     RuntimeException failure = null;
     for (var task : tasks) {
       try {
@@ -48,7 +51,8 @@ final class Maintenance {
         failure = failure == null ? e : failure;
       }
     }
-    if (failure != null) {
+    // A regrouping takes away the groups that a task reads. The next run reads the new ones.
+    if (failure != null && layout.equals(groups.grouping().layout())) {
       throw failure;
     }
   }

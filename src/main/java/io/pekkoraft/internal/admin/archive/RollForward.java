@@ -12,6 +12,7 @@ import io.pekkoraft.internal.common.values.BackupProgressValue;
 import io.pekkoraft.internal.eventstore.replica.BatchPosition;
 import io.pekkoraft.internal.eventstore.replica.Mutations;
 import io.pekkoraft.internal.eventstore.schema.EntityCopy;
+import io.pekkoraft.internal.eventstore.schema.Regrouping;
 import io.pekkoraft.internal.eventstore.schema.WriterHandover;
 import java.time.Instant;
 import java.util.List;
@@ -24,12 +25,17 @@ import java.util.function.LongConsumer;
 /**
  * Applies the segments after a base, up to a place. The running hash of each group must link them
  * all, so that no two histories are mixed.
+ *
+ * <p>It writes the layout of its last segment. The data of earlier layouts goes straight to the
+ * group that has its slice there. Their keys without a slice are dropped, because the crossing into
+ * the last layout has them merged.
  */
 public final class RollForward implements Increments {
   private final Catalog catalog;
   private final Base listed;
   private final BackupDirectory base;
   private final Point end;
+  private final Index.Layout target;
   private final long bytes;
   private Optional<List<BatchPosition>> limits = Optional.empty();
   private State state;
@@ -44,11 +50,12 @@ public final class RollForward implements Increments {
     this.catalog = catalog;
     this.listed = listed;
     this.end = end;
+    this.target = catalog.index().layoutOf(end.segment());
     try {
       this.base = catalog.archive().base(listed);
       var positions = AdminJson.read(base.readAll(Archive.POSITIONS), BatchPosition[].class);
       this.state = new State(listed.startSegment(), 0, List.of(positions));
-      if (Index.clusterOf(state.positions()) != catalog.index().cluster()) {
+      if (Index.clusterOf(state.positions()) != layoutOfBase().cluster()) {
         throw catalog.archive().damaged(listed.folder() + " belongs to another cluster");
       }
     } catch (BackupException e) {
@@ -59,7 +66,11 @@ public final class RollForward implements Increments {
     this.bytes = last.orElse(catalog.index()).bytes() - listed.bytesBefore();
   }
 
-  /** Applies no batch after these. */
+  private Index.Layout layoutOfBase() {
+    return catalog.index().layoutOf(listed.startSegment() - 1);
+  }
+
+  /** Applies no batch of the last layout after these. */
   RollForward endingAt(List<BatchPosition> positions) {
     limits = Optional.of(positions);
     return this;
@@ -101,11 +112,12 @@ public final class RollForward implements Increments {
 
   @Override
   public String id() {
-    return listed.folder() + " " + end.offset();
+    return listed.folder() + " " + end.offset() + " " + target.groups().first();
   }
 
-  private int groups() {
-    return state.positions().size();
+  @Override
+  public int groups() {
+    return target.groups().count();
   }
 
   @Override
@@ -114,29 +126,44 @@ public final class RollForward implements Increments {
   }
 
   @Override
-  public void readPages(int group, Consumer<Mutations> pages) {
-    readBase(backup -> backup.readPages(group, pages));
+  public void readPages(int group, BiConsumer<Integer, Mutations> pages, LongConsumer progress) {
+    readBase(
+        backup ->
+            backup.readPages(
+                group,
+                page -> {
+                  passOn(layoutOfBase(), group, page, pages);
+                  progress.accept(Integer.BYTES + page.size());
+                }));
+  }
+
+  private void passOn(
+      Index.Layout layout, int group, Mutations changes, BiConsumer<Integer, Mutations> receiver) {
+    if (layout.equals(target)) {
+      receiver.accept(group, changes);
+      return;
+    }
+    var from = layout.groups();
+    Regrouping.divideData(changes, from, from.numberAt(group), target.groups())
+        .forEach((number, part) -> receiver.accept(target.groups().indexOf(number), part));
   }
 
   /** Reads one entity instead of restoring all. */
   EntityCopy entity(String persistenceId, long maxBytes, Consumer<BackupProgress> progress) {
+    var inBase = Slices.groupOf(persistenceId, layoutOfBase().groups().count());
     var own = Slices.groupOf(persistenceId, groups());
-    var total = base.bytesOfGroups(own, own + 1) + bytes();
+    var total = base.bytesOfGroups(inBase, inBase + 1) + bytes();
     var done = new AtomicLong();
     LongConsumer read =
         size ->
             progress.accept(
                 new BackupProgressValue(done.addAndGet(size), (double) done.get() / total));
     var copy = new EntityCopy(persistenceId, maxBytes);
-    readBase(backup -> backup.verifyGroup(own));
-    readPages(
-        own,
-        page -> {
-          copy.add(page);
-          read.accept(page.size());
-        });
-    while (applyNext(
-        (group, changes) -> copy.add(group == own ? changes : Mutations.NONE), read)) {}
+    BiConsumer<Integer, Mutations> add =
+        (group, changes) -> copy.add(group == own ? changes : Mutations.NONE);
+    readBase(backup -> backup.verifyGroup(inBase));
+    readPages(inBase, add, read);
+    while (applyNext(add, read)) {}
     return copy;
   }
 
@@ -153,12 +180,13 @@ public final class RollForward implements Increments {
   }
 
   @Override
-  public boolean applyNext(BiConsumer<Integer, Mutations> target, LongConsumer progress) {
+  public boolean applyNext(BiConsumer<Integer, Mutations> receiver, LongConsumer progress) {
+    var layout = catalog.index().layoutOf(state.segment());
     var stored = catalog.read(state.segment());
-    var segment = linked(stored.segment());
+    var segment = linked(stored.segment(), layout);
     var isLast = state.segment() >= end.segment();
     var cut = isLast ? segment.cutAtOrAfter(end.offset()) : segment.to();
-    for (var group = 0; group < groups(); group++) {
+    for (var group = 0; group < segment.tails().size(); group++) {
       var tail = segment.tails().get(group);
       var changes = Mutations.builder();
       tail.wholeThrough(cut).forEach(changes::addAll);
@@ -166,7 +194,7 @@ public final class RollForward implements Increments {
         tail.partThrough(cut).ifPresent(part -> endWith(part, changes));
       }
       if (changes.size() > 0) {
-        target.accept(group, changes.build());
+        passOn(layout, group, changes.build(), receiver);
       }
     }
     progress.accept(stored.size());
@@ -185,8 +213,9 @@ public final class RollForward implements Increments {
   }
 
   /** Returns a segment without the batches that were applied before. */
-  private Segment linked(Segment stored) {
+  private Segment linked(Segment stored, Index.Layout layout) {
     return limits
+        .filter(it -> layout.equals(target))
         .map(stored::upTo)
         .orElse(stored)
         .after(state.positions())

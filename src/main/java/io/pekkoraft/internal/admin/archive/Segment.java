@@ -11,9 +11,15 @@ import java.util.stream.IntStream;
  * The writes of all groups with offsets above {@code from}, up to {@code to}. No write has offsets
  * on both sides of {@code to}. A batch that also has later writes is repeated in the next segment.
  *
- * @param tails by the numbers of the groups
+ * @param tails by the indexes of the groups
+ * @param replaced empty unless the segment is a <em>crossing</em>: the first after a regrouping,
+ *     which has no write, and the whole opening of each new group. Then the ends of the old groups
  */
-record Segment(long from, long to, List<Tail> tails) {
+record Segment(long from, long to, List<Tail> tails, List<BatchPosition> replaced) {
+
+  Segment(long from, long to, List<Tail> tails) {
+    this(from, to, tails, List.of());
+  }
 
   /** A segment without batches. */
   static Segment empty(long offset, List<BatchPosition> positions) {
@@ -24,6 +30,11 @@ record Segment(long from, long to, List<Tail> tails) {
   /** For each group, the last batch that ends here as a whole. */
   List<BatchPosition> positions() {
     return tails.stream().map(tail -> tail.positionAt(to)).toList();
+  }
+
+  /** Whether the last batch of a group may have sealed it. */
+  boolean endsWithSeal() {
+    return tails.stream().anyMatch(Tail::endsWithSeal);
   }
 
   /** Of the writes that belong to this segment, in their order. */
@@ -37,6 +48,9 @@ record Segment(long from, long to, List<Tail> tails) {
 
   /** The batches after these positions; empty if it leaves a gap, or is of another history. */
   Optional<Segment> after(List<BatchPosition> positions) {
+    if (!replaced.isEmpty()) {
+      return Optional.of(this).filter(it -> replaced.equals(positions));
+    }
     var rest =
         IntStream.range(0, tails.size() == positions.size() ? tails.size() : 0)
             .mapToObj(group -> tails.get(group).after(positions.get(group)))
@@ -52,7 +66,8 @@ record Segment(long from, long to, List<Tail> tails) {
         to,
         IntStream.range(0, tails.size())
             .mapToObj(group -> tails.get(group).upTo(positions.get(group)))
-            .toList());
+            .toList(),
+        replaced);
   }
 
   /** The lowest offset from {@code offset} on that divides no atomic write. */

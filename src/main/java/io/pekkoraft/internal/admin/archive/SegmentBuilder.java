@@ -1,5 +1,6 @@
 package io.pekkoraft.internal.admin.archive;
 
+import io.pekkoraft.internal.common.util.GroupLayout;
 import io.pekkoraft.internal.eventstore.replica.Backlog;
 import io.pekkoraft.internal.eventstore.replica.BatchPosition;
 import io.pekkoraft.internal.eventstore.replica.Fence;
@@ -17,7 +18,8 @@ import java.util.stream.IntStream;
 final class SegmentBuilder {
   private static final int MAX_PAGE_BYTES = 256 << 10;
 
-  private final Index index;
+  private final long from;
+  private final List<BatchPosition> starts;
   private final int maxBytes;
   private final List<Cursor> cursors;
   private long bytes;
@@ -27,8 +29,12 @@ final class SegmentBuilder {
   static final class Gap extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
-    Gap(int group, long batch) {
+    /** Whether that holds for all replicas of the group. */
+    final boolean haveAllAnswered;
+
+    Gap(int group, long batch, boolean haveAllAnswered) {
       super("No replica of " + Placement.groupName(group) + " has kept batch " + batch + ".");
+      this.haveAllAnswered = haveAllAnswered;
     }
   }
 
@@ -45,12 +51,47 @@ final class SegmentBuilder {
    * @param maxBytes a segment ends at about this size before compression
    */
   SegmentBuilder(Index index, List<Groups.Survey> surveys, int maxBytes) {
-    this.index = index;
+    this(index.groups(), index.end().offset(), index.positions(), surveys, maxBytes);
+  }
+
+  private SegmentBuilder(
+      GroupLayout layout,
+      long from,
+      List<BatchPosition> starts,
+      List<Groups.Survey> surveys,
+      int maxBytes) {
+    this.from = from;
+    this.starts = starts;
     this.maxBytes = maxBytes;
     this.cursors =
         IntStream.range(0, surveys.size())
-            .mapToObj(group -> new Cursor(group, surveys.get(group)))
+            .mapToObj(group -> new Cursor(group, layout.numberAt(group), surveys.get(group)))
             .toList();
+  }
+
+  /**
+   * The segment that follows the last batches of the old groups. Its size has no limit, so that no
+   * restore can end within an opening.
+   *
+   * @param layout the new groups
+   */
+  static Segment crossing(Index index, Groups groups, GroupLayout layout) {
+    groups.settle(layout, 0); // Waits until they have opened.
+    var states = groups.states(layout);
+    var fences = groups.fences(layout);
+    var surveys = groups.survey(layout);
+    var filled = new ArrayList<BatchPosition>();
+    for (var group = 0; group < layout.count(); group++) {
+      var state = states.get(group);
+      filled.add(
+          new BatchPosition(
+              surveys.get(group).newest().group(), state.filledBatch(), state.filledDigest()));
+    }
+    var offset = index.end().offset();
+    var openings =
+        new SegmentBuilder(layout, offset, filled, surveys, Integer.MAX_VALUE)
+            .build(offset, fences);
+    return new Segment(offset, offset, openings.tails(), index.positions());
   }
 
   /**
@@ -87,7 +128,7 @@ final class SegmentBuilder {
         return segment(target);
       } else if (bytes >= maxBytes) {
         var segment = segment(last.horizon());
-        if (!segment.positions().equals(index.positions())) {
+        if (!segment.positions().equals(starts)) {
           isCutShort = true;
           return segment;
         }
@@ -103,23 +144,24 @@ final class SegmentBuilder {
 
   private Segment segment(long limit) {
     var tails = cursors.stream().map(cursor -> cursor.tail).toList();
-    var to = Math.max(index.end().offset(), Segment.cutAtOrBefore(limit, tails));
-    return new Segment(
-        index.end().offset(), to, tails.stream().map(tail -> tail.through(to)).toList());
+    var to = Math.max(from, Segment.cutAtOrBefore(limit, tails));
+    return new Segment(from, to, tails.stream().map(tail -> tail.through(to)).toList());
   }
 
   private final class Cursor {
     private final int group;
+    private final int number;
     private final Groups.Survey survey;
     private final Tail tail;
     private BatchPosition end;
-    private long lastOffset = index.end().offset();
+    private long lastOffset = from;
     private long lastBatch;
 
-    Cursor(int group, Groups.Survey survey) {
+    Cursor(int group, int number, Groups.Survey survey) {
       this.group = group;
+      this.number = number;
       this.survey = survey;
-      this.end = index.positions().get(group);
+      this.end = starts.get(group);
       this.tail = new Tail(end, new ArrayList<>());
     }
 
@@ -157,10 +199,10 @@ final class SegmentBuilder {
         }
       }
       throw survey.newest().batch() > end.batch()
-          ? new Gap(group, end.batch() + 1)
+          ? new Gap(number, end.batch() + 1, survey.isComplete())
           : new IllegalStateException(
               "No replica of "
-                  + Placement.groupName(group)
+                  + Placement.groupName(number)
                   + " that answers has its newest batch.");
     }
   }

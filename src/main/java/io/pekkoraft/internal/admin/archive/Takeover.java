@@ -1,6 +1,7 @@
 package io.pekkoraft.internal.admin.archive;
 
 import io.pekkoraft.admin.backup.BackupException;
+import io.pekkoraft.internal.common.util.GroupLayout;
 import io.pekkoraft.internal.eventstore.replica.Fence;
 import java.time.Duration;
 import java.util.Comparator;
@@ -24,6 +25,9 @@ final class Takeover {
   private static final String IF_ORIGINAL =
       " If this cluster is a copy, give it another pekko-raft.archive.location. If it is the"
           + " original, stop all copies and run `pekko-raft ctl claim-archive`.";
+
+  private static final String OF_COPY =
+      "has writes that this cluster has not made: a copy of its disks has run." + IF_ORIGINAL;
 
   private final Archive archive;
   private final Groups groups;
@@ -91,16 +95,21 @@ final class Takeover {
             .map(archive::index);
     // On a server that ignores conditions, a late claim can hide a newer generation.
     var found = Stream.concat(end.stream(), marked.stream()).max(Comparator.comparing(Index::mark));
-    var fences = groups.fences();
-    var surveys = groups.survey();
+    var grouping = groups.grouping();
+    var layout =
+        found.map(Index::groups).filter(grouping.layouts()::contains).orElse(grouping.layout());
+    var fences = groups.fences(layout);
+    var surveys = groups.survey(layout);
     var positions = Groups.positionsAt(fences, surveys);
-    if (found.filter(it -> it.cluster() != Index.clusterOf(positions)).isPresent()) {
-      throw ofAnotherCluster(archive);
-    }
-    var foreign = found.flatMap(it -> foreignWrites(it, fences, surveys, reports));
+    var foreign =
+        found.flatMap(
+            it ->
+                it.groups().equals(layout)
+                    ? foreignWrites(it, fences, surveys, reports)
+                    : ofUnknownGroups(it, layout, reports));
     var doubt = lost(found, mark).or(() -> foreign).or(() -> found.flatMap(it -> moved(reports)));
     if (doubt.isEmpty()) {
-      return found.orElse(Index.empty(positions));
+      return found.orElse(Index.empty(layout, positions));
     } else if (!hasConsent) {
       throw archive.refused(doubt.get());
     }
@@ -112,30 +121,47 @@ final class Takeover {
             : marked.or(() -> found.map(it -> it.withHole("Its writes can't be continued.")));
     var consents =
         Stream.concat(mark.stream(), found.map(Index::mark).stream()).mapToLong(Mark::consents);
-    return own.orElse(Index.empty(positions)).withConsents(consents.max().orElse(0) + 1);
+    return own.orElse(Index.empty(layout, positions)).withConsents(consents.max().orElse(0) + 1);
   }
 
   static BackupException ofAnotherCluster(Archive archive) {
     return archive.refused(
-        "belongs to another cluster, or to this one before a restore or a recovery. Set"
-            + " pekko-raft.archive.location to a new location.");
+        "belongs to another cluster, or to this one before a restore or a recovery, or before a"
+            + " regrouping that it has missed. Set pekko-raft.archive.location to a new location.");
+  }
+
+  /** No group id tells whose archive it is, so only the nodes' memory can. */
+  private Optional<String> ofUnknownGroups(
+      Index found, GroupLayout serving, List<ArchiveReport> reports) {
+    groups.settle(serving, 0); // Fails if this node's table is merely outdated.
+    if (ArchiveReport.newestMark(reports).isEmpty()) {
+      throw ofAnotherCluster(archive);
+    }
+    return found.groups().first() > serving.first()
+        ? Optional.of(OF_COPY)
+        : unlessKnown(found, reports);
   }
 
   private Optional<String> foreignWrites(
       Index found, List<Fence> fences, List<Groups.Survey> surveys, List<ArchiveReport> reports) {
+    if (found.cluster() != Index.clusterOf(Groups.positionsAt(fences, surveys))) {
+      throw ofAnotherCluster(archive);
+    }
     try {
       new SegmentBuilder(found, surveys, 1).requireOwnHistory(fences);
       return Optional.empty();
     } catch (SegmentBuilder.Diverged e) {
-      return Optional.of(
-          "has writes that this cluster has not made: a copy of its disks has run." + IF_ORIGINAL);
+      return Optional.of(OF_COPY);
     } catch (SegmentBuilder.Gap e) {
-      return isKnown(found.mark(), reports)
-          ? Optional.empty()
-          : Optional.of(
-              "ends with writes that this cluster can no longer compare with its own."
-                  + IF_ORIGINAL);
+      return unlessKnown(found, reports);
     }
+  }
+
+  private static Optional<String> unlessKnown(Index found, List<ArchiveReport> reports) {
+    return isKnown(found.mark(), reports)
+        ? Optional.empty()
+        : Optional.of(
+            "ends with writes that this cluster can no longer compare with its own." + IF_ORIGINAL);
   }
 
   /** Without a backlog no hash compares the histories, and a copy knows the writer too. */

@@ -4,7 +4,6 @@ import io.pekkoraft.admin.backup.BackupException;
 import io.pekkoraft.internal.eventstore.replica.Mutations;
 import java.time.Instant;
 import java.util.function.BiConsumer;
-import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 
 /**
@@ -13,6 +12,9 @@ import java.util.function.LongConsumer;
  */
 public interface Increments {
   BackupDirectory base();
+
+  /** The number of event groups at the instant. A regrouping may have changed it since the base. */
+  int groups();
 
   Instant time();
 
@@ -33,11 +35,14 @@ public interface Increments {
    */
   void verifyBase(LongConsumer progress);
 
-  /** Like {@link BackupDirectory#readPages}, with an error that says what is left. */
-  void readPages(int group, Consumer<Mutations> pages);
+  /**
+   * Passes on the keys of one group of the base, like {@link #applyNext}. Its error says what is
+   * left.
+   */
+  void readPages(int group, BiConsumer<Integer, Mutations> target, LongConsumer progress);
 
   /**
-   * Passes on the changes of one step, with the numbers of their groups.
+   * Passes on the changes of one step, with the indexes of their groups at the instant.
    *
    * @return false after the last step
    */

@@ -61,7 +61,7 @@ public final class Restore {
         increments.time(),
         base.bytes() + increments.bytes(),
         base.location(),
-        base.eventGroups(),
+        increments.groups(),
         base.plainGroups());
   }
 

@@ -38,7 +38,7 @@ final class RestorePlan {
     var nodes = target.directories().size();
     boolean isCluster = target.cluster().orElse(nodes > 1 || manifest.cluster());
     require(isCluster || nodes == 1, "Without a cluster, there is only one data directory.");
-    int groups = target.groups().orElse(manifest.eventGroups());
+    int groups = target.groups().orElse(backup.eventGroups());
     require(
         groups >= 1 && groups <= Slices.COUNT,
         "The number of groups must be from 1 to " + Slices.COUNT + ", but was " + groups + ".");

@@ -135,23 +135,19 @@ final class RestoredStore {
   /** Like the other method, for a base and its increments, from the last note on. */
   void fillStores(Increments increments, RestoreProgress notes, LongConsumer progress) {
     var first = notes.note().groups();
+    var inBase = increments.base().info().eventGroups();
     progress.accept(increments.base().bytesOfGroups(0, first));
     increments.resume(notes.note().checkpoint(), progress);
     withStores(
         increments.highestOffset(),
         (target, flush) -> {
           try {
-            for (var group : IntStream.range(first, plan.groups()).toArray()) {
-              increments.readPages(
-                  group,
-                  page -> {
-                    target.accept(group, page);
-                    progress.accept(Integer.BYTES + page.size());
-                  });
+            for (var group : IntStream.range(first, inBase).toArray()) {
+              increments.readPages(group, target, progress);
               notes.advance(group + 1, increments.checkpoint(), flush);
             }
             while (increments.applyNext(target, progress)) {
-              notes.advance(plan.groups(), increments.checkpoint(), flush);
+              notes.advance(inBase, increments.checkpoint(), flush);
             }
           } finally {
             notes.save(flush);

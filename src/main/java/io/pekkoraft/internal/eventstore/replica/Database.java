@@ -560,7 +560,14 @@ final class Database {
   // The archive.
 
   void release(Map<Long, Long> archived) {
-    release(backlog, () -> archived);
+    release(
+        backlog,
+        () -> {
+          var unneeded = new TreeMap<>(archived);
+          // The archive may have yet to reach the new groups of a regrouping.
+          catalog.values().forEach(replica -> unneeded.putIfAbsent(replica.group().value(), 0L));
+          return unneeded;
+        });
   }
 
   /** In small steps, each of which takes the monitor, so that the writes go on meanwhile. */

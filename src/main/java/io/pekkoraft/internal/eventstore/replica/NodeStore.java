@@ -222,7 +222,8 @@ public final class NodeStore implements Extension, AutoCloseable {
   }
 
   /**
-   * Removes the batches up to these positions, and those of other groups, from the backlog. Blocks.
+   * Removes the batches up to these positions from the backlog, and those of other groups that have
+   * no replica here. Blocks.
    */
   public void release(List<BatchPosition> archived) {
     database()

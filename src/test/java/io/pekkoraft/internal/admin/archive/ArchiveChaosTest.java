@@ -152,7 +152,7 @@ class ArchiveChaosTest {
     } else if (dice < 505) {
       cluster.submit(new SaveSnapshot("S|" + random.nextInt(), TestEvents.snapshot(1, 100_000)));
     } else if (dice < 800) {
-      cluster.groups.get(group).commit();
+      cluster.groups().get(group).commit();
     } else if (dice < 900) {
       cluster.pass(Duration.ofMillis(1));
     } else if (dice < 910) {

@@ -59,12 +59,16 @@ abstract class ArchiveFixture {
   void during(String method, Runnable task) {
     store.hook =
         () -> {
-          if (StackWalker.getInstance()
-              .walk(it -> it.anyMatch(frame -> frame.getMethodName().equals(method)))) {
+          if (isIn(method)) {
             store.hook = () -> {};
             task.run();
           }
         };
+  }
+
+  static boolean isIn(String method) {
+    return StackWalker.getInstance()
+        .walk(it -> it.anyMatch(frame -> frame.getMethodName().equals(method)));
   }
 
   /** The segment that has the last write so far. */

@@ -18,6 +18,9 @@ import io.pekkoraft.internal.common.util.LogicalClock;
 import io.pekkoraft.internal.eventstore.Offsets;
 import io.pekkoraft.internal.eventstore.replica.NewStore;
 import io.pekkoraft.internal.eventstore.schema.WriterHandover;
+import io.pekkoraft.internal.node.Node;
+import io.pekkoraft.internal.placement.plan.Grouping;
+import io.pekkoraft.persistence.javadsl.RaftReadJournal;
 import io.pekkoraft.store.javadsl.Backups;
 import io.pekkoraft.store.javadsl.RaftStore;
 import java.nio.file.Files;
@@ -27,9 +30,15 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.concurrent.Callable;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.apache.pekko.actor.CoordinatedShutdown;
 import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.persistence.query.EventEnvelope;
+import org.apache.pekko.persistence.query.Offset;
+import org.apache.pekko.persistence.query.PersistenceQuery;
+import org.apache.pekko.stream.javadsl.Sink;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayName;
@@ -176,6 +185,64 @@ class ArchiveInDirectoryTest {
     }
 
     assertThat(restored(Optional.empty())).isEqualTo("aaa");
+  }
+
+  @Test
+  @FullTier
+  @DisplayName(
+      "one base restores the times before, during and after regroupings as prefixes of the order")
+  void regroupings() throws Exception {
+    var nodes =
+        Stream.of("n1", "n2", "n3")
+            .map(name -> systems.startNode(name, "store", archiving()))
+            .toList();
+    var node = nodes.get(0);
+    var placement = Node.get(node).placement();
+    var notebooks =
+        IntStream.range(0, 6).mapToObj(it -> Notebook.spawn(node, "Note|" + it * 7919)).toList();
+    Callable<Grouping> write =
+        () -> {
+          for (var notebook : notebooks) {
+            await(Notebook.write(node, notebook, "a"));
+          }
+          return placement.grouping();
+        };
+    write.call();
+    var before = awaitArchived(node);
+    await(placement.changeGrouping(it -> it.begun(1)));
+    awaitValue(write, it -> it.layout().count() == 1);
+    var during = Instant.now();
+    awaitValue(write, it -> it.change().isEmpty());
+    await(placement.changeGrouping(it -> it.begun(4)));
+    awaitValue(write, it -> it.change().isEmpty());
+    var after = awaitArchived(node);
+    var order = allEvents(node);
+    assertThat(status(node).warnings()).isEmpty();
+    systems.close();
+
+    for (var time : List.of(before, during, after)) {
+      var name = "at-" + time.toEpochMilli();
+      var target = RestoreTarget.of(List.of(directory.resolve(name))).withCluster(false);
+      Backups.restoreArchive(archive.toString(), Optional.of(time), target, progress -> {});
+      var system = systems.start(name, "pekko-raft.client.timeout = 60s");
+      assertThat(allEvents(system))
+          .isEqualTo(
+              order.stream().takeWhile(it -> it.timestamp() <= time.toEpochMilli()).toList());
+      assertThat(await(Notebook.write(system, "Note|0", "b"))).matches("a+b");
+      PersistenceSystems.stop(system);
+    }
+    var catalog = Archive.at(archive.toString()).catalog();
+    assertThat(catalog.index().inventory().bases()).hasSize(1);
+    assertThat(catalog.to(RestorePoint.at(before)).groups()).isEqualTo(3);
+    assertThat(catalog.to(RestorePoint.newest()).groups()).isEqualTo(4);
+  }
+
+  private static List<EventEnvelope> allEvents(ActorSystem<?> system) throws Exception {
+    return await(
+        PersistenceQuery.get(system)
+            .getReadJournalFor(RaftReadJournal.class, RaftReadJournal.Identifier())
+            .currentAllEvents(Offset.noOffset())
+            .runWith(Sink.seq(), system));
   }
 
   @Test

@@ -51,15 +51,16 @@ class ArchiveRulesTest extends ArchiveFixture {
           + " unless its end is in doubt")
   void idle() {
     writeAndArchive();
-    cluster.archiver().settle(Offsets.at(EpochMicros.of(cluster.now()))); // A reader's ceilings.
+    var now = Offsets.at(EpochMicros.of(cluster.now()));
+    cluster.archiver().settle(cluster.grouping().layout(), now); // A reader's ceilings.
     cluster.archiver().rounds();
     var wakings = cluster.wakings;
 
     assertThat(cluster.catchUp()).isEqualTo(cluster.now());
     assertThat(eventsAt(cluster.now())).isOne();
     assertThat(cluster.wakings).isEqualTo(wakings);
-    assertThat(cluster.released)
-        .containsExactly(cluster.groups.stream().mapToLong(it -> it.log().size()).toArray());
+    assertThat(cluster.released())
+        .isEqualTo(cluster.groups().stream().map(it -> (long) it.log().size()).toList());
     assertThatThrownBy(() -> eventsAt(cluster.now().plusMillis(1)))
         .hasMessageContaining("not archived yet");
 

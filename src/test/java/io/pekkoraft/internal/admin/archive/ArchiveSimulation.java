@@ -7,6 +7,7 @@ import io.pekkoraft.admin.backup.RestorableRange;
 import io.pekkoraft.internal.common.util.ClusterClock;
 import io.pekkoraft.internal.eventstore.FeedPage;
 import io.pekkoraft.internal.eventstore.TestEvents;
+import io.pekkoraft.internal.placement.plan.Grouping;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -27,8 +28,8 @@ import java.util.TreeSet;
 
 /**
  * Runs the archive through episodes of faults, and judges it by true time. In each episode clocks
- * jump, the object store fails in several ways, and archivers crash or are deposed; then it is
- * calm.
+ * jump, the object store fails in several ways, archivers crash or are deposed, and the store
+ * regroups; then it is calm.
  *
  * <p>A jump of most clocks ends within the probation, and while it lasts the nodes do not all
  * restart. No evidence would tell that from a correction.
@@ -86,6 +87,12 @@ public final class ArchiveSimulation {
     var end = cluster.catchUp().plus(time);
     store.hook = this::interfere;
     store.upload = this::upload;
+    cluster.beforeFences =
+        () -> {
+          if (isFaulty && !ArchiveFixture.isIn("openCut") && random.nextInt(200) == 0) {
+            advanceRegrouping();
+          }
+        };
     while (cluster.now().isBefore(end)) {
       isFaulty = true;
       stepFor(FAULTS);
@@ -108,6 +115,9 @@ public final class ArchiveSimulation {
   private void stepFor(Duration time) {
     for (var end = cluster.now().plus(time); cluster.now().isBefore(end); ) {
       var step = 1000 + random.nextInt(MAX_STEP_MILLIS);
+      if (random.nextInt(3) == 0) {
+        endSeal();
+      }
       if (isFaulty && random.nextInt(4) == 0) {
         beginFault();
       }
@@ -129,7 +139,7 @@ public final class ArchiveSimulation {
           .submit(TestEvents.append(id, 1, 1 + random.nextInt(2)))
           .thenRun(() -> write.acknowledged = cluster.now());
     }
-    for (var group : cluster.groups) {
+    for (var group : cluster.groups()) {
       while (random.nextInt(8) > 0 && group.commit()) {}
     }
   }
@@ -142,6 +152,7 @@ public final class ArchiveSimulation {
       member.rounds();
       member.maintain();
       member.status().newest().ifPresent(this::offer);
+      cluster.finishIfReleasedBy(member);
     } catch (Crash crash) {
       count("crash");
       member.restart();
@@ -173,7 +184,7 @@ public final class ArchiveSimulation {
   }
 
   private void beginFault() {
-    switch (random.nextInt(14)) {
+    switch (random.nextInt(16)) {
       case 0 -> {
         count("jump of one clock");
         anyMember().shift = anyJump();
@@ -202,10 +213,16 @@ public final class ArchiveSimulation {
       }
       case 11, 12 -> {
         count("election");
-        var group = random.nextInt(2) * random.nextInt(cluster.groupCount);
+        var group = random.nextInt(2) * random.nextInt(cluster.groups().size());
         cluster.members.forEach(
             it -> it.isDeluded = it == cluster.archiver() && random.nextBoolean());
         anyMember().lead(group, random.nextInt(3));
+      }
+      case 13 -> advanceRegrouping();
+      case 14 -> {
+        count("outdated table");
+        cluster.members.forEach(it -> it.outdated = Optional.empty());
+        anyMember().outdated = Optional.of(cluster.grouping());
       }
       default -> {
         if (areMostClocksRight() && random.nextInt(3) == 0) {
@@ -213,6 +230,27 @@ public final class ArchiveSimulation {
           cluster.restartAfter(Duration.ofSeconds(random.nextInt(90)));
         }
       }
+    }
+  }
+
+  private void advanceRegrouping() {
+    if (cluster.grouping().change().isEmpty()) {
+      cluster.seal(1 + random.nextInt(4));
+    }
+    if (random.nextBoolean()) {
+      endSeal();
+    }
+  }
+
+  private void endSeal() {
+    if (!cluster.grouping().isIn(Grouping.Phase.SEALING)) {
+      return;
+    } else if (random.nextInt(4) == 0) {
+      count("lifted seal");
+      cluster.cancel();
+    } else {
+      count("regrouping");
+      cluster.switchOver();
     }
   }
 
@@ -227,9 +265,11 @@ public final class ArchiveSimulation {
   private void endFaults() {
     isFaulty = false;
     endOutage();
+    endSeal();
     for (var member : cluster.members) {
       member.shift = Duration.ZERO;
       member.isDeluded = false;
+      member.outdated = Optional.empty();
     }
   }
 
@@ -286,6 +326,7 @@ public final class ArchiveSimulation {
         .anyMatch(it -> it.contains(soon) && it.contains(cluster.now().minusSeconds(1)));
     assertThat(cluster.members)
         .allSatisfy(it -> assertThat(it.status().age()).isLessThan(Duration.ofSeconds(2)));
+    assertThat(cluster.grouping().change()).isEmpty();
     assertThat(cluster.archiver().status().lastDrill().orElseThrow().failure()).isEmpty();
   }
 

@@ -13,7 +13,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * {@code -Dsim.seeds=N} runs more seeds. Every third has one node, and the others three. Odd seeds
- * have one group, and even ones three.
+ * begin with one group, and even ones with three.
  */
 @Tag("simulated")
 @FullTier
@@ -40,6 +40,9 @@ class ArchiveSimulationTest {
             "short or late listings",
             "late upload",
             "election",
+            "regrouping",
+            "lifted seal",
+            "outdated table",
             "crash");
   }
 }

@@ -223,7 +223,7 @@ class ArchiveTimeTest extends ArchiveFixture {
     var began = cluster.now();
     cluster.submit(ModelCluster.append(ID, 1, 1));
     cluster.work();
-    cluster.groups.forEach(LoggedGroup::commit);
+    cluster.groups().forEach(LoggedGroup::commit);
     cluster.catchUp();
 
     assertThat(verify()).hasSize(1);

@@ -13,11 +13,13 @@ import io.pekkoraft.internal.common.util.ClusterClock;
 import io.pekkoraft.internal.common.util.FormatVersions;
 import io.pekkoraft.internal.common.util.GroupLayout;
 import io.pekkoraft.internal.common.util.LogicalClock;
-import io.pekkoraft.internal.common.util.Slices;
+import io.pekkoraft.internal.eventstore.CopyPosition;
 import io.pekkoraft.internal.eventstore.EventRequest;
 import io.pekkoraft.internal.eventstore.EventRequest.Watch;
+import io.pekkoraft.internal.eventstore.Exported;
 import io.pekkoraft.internal.eventstore.Feed;
 import io.pekkoraft.internal.eventstore.FeedPage;
+import io.pekkoraft.internal.eventstore.GroupState;
 import io.pekkoraft.internal.eventstore.Offsets;
 import io.pekkoraft.internal.eventstore.TestEvents;
 import io.pekkoraft.internal.eventstore.replica.Backlog;
@@ -26,23 +28,28 @@ import io.pekkoraft.internal.eventstore.replica.Fence;
 import io.pekkoraft.internal.eventstore.replica.Mutations;
 import io.pekkoraft.internal.eventstore.replica.StoreView;
 import io.pekkoraft.internal.eventstore.schema.InMemoryEventGroup;
+import io.pekkoraft.internal.eventstore.schema.Regrouping;
+import io.pekkoraft.internal.eventstore.schema.WriterHandover;
 import io.pekkoraft.internal.eventstore.writer.HybridClock;
 import io.pekkoraft.internal.eventstore.writer.LoggedGroup;
 import io.pekkoraft.internal.placement.Placement;
+import io.pekkoraft.internal.placement.plan.Grouping;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.Comparator;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.IntFunction;
+import java.util.function.BiConsumer;
+import java.util.function.BooleanSupplier;
+import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
@@ -51,8 +58,8 @@ import java.util.stream.LongStream;
 import java.util.stream.Stream;
 
 /**
- * Nodes with the real clock, archiver and maintenance, and three groups with real writers, on one
- * thread and in virtual time. Raft is left out: the test says what commits, and which node leads.
+ * Nodes with the real clock, archiver and maintenance, and groups with real writers, on one thread
+ * and in virtual time. Raft is left out: the test says what commits, and which node leads.
  */
 final class ModelCluster {
   static final int GROUPS = 3;
@@ -68,13 +75,8 @@ final class ModelCluster {
   private static final int DRILL_KEYS = 256;
 
   final List<Member> members = new ArrayList<>();
-  final List<LoggedGroup> groups = new ArrayList<>();
+
   final Archive archive;
-
-  /** The backlog of each group has the batches after this one. */
-  final long[] released;
-
-  final int groupCount;
 
   boolean isConfirmed = true;
   boolean doAllAnswer = true;
@@ -83,10 +85,90 @@ final class ModelCluster {
   /** Changes each page of the next cuts, as damage in the store or a fault in the code would. */
   UnaryOperator<Mutations> pages = UnaryOperator.identity();
 
+  /** Runs before the fences are read, which follows the other requests of a round. */
+  Runnable beforeFences = () -> {};
+
   private long id;
   private final World world;
-  private final List<List<BatchPosition>> positions;
-  private final Member[] leaders;
+  private Grouping grouping;
+
+  /** By their numbers. The new groups of a regrouping exist from its switch on. */
+  private final Map<Integer, Group> existing = new TreeMap<>();
+
+  private final class Group {
+    final int number;
+    final LoggedGroup logged;
+    final List<BatchPosition> positions = new ArrayList<>();
+    Member leader;
+
+    /** The backlog has the batches after this one. */
+    long released;
+
+    Group(int number, Function<HybridClock, LoggedGroup> start) {
+      this.number = number;
+      this.leader = members.get(number % members.size());
+      this.logged = start.apply(leader.offsets);
+      existing.put(number, this);
+    }
+
+    void elect(Member member, int surviving) {
+      leader = member;
+      logged.elect(member.offsets, surviving);
+    }
+
+    /** Commits no more than the condition needs. */
+    void commitUntil(BooleanSupplier condition) {
+      for (var steps = 0; !condition.getAsBoolean(); steps++) {
+        assertThat(steps).isLessThan(10_000);
+        if (!logged.commit() && !condition.getAsBoolean()) {
+          pass(Duration.ofMillis(50));
+        }
+      }
+    }
+
+    <R> R run(EventRequest<R> request) {
+      var result = logged.submit(request);
+      commitUntil(result::isDone);
+      return result.join();
+    }
+
+    WriterHandover stored() {
+      return WriterHandover.read(logged.data());
+    }
+
+    /** The scripted fence has no digest. */
+    GroupState state() {
+      var state = run(new EventRequest.ReadState(0));
+      var filled = position((int) state.filledBatch());
+      return new GroupState(state.kind(), state.step(), filled.batch(), filled.digest());
+    }
+
+    BatchPosition position(int batch) {
+      if (positions.isEmpty()) {
+        positions.add(new BatchPosition(id + number, 0, 0));
+      }
+      for (var next = positions.size() - 1; next < batch; next++) {
+        positions.add(positions.get(next).after(List.of(logged.log().get(next))));
+      }
+      return positions.get(batch);
+    }
+
+    BatchPosition end() {
+      return position(logged.log().size());
+    }
+
+    Backlog.Page page(BatchPosition start, int maxBytes) {
+      var log = logged.log();
+      var after = (int) start.batch();
+      var end = after;
+      for (var size = 0;
+          after >= released && end < log.size() && (size == 0 || size < maxBytes);
+          end++) {
+        size += log.get(end).size();
+      }
+      return new Backlog.Page(List.copyOf(log.subList(after, end)), position(end).digest());
+    }
+  }
 
   /** The true time, which a cluster shares with its copies. */
   private static final class World {
@@ -100,17 +182,12 @@ final class ModelCluster {
   }
 
   ModelCluster(long id, ObjectStore store, int nodes, int groupCount) {
-    this(id, new Archive(store), new World(), nodes, groupCount);
-    for (var group = 0; group < groupCount; group++) {
-      groups.add(new LoggedGroup(leaders[group].offsets));
-    }
+    this(id, new Archive(store), new World(), nodes, Grouping.first(groupCount));
+    found(grouping.layout());
   }
 
-  private ModelCluster(long id, Archive archive, World world, int nodes, int groupCount) {
-    this.groupCount = groupCount;
-    this.released = new long[groupCount];
-    this.leaders = new Member[groupCount];
-    this.positions = each(group -> new ArrayList<>());
+  private ModelCluster(long id, Archive archive, World world, int nodes, Grouping grouping) {
+    this.grouping = grouping;
     this.id = id;
     this.archive = archive;
     this.world = world;
@@ -118,27 +195,120 @@ final class ModelCluster {
     IntStream.range(0, nodes).forEach(number -> members.add(new Member("n" + number)));
     members.forEach(Member::start);
     exchangeClocks();
-    Arrays.setAll(leaders, group -> members.get(group % nodes));
+  }
+
+  private void found(GroupLayout layout) {
+    layout.numbers().forEach(it -> new Group(it, clock -> new LoggedGroup(it, grouping, clock)));
+  }
+
+  Grouping grouping() {
+    return grouping;
+  }
+
+  private void store(Grouping next) {
+    grouping = next;
+    existing.values().forEach(group -> group.logged.follow(next));
+    existing.keySet().retainAll(next.numbers());
+  }
+
+  /** Begins a regrouping, and seals the old groups. */
+  void seal(int count) {
+    store(grouping.begun(count).sealing());
+    for (var group : groupsOf(grouping.layout())) {
+      group.commitUntil(
+          () -> group.stored().state().filter(it -> it.step() == grouping.step()).isPresent());
+    }
+  }
+
+  void cancel() {
+    store(grouping.cancelled());
+  }
+
+  /** Copies the sealed groups, and switches. The new groups have yet to commit their openings. */
+  void switchOver() {
+    var from = grouping.layout();
+    var to = grouping.change().orElseThrow().to();
+    var end = new CopyPosition(1, 1, 0, CopyPosition.END, grouping.step());
+    var floor = 0L;
+    found(to);
+    for (var source : groupsOf(from)) {
+      Regrouping.divide(keysOf(source.logged.data(), ""), from, source.number, to)
+          .forEach(
+              (target, part) -> {
+                var steps = List.of(new Exported.Step(part.bytes(), end));
+                existing
+                    .get(target)
+                    .run(new EventRequest.Import(0, source.number, CopyPosition.START, steps));
+              });
+      floor = Math.max(floor, Math.max(source.stored().lastOffset(), source.stored().ceiling()));
+    }
+    groupsOf(to).forEach(group -> group.released = group.logged.log().size());
+    store(grouping.switched(floor));
+  }
+
+  void regroup(int count) {
+    seal(count);
+    switchOver();
+  }
+
+  /** Deletes the old groups, whatever the archive has. */
+  void finish() {
+    groupsOf(grouping.layout()).forEach(group -> group.run(Watch.end(0)));
+    store(grouping.finished());
+  }
+
+  /** As the regrouper does on a node. */
+  void finishIfReleasedBy(Member member) {
+    if (grouping.isIn(Grouping.Phase.SWITCHED)
+        && member.archiver.hasCrossed(grouping.change().orElseThrow())) {
+      finish();
+    }
+  }
+
+  private List<Group> groupsOf(GroupLayout layout) {
+    if (!existing.keySet().containsAll(layout.numbers())) {
+      throw new IllegalStateException("No replica of " + layout + " exists.");
+    }
+    return layout.numbers().stream().map(existing::get).toList();
+  }
+
+  private <T> List<T> each(GroupLayout layout, Function<Group, T> ofGroup) {
+    return groupsOf(layout).stream().map(ofGroup).toList();
+  }
+
+  private void requireServing(GroupLayout layout) {
+    if (!layout.equals(grouping.layout()) || grouping.isIn(Grouping.Phase.SEALING)) {
+      throw new IllegalStateException("No replica of " + layout + " serves.");
+    }
+  }
+
+  /** Those that serve. */
+  List<LoggedGroup> groups() {
+    return each(grouping.layout(), it -> it.logged);
+  }
+
+  List<Long> released() {
+    return each(grouping.layout(), it -> it.released);
   }
 
   /** Gives the groups new ids while the nodes run, as {@code pekko-raft recover} does. */
   void recover() {
-    id += groupCount;
-    positions.forEach(List::clear);
+    id += 1000;
+    existing.values().forEach(group -> group.positions.clear());
   }
 
   /** A cluster that starts on a copy of the disks. */
   ModelCluster copyAt(String path) {
-    var copy = new ModelCluster(id, archive, world, members.size(), groupCount);
-    System.arraycopy(released, 0, copy.released, 0, groupCount);
+    var copy = new ModelCluster(id, archive, world, members.size(), grouping);
     for (var number = 0; number < members.size(); number++) {
       copy.members.get(number).saved = members.get(number).saved;
       copy.members.get(number).path = path;
       copy.members.get(number).start();
     }
     copy.exchangeClocks();
-    for (var group = 0; group < groupCount; group++) {
-      copy.groups.add(new LoggedGroup(groups.get(group), copy.leaders[group].offsets));
+    for (var group : existing.values()) {
+      var copied = copy.new Group(group.number, clock -> new LoggedGroup(group.logged, clock));
+      copied.released = group.released;
     }
     return copy;
   }
@@ -155,6 +325,9 @@ final class ModelCluster {
 
     /** Whether it takes itself for the archiver although it was deposed. */
     boolean isDeluded;
+
+    /** The table that it keeps although there are newer ones. */
+    Optional<Grouping> outdated = Optional.empty();
 
     ClusterClock clock;
     HybridClock offsets;
@@ -193,12 +366,11 @@ final class ModelCluster {
     void restart() {
       start();
       exchangeClocks();
-      IntStream.range(0, groupCount).filter(it -> leaders[it] == this).forEach(it -> lead(it, 0));
+      existing.values().stream().filter(it -> it.leader == this).forEach(it -> it.elect(this, 0));
     }
 
-    void lead(int group, int surviving) {
-      leaders[group] = this;
-      groups.get(group).elect(offsets, surviving);
+    void lead(int index, int surviving) {
+      groupsOf(grouping.layout()).get(index).elect(this, surviving);
     }
 
     private Stream<Member> others() {
@@ -246,8 +418,14 @@ final class ModelCluster {
     }
 
     @Override
+    public Grouping grouping() {
+      return outdated.orElse(grouping);
+    }
+
+    @Override
     public boolean isArchiver() {
-      return leaders[0] == this || isDeluded;
+      var first = existing.get(grouping().layout().first());
+      return first != null && first.leader == this || isDeluded;
     }
 
     @Override
@@ -256,55 +434,63 @@ final class ModelCluster {
     }
 
     @Override
-    public List<Survey> survey() {
-      return each(
-          group ->
-              new Survey(
-                  end(group),
-                  isConfirmed,
-                  doAllAnswer,
-                  List.of((after, maxBytes) -> page(group, (int) after.batch(), maxBytes))));
+    public List<Survey> survey(GroupLayout layout) {
+      return each(layout, it -> new Survey(it.end(), isConfirmed, doAllAnswer, List.of(it::page)));
     }
 
     @Override
-    public long settle(long atLeast) {
+    public long settle(GroupLayout layout, long atLeast) {
       wakings++;
-      var slices = each(group -> Slices.firstSliceOf(group, groupCount));
-      var highest =
-          slices.stream()
-              .mapToLong(slice -> run(Watch.end(slice)).lastOffset())
-              .reduce(atLeast, Math::max);
+      requireServing(layout);
+      long highest =
+          each(layout, it -> it.run(Watch.end(0)).lastOffset()).stream().reduce(atLeast, Math::max);
       var target = Offsets.at(Offsets.microsOf(highest));
-      for (int slice : slices) {
-        while (run(Watch.until(slice, target)).watermark() < target) {}
+      for (var group : groupsOf(layout)) {
+        while (group.run(Watch.until(0, target)).watermark() < target) {}
       }
       return target;
     }
 
     @Override
-    public List<Fence> fences() {
+    public List<Fence> fences(GroupLayout layout) {
       wakings++;
-      return each(group -> new Fence(0, end(group).batch(), end(group).digest(), List.of()));
+      beforeFences.run();
+      return each(layout, it -> new Fence(0, it.end().batch(), it.end().digest(), List.of()));
+    }
+
+    @Override
+    public List<GroupState> states(GroupLayout layout) {
+      return each(layout, Group::state);
     }
 
     @Override
     public void release(List<BatchPosition> archived) {
-      Arrays.setAll(released, group -> Math.max(released[group], archived.get(group).batch()));
+      for (var group : existing.values()) {
+        archived.stream()
+            .filter(it -> it.group() == id + group.number)
+            .forEach(it -> group.released = Math.max(group.released, it.batch()));
+      }
     }
 
     @Override
     public BackupContent openCut() {
-      var fences = fences();
+      var layout = grouping().layout();
+      requireServing(layout);
+      if (grouping.isIn(Grouping.Phase.SWITCHED)) {
+        settle(layout, 0); // The real cut is repeated until the groups have opened.
+      }
       return new ModelCut(
-          fences, each(group -> keysOf(data().get(group), "")).stream().map(pages).toList());
+          layout, fences(layout), each(layout, it -> pages.apply(keysOf(it.logged.data(), ""))));
     }
   }
 
   private final class ModelCut implements BackupContent {
+    final GroupLayout layout;
     final List<Fence> fences;
     final List<Mutations> unread;
 
-    ModelCut(List<Fence> fences, List<Mutations> pages) {
+    ModelCut(GroupLayout layout, List<Fence> fences, List<Mutations> pages) {
+      this.layout = layout;
       this.fences = fences;
       this.unread = new ArrayList<>(pages);
     }
@@ -316,7 +502,7 @@ final class ModelCluster {
 
     @Override
     public GroupLayout layout() {
-      return new GroupLayout(0, groupCount);
+      return layout;
     }
 
     @Override
@@ -331,11 +517,11 @@ final class ModelCluster {
               "format", FormatVersions.SUPPORTED.newest(),
               "id", "",
               "time", now(),
-              "eventGroups", groupCount,
+              "eventGroups", layout.count(),
               "plainGroups", List.of());
       var files = new LinkedHashMap<String, Iterator<Bytes>>();
       files.put("manifest.json", List.of(Bytes.wrap(AdminJson.write(manifest))).iterator());
-      for (var group = 0; group < groupCount; group++) {
+      for (var group = 0; group < layout.count(); group++) {
         var page = unread.get(group).bytes();
         var length = Bytes.wrap(ByteBuffer.allocate(Integer.BYTES).putInt(page.size()).array());
         files.put(Placement.groupName(group) + ".data", List.of(length, page).iterator());
@@ -356,7 +542,7 @@ final class ModelCluster {
   }
 
   Member archiver() {
-    return leaders[0];
+    return existing.get(grouping.layout().first()).leader;
   }
 
   /** No round runs meanwhile. */
@@ -364,7 +550,7 @@ final class ModelCluster {
     world.micros += 1000 * time.toMillis();
     for (var cluster : world.clusters) {
       cluster.exchangeClocks();
-      cluster.groups.forEach(group -> group.pass(time));
+      cluster.existing.values().forEach(group -> group.logged.pass(time));
     }
   }
 
@@ -381,7 +567,7 @@ final class ModelCluster {
     pass(downtime);
     members.forEach(Member::start);
     exchangeClocks();
-    IntStream.range(0, groupCount).forEach(group -> leaders[group].lead(group, 0));
+    existing.values().forEach(group -> group.elect(group.leader, 0));
   }
 
   /** Lets time pass, and each node do what is due; the archiver first. */
@@ -390,6 +576,7 @@ final class ModelCluster {
     archiver().rounds();
     archiver().maintain();
     archiver().others().forEach(Member::rounds);
+    finishIfReleasedBy(members.get(0));
   }
 
   /** Takes steps of a minute. */
@@ -412,27 +599,20 @@ final class ModelCluster {
   }
 
   <R> CompletableFuture<R> submit(EventRequest<R> request) {
-    return groupOf(request).submit(request);
+    return groupOf(request).logged.submit(request);
   }
 
   /** Commits no more than the request needs. */
   <R> R run(EventRequest<R> request) {
-    var result = submit(request);
-    for (var steps = 0; !result.isDone(); steps++) {
-      assertThat(steps).isLessThan(10_000);
-      if (!groupOf(request).commit() && !result.isDone()) {
-        pass(Duration.ofMillis(50));
-      }
-    }
-    return result.join();
+    return groupOf(request).run(request);
   }
 
-  private LoggedGroup groupOf(EventRequest<?> request) {
-    return groups.get(Slices.groupOfSlice(request.slice(), groupCount));
+  private Group groupOf(EventRequest<?> request) {
+    return existing.get(grouping.layout().numberOfSlice(request.slice()));
   }
 
   List<InMemoryEventGroup> data() {
-    return groups.stream().map(LoggedGroup::data).toList();
+    return groups().stream().map(LoggedGroup::data).toList();
   }
 
   List<InMemoryEventGroup> restore(RestorePoint point) {
@@ -440,14 +620,22 @@ final class ModelCluster {
   }
 
   static List<InMemoryEventGroup> restore(RollForward steps) {
+    var restored = restoreBase(steps);
+    while (steps.applyNext((group, changes) -> restored.get(group).write(changes), size -> {})) {}
+    return restored;
+  }
+
+  static List<InMemoryEventGroup> restoreBase(RollForward steps) {
     var restored =
         Stream.generate(() -> new InMemoryEventGroup(TestEvents.MAX_BATCH_BYTES, () -> 1))
-            .limit(steps.positions().size())
+            .limit(steps.groups())
             .toList();
     steps.verifyBase(size -> {});
-    IntStream.range(0, restored.size())
-        .forEach(group -> steps.readPages(group, restored.get(group)::write));
-    while (steps.applyNext((group, changes) -> restored.get(group).write(changes), size -> {})) {}
+    BiConsumer<Integer, Mutations> target = (group, changes) -> restored.get(group).write(changes);
+    for (var group = 0; group < steps.base().info().eventGroups(); group++) {
+      steps.readPages(group, target, size -> {});
+    }
+
     return restored;
   }
 
@@ -465,43 +653,13 @@ final class ModelCluster {
         .toList();
   }
 
-  private <T> List<T> each(IntFunction<T> ofGroup) {
-    return IntStream.range(0, groupCount).mapToObj(ofGroup).toList();
-  }
-
-  private BatchPosition position(int group, int batch) {
-    var known = positions.get(group);
-    if (known.isEmpty()) {
-      known.add(new BatchPosition(id + group, 0, 0));
-    }
-    for (var next = known.size() - 1; next < batch; next++) {
-      known.add(known.get(next).after(List.of(groups.get(group).log().get(next))));
-    }
-    return known.get(batch);
-  }
-
-  private BatchPosition end(int group) {
-    return position(group, groups.get(group).log().size());
-  }
-
-  private Backlog.Page page(int group, int after, int maxBytes) {
-    var log = groups.get(group).log();
-    var end = after;
-    for (var size = 0;
-        after >= released[group] && end < log.size() && (size == 0 || size < maxBytes);
-        end++) {
-      size += log.get(end).size();
-    }
-    return new Backlog.Page(List.copyOf(log.subList(after, end)), position(group, end).digest());
-  }
-
   void dropBacklog() {
-    archiver().release(each(this::end));
+    existing.values().forEach(group -> group.released = group.end().batch());
   }
 
-  /** All keys but the ceiling, which each round may raise. */
+  /** All keys but the ceiling, which each round may raise, and those of a regrouping. */
   static Mutations content(StoreView view) {
-    return keysOf(view, "c");
+    return keysOf(view, "cm");
   }
 
   private static Mutations keysOf(StoreView view, String withoutKinds) {

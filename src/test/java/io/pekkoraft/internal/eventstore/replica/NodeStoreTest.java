@@ -429,6 +429,9 @@ class NodeStoreTest {
     restartWithBacklog(1000, () -> 1000);
     assertThat(backlogAfter(0)).hasSize(2);
 
+    store.release(List.of(new BatchPosition(GROUP.value() + 1, 9, 0)));
+    assertThat(backlogAfter(0)).as("of a group that the archive has yet to reach").hasSize(2);
+
     store.release(List.of(new BatchPosition(GROUP.value(), 1, 0)));
     new Run("p1").put("a", 400).put("b", 400).put("c", 400).disk.flush();
     assertThat(backlogAfter(0)).isEmpty();
