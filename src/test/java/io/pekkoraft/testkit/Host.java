@@ -25,6 +25,7 @@ import io.pekkoraft.internal.group.SimulatedRuntime;
 import io.pekkoraft.internal.placement.ClusterPlacement;
 import io.pekkoraft.internal.placement.Placement;
 import io.pekkoraft.internal.placement.PlacementOperations;
+import io.pekkoraft.internal.placement.node.LocalStore;
 import io.pekkoraft.internal.placement.node.PlacementStorage;
 import io.pekkoraft.internal.placement.node.PlacementStorage.Saved;
 import io.pekkoraft.internal.placement.plan.PlacementRules;
@@ -147,7 +148,13 @@ final class Host {
     placement =
         new ClusterPlacement(
             system,
-            new Placement.Setup(hosts.groups(), 3, ReplicaStateMachine::new, WriteTime::of, raft),
+            new Placement.Setup(
+                hosts.groups(),
+                3,
+                ReplicaStateMachine::new,
+                WriteTime::of,
+                raft,
+                new LocalStore(NodeStore.get(system)::sizeOf, NodeStore.get(system)::spareBytes)),
             cluster,
             Optional.of(volume));
     NodeStore.get(system).open();

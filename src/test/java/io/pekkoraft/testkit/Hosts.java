@@ -117,7 +117,7 @@ final class Hosts {
     }
     all.forEach(this::requireAnswersThrough);
     eventOracle.requireAllInEachReplica();
-    assertThat(table.groups().values()).allMatch(group -> group.size() == table.replicas());
+    assertThat(table.replicasToChange()).isZero();
     if (groups == 1) {
       assertThat(Set.copyOf(table.groups().values())).as("the sets of voters").hasSize(1);
     }

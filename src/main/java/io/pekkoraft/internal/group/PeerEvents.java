@@ -44,6 +44,10 @@ public final class PeerEvents implements Extension {
     system.eventStream().tell(new EventStream.Publish<>(event));
   }
 
+  void forget(String group) {
+    rolesByGroup.remove(group);
+  }
+
   private boolean isRemembered(String group) {
     return rememberedPrefix != null && group.startsWith(rememberedPrefix);
   }

@@ -167,13 +167,20 @@ public final class PeerStorage {
     return erased.thenApplyAsync(
         done -> {
           machine.erase(system, group, peer);
+          PeerEvents.get(system).forget(group);
+          SnapshotExports.get(system).unregister(group, peer);
           SimulatedRuntime.of(system)
               .ifPresentOrElse(
                   runtime -> runtime.deleteSnapshots(group, peer),
-                  () -> FileSnapshotStorage.delete(snapshotDirectory(group, peer, settings)));
+                  () -> deleteSnapshots(snapshotDirectory(group, peer, settings)));
           return done;
         },
         RaftDispatchers.blocking(system));
+  }
+
+  private static void deleteSnapshots(Path ofPeer) {
+    FileSnapshotStorage.delete(ofPeer);
+    ofPeer.getParent().toFile().delete(); // Only if the group has no other peer here.
   }
 
   /** See {@link JournalEditor#edit}. */

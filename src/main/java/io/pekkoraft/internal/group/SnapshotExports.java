@@ -70,6 +70,10 @@ public final class SnapshotExports implements Extension {
     directories.put(new PeerKey(group, peer), PeerStorage.snapshotDirectory(group, peer, settings));
   }
 
+  void unregister(String group, PeerId peer) {
+    directories.remove(new PeerKey(group, peer));
+  }
+
   /** The groups with a peer in this actor system, even if that peer has failed. */
   public SortedSet<String> groups() {
     return Stream.of(PeerRegistry.get(system).running(), ExpectedPeers.get(system).all())

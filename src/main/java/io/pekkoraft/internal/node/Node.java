@@ -18,7 +18,6 @@ import io.pekkoraft.internal.common.settings.PeerSettings;
 import io.pekkoraft.internal.common.util.Ask;
 import io.pekkoraft.internal.common.util.ClusterClock;
 import io.pekkoraft.internal.common.util.ExtensionKey;
-import io.pekkoraft.internal.common.util.LogSize;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
 import io.pekkoraft.internal.common.util.SettingsReader;
 import io.pekkoraft.internal.downing.Downing;
@@ -43,6 +42,7 @@ import io.pekkoraft.internal.placement.PlacementOperations;
 import io.pekkoraft.internal.placement.StartupRequest;
 import io.pekkoraft.internal.placement.StoreSettings;
 import io.pekkoraft.internal.placement.cluster.MembershipView;
+import io.pekkoraft.internal.placement.node.LocalStore;
 import io.pekkoraft.javadsl.RaftGroup;
 import java.time.Duration;
 import java.util.List;
@@ -89,7 +89,7 @@ public final class Node implements Extension {
     reportStarting(system);
 
     // 1. The checks that need no open file.
-    var plain = PeerSettings.create(system);
+    var raft = raftSettings(system);
     var settings = StoreSettings.of(system);
     var scrubSettings = Scrub.Settings.of(system);
     var archive = ArchiveSettings.of(system);
@@ -104,11 +104,18 @@ public final class Node implements Extension {
     }
 
     // 2. The data directory.
-    int groupCount = storedGroupCount(system, plain).orElse(settings.minGroups());
-    var raft = raftSettings(system, groupCount);
+    var store =
+        new LocalStore(
+            (group, peer) -> NodeStore.get(system).sizeOf(group, peer),
+            () -> NodeStore.get(system).spareBytes());
     var setup =
         new Placement.Setup(
-            groupCount, settings.replicas(), ReplicaStateMachine::new, WriteTime::of, raft);
+            settings.minGroups(),
+            settings.replicas(),
+            ReplicaStateMachine::new,
+            WriteTime::of,
+            raft,
+            store);
     this.placement =
         Placement.isClusterNode(system)
             ? new ClusterPlacement(system, setup)
@@ -151,7 +158,8 @@ public final class Node implements Extension {
     // 5. The scrub, backups, status, erasure and health.
     this.scrub =
         Placement.hasDataDir(system)
-            ? Optional.of(new Scrub(system, scrubSettings, placement, groupCount))
+            ? Optional.of(
+                new Scrub(system, scrubSettings, placement, placement.grouping().layout().count()))
             : Optional.empty();
 
     var data =
@@ -176,6 +184,7 @@ public final class Node implements Extension {
             new ActorHost(system, "raft-regrouper", () -> System.nanoTime() / 1_000_000),
             settings.regroupingRate(),
             List.of(
+                placement::haveAllReplicasOpened,
                 change ->
                     CompletableFuture.completedStage(ArchiveNode.get(system).releases(change))));
     ClusterMonitor.get(system)
@@ -227,14 +236,8 @@ public final class Node implements Extension {
     }
   }
 
-  private static Optional<Integer> storedGroupCount(ActorSystem<?> system, PeerSettings raft) {
-    return Placement.isClusterNode(system)
-        ? ClusterPlacement.storedGroupCount(system)
-        : LocalPlacement.storedGroupCount(system, raft);
-  }
-
-  private static PeerSettings raftSettings(ActorSystem<?> system, int groupCount) {
-    var config = LogSize.sharedAmong(groupCount, DataDirectory.settingsOf(system));
+  private static PeerSettings raftSettings(ActorSystem<?> system) {
+    var config = DataDirectory.settingsOf(system);
     var after = SettingsReader.durationOrOff(config, "quiescence.after").orElse(QUIESCENT_AFTER);
     return PeerSettings.create(
         config.withValue(

@@ -48,10 +48,12 @@ public final class ClusterPlacement implements Placement {
   private final ActorSystem<?> system;
   private final RaftNode node;
   private final PlacementSettings settings;
+  private final StoreSettings storeSettings;
   private final PlacementView placementView;
   private final Placement.Setup setup;
   private final GroupClients groups;
   private final PekkoCluster cluster;
+  private final OpeningCheck openingCheck;
 
   /** Empty on a node without a data directory. */
   private final Optional<OwnDataDir> ownDataDir;
@@ -81,11 +83,18 @@ public final class ClusterPlacement implements Placement {
     this.system = system;
     this.setup = setup;
     this.cluster = cluster;
-    this.placementView = new PlacementView(Grouping.first(setup.groups()));
+    this.storeSettings = StoreSettings.of(system);
+    this.placementView =
+        new PlacementView(
+            directory
+                .flatMap(PlacementStorage::saved)
+                .map(saved -> saved.table().grouping())
+                .orElse(Grouping.first(setup.groups())));
     this.node = RaftNode.get(system);
     node.requireSupported(setup.raft());
     this.settings = PlacementSettings.create(configOf(system), node.address());
-    this.groups = new GroupClients(system, placementView, setup.raft());
+    this.groups = new GroupClients(system, placementView, placementView::grouping, setup.raft());
+    this.openingCheck = new OpeningCheck(placementView, groups);
     if (directory.isPresent()) {
       PeerFactory.validateAndOpenJournal(
           system, PlacementTable.GROUP, new PlacementStateMachine(), setup.raft());
@@ -119,14 +128,6 @@ public final class ClusterPlacement implements Placement {
     return placementDirectory(system).filter(PlacementFiles::hasTable).isPresent();
   }
 
-  /** The number of groups in this node's saved placement table, if it has one. Starts nothing. */
-  public static Optional<Integer> storedGroupCount(ActorSystem<?> system) {
-    return placementDirectory(system)
-        .filter(PlacementFiles::hasTable)
-        .flatMap(directory -> PlacementFiles.in(directory).saved())
-        .map(saved -> saved.table().eventGroupCount());
-  }
-
   @Override
   public void start() {
     onGrouping(grouping -> grouping.numbers().forEach(this::group));
@@ -138,6 +139,9 @@ public final class ClusterPlacement implements Placement {
                     settings,
                     setup.groups(),
                     setup.replicas(),
+                    storeSettings.groupCount(),
+                    storeSettings.regrouping(),
+                    setup.store(),
                     placementView,
                     ownDataDir,
                     groups,
@@ -149,7 +153,7 @@ public final class ClusterPlacement implements Placement {
     operations =
         Optional.of(
             new PlacementOperations(
-                system, placementView, groups, lastWrites, actor, StoreSettings.of(system)));
+                system, placementView, groups, lastWrites, actor, storeSettings));
   }
 
   @Override
@@ -180,6 +184,11 @@ public final class ClusterPlacement implements Placement {
   @Override
   public void reportRaftEntities() {
     placementView.reportRaftEntities();
+  }
+
+  @Override
+  public CompletionStage<Boolean> haveAllReplicasOpened(Grouping.Change change) {
+    return openingCheck.passes(change);
   }
 
   public PlacementView view() {

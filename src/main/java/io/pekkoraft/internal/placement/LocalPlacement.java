@@ -2,13 +2,12 @@ package io.pekkoraft.internal.placement;
 
 import io.pekkoraft.PeerId;
 import io.pekkoraft.StateMachine;
-import io.pekkoraft.admin.GroupCountMismatchException;
 import io.pekkoraft.admin.Problem;
 import io.pekkoraft.internal.common.files.DataDirectory;
 import io.pekkoraft.internal.common.files.FormatMarker;
-import io.pekkoraft.internal.common.settings.PeerSettings;
 import io.pekkoraft.internal.common.util.Causes;
 import io.pekkoraft.internal.common.util.FormatVersions;
+import io.pekkoraft.internal.common.util.LogSize;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
 import io.pekkoraft.internal.group.PeerStorage;
 import io.pekkoraft.internal.placement.driver.PlacementGroup;
@@ -19,23 +18,30 @@ import io.pekkoraft.internal.placement.plan.PlacementTable;
 import io.pekkoraft.internal.transport.node.RaftNode;
 import io.pekkoraft.javadsl.RaftGroup;
 import io.pekkoraft.javadsl.RaftSettings;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.apache.pekko.Done;
 import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.typed.ActorSystem;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Runs one replica of each event group in this actor system: more would share its disk, and protect
  * nothing. The placement group only stores the number of groups and the format version.
  */
 public final class LocalPlacement implements Placement {
+  private static final Logger LOG = LoggerFactory.getLogger(LocalPlacement.class);
+
   public static final PeerId PEER = peer(1);
 
   /** The setting with which the library's tests get elections without a cluster. */
@@ -44,8 +50,9 @@ public final class LocalPlacement implements Placement {
   private final ActorSystem<?> system;
   private final Placement.Setup setup;
   private final List<PeerId> peers;
-  private final Grouping grouping;
-  private final List<RaftGroup> groups = new CopyOnWriteArrayList<>();
+  private final Map<Integer, RaftGroup> groups = new ConcurrentHashMap<>();
+  private final List<Consumer<Grouping>> listeners = new ArrayList<>();
+  private volatile Grouping grouping;
   private final CompletableFuture<Done> placed = new CompletableFuture<>();
   private final CompletableFuture<Throwable> refused = new CompletableFuture<>();
   private volatile int formatVersion = FormatVersions.SUPPORTED.oldest();
@@ -54,7 +61,8 @@ public final class LocalPlacement implements Placement {
   public LocalPlacement(ActorSystem<?> system, Placement.Setup setup) {
     this.system = system;
     this.setup = setup;
-    this.grouping = Grouping.first(setup.groups());
+    var found = groupsInJournal();
+    this.grouping = Grouping.first(found > 0 ? found : setup.groups());
     var config = system.settings().config();
     var replicas = config.hasPath(TEST_REPLICAS) ? config.getInt(TEST_REPLICAS) : 1;
     this.peers = IntStream.rangeClosed(1, replicas).mapToObj(LocalPlacement::peer).toList();
@@ -64,36 +72,24 @@ public final class LocalPlacement implements Placement {
     return PeerId.of("r" + number);
   }
 
-  /**
-   * The number of groups that the WAL has, if it has any. The placement table confirms it later,
-   * because it can be read only when its group runs.
-   */
-  public static Optional<Integer> storedGroupCount(ActorSystem<?> system, PeerSettings raft) {
+  /** A guess for the number of groups, because the table can be read only when its group runs. */
+  private int groupsInJournal() {
     var count = 0;
-    while (PeerStorage.usesEmbeddedJournal(raft)
+    while (PeerStorage.usesEmbeddedJournal(setup.raft())
         && PeerStorage.hasJournalOf(system, Placement.groupName(count), PEER)) {
       count++;
     }
-    return Optional.of(count).filter(found -> found > 0);
+    return count;
   }
 
   @Override
   public void start() {
     placementGroup = new PlacementGroup(spawn(PlacementTable.GROUP, PlacementStateMachine::new));
-    var founded =
-        Math.min(storedGroupCount(system, setup.raft()).orElse(Integer.MAX_VALUE), setup.groups());
-
-    for (var number = 0; number < setup.groups(); number++) {
-      var name = Placement.groupName(number);
-      groups.add(
-          number < founded
-              ? spawn(name, setup.machine())
-              : RaftGroup.of(
-                  system, name, Set.copyOf(peers), RaftSettings.create(setup.raft().config())));
-    }
+    // Only the groups that certainly exist: one too many would stay in the WAL.
+    spawnGroups(Math.max(1, groupsInJournal()));
     StartupRequest.untilAnswered(system, this::readOrStoreTable)
         .thenCompose(this::activate)
-        .thenAcceptAsync(table -> spawnRest(table, founded), RaftDispatchers.blocking(system))
+        .thenAcceptAsync(this::follow, RaftDispatchers.blocking(system))
         .whenComplete(
             (done, failure) -> {
               if (failure == null) {
@@ -106,7 +102,10 @@ public final class LocalPlacement implements Placement {
 
   @Override
   public RaftGroup group(int number) {
-    return groups.get(number);
+    var spawned = groups.get(number);
+    return spawned != null
+        ? spawned
+        : RaftGroup.of(system, Placement.groupName(number), Set.copyOf(peers), settings());
   }
 
   @Override
@@ -114,16 +113,37 @@ public final class LocalPlacement implements Placement {
     return grouping;
   }
 
-  /**
-   * Completes a first start that a crash has interrupted. The table must confirm the number first,
-   * or a start with too many groups would leave them in the WAL, where the next start counts them.
-   */
-  private void spawnRest(PlacementTable table, int founded) {
-    if (table.eventGroupCount() != setup.groups()) {
-      throw new GroupCountMismatchException(table.eventGroupCount(), setup.groups());
+  @Override
+  public synchronized void onGrouping(Consumer<Grouping> listener) {
+    listeners.add(listener);
+    listener.accept(grouping);
+  }
+
+  /** The guess is wrong if a crash has interrupted the first start, or with another journal. */
+  private synchronized void follow(PlacementTable table) {
+    if (!table.grouping().equals(grouping)) {
+      grouping = table.grouping();
+      listeners.forEach(listener -> listener.accept(table.grouping()));
     }
-    IntStream.range(founded, setup.groups())
-        .forEach(number -> spawn(Placement.groupName(number), setup.machine()));
+    spawnGroups(table.eventGroupCount());
+    if (table.eventGroupCount() < setup.groups()) {
+      LOG.warn(
+          "The event store keeps its {} groups, although pekko-raft.event-store.min-groups = {}:"
+              + " the number changes only in a Pekko Cluster.",
+          table.eventGroupCount(),
+          setup.groups());
+    }
+  }
+
+  private void spawnGroups(int count) {
+    for (var number = groups.size(); number < count; number++) {
+      groups.put(number, spawn(Placement.groupName(number), setup.machine()));
+    }
+  }
+
+  private RaftSettings settings() {
+    return RaftSettings.create(
+        LogSize.sharedAmong(grouping.layout().count(), setup.raft().config()));
   }
 
   /** Reads first: even a rejected table stays in the log, where it would prevent a rollback. */
@@ -134,7 +154,10 @@ public final class LocalPlacement implements Placement {
             stored ->
                 stored
                     .map(CompletableFuture::completedStage)
-                    .orElseGet(() -> placementGroup.store(firstTable(setup.groups()))));
+                    .orElseGet(
+                        () ->
+                            placementGroup.store(
+                                firstTable(Math.max(groups.size(), setup.groups())))));
   }
 
   private CompletionStage<PlacementTable> activate(PlacementTable table) {
@@ -148,8 +171,7 @@ public final class LocalPlacement implements Placement {
   }
 
   private RaftGroup spawn(String name, Supplier<? extends StateMachine<?>> machine) {
-    return RaftGroup.spawn(
-        system, name, Set.copyOf(peers), machine, RaftSettings.create(setup.raft().config()));
+    return RaftGroup.spawn(system, name, Set.copyOf(peers), machine, settings());
   }
 
   public static PlacementTable firstTable(int groups) {

@@ -3,10 +3,13 @@ package io.pekkoraft.internal.placement;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.admin.Problem;
 import io.pekkoraft.internal.common.settings.PeerSettings;
+import io.pekkoraft.internal.common.util.LogSize;
 import io.pekkoraft.internal.group.MovableStateMachine;
 import io.pekkoraft.internal.placement.cluster.MembershipView;
 import io.pekkoraft.internal.placement.cluster.NodeRoster;
+import io.pekkoraft.internal.placement.node.LocalStore;
 import io.pekkoraft.internal.placement.plan.Eviction;
+import io.pekkoraft.internal.placement.plan.Grouping;
 import io.pekkoraft.internal.placement.plan.NodeIncarnation;
 import io.pekkoraft.internal.placement.plan.PlacementTable;
 import io.pekkoraft.internal.raft.rules.log.LogEntry;
@@ -15,6 +18,7 @@ import io.pekkoraft.javadsl.RaftGroup;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -33,17 +37,19 @@ public interface Placement extends GroupingSource {
   /**
    * The event groups that this node is configured for.
    *
-   * @param groups the number of groups of a new store
+   * @param groups the least number of groups of a new store
    * @param replicas the number of peers of each group at the first start of a cluster
    * @param machine creates the state machine of a peer
    * @param timeOf when the data in a log entry was written, in milliseconds since 1970
+   * @param raft its sizes of the log may be {@code auto}; see {@link LogSize#sharedAmong}
    */
   record Setup(
       int groups,
       int replicas,
       Supplier<MovableStateMachine<?>> machine,
       Function<LogEntry, Optional<Long>> timeOf,
-      PeerSettings raft) {}
+      PeerSettings raft,
+      LocalStore store) {}
 
   /** Whether the actor system is a node of a Pekko Cluster. */
   static boolean isClusterNode(ActorSystem<?> system) {
@@ -112,6 +118,14 @@ public interface Placement extends GroupingSource {
    * the store then gets a group for each storing node.
    */
   default void reportRaftEntities() {}
+
+  /**
+   * Whether all replicas of the new groups have applied their opening, except the lost ones. Call
+   * it only after each of these groups has committed it.
+   */
+  default CompletionStage<Boolean> haveAllReplicasOpened(Grouping.Change change) {
+    return CompletableFuture.completedStage(true);
+  }
 
   /** Whether this node of a cluster started with a data directory that had yet to be filled. */
   default boolean hasNewDataDir() {

@@ -22,6 +22,7 @@ import io.pekkoraft.internal.placement.plan.PlacementTable;
 import io.pekkoraft.internal.placement.plan.PlacementTable.DataDir;
 import io.pekkoraft.internal.placement.plan.PlacementTable.DataDirState;
 import io.pekkoraft.internal.placement.plan.PlacementTable.Move;
+import io.pekkoraft.internal.placement.plan.RegroupingPlanner;
 import io.pekkoraft.internal.transport.node.RaftNode;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -92,8 +93,16 @@ public final class PlacementOperations {
 
   /** See {@link GroupingSource#changeGrouping}. */
   CompletionStage<Grouping> changeGrouping(UnaryOperator<Grouping> change) {
+    return changeTable(table -> table.withGrouping(change.apply(table.grouping())));
+  }
+
+  private RegroupingPlanner planner(PlacementTable table, PlacementRules.Observation observation) {
+    return new RegroupingPlanner(settings.regrouping(), table, observation);
+  }
+
+  private CompletionStage<Grouping> changeTable(UnaryOperator<PlacementTable> change) {
     return placementGroup
-        .change(table -> table.withGrouping(change.apply(table.grouping())))
+        .change(change)
         .thenCompose(table -> applyLocally(table).thenApply(done -> table.grouping()));
   }
 
@@ -105,16 +114,16 @@ public final class PlacementOperations {
    *     if the regrouping is refused
    */
   public CompletionStage<Grouping> regroup(int groups) {
-    return changeGrouping(
-        it -> {
-          if (groups < settings.minGroups()) {
-            throw new IllegalArgumentException(
-                "The number of groups must be at least pekko-raft.event-store.min-groups = "
-                    + settings.minGroups()
-                    + ".");
-          }
-          return (groups == it.targetCount() ? it : it.begun(groups)).withPinned(true);
-        });
+    if (groups < settings.minGroups()) {
+      return CompletableFuture.failedStage(
+          new IllegalArgumentException(
+              "The number of groups must be at least pekko-raft.event-store.min-groups = "
+                  + settings.minGroups()
+                  + ", but was "
+                  + groups
+                  + "."));
+    }
+    return changeTable(table -> planner(table, placementView.observation()).chosen(groups));
   }
 
   /** Lets the number of groups change by itself again. Completes with the stored grouping. */
@@ -168,10 +177,12 @@ public final class PlacementOperations {
               .map(number -> Collections.frequency(leaders.values(), number))
               .orElse(0));
     }
+    var planner = planner(table, observation);
     var dataDirs = new ArrayList<PlacementStatus.DataDir>();
     table
         .dataDirs()
-        .forEach((number, dataDir) -> dataDirs.add(dataDirStatus(table, number, leaderCounts)));
+        .forEach(
+            (number, dataDir) -> dataDirs.add(dataDirStatus(table, number, leaderCounts, planner)));
     dataDirs.sort(
         Comparator.comparing(PlacementStatus.DataDir::node)
             .thenComparing(PlacementStatus.DataDir::peer));
@@ -184,7 +195,7 @@ public final class PlacementOperations {
         table.replicas(),
         table.replicasToChange(),
         settings.replicas(),
-        layoutStatus(table.grouping(), Optional.empty()),
+        layoutStatus(table.grouping(), planner.whyWaiting()),
         dataDirs,
         moves,
         isBalanced,
@@ -223,7 +234,10 @@ public final class PlacementOperations {
   }
 
   private static PlacementStatus.DataDir dataDirStatus(
-      PlacementTable table, int number, Map<String, Integer> leaderCounts) {
+      PlacementTable table,
+      int number,
+      Map<String, Integer> leaderCounts,
+      RegroupingPlanner planner) {
     var dataDir = table.dataDirs().get(number);
     var groups = table.groupsOn(number);
     return new DataDirValue(
@@ -233,7 +247,7 @@ public final class PlacementOperations {
         Optional.of(dataDir.zone()).filter(zone -> !zone.isEmpty()),
         eventGroups(groups).size(),
         leaderCounts.getOrDefault(dataDir.id(), 0),
-        Optional.empty());
+        planner.whyNoReplica(number));
   }
 
   /** The given groups without {@link PlacementTable#GROUP}. */

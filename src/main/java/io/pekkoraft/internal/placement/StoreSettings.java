@@ -2,30 +2,57 @@ package io.pekkoraft.internal.placement;
 
 import io.pekkoraft.internal.common.util.SettingsReader;
 import io.pekkoraft.internal.common.util.Slices;
+import io.pekkoraft.internal.placement.plan.GroupCountRule;
 import io.pekkoraft.internal.placement.plan.PlacementRules;
+import io.pekkoraft.internal.placement.plan.RegroupingPlanner;
+import java.time.Duration;
 import org.apache.pekko.actor.typed.ActorSystem;
 
 /**
  * The shape of the event store, from {@code pekko-raft.event-store}.
  *
- * @param minGroups also the number of groups of a new store
  * @param regroupingRate in bytes per second
+ * @param stableAfter see {@link RegroupingPlanner.Settings}
  */
-public record StoreSettings(int minGroups, int replicas, long regroupingRate) {
+public record StoreSettings(
+    GroupCountRule groupCount, int replicas, long regroupingRate, Duration stableAfter) {
+  private static final String REGROUPING = "pekko-raft.event-store.regrouping.";
+
+  /** Also the number of groups of a new store. */
+  public int minGroups() {
+    return groupCount.minGroups();
+  }
+
+  RegroupingPlanner.Settings regrouping() {
+    return new RegroupingPlanner.Settings(stableAfter, regroupingRate);
+  }
+
   /**
    * @throws IllegalArgumentException if a value is out of range; the message names the setting
    */
   public static StoreSettings of(ActorSystem<?> system) {
     var config = system.settings().config();
-    var rate = "pekko-raft.event-store.regrouping.rate";
+    var rate = REGROUPING + "rate";
     if (config.getBytes(rate) < 64 << 10) {
       throw new IllegalArgumentException(
           rate + " = " + config.getBytes(rate) + " bytes: it must be at least 64 KiB.");
     }
+    var stableAfter = config.getDuration(REGROUPING + "stable-after");
+    if (stableAfter.isNegative()) {
+      throw new IllegalArgumentException(
+          REGROUPING
+              + "stable-after = "
+              + SettingsReader.text(stableAfter)
+              + ": it must not be negative.");
+    }
     return new StoreSettings(
-        SettingsReader.count(config, "pekko-raft.event-store.min-groups", Slices.COUNT),
+        new GroupCountRule(
+            config.getBoolean(REGROUPING + "automatic"),
+            SettingsReader.count(config, "pekko-raft.event-store.min-groups", Slices.COUNT),
+            config.getMemorySize(REGROUPING + "split-size").toBytes()),
         SettingsReader.count(
             config, "pekko-raft.event-store.replicas", PlacementRules.MAX_REPLICAS),
-        config.getBytes(rate));
+        config.getBytes(rate),
+        stableAfter);
   }
 }

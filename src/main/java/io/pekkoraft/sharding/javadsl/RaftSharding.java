@@ -1,6 +1,5 @@
 package io.pekkoraft.sharding.javadsl;
 
-import io.pekkoraft.admin.GroupCountMismatchException;
 import io.pekkoraft.internal.common.util.OptionalDependency;
 import io.pekkoraft.internal.common.util.PersistenceIds;
 import io.pekkoraft.internal.common.util.PrintableText;
@@ -75,8 +74,7 @@ public class RaftSharding implements Extension {
    *     groups lack a quorum, it completes when no further group has answered for 10 s, so that the
    *     application can serve the others. Commands may be sent earlier: they wait until this node
    *     knows where the entities are. If the groups cannot start, the future fails with an {@link
-   *     IllegalStateException}, for example a {@link GroupCountMismatchException}, and all waiting
-   *     and later commands fail as well
+   *     IllegalStateException}, and all waiting and later commands fail as well
    * @throws IllegalArgumentException if the type was started with another class of commands, a
    *     setting is invalid, or {@code pekko.cluster.seed-nodes} names only this node although the
    *     groups have several replicas

@@ -3,7 +3,6 @@ package io.pekkoraft.store.javadsl;
 import static java.util.Objects.requireNonNull;
 
 import io.pekkoraft.admin.ClusterStatus;
-import io.pekkoraft.admin.GroupCountMismatchException;
 import io.pekkoraft.internal.admin.status.ClusterMonitor;
 import io.pekkoraft.internal.common.util.ExtensionKey;
 import io.pekkoraft.internal.common.util.PrintableText;
@@ -59,8 +58,8 @@ public final class RaftStore implements Extension {
    * groups lack a quorum, it completes when no further group has answered for 10 s, so that the
    * application can serve the others. Persistent actors may start earlier.
    *
-   * @return fails with an {@link IllegalStateException}, for example a {@link
-   *     GroupCountMismatchException}, if this node must not use the store. Callbacks may block
+   * @return fails with an {@link IllegalStateException} if this node must not use the store.
+   *     Callbacks may block
    */
   public CompletionStage<Done> ready() {
     return Node.get(system).ready();

@@ -10,7 +10,6 @@ import io.pekkoraft.FullTier;
 import io.pekkoraft.LongRun;
 import io.pekkoraft.Notebook;
 import io.pekkoraft.PersistenceSystems;
-import io.pekkoraft.admin.GroupCountMismatchException;
 import io.pekkoraft.admin.health.Health;
 import io.pekkoraft.internal.common.files.FormatMarker;
 import io.pekkoraft.internal.eventstore.TestEvents;
@@ -94,12 +93,11 @@ class StartChecksTest {
         .hasMessageContaining("journal to-cluster");
     assertThat(directory.resolve("one/placement")).doesNotExist();
     var moreGroups = systems.start("one", "pekko-raft.event-store.min-groups = 4");
-    assertThatThrownBy(() -> await(Node.get(moreGroups).ready()))
-        .hasCauseInstanceOf(GroupCountMismatchException.class);
+    await(Node.get(moreGroups).ready());
     systems.close();
-    var unnamed = Node.get(systems.start("one", "pekko-raft.event-store.min-groups = auto"));
+    var unnamed = Node.get(systems.start("one", "pekko-raft.event-store.min-groups = 1"));
     await(unnamed.ready());
-    assertThat(unnamed.groups()).as("after a refused start with more groups").hasSize(3);
+    assertThat(unnamed.groups()).as("after a start with a higher minimum").hasSize(3);
     systems.close();
 
     assertThat(journal("to-cluster", "one", "n1", "n2", "n3").exits(0).out())
@@ -111,9 +109,7 @@ class StartChecksTest {
         .hasMessageContaining("Include pekko-raft-cluster");
     var cluster =
         NODES.stream()
-            .map(
-                name ->
-                    systems.startNode(name, "store", "pekko-raft.event-store.min-groups = auto"))
+            .map(name -> systems.startNode(name, "store", "pekko-raft.event-store.min-groups = 1"))
             .toList();
     writeFifty(cluster.get(2), "a.bc", "c");
     assertThat(Node.get(cluster.get(2)).groups()).hasSize(3);

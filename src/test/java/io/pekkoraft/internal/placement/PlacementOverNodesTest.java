@@ -144,8 +144,8 @@ class PlacementOverNodesTest {
 
   @Test
   @DisplayName(
-      "a copy of a data directory is refused, with or without its placement table, and so is a"
-          + " node without a disk that has another number of groups")
+      "a copy of a data directory is refused, with or without its placement table, but a node"
+          + " without a disk may have another minimum of groups")
   void refusedNodes() throws Exception {
     startThree();
     startCopyOfN1("n4", "placement/data-dir-id", "placement/placement");
@@ -153,9 +153,8 @@ class PlacementOverNodesTest {
 
     nodes.configure("pekko-raft.event-store.min-groups = 5");
     nodes.startWithoutDisk("web");
-    assertThatThrownBy(() -> await(nodes.init("web"))).hasMessageContaining(TWO_GROUPS);
-    awaitProblem("web", TWO_GROUPS);
-    nodes.depositInEachAccount("n2", 1);
+    await(nodes.init("web"));
+    nodes.depositInEachAccount("web", 1);
   }
 
   private void startCopyOfN1(String node, String... files) throws Exception {

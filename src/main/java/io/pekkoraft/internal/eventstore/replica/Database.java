@@ -21,6 +21,7 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
+import java.util.stream.IntStream;
 
 /**
  * Writes the batches of all replicas to the key-value store, from its opening to its first failed
@@ -46,6 +47,9 @@ import java.util.function.Supplier;
 final class Database {
   /** After a release of this size, the backlog is compacted without waiting for new data. */
   private static final long LARGE_RELEASE_BYTES = 64 << 20;
+
+  /** An empty range may seem that large, because sizes are estimated by blocks of files. */
+  private static final long NEGLIGIBLE_BYTES = 1 << 20;
 
   /**
    * The first key of a range that is being dropped, or has one of the {@link PartialCopies}. That
@@ -161,6 +165,7 @@ final class Database {
         }
       }
       reclaimer.opened(lastRange);
+      IntStream.rangeClosed(1, lastRange).forEach(range -> retryIfNotFreed(store, range));
       opened = store;
     }
     return opened;
@@ -409,6 +414,10 @@ final class Database {
     return call(store -> store.estimateSize(range));
   }
 
+  synchronized long sizeOf(String name) {
+    return stored(name).lastBatch() == 0 ? 0 : size(stored(name).range());
+  }
+
   int percentBefore(int range, Bytes key) {
     long before = call(store -> store.estimateSize(range, key.toArray()));
     return (int) Math.min(100, 100 * before / Math.max(1, size(range)));
@@ -553,7 +562,26 @@ final class Database {
     if (opened != null && !hasFailed()) {
       endIdleCopies(nanoTime.getAsLong());
       release(copyBacklog.batches(), copyBacklog::unneeded);
-      run(store -> reclaimer.compactDue(store::compact, nanoTime));
+      run(
+          store ->
+              reclaimer.compactDue(
+                  ranges -> {
+                    store.compact(ranges);
+                    ranges.forEach(range -> retryIfNotFreed(store, range));
+                  },
+                  nanoTime));
+    }
+  }
+
+  /** An open view keeps the data of a dropped range, and a crash forgets its compaction. */
+  private synchronized void retryIfNotFreed(StorageEngine store, int range) {
+    var isDropped =
+        0 < range
+            && range <= lastRange
+            && !partialCopies.ranges().contains(range)
+            && catalog.values().stream().noneMatch(replica -> replica.range() == range);
+    if (isDropped && store.estimateSize(range) > NEGLIGIBLE_BYTES) {
+      reclaimer.notFreed(range);
     }
   }
 

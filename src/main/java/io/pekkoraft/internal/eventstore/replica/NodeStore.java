@@ -196,7 +196,22 @@ public final class NodeStore implements Extension, AutoCloseable {
 
   /** Whether the disk has less free space than its reserve. */
   public boolean isDiskFull() {
-    return environment.spareBytes().getAsLong() < 0;
+    return spareBytes() < 0;
+  }
+
+  /** The free bytes of the disk beyond its reserve. */
+  public long spareBytes() {
+    return environment.spareBytes().getAsLong();
+  }
+
+  /**
+   * About how much of the disk a replica takes. Blocks.
+   *
+   * @throws StoreException if the replica does not run on this node, or the disk fails
+   */
+  public long sizeOf(String group, PeerId peer) {
+    var replica = find(group, peer);
+    return replica.binding().database().sizeOf(replica.name());
   }
 
   public ReplicaStore replica(String group, PeerId peer) {

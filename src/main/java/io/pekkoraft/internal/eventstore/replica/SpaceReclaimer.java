@@ -43,6 +43,11 @@ final class SpaceReclaimer {
     dropped.add(range);
   }
 
+  /** A dropped range still takes space, so it is compacted again after the pause. */
+  synchronized void notFreed(int range) {
+    withDeletions.add(range);
+  }
+
   void deletingIn(int range) {
     deleting.add(range);
   }

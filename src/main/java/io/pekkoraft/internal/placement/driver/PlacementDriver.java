@@ -11,6 +11,7 @@ import io.pekkoraft.internal.placement.plan.PlacementRules;
 import io.pekkoraft.internal.placement.plan.PlacementRules.Observation;
 import io.pekkoraft.internal.placement.plan.PlacementTable;
 import io.pekkoraft.internal.placement.plan.PlacementTable.Move;
+import io.pekkoraft.internal.placement.plan.RegroupingPlanner;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -95,6 +96,7 @@ public final class PlacementDriver extends AbstractBehavior<PlacementDriver.Mess
    */
   public record Setup(
       PlacementRules rules,
+      RegroupingPlanner.Settings regrouping,
       GroupClients groups,
       PlacementTable ownTable,
       Supplier<Observation> observation,
@@ -229,7 +231,11 @@ public final class PlacementDriver extends AbstractBehavior<PlacementDriver.Mess
   private void plan() {
 
     var current = withoutEndedMoves(table.get());
-    var next = setup.rules().next(current, setup.observation().get());
+    var observation = setup.observation().get();
+    var next =
+        new RegroupingPlanner(
+                setup.regrouping(), setup.rules().next(current, observation), observation)
+            .next();
     var newMoves = next.moves().stream().filter(move -> !current.moves().contains(move)).toList();
     for (var move : newMoves) {
       // A cancelled move may be planned again before it has left the table.

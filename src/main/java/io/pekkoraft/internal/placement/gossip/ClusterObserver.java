@@ -5,12 +5,16 @@ import io.pekkoraft.internal.placement.plan.PlacementRules;
 import io.pekkoraft.internal.placement.plan.PlacementRules.Observation;
 import io.pekkoraft.internal.placement.plan.PlacementTable;
 import io.pekkoraft.internal.placement.plan.PlacementTable.DataDir;
+import io.pekkoraft.internal.placement.plan.PlacementTable.DataDirState;
+import io.pekkoraft.internal.placement.plan.StoreReport;
 import java.time.Duration;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.stream.Collectors;
 import org.apache.pekko.actor.Address;
 
 /**
@@ -22,6 +26,10 @@ public final class ClusterObserver {
   private static final Duration DEPARTED_AFTER = Duration.ofSeconds(5);
 
   private final Stopwatches<Integer> awayTimes = new Stopwatches<>();
+  private final Stopwatches<StoringNodes> stableTimes = new Stopwatches<>();
+
+  /** What a rollout changes for a while, although the number of groups should not follow. */
+  private record StoringNodes(Set<Integer> dataDirs, boolean hasRaftEntities) {}
 
   /**
    * The uid of the process that has each data directory, by the directory's number. The entry of a
@@ -37,8 +45,8 @@ public final class ClusterObserver {
    */
   public Observation observe(
       PlacementTable table, NodeDirectory directory, Set<Address> members, long nowNanos) {
-    var dataDirs =
-        directory.present().values().stream().flatMap(node -> node.dataDir().stream()).toList();
+    var nodes = directory.present();
+    var dataDirs = nodes.values().stream().flatMap(node -> node.dataDir().stream()).toList();
     var present = PlacementRules.dataDirNumbers(table, dataDirs);
     // Time counts only while a majority is present: after an outage, the last nodes to return must
     // not be declared lost. Neither is a directory lost because only this node can't reach it.
@@ -60,7 +68,22 @@ public final class ClusterObserver {
     absent.stream()
         .filter(number -> hasDeparted(table.dataDirs().get(number), away.get(number), members))
         .forEach(departed::add);
-    return new Observation(dataDirs, away, departed, directory.leaders(table));
+    var reports = new TreeMap<String, StoreReport>();
+    nodes.forEach((id, node) -> node.store().ifPresent(report -> reports.put(id, report)));
+    var storing =
+        new StoringNodes(
+            present.stream()
+                .filter(number -> table.dataDirs().get(number).state() == DataDirState.UP)
+                .collect(Collectors.toSet()),
+            directory.hasRaftEntities());
+    return new Observation(
+        dataDirs,
+        away,
+        departed,
+        directory.leaders(table),
+        reports,
+        storing.hasRaftEntities(),
+        stableTimes.update(List.of(storing), nowNanos).get(storing));
   }
 
   private static boolean hasDeparted(DataDir dataDir, Duration away, Set<Address> members) {

@@ -4,6 +4,7 @@ import io.pekkoraft.internal.common.util.FormatVersions;
 import io.pekkoraft.internal.placement.plan.NodeIncarnation;
 import io.pekkoraft.internal.placement.plan.PlacementTable;
 import io.pekkoraft.internal.placement.plan.PlacementTable.DataDir;
+import io.pekkoraft.internal.placement.plan.StoreReport;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.SortedSet;
@@ -21,6 +22,8 @@ import org.apache.pekko.actor.Address;
  * @param presentDataDirs the addresses of the open directories that the node reaches, including its
  *     own, by directory id
  * @param membership the node's place in a Pekko Cluster
+ * @param store empty unless the node's data directory is open
+ * @param runsRaftEntities whether the node's application has started {@code RaftEntity}
  */
 public record NodeReport(
     Address address,
@@ -32,7 +35,9 @@ public record NodeReport(
     SortedSet<String> ledGroups,
     SortedMap<String, Address> presentDataDirs,
     ClusterMembership membership,
-    Label label) {
+    Label label,
+    Optional<StoreReport> store,
+    boolean runsRaftEntities) {
   /**
    * Identifies a placement table.
    *

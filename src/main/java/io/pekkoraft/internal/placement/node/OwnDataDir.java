@@ -4,6 +4,8 @@ import io.pekkoraft.PeerId;
 import io.pekkoraft.admin.Configuration;
 import io.pekkoraft.admin.RaftStatus;
 import io.pekkoraft.internal.common.util.Causes;
+import io.pekkoraft.internal.common.util.GroupLayout;
+import io.pekkoraft.internal.common.util.Stages;
 import io.pekkoraft.internal.group.MovableStateMachine;
 import io.pekkoraft.internal.group.PeerFactory;
 import io.pekkoraft.internal.group.PeerStorage;
@@ -32,7 +34,8 @@ import org.apache.pekko.actor.typed.Behavior;
 
 /**
  * This node's data directory: saves the placement table, starts the peers that the table assigns to
- * the directory, and deletes the peers that have been moved away. Not thread-safe.
+ * the directory, and deletes the peers that have been moved away or whose groups are gone. Not
+ * thread-safe.
  */
 public final class OwnDataDir {
   /** No further peers start while this many started peers know no leader. */
@@ -60,6 +63,10 @@ public final class OwnDataDir {
 
   /** The peers that are being deleted. */
   private final Map<RemovedPeer, CompletionStage<Boolean>> deletions = new HashMap<>();
+
+  /** Gives the layout if each of its groups has a leader. Deletions that overlap share it. */
+  private CompletableFuture<Optional<GroupLayout>> layoutCheck =
+      CompletableFuture.completedFuture(Optional.empty());
 
   /**
    * @param machine creates the state machine of an event group
@@ -156,7 +163,8 @@ public final class OwnDataDir {
 
   /**
    * Stops and deletes the peers that have been moved away. A peer is deleted only when its group
-   * confirms that the peer is no longer a member.
+   * confirms that the peer is no longer a member. A group that a regrouping has given up can't
+   * confirm anything, so then all groups that serve must have a leader.
    *
    * @param onEnded called on any thread when an attempt to delete a peer has ended
    */
@@ -165,9 +173,11 @@ public final class OwnDataDir {
     Collections.shuffle(
         removed,
         ThreadLocalRandom.current()); // Groups that do not answer must not hold up the others.
+    var table = placementView.table().orElseThrow();
     for (var peer : removed) {
+      var isGroupGone = !table.groups().containsKey(peer.group());
       if (deletions.size() < MAX_CONCURRENT_DELETIONS && !deletions.containsKey(peer)) {
-        var deletion = delete(peer);
+        var deletion = isGroupGone ? deleteWithGroup(peer, table) : delete(peer);
         deletions.put(peer, deletion);
         deletion.whenComplete(
             (isDeleted, failure) ->
@@ -212,9 +222,9 @@ public final class OwnDataDir {
                     + failed.getKey().group()
                     + "/"
                     + PlacementTable.peerOn(failed.getKey().dataDir())
-                    + " was moved to another node, but its data on this node can't be deleted yet."
-                    + " The deletion is retried. If this warning repeats, check this node's disk,"
-                    + " and that the peer's group has a leader. Cause: "
+                    + " is no longer needed on this node, but its data can't be deleted yet. The"
+                    + " deletion is retried. If this warning repeats, check this node's disk, and"
+                    + " that all groups have a leader. Cause: "
                     + failed.getValue());
   }
 
@@ -239,13 +249,38 @@ public final class OwnDataDir {
                 removed
                     ? replicas.stop(dataDir, group).thenCompose(done -> isRemoved.get())
                     : notDeleted())
+        .thenCompose(removed -> removed ? erase(group, peer) : notDeleted());
+  }
+
+  private CompletionStage<Boolean> deleteWithGroup(RemovedPeer removed, PlacementTable table) {
+    if (layoutCheck.isDone()) {
+      var configurations =
+          table.grouping().layout().numbers().stream()
+              .map(number -> groups.committedConfiguration(PlacementTable.groupName(number)))
+              .toList();
+      layoutCheck =
+          Stages.all(configurations)
+              .thenApply(
+                  all ->
+                      all.stream().allMatch(Optional::isPresent)
+                          ? Optional.of(table.grouping().layout())
+                          : Optional.empty());
+    }
+    var check = layoutCheck;
+    return replicas
+        .stop(removed.dataDir(), removed.group())
+        .thenCompose(done -> check)
         .thenCompose(
-            removed ->
-                removed
-                    ? PeerStorage.erase(
-                            system, group, peer, groups.settingsOf(group), machine.get())
-                        .thenApply(done -> true)
+            led ->
+                led.equals(Optional.of(placementView.grouping().layout()))
+                        && placementView.peers(removed.group()).isEmpty()
+                    ? erase(removed.group(), PlacementTable.peerOn(removed.dataDir()))
                     : notDeleted());
+  }
+
+  private CompletionStage<Boolean> erase(String group, PeerId peer) {
+    return PeerStorage.erase(system, group, peer, groups.settingsOf(group), machine.get())
+        .thenApply(done -> true);
   }
 
   /** Whether a peer on this node has a configuration that no longer contains the peer. */

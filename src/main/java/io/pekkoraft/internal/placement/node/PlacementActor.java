@@ -29,10 +29,12 @@ import io.pekkoraft.internal.placement.gossip.NodeGossip;
 import io.pekkoraft.internal.placement.gossip.NodeReport;
 import io.pekkoraft.internal.placement.gossip.NodeReport.ClusterMembership;
 import io.pekkoraft.internal.placement.gossip.NodeReport.TableSummary;
+import io.pekkoraft.internal.placement.plan.GroupCountRule;
 import io.pekkoraft.internal.placement.plan.PlacementRules;
 import io.pekkoraft.internal.placement.plan.PlacementTable;
 import io.pekkoraft.internal.placement.plan.PlacementTable.DataDir;
 import io.pekkoraft.internal.placement.plan.PlacementTable.DataDirState;
+import io.pekkoraft.internal.placement.plan.RegroupingPlanner;
 import io.pekkoraft.internal.transport.node.RaftNode;
 import java.io.UncheckedIOException;
 import java.time.Duration;
@@ -85,6 +87,7 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
   private final NodeGossip gossip;
   private final ClusterJoiner joiner;
   private final NodeRoster roster;
+  private final StoreReporter storeReporter;
   private final ClusterObserver observer = new ClusterObserver();
   private final DataDirOwners owners = new DataDirOwners();
   private final SortedSet<String> ledGroups = new TreeSet<>();
@@ -98,7 +101,7 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
   private Optional<ActorRef<PlacementDriver.Message>> driver = Optional.empty();
 
   /**
-   * @param groupCount the number of event groups of a new cluster
+   * @param groupCount the least number of event groups of a new cluster
    * @param replicas the configured number of replicas of each group
    * @param ownDataDir empty on a node that only sends commands
    */
@@ -106,6 +109,9 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
       PlacementSettings settings,
       int groupCount,
       int replicas,
+      GroupCountRule groupCountRule,
+      RegroupingPlanner.Settings regrouping,
+      LocalStore store,
       PlacementView view,
       Optional<OwnDataDir> ownDataDir,
       GroupClients groups,
@@ -144,6 +150,9 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
         new NodeGossip(context.getSystem(), received -> self.tell(new GossipReceived(received)));
     this.joiner = new ClusterJoiner(setup.cluster(), setup.settings().lostAfter(), this::store);
     this.roster = new NodeRoster(setup.cluster());
+    this.storeReporter =
+        new StoreReporter(
+            setup.store(), setup.groupCountRule(), RaftDispatchers.blocking(context.getSystem()));
     this.table = setup.ownDataDir().flatMap(OwnDataDir::savedTable);
     this.firstTableAtNanos = nanoTime();
     table.ifPresent(this::warnOfOtherReplicas);
@@ -175,7 +184,7 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
         .onMessage(GossipReceived.class, this::onGossip)
         .onMessage(TableStored.class, this::onTableStored)
         .onMessage(PeerRoleChanged.class, this::onPeerRoleChanged)
-        .onMessage(PeerHasFailed.class, failed -> setLeadership(failed.event().group(), false))
+        .onMessage(PeerHasFailed.class, this::onPeerFailed)
         .onMessage(DeletionEnded.class, this::onDeletionEnded)
         .build();
   }
@@ -209,7 +218,12 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
       var dataDir = setup.ownDataDir().orElseThrow();
       dataDir.deleteRemovedPeers(result -> self.tell(new DeletionEnded(result)));
       log.warnIfLasting(Topic.REMOVED_PEERS, dataDir.deletionWarning());
+      view.ownDataDir()
+          .ifPresent(number -> storeReporter.update(table.orElseThrow(), number, nanoTime()));
     }
+    setup
+        .groups()
+        .forgetDeleted(setup.ownDataDir().map(OwnDataDir::runningGroups).orElse(Set.of()));
     return Behaviors.same();
   }
 
@@ -288,7 +302,9 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
                 presentDataDirs,
                 membership,
                 new NodeReport.Label(
-                    settings.nodeName(), Release.VERSION, setup.cluster().appVersion())),
+                    settings.nodeName(), Release.VERSION, setup.cluster().appVersion()),
+                isOpen ? Optional.of(storeReporter.report()) : Optional.empty(),
+                view.runsRaftEntities()),
             gossip.reached(nanoTime()));
     directory.present().forEach((id, report) -> presentDataDirs.put(id, report.address()));
   }
@@ -362,8 +378,10 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
   private void createFirstTable(FirstTable first) {
     if (first.isDue()) {
       var id = setup.ownDataDir().orElseThrow().id() + "-" + Long.toHexString(node.uid());
+      var hasGroupPerNode = setup.groupCountRule().automatic() && directory.hasRaftEntities();
+      var groups = Math.max(setup.groupCount(), hasGroupPerNode ? first.dataDirs().size() : 1);
       adopt(
-          PlacementRules.firstTable(id, first.dataDirs(), setup.groupCount(), setup.replicas())
+          PlacementRules.firstTable(id, first.dataDirs(), groups, setup.replicas())
               .withFormatVersion(first.formatVersion()));
     } else {
       reportWaiting(first.describeWait());
@@ -400,6 +418,7 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
       warnOfOtherReplicas(next);
     }
     table = Optional.of(next);
+    ledGroups.retainAll(next.groups().keySet()); // A leader that is stopped reports no new role.
     return true;
   }
 
@@ -469,8 +488,14 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
     var event = message.event();
     if (event.leader().isPresent()) {
       setup.ownDataDir().ifPresent(own -> own.leaderFound(event.group()));
+      storeReporter.leaderFound(event.group());
     }
     return setLeadership(event.group(), isOpen && event.role() == RaftStatus.Role.LEADER);
+  }
+
+  private Behavior<Message> onPeerFailed(PeerHasFailed failed) {
+    storeReporter.peerFailed(failed.event().group());
+    return setLeadership(failed.event().group(), false);
   }
 
   private Behavior<Message> setLeadership(String group, boolean leads) {
@@ -494,6 +519,7 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
             PlacementDriver.create(
                 new PlacementDriver.Setup(
                     rules,
+                    setup.regrouping(),
                     setup.groups(),
                     table.orElseThrow(),
                     view::observation,

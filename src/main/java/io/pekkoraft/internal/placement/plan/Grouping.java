@@ -98,12 +98,11 @@ public record Grouping(
   // The transitions.
 
   /**
-   * @throws IllegalArgumentException if the number is out of range
-   * @throws IllegalStateException if a regrouping is under way
+   * @throws IllegalArgumentException if the number is out of range, or a regrouping is under way
    */
   public Grouping begun(int groups) {
     if (change.isPresent()) {
-      throw new IllegalStateException(
+      throw new IllegalArgumentException(
           "The store is still changing from "
               + change.get().from.count()
               + " to "
@@ -138,11 +137,11 @@ public record Grouping(
    * Gives the new groups up, and pins the number, so that the regrouping does not begin again by
    * itself. Does nothing without a regrouping.
    *
-   * @throws IllegalStateException if the new groups serve already
+   * @throws IllegalArgumentException if the new groups serve already
    */
   public Grouping cancelled(End why) {
     if (isIn(Phase.SWITCHED)) {
-      throw new IllegalStateException(
+      throw new IllegalArgumentException(
           "The regrouping can no longer be cancelled, because its "
               + layout.count()
               + " new groups serve already. Change the number again when it has ended.");

@@ -51,12 +51,16 @@ public final class LeaderPlanner {
     this.table = table;
     this.readyDataDirs = readyDataDirs;
     this.leaders = new TreeMap<>(leaders);
+    // The reports may be older or newer than the table.
+    this.leaders
+        .keySet()
+        .removeIf(group -> !table.groups().containsKey(group) || table.isBeingReplaced(group));
     this.excludedGroups =
         table.moves().stream().map(Move::group).collect(Collectors.toCollection(HashSet::new));
     table.dataDirs().keySet().stream()
         .filter(this::canLead)
         .forEach(dataDir -> leaderCounts.put(dataDir, 0));
-    leaders
+    this.leaders
         .values()
         .forEach(dataDir -> leaderCounts.computeIfPresent(dataDir, (same, count) -> count + 1));
   }
@@ -84,6 +88,9 @@ public final class LeaderPlanner {
    * @param max the maximum number of transfers, unless the first chain of transfers is longer
    */
   public List<Transfer> next(int max) {
+    if (table.grouping().isIn(Grouping.Phase.SEALING)) {
+      return List.of(); // All requests would wait for the transfer.
+    }
     var transfers = new ArrayList<Transfer>();
     for (var chain = nextChain(); !chain.isEmpty(); chain = nextChain()) {
       if (transfers.size() + chain.size() > max && !transfers.isEmpty()) {

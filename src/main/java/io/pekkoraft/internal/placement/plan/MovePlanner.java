@@ -35,10 +35,13 @@ final class MovePlanner {
   private static final Comparator<DataDirLoad> BY_NUMBER =
       Comparator.comparingInt(dataDir -> dataDir.number);
 
-  private static final String FIRST_GROUP = PlacementTable.EVENT_GROUP_PREFIX + 0;
+  private final PlacementTable table;
+
+  /** The first group that serves, which the placement group follows if there is no other. */
+  private final String firstGroup;
 
   private final boolean hasOneGroup;
-  private final int wantedReplicas;
+
   private final int movesPerNode;
   private final List<Move> movesInProgress;
   private final List<String> groupsToResize;
@@ -70,6 +73,7 @@ final class MovePlanner {
    * @param movesPerNode the maximum number of concurrent moves from or to one directory
    */
   MovePlanner(PlacementTable table, Set<Integer> present, int movesPerNode) {
+    this.table = table;
     table
         .dataDirs()
         .forEach(
@@ -79,8 +83,11 @@ final class MovePlanner {
         .groups()
         .forEach((group, numbers) -> numbers.forEach(number -> add(group, dataDirs.get(number))));
     this.movesPerNode = movesPerNode;
-    hasOneGroup = table.eventGroupCount() == 1 && members.containsKey(FIRST_GROUP);
-    wantedReplicas = table.replicas();
+    firstGroup = PlacementTable.groupName(table.grouping().layout().first());
+    hasOneGroup =
+        table.eventGroupCount() == 1
+            && members.containsKey(firstGroup)
+            && members.containsKey(PlacementTable.GROUP);
     movesInProgress = table.moves();
     movesInProgress.forEach(this::apply);
     groupsToResize = members.keySet().stream().filter(group -> surplus(group) != 0).toList();
@@ -109,6 +116,12 @@ final class MovePlanner {
     return this;
   }
 
+  /** Limits the number of replicas on these data directories. */
+  MovePlanner withRoom(Map<Integer, Integer> maxReplicas) {
+    maxReplicas.forEach((number, max) -> dataDirs.get(number).maxReplicas = max);
+    return this;
+  }
+
   private void add(String group, DataDirLoad dataDir) {
     if (members.computeIfAbsent(group, first -> new TreeSet<>(BY_NUMBER)).add(dataDir)) {
       dataDir.groups.add(group);
@@ -116,8 +129,8 @@ final class MovePlanner {
     }
   }
 
-  private static void countReplica(String group, DataDirLoad dataDir, int change) {
-    if (!group.equals(PlacementTable.GROUP)) {
+  private void countReplica(String group, DataDirLoad dataDir, int change) {
+    if (!group.equals(PlacementTable.GROUP) && !table.isBeingReplaced(group)) {
       dataDir.replicas += change;
     }
   }
@@ -149,17 +162,18 @@ final class MovePlanner {
   }
 
   /**
-   * Chooses the data directories of a new group. At least {@code replicas} directories must be able
-   * to receive replicas.
+   * Chooses the data directories of a new group. Returns fewer than {@code replicas} if no more can
+   * take one.
    */
   SortedSet<Integer> foundersOf(String group, int replicas) {
     var founders = new TreeSet<Integer>();
     while (founders.size() < replicas) {
-      var target =
-          bestTarget(group, members.getOrDefault(group, Collections.emptySortedSet()))
-              .orElseThrow();
-      add(group, target);
-      founders.add(target.number);
+      var target = bestTarget(group, members.getOrDefault(group, Collections.emptySortedSet()));
+      if (target.isEmpty()) {
+        break;
+      }
+      add(group, target.get());
+      founders.add(target.get().number);
     }
     return founders;
   }
@@ -179,9 +193,15 @@ final class MovePlanner {
         .or(() -> moveOffDataDirs(DataDirState::isLost))
         .or(() -> moveOffDataDirs(DataDirState.DRAINING::equals))
         .or(() -> resize(this::grow))
-        .or(this::spreadOverZones)
-        .or(this::balance)
+        .or(this::improve)
         .or(this::follow);
+  }
+
+  /** Not during a regrouping, which needs the disks, and places its new groups evenly. */
+  private Optional<Move> improve() {
+    return table.grouping().change().isPresent()
+        ? Optional.empty()
+        : spreadOverZones().or(this::balance);
   }
 
   private boolean follows(String group) {
@@ -191,7 +211,7 @@ final class MovePlanner {
   /** Whether a replica of the group on this directory would be apart from the only other group. */
   private boolean isApart(String group, DataDirLoad dataDir) {
     return hasOneGroup
-        && !dataDir.groups.contains(follows(group) ? FIRST_GROUP : PlacementTable.GROUP);
+        && !dataDir.groups.contains(follows(group) ? firstGroup : PlacementTable.GROUP);
   }
 
   /** Moves a replica of the placement group to a directory of the only other group. */
@@ -204,7 +224,7 @@ final class MovePlanner {
         .filter(from -> isApart(group, from) && !isBusy(from) && canMove(group, from))
         .flatMap(
             from ->
-                members.get(FIRST_GROUP).stream()
+                members.get(firstGroup).stream()
                     .filter(to -> canTake(group, to) && !isBusy(to))
                     .map(to -> move(group, from, to)))
         .findFirst();
@@ -216,7 +236,7 @@ final class MovePlanner {
 
   /** How many replicas a group has too many; negative if it has too few. */
   private int surplus(String group) {
-    return wantedReplicas == 0 ? 0 : members.get(group).size() - wantedReplicas;
+    return table.replicas() == 0 ? 0 : members.get(group).size() - table.replicasOf(group);
   }
 
   private Optional<Move> grow(String group) {
@@ -267,7 +287,7 @@ final class MovePlanner {
   private boolean isIdle(String group) {
     return !leaderless.contains(group)
         && !hasMove(group)
-        && !(follows(group) && hasMove(FIRST_GROUP));
+        && !(follows(group) && hasMove(firstGroup));
   }
 
   private boolean hasMove(String group) {
@@ -352,7 +372,7 @@ final class MovePlanner {
       for (var to : byLoad) {
         // Try all targets: one more replica may overfill a small data directory, while a larger
         // one later in the order still has capacity.
-        if (from.exceedsLoadAfterAdding(to) && !isBusy(from) && !isBusy(to)) {
+        if (from.exceedsLoadAfterAdding(to) && to.hasRoom() && !isBusy(from) && !isBusy(to)) {
           var group = groupToMove(from, to);
           if (group.isPresent()) {
             return Optional.of(move(group.get(), from, to));
@@ -394,6 +414,7 @@ final class MovePlanner {
 
   private boolean canTake(String group, DataDirLoad dataDir) {
     return dataDir.canReceive()
+        && dataDir.hasRoom()
         && !dataDir.groups.contains(group)
         && !removals.contains(Move.removing(group, dataDir.number));
   }

@@ -35,12 +35,29 @@ public record PlacementRules(Duration lostAfter, int movesPerNode) {
    * @param departed the directories that are lost or whose nodes have left the cluster, and the
    *     drained directories whose nodes have restarted
    * @param leaders the number of the directory that leads each group, if the group has a leader
+   * @param reports of the present directories, by their ids
+   * @param hasRaftEntities whether any node runs {@code RaftEntity}
+   * @param stableFor for how long that has not changed, nor the set of the present directories that
+   *     may have replicas
    */
   public record Observation(
       Collection<DataDir> dataDirs,
       Map<Integer, Duration> away,
       Set<Integer> departed,
-      Map<String, Integer> leaders) {}
+      Map<String, Integer> leaders,
+      Map<String, StoreReport> reports,
+      boolean hasRaftEntities,
+      Duration stableFor) {
+
+    /** Without the facts that only a {@link RegroupingPlanner} needs. */
+    public Observation(
+        Collection<DataDir> dataDirs,
+        Map<Integer, Duration> away,
+        Set<Integer> departed,
+        Map<String, Integer> leaders) {
+      this(dataDirs, away, departed, leaders, Map.of(), false, Duration.ZERO);
+    }
+  }
 
   /**
    * The first table, for the first data directories of a cluster.
@@ -57,7 +74,7 @@ public record PlacementRules(Duration lostAfter, int movesPerNode) {
       table = table.withNewDataDir(dataDir);
     }
     var planner = new MovePlanner(table, table.dataDirs().keySet(), 1);
-    var voters = planner.foundersOf(PlacementTable.GROUP, replicas);
+    var voters = planner.foundersOf(PlacementTable.GROUP, table.replicasOf(PlacementTable.GROUP));
     table = table.withGroup(PlacementTable.GROUP, voters);
     for (var number = 0; number < groups; number++) {
       var group = PlacementTable.EVENT_GROUP_PREFIX + number;
@@ -128,25 +145,11 @@ public record PlacementRules(Duration lostAfter, int movesPerNode) {
     next = withLostDataDirs(next, observation.away());
     next = withoutDeparted(next, observation.departed());
     var present = dataDirNumbers(next, usable);
-    next = withNewGroups(next, present);
+
     return next.paused()
         ? next
         : next.withMoves(
             new MovePlanner(next, present, movesPerNode).withLeaders(observation.leaders()).next());
-  }
-
-  /** Places the groups of a regrouping that has begun. */
-  private static PlacementTable withNewGroups(PlacementTable table, Set<Integer> present) {
-    var next = table;
-    for (var number : table.grouping().change().map(it -> it.to().numbers()).orElse(List.of())) {
-      var group = PlacementTable.groupName(number);
-      if (!next.groups().containsKey(group) && present.size() >= table.replicas()) {
-        next =
-            next.withGroup(
-                group, new MovePlanner(next, present, 1).foundersOf(group, table.replicas()));
-      }
-    }
-    return next;
   }
 
   /**
@@ -173,6 +176,7 @@ public record PlacementRules(Duration lostAfter, int movesPerNode) {
             .flatMap(dataDir -> table.dataDirNumberOf(dataDir).stream())
             .collect(Collectors.toSet());
     return table.moves().isEmpty()
+        && table.grouping().change().isEmpty()
         && table.replicasToChange() == 0
         && presentNumbers.size() == presentIds.size()
         && table.dataDirs().entrySet().stream()
@@ -193,9 +197,7 @@ public record PlacementRules(Duration lostAfter, int movesPerNode) {
   public static boolean areLeadersBalanced(PlacementTable table, Map<String, Integer> leaders) {
     var eventGroupLeaders = new HashMap<>(leaders);
     eventGroupLeaders.remove(PlacementTable.GROUP);
-    eventGroupLeaders
-        .keySet()
-        .retainAll(table.groups().keySet()); // A report may be newer than the table.
+
     return new LeaderPlanner(table, table.dataDirs().keySet(), eventGroupLeaders).next(1).isEmpty();
   }
 

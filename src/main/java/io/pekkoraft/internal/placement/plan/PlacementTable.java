@@ -68,6 +68,7 @@ public record PlacementTable(
   public static final String EVENT_GROUP_PREFIX = "events-";
 
   private static final String PEER_PREFIX = "s";
+  private static final int LARGE_CLUSTER_VOTERS = 5;
 
   public PlacementTable {
     dataDirs = Collections.unmodifiableSortedMap(new TreeMap<>(dataDirs));
@@ -217,6 +218,11 @@ public record PlacementTable(
     return numberOf(group).filter(number -> !grouping.layout().contains(number)).isPresent();
   }
 
+  /** Whether this is an old group of a regrouping. */
+  boolean isBeingReplaced(String group) {
+    return grouping.change().flatMap(it -> numberOf(group).filter(it.from()::contains)).isPresent();
+  }
+
   /** The number of the data directory with this id. */
   public Optional<Integer> dataDirNumberOf(String id) {
     return dataDirs.entrySet().stream()
@@ -265,11 +271,28 @@ public record PlacementTable(
     return groupNames;
   }
 
-  /** How many replicas have yet to be added or removed until each group has {@link #replicas}. */
+  /**
+   * The number of replicas that a group should have. With several event groups on five nodes or
+   * more, two failures leave some of them a quorum. The placement group then needs one too, because
+   * the leases of all nodes depend on it.
+   */
+  public int replicasOf(String group) {
+    var needsMore =
+        group.equals(GROUP)
+            && replicas > 0
+            && eventGroupCount() > 1
+            && dataDirs.values().stream().filter(it -> it.state() == DataDirState.UP).count()
+                >= LARGE_CLUSTER_VOTERS;
+    return needsMore ? Math.max(replicas, LARGE_CLUSTER_VOTERS) : replicas;
+  }
+
+  /** How many replicas have yet to be added or removed until each group has {@link #replicasOf}. */
   public int replicasToChange() {
     return replicas == 0
         ? 0
-        : groups.values().stream().mapToInt(group -> Math.abs(group.size() - replicas)).sum();
+        : groups.keySet().stream()
+            .mapToInt(group -> Math.abs(groups.get(group).size() - replicasOf(group)))
+            .sum();
   }
 
   /** Whether a majority of a group's replicas is on the given data directories. */
@@ -463,7 +486,7 @@ public record PlacementTable(
     return with(dataDirs, groups, remaining);
   }
 
-  /** Also removes the groups that it no longer has. {@link PlacementRules} places its new ones. */
+  /** Also removes the groups that it no longer has. {@link NewGroups} places its new ones. */
   public PlacementTable withGrouping(Grouping next) {
     var kept = new TreeMap<>(groups);
     grouping.numbers().stream()
@@ -479,7 +502,7 @@ public record PlacementTable(
         dataDirs,
         kept,
         moves.stream().filter(move -> kept.containsKey(move.group())).toList(),
-        recoveries,
+        recoveries.of(kept.keySet()),
         next,
         evictions,
         members);

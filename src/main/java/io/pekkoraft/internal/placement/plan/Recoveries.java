@@ -1,6 +1,7 @@
 package io.pekkoraft.internal.placement.plan;
 
 import java.util.Collections;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
@@ -28,6 +29,13 @@ public record Recoveries(SortedMap<String, Generation> generations, SortedSet<St
   Recoveries with(String group, Generation generation) {
     var next = new TreeMap<>(generations);
     next.put(group, generation);
+    return new Recoveries(next, abandoned);
+  }
+
+  /** Without the generations of other groups. */
+  Recoveries of(Set<String> groups) {
+    var next = new TreeMap<>(generations);
+    next.keySet().retainAll(groups);
     return new Recoveries(next, abandoned);
   }
 

@@ -11,7 +11,6 @@ import io.pekkoraft.Notebook;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.PersistenceSystems;
 import io.pekkoraft.SumMachine;
-import io.pekkoraft.admin.GroupCountMismatchException;
 import io.pekkoraft.admin.backup.BackupException;
 import io.pekkoraft.admin.backup.BackupInfo;
 import io.pekkoraft.admin.backup.BackupProgress;
@@ -182,11 +181,6 @@ class BackupAndRestoreTest {
     var outcome =
         restore(backup, shared.resolve("five"), "--groups", 5, "--replicas", 1, "--peers", "x");
     assertThat(outcome.exits(0).out()).contains("groups = 5, replicas = 1", "Projections continue");
-
-    var unaware = systems.start("five", SETTINGS + "pekko-raft.event-store.replicas = 1");
-    assertThatThrownBy(() -> await(Node.get(unaware).ready()))
-        .hasCauseInstanceOf(GroupCountMismatchException.class);
-    PersistenceSystems.stop(unaware);
 
     var system =
         systems.start("five", SETTINGS + "pekko-raft.event-store { min-groups = 5, replicas = 1 }");

@@ -7,7 +7,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.typesafe.config.ConfigFactory;
-import io.pekkoraft.admin.GroupCountMismatchException;
 import io.pekkoraft.admin.RaftStatus;
 import io.pekkoraft.admin.health.Health;
 import io.pekkoraft.internal.common.util.Slices;
@@ -56,7 +55,7 @@ class EntityRuntimeTest {
   void typesShareQuiescentGroups() throws Exception {
     var sharding =
         start(
-            "pekko-raft { event-store.min-groups = auto, election-timeout { min = 1s, max = 2s }"
+            "pekko-raft { event-store.min-groups = 1, election-timeout { min = 1s, max = 2s }"
                 + " }");
     await(Node.get(kit.system()).ready()); // The groups start without any type.
 
@@ -115,30 +114,15 @@ class EntityRuntimeTest {
   }
 
   @Test
-  @DisplayName("a store of 16 groups keeps them if the settings name no number")
+  @DisplayName("a store of 16 groups keeps them if the minimum is lowered")
   void keepsGroupsByDefault() throws Exception {
     await(start("pekko-raft.event-store.min-groups = 16").init(accounts("Account")));
     kit.shutdownTestKit();
 
-    var sharding = start("pekko-raft.event-store.min-groups = auto");
+    var sharding = start("pekko-raft.event-store.min-groups = 1");
 
     await(sharding.init(accounts("Account")));
     assertThat(RaftStore.get(kit.system()).groups()).hasSize(16);
-  }
-
-  @Test
-  @DisplayName("a restart with another number of groups is refused, and names the stored number")
-  void keepsNumberOfGroups() throws Exception {
-    await(
-        start("pekko-raft.event-store { min-groups = 2, replicas = 1 }").init(accounts("Account")));
-    kit.shutdownTestKit();
-
-    var started =
-        start("pekko-raft.event-store { min-groups = 1, replicas = 1 }").init(accounts("Account"));
-
-    assertThatThrownBy(() -> await(started))
-        .hasCauseInstanceOf(GroupCountMismatchException.class)
-        .hasMessageContaining("pekko-raft.event-store.min-groups = 2");
   }
 
   @Test

@@ -22,7 +22,11 @@ class GroupClientsTest {
   void placementGroupStaysAwake() {
     var system = kit.system();
     var groups =
-        new GroupClients(system, new PlacementView(Grouping.first(1)), PeerSettings.create(system));
+        new GroupClients(
+            system,
+            new PlacementView(Grouping.first(1)),
+            () -> Grouping.first(1),
+            PeerSettings.create(system));
 
     assertThat(groups.settingsOf("events-0").quiescence().isOn()).isTrue();
     assertThat(groups.settingsOf(PlacementTable.GROUP).quiescence().isOn()).isFalse();

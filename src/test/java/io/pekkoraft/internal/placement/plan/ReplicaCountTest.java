@@ -8,6 +8,7 @@ import io.pekkoraft.internal.placement.plan.PlacementTable.DataDirState;
 import io.pekkoraft.internal.placement.plan.PlacementTable.Move;
 import java.util.List;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
@@ -45,7 +46,9 @@ class ReplicaCountTest {
   void upAndDown() {
     var five = resized(table(3), 5, ALL);
     assertThat(five.groups().values()).hasSize(17).containsOnly(new TreeSet<>(ALL));
-    assertThat(resized(five, 3, ALL).groups().values())
+    var three = new TreeMap<>(resized(five, 3, ALL).groups());
+    assertThat(three.remove(PlacementTable.GROUP)).as("on five nodes").hasSize(5);
+    assertThat(three.values())
         .allSatisfy(group -> assertThat(group).map(n -> n % 3).containsExactlyInAnyOrder(0, 1, 2));
   }
 
@@ -53,7 +56,9 @@ class ReplicaCountTest {
   @DisplayName("a group gives up its absent replicas first")
   void absentFirst() {
     var present = Set.of(1, 2, 4);
-    assertThat(resized(table(5), 3, present).groups().values()).allMatch(present::equals);
+    var groups = new TreeMap<>(resized(table(5), 3, present).groups());
+    groups.remove(PlacementTable.GROUP);
+    assertThat(groups.values()).allMatch(present::equals);
   }
 
   @Test

@@ -1,0 +1,486 @@
+package io.pekkoraft.internal.placement.plan;
+
+import io.pekkoraft.internal.common.util.GroupLayout;
+import io.pekkoraft.internal.common.util.SettingsReader;
+import io.pekkoraft.internal.placement.plan.Grouping.Change;
+import io.pekkoraft.internal.placement.plan.Grouping.End;
+import io.pekkoraft.internal.placement.plan.Grouping.Phase;
+import io.pekkoraft.internal.placement.plan.PlacementRules.Observation;
+import io.pekkoraft.internal.placement.plan.PlacementTable.DataDirState;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * Decides when a regrouping begins, is refused or gives up, and where its groups are founded. It
+ * also explains these decisions, in sentences for an operator.
+ */
+public final class RegroupingPlanner {
+  private static final String SETTINGS = "pekko-raft.event-store.regrouping.";
+  private static final String UNPIN = "`pekko-raft ctl groups auto` lets it change by itself.";
+  private static final long MIB = 1 << 20;
+
+  /** A copy takes more room than its data at first, for its log and until it is compacted. */
+  private static final double COPY_OVERHEAD = 1.5;
+
+  /** More than the time from a measurement of a disk until a cancelled copy has stopped. */
+  private static final int REACTION_SECONDS = 10;
+
+  /** A store of this size is copied in seconds. */
+  private static final long NEW_STORE_BYTES = 16 * MIB;
+
+  private static final Duration NEW_STORE_STABLE_AFTER = Duration.ofSeconds(5);
+
+  private final Settings settings;
+  private final PlacementTable table;
+  private final Observation observation;
+  private final Grouping grouping;
+  private final Set<Integer> present;
+
+  /** The reports of the present data directories, by their numbers. */
+  private final SortedMap<Integer, StoreReport> reports = new TreeMap<>();
+
+  /** Of one copy of all data; empty while no node has measured it. */
+  private final Optional<Long> storeBytes;
+
+  /**
+   * @param stableAfter for how long the storing nodes must have been the same before a regrouping
+   *     begins by itself
+   * @param rate of the copy, in bytes per second
+   */
+  public record Settings(Duration stableAfter, long rate) {}
+
+  public RegroupingPlanner(Settings settings, PlacementTable table, Observation observation) {
+    this.settings = settings;
+    this.table = table;
+    this.observation = observation;
+    this.grouping = table.grouping();
+    this.present = PlacementRules.dataDirNumbers(table, observation.dataDirs());
+    observation
+        .reports()
+        .forEach(
+            (id, report) -> table.dataDirNumberOf(id).ifPresent(it -> reports.put(it, report)));
+    var mean =
+        reports.values().stream()
+            .flatMap(report -> report.storeBytes().stream())
+            .mapToLong(Long::longValue)
+            .average();
+    this.storeBytes = mean.stream().mapToObj(Math::round).findAny();
+  }
+
+  /** The next table; equal to the present one if nothing has to change. */
+  public PlacementTable next() {
+    if (grouping.change().isEmpty()) {
+      if (grouping.pinned() || !isStable()) {
+        return table;
+      }
+      return wanted()
+          .filter(groups -> whyRefused(groups).isEmpty())
+          .flatMap(this::begun)
+          .orElse(table);
+    } else if (grouping.isIn(Phase.SWITCHED)) {
+      return table;
+    } else if (!isPlaced()) {
+      return placed(table).orElse(table);
+    } else if (!dataDirsOf(change().to(), this::isNearlyFull).isEmpty()) {
+      return table.withGrouping(grouping.cancelled(End.OUT_OF_SPACE));
+    }
+    // No move can replace a majority, and nothing is lost with a group that has never served.
+    var notLost = dataDirsOf(change().to(), dataDir -> !stateOf(dataDir).isLost());
+    return namesOf(change().to()).allMatch(group -> table.hasQuorumOn(group, notLost))
+        ? table
+        : table.withGrouping(grouping.restarted());
+  }
+
+  /**
+   * The table after an operator has chosen a number of groups, which is then pinned.
+   *
+   * @throws IllegalArgumentException with the reason, if the regrouping is refused
+   */
+  public PlacementTable chosen(int groups) {
+    var next = table;
+    if (groups != grouping.targetCount()) {
+      grouping.begun(groups); // Refuses a second regrouping.
+      whyRefused(groups)
+          .ifPresent(
+              reason -> {
+                throw new IllegalArgumentException("Nothing was changed. " + reason);
+              });
+      next = begun(groups).orElseThrow();
+    }
+    return next.withGrouping(next.grouping().withPinned(true));
+  }
+
+  private Optional<PlacementTable> begun(int groups) {
+    return placed(table.withGrouping(grouping.begun(groups)));
+  }
+
+  // The automatic rule.
+
+  private List<GroupCountRule> rules() {
+    return reports.entrySet().stream()
+        .filter(report -> isUp(report.getKey()))
+        .map(report -> report.getValue().rule())
+        .distinct()
+        .toList();
+  }
+
+  private GroupCountRule.Store store() {
+    return new GroupCountRule.Store(
+        table.eventGroupCount(),
+        table.replicas(),
+        upDataDirs().map(dataDir -> table.dataDirs().get(dataDir).capacity()).toList(),
+        storeBytes.orElse(0L),
+        observation.hasRaftEntities());
+  }
+
+  /** The numbers that the settings of the nodes lead to. They may differ during a rollout. */
+  private List<Integer> proposals() {
+    return storeBytes.isEmpty()
+        ? List.of()
+        : rules().stream().map(rule -> rule.groupsFor(store())).distinct().sorted().toList();
+  }
+
+  /** Another number of groups on which all nodes agree. */
+  private Optional<Integer> wanted() {
+    var proposals = proposals();
+    return proposals.stream()
+        .filter(groups -> proposals.size() == 1 && groups != table.eventGroupCount())
+        .findAny();
+  }
+
+  /** A new cluster that has learned of its entities too late needs more groups with any nodes. */
+  private Duration stableAfter() {
+    var isNew =
+        observation.hasRaftEntities()
+            && table.eventGroupCount() < table.replicas()
+            && storeBytes.filter(bytes -> bytes < NEW_STORE_BYTES).isPresent();
+    return isNew && NEW_STORE_STABLE_AFTER.compareTo(settings.stableAfter()) < 0
+        ? NEW_STORE_STABLE_AFTER
+        : settings.stableAfter();
+  }
+
+  private boolean isStable() {
+    return observation.stableFor().compareTo(stableAfter()) >= 0;
+  }
+
+  // Refusals.
+
+  private Optional<String> whyRefused(int groups) {
+    return whyDegraded().or(() -> whyNotPlaced(table.withGrouping(grouping.begun(groups))));
+  }
+
+  private Optional<String> whyDegraded() {
+    var layout = grouping.layout();
+    var withoutQuorum =
+        namesOf(layout).filter(group -> !table.hasQuorumOn(group, present)).toList();
+    if (!withoutQuorum.isEmpty()) {
+      return Optional.of(
+          "The groups "
+              + withoutQuorum
+              + " have no reachable quorum. Start the nodes that are down, or see `pekko-raft"
+              + " recover`.");
+    }
+    return about(
+            layout,
+            dataDir -> !present.contains(dataDir),
+            "The nodes %s have replicas, but do not answer. Start them, or replace them.")
+        .or(
+            () ->
+                about(
+                    layout,
+                    reporting(it -> it.spareBytes() < 0),
+                    "The disks of the nodes %s are full. Enlarge them."))
+        .or(
+            () ->
+                about(
+                    layout,
+                    reporting(StoreReport::hasFailedReplica),
+                    "Replicas have failed on the nodes %s. See `pekko-raft ctl explain`."))
+        .or(this::whyUnsettled);
+  }
+
+  private Optional<String> whyUnsettled() {
+    if (table.paused()) {
+      return Optional.of("The placement is paused. Run `pekko-raft ctl placement resume`.");
+    } else if (table.moves().stream()
+        .anyMatch(move -> !move.group().equals(PlacementTable.GROUP))) {
+      return Optional.of(
+          "Replicas are being moved. `pekko-raft ctl placement` shows the progress.");
+    }
+    return namesOf(grouping.layout())
+        .filter(group -> table.groups().get(group).size() < table.replicas())
+        .findFirst()
+        .map(
+            group ->
+                "Group "
+                    + group
+                    + " has fewer than "
+                    + table.replicas()
+                    + " replicas. Start more storing nodes.");
+  }
+
+  // Room.
+
+  private Optional<PlacementTable> placed(PlacementTable begun) {
+    var groups = begun.grouping().targetCount();
+    var room = new TreeMap<Integer, Integer>();
+    receivers()
+        .forEach(
+            dataDir -> {
+              var usable = reports.get(dataDir).spareBytes() - marginBytes();
+              room.put(
+                  dataDir, usable < 0 ? 0 : (int) Math.min(groups, usable / replicaBytes(groups)));
+            });
+    return new NewGroups(begun, room).placed();
+  }
+
+  private List<Integer> receivers() {
+    return upDataDirs().filter(reports::containsKey).toList();
+  }
+
+  private long replicaBytes(int groups) {
+    return 1 + (long) (COPY_OVERHEAD * storeBytes.orElse(0L) / groups);
+  }
+
+  /** What the copy may still write until it has stopped. */
+  private long marginBytes() {
+    return Math.min(storeBytes.orElse(0L) / REACTION_SECONDS, settings.rate()) * REACTION_SECONDS;
+  }
+
+  private boolean isNearlyFull(int dataDir) {
+    return reporting(it -> it.spareBytes() < marginBytes()).test(dataDir);
+  }
+
+  private Optional<String> whyNotPlaced(PlacementTable begun) {
+    if (receivers().size() < table.replicas()) {
+      return Optional.of(
+          "New groups need "
+              + table.replicas()
+              + " storing nodes that are up and not draining, but there are only "
+              + nodesOf(receivers())
+              + ". Start more nodes.");
+    } else if (placed(begun).isPresent()) {
+      return Optional.empty();
+    }
+    var groups = begun.grouping().targetCount();
+    var spare =
+        receivers().stream()
+            .map(
+                dataDir ->
+                    table.dataDirs().get(dataDir).node()
+                        + " "
+                        + text(reports.get(dataDir).spareBytes()))
+            .collect(Collectors.joining(", "));
+    return Optional.of(
+        "The disks lack the room for a second copy of the data. Each of the "
+            + groups * table.replicas()
+            + " new replicas needs "
+            + text(replicaBytes(groups))
+            + ", and each disk a margin of "
+            + text(marginBytes())
+            + ". Free beyond min-free-space: "
+            + spare
+            + ". Enlarge the disks, or add storing nodes.");
+  }
+
+  // Explanations.
+
+  /** Why the regrouping under way makes no progress, or one that would help does not begin. */
+  public Optional<String> whyWaiting() {
+    if (grouping.change().isEmpty()) {
+      return whyNotBegun();
+    } else if (!isPlaced()) {
+      return whyNotPlaced(table);
+    } else if (grouping.isIn(Phase.SWITCHED)) {
+      return whyNotFinished();
+    }
+    return table.groups().keySet().stream()
+        .filter(
+            group ->
+                !group.equals(PlacementTable.GROUP) && !observation.leaders().containsKey(group))
+        .filter(group -> !present.containsAll(table.groups().get(group)))
+        .findFirst()
+        .map(
+            group ->
+                "Group "
+                    + group
+                    + " has no leader, and the nodes "
+                    + nodesOf(
+                        table.groups().get(group).stream()
+                            .filter(it -> !present.contains(it))
+                            .toList())
+                    + " do not answer. Start them, replace them, or cancel the regrouping.");
+  }
+
+  private Optional<String> whyNotBegun() {
+    var proposals = proposals();
+    if (grouping.pinned()) {
+      // An operator's own number needs no explanation, but one that has pinned itself does.
+      return grouping
+          .lastEnd()
+          .filter(end -> end == End.OUT_OF_SPACE || end == End.QUORUM_LOST)
+          .flatMap(end -> wanted())
+          .map(
+              groups ->
+                  shouldHave(groups)
+                      + "The last regrouping has given up, and pinned the number. "
+                      + UNPIN);
+    } else if (proposals.size() > 1) {
+      return Optional.of(
+          "The storing nodes want different numbers of groups, "
+              + proposals
+              + ". Give all the same values of min-groups and regrouping in"
+              + " pekko-raft.event-store.");
+    }
+    return wanted()
+        .flatMap(
+            groups -> whyRefused(groups).or(this::whyUnstable).map(shouldHave(groups)::concat));
+  }
+
+  private static String shouldHave(int groups) {
+    return "The store should have " + groups + (groups == 1 ? " group. " : " groups. ");
+  }
+
+  private Optional<String> whyUnstable() {
+    return isStable()
+        ? Optional.empty()
+        : Optional.of(
+            "It changes when the storing nodes have been the same for "
+                + SettingsReader.text(stableAfter())
+                + " ("
+                + SETTINGS
+                + "stable-after).");
+  }
+
+  /** A recovery before the switch cancels the regrouping, so any recovered new group is later. */
+  private Optional<String> whyNotFinished() {
+    return namesOf(change().to())
+        .filter(table.recoveries().generations()::containsKey)
+        .findFirst()
+        .map(
+            group ->
+                "Group "
+                    + group
+                    + " was recovered just after it had taken over. If it does not serve, its"
+                    + " remaining replica lacks the end of the copy, and it never will: restore a"
+                    + " backup. The old groups are kept meanwhile.")
+        .or(
+            () ->
+                about(
+                    change().to(),
+                    dataDir -> !present.contains(dataDir) && !stateOf(dataDir).isLost(),
+                    "The old groups are kept until the nodes %s have returned, or are lost."));
+  }
+
+  /** Why a data directory that may have replicas of event groups has none. */
+  public Optional<String> whyNoReplica(int dataDir) {
+    if (!isUp(dataDir)
+        || !present.contains(dataDir)
+        || table.groupsOn(dataDir).stream()
+            .anyMatch(group -> !group.equals(PlacementTable.GROUP))) {
+      return Optional.empty();
+    } else if (grouping.change().isPresent()) {
+      return Optional.of("No replica moves to it until the regrouping has ended.");
+    }
+    var replicas = table.eventGroupCount() * table.replicas();
+    if (replicas < upDataDirs().count()) {
+      return Optional.of(
+          "The store has only "
+              + replicas
+              + " replicas, which other nodes hold. "
+              + whyNoMoreGroups());
+    }
+    return whyDegraded()
+        .or(
+            () ->
+                Optional.of(
+                    "By the zones and capacities of the nodes, no replica has had to move to it."));
+  }
+
+  private String whyNoMoreGroups() {
+    if (grouping.pinned()) {
+      return "The number of groups is pinned. " + UNPIN;
+    } else if (rules().stream().anyMatch(rule -> !rule.automatic())) {
+      return SETTINGS
+          + "automatic is off, so only `pekko-raft ctl groups` changes the number of groups.";
+    } else if (wanted().isPresent() || proposals().size() > 1) {
+      return whyNotBegun().orElse("A regrouping is about to begin.");
+    }
+    return rules().stream()
+        .filter(rule -> !observation.hasRaftEntities() && rule.isSmall(store()))
+        .findFirst()
+        .map(
+            rule ->
+                "It gets more groups when it has grown from about "
+                    + text(storeBytes.orElse(0L))
+                    + " to "
+                    + text(rule.splitBytes())
+                    + " ("
+                    + SETTINGS
+                    + "split-size).")
+        .orElse(
+            "More groups would relieve the other nodes too little to be worth a copy of all data.");
+  }
+
+  // The table.
+
+  private Change change() {
+    return grouping.change().orElseThrow();
+  }
+
+  private boolean isPlaced() {
+    return namesOf(change().to()).allMatch(table.groups()::containsKey);
+  }
+
+  private static Stream<String> namesOf(GroupLayout layout) {
+    return layout.numbers().stream().map(PlacementTable::groupName);
+  }
+
+  private DataDirState stateOf(int dataDir) {
+    return table.dataDirs().get(dataDir).state();
+  }
+
+  private boolean isUp(int dataDir) {
+    return stateOf(dataDir) == DataDirState.UP;
+  }
+
+  private Stream<Integer> upDataDirs() {
+    return table.dataDirs().keySet().stream().filter(this::isUp);
+  }
+
+  private Predicate<Integer> reporting(Predicate<StoreReport> condition) {
+    return dataDir -> reports.containsKey(dataDir) && condition.test(reports.get(dataDir));
+  }
+
+  private SortedSet<Integer> dataDirsOf(GroupLayout layout, Predicate<Integer> condition) {
+    return namesOf(layout)
+        .flatMap(group -> table.dataDirsOf(group).stream())
+        .filter(condition)
+        .collect(Collectors.toCollection(TreeSet::new));
+  }
+
+  /** A text about the nodes with replicas of a layout that meet a condition, if there are any. */
+  private Optional<String> about(GroupLayout layout, Predicate<Integer> condition, String format) {
+    return Optional.of(dataDirsOf(layout, condition))
+        .filter(dataDirs -> !dataDirs.isEmpty())
+        .map(dataDirs -> format.formatted(nodesOf(dataDirs)));
+  }
+
+  private List<String> nodesOf(Collection<Integer> dataDirs) {
+    return dataDirs.stream().map(dataDir -> table.dataDirs().get(dataDir).node()).toList();
+  }
+
+  private static String text(long bytes) {
+    return (long) Math.ceil((double) Math.max(0, bytes) / MIB) + " MiB";
+  }
+}
