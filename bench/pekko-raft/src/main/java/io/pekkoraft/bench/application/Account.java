@@ -2,7 +2,10 @@ package io.pekkoraft.bench.application;
 
 import io.pekkoraft.CborSerializable;
 import io.pekkoraft.sharding.RaftEntity;
+import java.util.Base64;
 import java.util.Set;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.stream.Stream;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.persistence.typed.PersistenceId;
 import org.apache.pekko.persistence.typed.javadsl.CommandHandlerWithReply;
@@ -15,10 +18,20 @@ public final class Account {
 
   private Account() {}
 
+  /** Has 100 characters. */
+  static String randomMemo() {
+    var bytes = new byte[75];
+    ThreadLocalRandom.current().nextBytes(bytes);
+    return Base64.getEncoder().encodeToString(bytes);
+  }
+
   public sealed interface Command extends CborSerializable {}
 
   public record Deposit(long cents, String memo, boolean tagged, ActorRef<Balance> replyTo)
       implements Command {}
+
+  /** One write of many tagged deposits of a cent, which fills a store quickly. */
+  public record Fill(int deposits, ActorRef<Balance> replyTo) implements Command {}
 
   public record Get(ActorRef<Balance> replyTo) implements Command {}
 
@@ -90,6 +103,15 @@ public final class Account {
                   Effect()
                       .persist(new Deposited(deposit.cents(), deposit.memo(), deposit.tagged()))
                       .thenReply(deposit.replyTo(), after -> after))
+          .onCommand(
+              Fill.class,
+              (balance, fill) ->
+                  Effect()
+                      .persist(
+                          Stream.generate(() -> new Deposited(1, randomMemo(), true))
+                              .limit(fill.deposits())
+                              .toList())
+                      .thenReply(fill.replyTo(), after -> after))
           .onCommand(Get.class, (balance, get) -> Effect().reply(get.replyTo(), balance))
           .build();
     }

@@ -25,6 +25,10 @@ import picocli.CommandLine.Option;
     description =
         "Measures entities on three nodes as an application runs them, beside PostgreSQL.")
 public final class ApplicationBenchmark implements Callable<Integer> {
+  /** Without the second tier, the code cache would shrink to 48 MiB. */
+  static final List<String> FIRST_TIER =
+      List.of("-XX:TieredStopAtLevel=1", "-XX:ReservedCodeCacheSize=240m");
+
   private static final int WARM_UP_SECONDS = 250;
   private static final int FIRST_TIER_WARM_UP_SECONDS = 40;
 
@@ -157,17 +161,17 @@ public final class ApplicationBenchmark implements Callable<Integer> {
     return CommandLine.ExitCode.USAGE;
   }
 
-  private static String now() {
+  static String now() {
     return Instant.now().truncatedTo(ChronoUnit.SECONDS).toString().replace(":", "");
   }
 
   private void runStart(Report report) throws Exception {
     var name = now();
-    noteEnvironment(name, report);
+    noteEnvironment(name, setups, jvmOptions, data, report);
     var trials = new ArrayList<Trial>();
     try {
       for (var setup : setups) {
-        trials.add(new Trial(setup, trials.size(), data, output.resolve("logs").resolve(name)));
+        trials.add(new Trial(setup, 3, trials.size(), data, output.resolve("logs").resolve(name)));
       }
       var sorted = cases.stream().distinct().sorted().toList();
       run(new Start(name, trials, sorted, windows, seconds * 1000, rebuildEvents, report));
@@ -179,7 +183,9 @@ public final class ApplicationBenchmark implements Callable<Integer> {
     }
   }
 
-  private void noteEnvironment(String start, Report report) throws IOException {
+  static void noteEnvironment(
+      String start, List<Setup> setups, List<String> jvmOptions, Path data, Report report)
+      throws IOException {
     var netty = Version.identify();
     report.note(
         "**%s**: %d processors, Java %s%s, Netty %s with %s. A synced write takes %.2f ms",
@@ -201,8 +207,8 @@ public final class ApplicationBenchmark implements Callable<Integer> {
 
   private void run(Start start) throws Exception {
     var options = new ArrayList<String>();
-    if (isFirstTier) { // Without the second tier, the code cache would shrink to 48 MiB.
-      options.addAll(List.of("-XX:TieredStopAtLevel=1", "-XX:ReservedCodeCacheSize=240m"));
+    if (isFirstTier) {
+      options.addAll(FIRST_TIER);
     }
     options.addAll(jvmOptions);
     start.launch(options);

@@ -1,7 +1,7 @@
 package io.pekkoraft.bench.application;
 
 /**
- * The commands that all three nodes send together.
+ * The commands that all nodes send together.
  *
  * @param inFlight the constant number of unanswered commands, unless there is a rate
  * @param perSecond the mean rate of random arrivals, or 0
@@ -11,7 +11,18 @@ record Load(Kind kind, Accounts accounts, int inFlight, int perSecond, int milli
   enum Kind {
     WRITE,
     UNTAGGED_WRITE,
-    READ
+    /** Only for {@code EventSourcedBehavior}. */
+    FILL,
+    READ;
+
+    /** Of one command. */
+    int deposits() {
+      return switch (this) {
+        case WRITE, UNTAGGED_WRITE -> 1;
+        case FILL -> 50;
+        case READ -> 0;
+      };
+    }
   }
 
   /** A set of accounts. The sets do not overlap. */

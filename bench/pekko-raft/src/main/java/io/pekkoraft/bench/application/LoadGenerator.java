@@ -2,7 +2,6 @@ package io.pekkoraft.bench.application;
 
 import io.pekkoraft.RaftException;
 import io.pekkoraft.bench.application.Account.Balance;
-import java.util.Base64;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -22,8 +21,8 @@ import org.apache.pekko.actor.typed.ActorRef;
 
 /** Sends one node's share of a load, once. */
 final class LoadGenerator {
-  /** A memo has 100 characters. */
-  private static final int MEMO_RANDOM_BYTES = 75;
+  /** The number of nodes that share the load. */
+  private static final int NODES = Integer.getInteger("NODES");
 
   private static final int PAUSE_AFTER_FAILURE_MILLIS = 50;
 
@@ -52,7 +51,7 @@ final class LoadGenerator {
   private final int node;
   private final AtomicInteger nextAccount;
   private final long startNanos = System.nanoTime();
-  private final long endNanos;
+  private volatile long endNanos;
 
   /**
    * @param node from 0
@@ -79,8 +78,18 @@ final class LoadGenerator {
     }
   }
 
+  /** Ends the load before its time. Any thread may call it. */
+  void end() {
+    endNanos = System.nanoTime();
+  }
+
+  /** For how long commands were sent. */
+  long nanos() {
+    return endNanos - startNanos;
+  }
+
   private int share(int total) {
-    return (total + Nodes.COUNT - 1 - node) / Nodes.COUNT;
+    return (total + NODES - 1 - node) / NODES;
   }
 
   /** The gaps are random, because equal ones would let the nodes send at the same moments. */
@@ -106,7 +115,7 @@ final class LoadGenerator {
   private void sendNext(CountDownLatch finished) {
     var began = System.nanoTime();
     var visitsEach = load.millis() == 0;
-    var account = visitsEach ? nextAccount.getAndAdd(Nodes.COUNT) : randomAccount();
+    var account = visitsEach ? nextAccount.getAndAdd(NODES) : randomAccount();
     if (visitsEach ? account >= load.accounts().count : began - endNanos > 0) {
       finished.countDown();
     } else {
@@ -141,16 +150,11 @@ final class LoadGenerator {
     if (load.kind() == Load.Kind.READ) {
       return bank.ask(id, Account.Get::new);
     }
-    var memo = new byte[MEMO_RANDOM_BYTES];
-    ThreadLocalRandom.current().nextBytes(memo);
-    return bank.ask(
-        id,
-        replyTo ->
-            new Account.Deposit(
-                1,
-                Base64.getEncoder().encodeToString(memo),
-                load.kind() == Load.Kind.WRITE,
-                replyTo));
+    if (load.kind() == Load.Kind.FILL) {
+      return bank.ask(id, replyTo -> new Account.Fill(load.kind().deposits(), replyTo));
+    }
+    var isTagged = load.kind() == Load.Kind.WRITE;
+    return bank.ask(id, replyTo -> new Account.Deposit(1, Account.randomMemo(), isTagged, replyTo));
   }
 
   private void record(long beganNanos, Balance balance, Throwable failure) {

@@ -12,9 +12,11 @@ import java.lang.management.ManagementFactory;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Map;
 import java.util.Scanner;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
@@ -37,6 +39,14 @@ public final class Node {
   enum Action {
     /** Sends the node's share of the load. */
     LOAD,
+    /** Like {@link #LOAD}, but answers at once. */
+    BEGIN_LOAD,
+    /** Ends that load, and answers when each command has its outcome. */
+    END_LOAD,
+    /** Begins the change to {@code count} groups. */
+    REGROUP,
+    /** Answers with the {@link Store}. */
+    DESCRIBE,
     /** Reads {@code count} events of the tag, and answers with the nanoseconds. */
     REBUILD,
     FOLLOW,
@@ -60,17 +70,35 @@ public final class Node {
 
   /**
    * @param micros the compressed histogram of the latencies
+   * @param nanos for how long commands were sent
    */
-  record Sent(byte[] micros, long inTime, Map<String, Long> failures, long unknown, long cents) {}
+  record Sent(
+      byte[] micros,
+      long nanos,
+      long inTime,
+      Map<String, Long> failures,
+      long unknown,
+      long cents) {}
 
   /**
-   * @param sent null unless the request had a load
+   * @param groups those that serve
+   * @param percent of the data that a regrouping has copied
+   * @param replicas on each node
+   */
+  record Store(
+      int groups, boolean regrouping, int percent, boolean balanced, List<Integer> replicas) {}
+
+  /**
+   * @param sent null unless the request has ended a load
+   * @param store null unless it was asked for
    * @param threads what they have used since the previous outcome
    * @param elections won by the peers of this node since then, including transfers of leadership
    * @param heapBytes in use at the end, including garbage
    */
   record Outcome(
+      long pid,
       Sent sent,
+      Store store,
       long answer,
       Map<String, ThreadUsage.Used> threads,
       long elections,
@@ -103,12 +131,32 @@ public final class Node {
     var projections = new Projections(system, backend);
     var memory = ManagementFactory.getMemoryMXBean();
     var usage = ThreadUsage.now();
+    LoadGenerator running = null;
+    FutureTask<Sent> result = null;
     for (var lines = new Scanner(System.in); lines.hasNextLine(); ) {
       var request = json.readValue(lines.nextLine(), Request.class);
       Sent sent = null;
+      Store store = null;
       var answer = 0L;
       switch (request.action()) {
         case LOAD -> sent = send(new LoadGenerator(bank, request.load(), number));
+        case BEGIN_LOAD -> {
+          var generator = new LoadGenerator(bank, request.load(), number);
+          running = generator;
+          result = new FutureTask<>(() -> send(generator));
+          new Thread(result, "load").start();
+        }
+        case END_LOAD -> {
+          running.end();
+          sent = result.get();
+        }
+        case REGROUP ->
+            RaftStore.get(system)
+                .placement()
+                .setGroups((int) request.count())
+                .toCompletableFuture()
+                .join();
+        case DESCRIBE -> store = describe(system);
         case REBUILD -> answer = projections.rebuild(request.count());
         case FOLLOW -> projections.follow();
         case CATCH_UP -> answer = projections.catchUp(request.count());
@@ -121,7 +169,9 @@ public final class Node {
       System.out.println(
           json.writeValueAsString(
               new Outcome(
+                  ProcessHandle.current().pid(),
                   sent,
+                  store,
                   answer,
                   usage.since(earlier),
                   elections.getAndSet(0),
@@ -135,6 +185,7 @@ public final class Node {
     var length = generator.micros.encodeIntoCompressedByteBuffer(micros);
     return new Sent(
         Arrays.copyOf(micros.array(), length),
+        generator.nanos(),
         generator.inTime.sum(),
         generator.failures,
         generator.unknown.sum(),
@@ -175,6 +226,17 @@ public final class Node {
         permits.tryAcquire()
             ? bank.ask(id, command).whenComplete((balance, failure) -> permits.release())
             : CompletableFuture.failedFuture(new Overloaded("MAX_ASKS are in flight."));
+  }
+
+  private static Store describe(ActorSystem<?> system) {
+    var status = RaftStore.get(system).placement().status().toCompletableFuture().join();
+    var regrouping = status.layout().regrouping();
+    return new Store(
+        status.layout().groups().size(),
+        regrouping.isPresent(),
+        regrouping.map(it -> it.percent()).orElse(0),
+        status.balanced(),
+        status.dataDirs().stream().map(it -> it.replicas()).toList());
   }
 
   /** A snapshot of any group flushes the whole event store of its node. */

@@ -11,25 +11,26 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 
-/** The processes of the three nodes. */
+/** The processes of the nodes. */
 final class Nodes implements AutoCloseable {
-  static final int COUNT = 3;
 
   private final ObjectMapper json = new ObjectMapper();
   private final List<Process> processes = new CopyOnWriteArrayList<>();
+  private final int count;
   private final Path logs;
 
   /**
    * @param logs the directory for the logs of these nodes
    */
-  Nodes(Path logs) {
+  Nodes(int count, Path logs) {
+    this.count = count;
     this.logs = logs;
   }
 
   /** Returns when each node has had its first reply. */
   void start(Setup setup, List<String> launcher, List<String> jvmOptions) throws IOException {
     Files.createDirectories(logs);
-    for (var number = 1; number <= COUNT; number++) {
+    for (var number = 1; number <= count; number++) {
       var command = new ArrayList<>(launcher);
       // A compiler thread that ends would take its processor time out of the results.
       command.addAll(List.of("java", "-Xmx1g", "-XX:-UseDynamicNumberOfCompilerThreads"));
@@ -42,6 +43,7 @@ final class Nodes implements AutoCloseable {
       command.addAll(
           List.of(
               "-DNODE=" + number,
+              "-DNODES=" + count,
               "-Dconfig.resource=application/" + setup.backend() + ".conf",
               "-Dorg.slf4j.simpleLogger.showDateTime=true",
               "-cp",
@@ -88,6 +90,10 @@ final class Nodes implements AutoCloseable {
         return line;
       }
     }
+  }
+
+  int count() {
+    return count;
   }
 
   List<Long> pids() {

@@ -192,7 +192,7 @@ final class Report {
     return Spread.of(values.sorted().toArray());
   }
 
-  private static String describe(String number, Spread spread) {
+  static String describe(String number, Spread spread) {
     return spread.lowest() == spread.highest()
         ? format(number, spread.median())
         : format(
@@ -285,7 +285,7 @@ final class Report {
     };
   }
 
-  private static String format(String format, Object... values) {
+  static String format(String format, Object... values) {
     return String.format(Locale.ROOT, format, values);
   }
 }

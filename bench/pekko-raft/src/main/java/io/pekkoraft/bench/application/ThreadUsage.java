@@ -11,6 +11,8 @@ import java.util.TreeMap;
 
 /** What the threads of this JVM have used so far, by their ids. */
 record ThreadUsage(Map<String, Used> threads) {
+  private static final String ROCKSDB = "flushes and compactions";
+
   /** The groups of the threads that Java does not list, by the beginning of their names. */
   private static final Map<String, String> NATIVE =
       Map.of(
@@ -19,9 +21,14 @@ record ThreadUsage(Map<String, Used> threads) {
           "GC Thread", "garbage collection",
           "G1 ", "garbage collection",
           "VM Thread", "garbage collection",
-          "rocksdb", "flushes and compactions");
+          "rocksdb", ROCKSDB);
 
-  record Used(String group, long nanos, long allocatedBytes) {}
+  record Used(String group, long nanos, long allocatedBytes) {
+    /** The processor time, if these threads belong to the library or to RocksDB; else 0. */
+    long ownNanos() {
+      return group.contains("raft") || group.equals(ROCKSDB) ? nanos : 0;
+    }
+  }
 
   static ThreadUsage now() {
     var threads = new HashMap<String, Used>();

@@ -14,13 +14,15 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.EnumMap;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
+import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 import java.util.function.ToLongFunction;
 import java.util.stream.Stream;
-import java.util.zip.DataFormatException;
 import org.HdrHistogram.Histogram;
 
 /** One cluster from its start to its end, with the ledger of all deposits that were sent to it. */
@@ -49,12 +51,12 @@ final class Trial implements AutoCloseable {
    * @param number from 0; each system that runs at the same time has its own
    * @param parent the directory in which the data directory is created
    */
-  Trial(Setup setup, int number, Path parent, Path logs) throws IOException {
+  Trial(Setup setup, int nodeCount, int number, Path parent, Path logs) throws IOException {
     this.setup = setup;
     this.ports = FIRST_PORTS + number;
     this.data = Files.createTempDirectory(parent, "pekko-raft-bench").toAbsolutePath();
     this.preload = new Preload(data);
-    this.nodes = new Nodes(logs.resolve(number + "-" + setup.backend()));
+    this.nodes = new Nodes(nodeCount, logs.resolve(number + "-" + setup.backend()));
     this.postgres = new Postgres(data, 10 * ports + 5, preload.launcher());
     Runtime.getRuntime().addShutdownHook(closeAtExit);
   }
@@ -143,7 +145,37 @@ final class Trial implements AutoCloseable {
     return timeUnderLoad;
   }
 
-  Window measure(Case measured, Load load) throws IOException, DataFormatException {
+  /** Begins a regrouping. */
+  void regroup(int groups) throws IOException {
+    nodes.ask(0, Request.of(Action.REGROUP, groups));
+  }
+
+  Node.Store store() throws IOException {
+    return nodes.ask(0, Request.of(Action.DESCRIBE, 0)).store();
+  }
+
+  Window measure(Case measured, Load load) throws Exception {
+    return measure(measured, load, () -> nodes.askAll(new Request(Action.LOAD, load, 0)));
+  }
+
+  /** The load has no gap until a condition holds, which is tested once a second. */
+  Window measureUntil(Case measured, Load load, Callable<Boolean> condition) throws Exception {
+    var endless = load.lasting(Integer.MAX_VALUE);
+    return measure(
+        measured,
+        endless,
+        () -> {
+          var outcomes = new ArrayList<>(nodes.askAll(new Request(Action.BEGIN_LOAD, endless, 0)));
+          do {
+            TimeUnit.SECONDS.sleep(1);
+          } while (!condition.call());
+          outcomes.addAll(nodes.askAll(Request.of(Action.END_LOAD, 0)));
+          return outcomes;
+        });
+  }
+
+  private Window measure(Case measured, Load load, Callable<List<Outcome>> sender)
+      throws Exception {
     var hasProjection = measured == Case.PROJECTION_256;
     if (hasProjection) {
       nodes.ask(0, Request.of(Action.FOLLOW, 0));
@@ -151,9 +183,7 @@ final class Trial implements AutoCloseable {
     var costs = new Costs();
     var began = System.nanoTime();
     var sent =
-        costs.add(nodes.askAll(new Request(Action.LOAD, load, 0))).stream()
-            .map(Outcome::sent)
-            .toList();
+        costs.add(sender.call()).stream().map(Outcome::sent).filter(Objects::nonNull).toList();
     var nanos = System.nanoTime() - began;
     timeUnderLoad = timeUnderLoad.plusNanos(nanos);
 
@@ -165,16 +195,19 @@ final class Trial implements AutoCloseable {
     }
     var count = micros.getTotalCount();
     if (load.kind() != Kind.READ) {
-      acknowledged.merge(load.accounts(), count, Long::sum);
-      unknown.merge(load.accounts(), sum(sent, Sent::unknown), Long::sum);
-      taggedEvents += load.kind() == Kind.WRITE ? count : 0;
+      var deposits = load.kind().deposits();
+      acknowledged.merge(load.accounts(), deposits * count, Long::sum);
+      unknown.merge(load.accounts(), deposits * sum(sent, Sent::unknown), Long::sum);
+      taggedEvents += load.kind() == Kind.UNTAGGED_WRITE ? 0 : deposits * count;
     }
     var delay =
         hasProjection
             ? costs.add(List.of(nodes.ask(0, Request.of(Action.CATCH_UP, count)))).get(0).answer()
             : 0;
     var perSecond =
-        load.millis() == 0 ? 1e9 * count / nanos : 1e3 * sum(sent, Sent::inTime) / load.millis();
+        load.millis() == 0
+            ? 1e9 * count / nanos
+            : sent.stream().mapToDouble(share -> 1e9 * share.inTime() / share.nanos()).sum();
     return costs.window(measured, count, perSecond, micros, delay, failures);
   }
 
@@ -182,12 +215,12 @@ final class Trial implements AutoCloseable {
   Window rebuild(long events) throws IOException {
     var costs = new Costs();
     var nanos = 0L;
-    for (var node = 0; node < Nodes.COUNT; node++) {
+    for (var node = 0; node < nodes.count(); node++) {
       nanos +=
           costs.add(List.of(nodes.ask(node, Request.of(Action.REBUILD, events)))).get(0).answer();
     }
     costs.add(nodes.askAll(Request.of(Action.NOTHING, 0)));
-    var count = Nodes.COUNT * events;
+    var count = nodes.count() * events;
     return costs.window(Case.REBUILD, count, 1e9 * count / nanos, new Histogram(2), 0, Map.of());
   }
 
@@ -199,6 +232,7 @@ final class Trial implements AutoCloseable {
     private final ResourceUsage serversBefore;
     private final long busyBefore;
     private final long packetsBefore;
+    private final Map<Long, Long> writtenBefore = new HashMap<>();
 
     Costs() throws IOException {
       nodes.askAll(Request.of(Action.NOTHING, 0)); // Later outcomes count from here.
@@ -206,6 +240,9 @@ final class Trial implements AutoCloseable {
       serversBefore = ResourceUsage.of(servers);
       busyBefore = busyNanos();
       packetsBefore = sentPackets();
+      for (var pid : nodes.pids()) {
+        writtenBefore.put(pid, writtenBytes(pid));
+      }
     }
 
     List<Outcome> add(List<Outcome> more) {
@@ -233,12 +270,25 @@ final class Trial implements AutoCloseable {
       var threadMicros = new TreeMap<>(Map.of("PostgreSQL", serverNanos / 1e3 / commands));
       threads.forEach(
           group -> threadMicros.merge(group.group(), group.nanos() / 1e3 / commands, Double::sum));
+      var nodeCosts = new ArrayList<Window.NodeCost>();
+      for (var pid : nodes.pids()) {
+        var own =
+            outcomes.stream()
+                .filter(outcome -> outcome.pid() == pid)
+                .flatMap(outcome -> outcome.threads().values().stream())
+                .mapToLong(ThreadUsage.Used::ownNanos)
+                .sum();
+        nodeCosts.add(new Window.NodeCost(own, writtenBytes(pid) - writtenBefore.get(pid)));
+      }
       return new Window(
           setup.name(),
           measured,
+          count,
+          used.wallNanos() / 1e9,
           perSecond,
           micros.getValueAtPercentile(50) / 1e3,
           micros.getValueAtPercentile(99) / 1e3,
+          micros.getMaxValue() / 1e3,
           delayMillis,
           cpuNanos / 1e3 / commands,
           threadMicros,
@@ -249,7 +299,8 @@ final class Trial implements AutoCloseable {
           sum(threads, ThreadUsage.Used::allocatedBytes) / 1024.0 / commands,
           failures,
           sum(outcomes, Outcome::elections),
-          outcomes.stream().mapToLong(Outcome::heapBytes).max().orElseThrow() >> 20);
+          outcomes.stream().mapToLong(Outcome::heapBytes).max().orElseThrow() >> 20,
+          nodeCosts);
     }
   }
 
@@ -310,6 +361,14 @@ final class Trial implements AutoCloseable {
     var ticks = Files.readAllLines(Path.of("/proc/stat")).get(0).split(" +");
     return Stream.of(1, 2, 3, 6, 7, 8)
         .mapToLong(column -> TimeUnit.MILLISECONDS.toNanos(10 * Long.parseLong(ticks[column])))
+        .sum();
+  }
+
+  /** Counts a page each time that it becomes dirty, so a small synced write counts 4 KiB. */
+  private static long writtenBytes(long pid) throws IOException {
+    return Files.readAllLines(Path.of("/proc/" + pid + "/io")).stream()
+        .filter(line -> line.startsWith("write_bytes:"))
+        .mapToLong(line -> Long.parseLong(line.replaceAll("\\D", "")))
         .sum();
   }
 

@@ -1,5 +1,6 @@
 package io.pekkoraft.bench.application;
 
+import java.util.List;
 import java.util.Map;
 
 /**
@@ -14,13 +15,17 @@ import java.util.Map;
  * @param syncs disk flushes of the whole machine
  * @param failures by the name of their class
  * @param heapMib of the node that uses most at the end, including garbage
+ * @param commands the successful ones
  */
 record Window(
     String system,
     Case measured,
+    long commands,
+    double seconds,
     double perSecond,
     double p50Millis,
     double p99Millis,
+    double longestMillis,
     double delayMillis,
     double cpuMicros,
     Map<String, Double> threadMicros,
@@ -31,4 +36,14 @@ record Window(
     double allocatedKib,
     Map<String, Long> failures,
     long elections,
-    long heapMib) {}
+    long heapMib,
+    List<NodeCost> nodes) {
+
+  /**
+   * What one node has used in the whole window.
+   *
+   * @param ownNanos the processor time in the threads of the library and of RocksDB
+   * @param writtenBytes what Linux had to write to the disk for it
+   */
+  record NodeCost(long ownNanos, long writtenBytes) {}
+}

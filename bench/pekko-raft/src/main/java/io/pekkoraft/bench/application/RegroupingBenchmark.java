@@ -1,0 +1,410 @@
+package io.pekkoraft.bench.application;
+
+import static io.pekkoraft.bench.application.Report.format;
+
+import io.pekkoraft.bench.application.Window.NodeCost;
+import io.pekkoraft.bench.results.Summary.Spread;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.Callable;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
+import java.util.function.ToDoubleFunction;
+import java.util.function.ToLongFunction;
+import java.util.stream.DoubleStream;
+import java.util.stream.IntStream;
+import picocli.CommandLine;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+
+/**
+ * The command {@code bench/run regrouping}. All parts share one cluster of three nodes with one
+ * group. The other clusters are filled too, because that is about as fast as regrouping a copy.
+ */
+@Command(
+    name = "bench/run regrouping",
+    mixinStandardHelpOptions = true,
+    sortOptions = false,
+    showDefaultValues = true,
+    description = "Measures what more event groups cost and gain, and a change of their number.")
+public final class RegroupingBenchmark implements Callable<Integer> {
+  private static final Load FILL =
+      new Load(Load.Kind.FILL, Load.Accounts.TEN_THOUSAND, 48, 0, 2000);
+
+  /** From here on, one window lasts until the switch, so that no gap in the load hides a wait. */
+  private static final int LAST_WINDOW_PERCENT = 70;
+
+  private enum Part {
+    COST,
+    SPREAD,
+    CHANGE
+  }
+
+  @Option(
+      names = "--parts",
+      split = ",",
+      paramLabel = "PART",
+      defaultValue = "cost,spread,change",
+      description =
+          "cost: the processor time of a write by the number of groups; spread: three nodes"
+              + " against six; change: from 1 to 4 groups and back, under load")
+  private List<Part> parts;
+
+  @Option(
+      names = "--groups",
+      split = ",",
+      paramLabel = "COUNT",
+      defaultValue = "2,4,16",
+      description = "What the part cost compares with one group")
+  private List<Integer> groups;
+
+  @Option(names = "--events", paramLabel = "COUNT", description = "In each store, at least")
+  private long events = 2_000_000;
+
+  @Option(names = "--rate", paramLabel = "WRITES", description = "The fixed rate, per second")
+  private int rate = 500;
+
+  @Option(names = "--warm-up", paramLabel = "SECONDS", description = "Load after the fill")
+  private int warmUp = 12;
+
+  @Option(names = "--windows", paramLabel = "COUNT", description = "Of each cluster and load")
+  private int windows = 5;
+
+  @Option(names = "--seconds", paramLabel = "SECONDS", description = "Duration of a window")
+  private int seconds = 4;
+
+  @Option(
+      names = "--all-tiers",
+      description = "Also use the second-tier compiler, which needs a --warm-up of minutes")
+  private boolean hasAllTiers;
+
+  @Option(names = "--jvm", paramLabel = "OPTION", description = "For the nodes")
+  private List<String> jvmOptions = List.of();
+
+  @Option(names = "--data", paramLabel = "DIRECTORY", description = "On the disk to measure")
+  private Path data = Path.of("/var/tmp");
+
+  @Option(names = "--output", paramLabel = "DIRECTORY")
+  private Path output =
+      Path.of(System.getProperty("bench.home", "."), "target/results", ApplicationBenchmark.now());
+
+  private final String name = ApplicationBenchmark.now();
+  private final List<Trial> open = new ArrayList<>();
+  private int started;
+  private Report report;
+
+  private RegroupingBenchmark() {}
+
+  public static void main(String[] arguments) {
+    System.exit(
+        new CommandLine(new RegroupingBenchmark())
+            .setCaseInsensitiveEnumValuesAllowed(true)
+            .execute(arguments));
+  }
+
+  @Override
+  public Integer call() throws Exception {
+    report = new Report(Files.createDirectories(output));
+    ApplicationBenchmark.noteEnvironment(name, List.of(setup(3, 1)), options(), data, report);
+    try {
+      var first = fill(3, 1);
+      if (parts.contains(Part.COST)) {
+        measureCost(first);
+      }
+      if (parts.contains(Part.SPREAD)) {
+        measureSpread(first);
+      }
+      if (parts.contains(Part.CHANGE)) {
+        measureChanges(first);
+      }
+      finish(first);
+    } finally {
+      open.forEach(Trial::close);
+    }
+    System.out.printf(
+        "%n%s%nWritten to %s%n", Files.readString(output.resolve("notes.txt")), output);
+    return CommandLine.ExitCode.OK;
+  }
+
+  private List<String> options() {
+    var options = new ArrayList<>(hasAllTiers ? List.of() : ApplicationBenchmark.FIRST_TIER);
+    options.addAll(jvmOptions);
+    return options;
+  }
+
+  private static Setup setup(int nodes, int groups) {
+    var parsed = Setup.parse("raft-journal -Dpekko-raft.event-store.min-groups=" + groups);
+    var name = format("%d nodes, %d group%s", nodes, groups, groups == 1 ? "" : "s");
+    return new Setup(name, parsed.backend(), parsed.library(), parsed.jvmOptions());
+  }
+
+  /** Returns a cluster that is filled, balanced, warm and paused. */
+  private Trial fill(int nodes, int groups) throws Exception {
+    var began = System.nanoTime();
+    var trial = new Trial(setup(nodes, groups), nodes, started++, data, output.resolve("logs"));
+    open.add(trial);
+    trial.start(options());
+    // The table may be balanced before it has all nodes.
+    for (var store = trial.store();
+        !store.balanced() || store.replicas().size() < nodes;
+        store = trial.store()) {
+      TimeUnit.SECONDS.sleep(1);
+    }
+    // Commands time out while the shards start, and unknown outcomes would weaken the audit.
+    trial.measure(Case.READS_256, Load.onceEach(Load.Kind.READ, FILL.accounts()));
+    while (trial.taggedEvents() < events) {
+      trial.measure(Case.TAGS_256, FILL);
+    }
+    trial.measure(Case.TAGS_256, Case.TAGS_256.load.lasting(1 + 1000 * warmUp));
+    report.note(
+        "%s: %d events after %d s; %s", trial, trial.taggedEvents(), since(began), trial.store());
+    trial.pause();
+    return trial;
+  }
+
+  private void finish(Trial trial) throws IOException {
+    trial.resume();
+    trial.audit(report);
+    open.remove(trial);
+    trial.close();
+  }
+
+  private Map<Trial, List<Window>> inTurns(List<Trial> trials, Case measured, Load load)
+      throws Exception {
+    var results = new LinkedHashMap<Trial, List<Window>>();
+    for (var round = 0; round < windows; round++) {
+      for (var trial : trials) {
+        trial.resume();
+        var window = kept("turns", trial.measure(measured, load.lasting(1000 * seconds)));
+        trial.pause();
+        results.computeIfAbsent(trial, it -> new ArrayList<>()).add(window);
+      }
+    }
+    return results;
+  }
+
+  private Window kept(String stage, Window window) throws IOException {
+    report.add(new Report.Entry(name, stage, window));
+    return window;
+  }
+
+  private void measureCost(Trial first) throws Exception {
+    var trials = new ArrayList<>(List.of(first));
+    for (var count : groups) {
+      trials.add(fill(3, count));
+    }
+    var results = inTurns(trials, Case.TAGS_256, Case.TAGS_256.load);
+    heading(
+        "A write with 256 in flight: the median of the windows, with the lowest and the highest",
+        "cluster | writes/s | processor time, µs | divided by the first | in our threads, µs |"
+            + " divided by the first | failures");
+    ToDoubleFunction<Window> own =
+        it -> it.nodes().stream().mapToLong(NodeCost::ownNanos).sum() / 1e3 / it.commands();
+    for (var trial : trials) {
+      var row = results.get(trial);
+      report.note(
+          "| %s | %s | %s | %s | %s | %s | %s |",
+          trial,
+          spread("%.0f", row.stream().mapToDouble(Window::perSecond)),
+          spread("%.0f", row.stream().mapToDouble(Window::cpuMicros)),
+          ratios(row, results.get(first), Window::cpuMicros),
+          spread("%.0f", row.stream().mapToDouble(own)),
+          ratios(row, results.get(first), own),
+          failures(row));
+    }
+    report.note("");
+    for (var trial : trials.subList(1, trials.size())) {
+      finish(trial);
+    }
+  }
+
+  /** The second cluster begins with the two groups that six nodes would get by themselves. */
+  private void measureSpread(Trial first) throws Exception {
+    var six = fill(6, 2);
+    var results = inTurns(List.of(first, six), Case.RATE_500, fixedRate());
+    heading(
+        format("The busiest node at %d writes/s, for each write: the mean, and the windows", rate),
+        "cluster | writes/s | disk bytes | divided by the first | in our threads, µs | divided by"
+            + " the first | failures");
+    var base = results.get(first);
+    for (var trial : results.keySet()) {
+      var row = results.get(trial);
+      report.note(
+          "| %s | %.0f | %s | %s | %s |",
+          trial,
+          perSecond(row),
+          busiest(row, base, NodeCost::writtenBytes),
+          busiest(row, base, node -> node.ownNanos() / 1000),
+          failures(row));
+    }
+    report.note("");
+    finish(six);
+  }
+
+  /** Two cells. The mean includes flushes and compactions, which most windows lack. */
+  private static String busiest(
+      List<Window> row, List<Window> base, ToLongFunction<NodeCost> cost) {
+    ToDoubleFunction<Window> ofWindow = window -> busiest(List.of(window), cost);
+    return format(
+        "%.0f; %s | %.2f; %s",
+        busiest(row, cost),
+        spread("%.0f", row.stream().mapToDouble(ofWindow)),
+        busiest(row, cost) / busiest(base, cost),
+        ratios(row, base, ofWindow));
+  }
+
+  private static double busiest(List<Window> row, ToLongFunction<NodeCost> cost) {
+    double most =
+        IntStream.range(0, row.get(0).nodes().size())
+            .mapToLong(
+                node -> row.stream().mapToLong(it -> cost.applyAsLong(it.nodes().get(node))).sum())
+            .max()
+            .orElseThrow();
+    return most / row.stream().mapToLong(Window::commands).sum();
+  }
+
+  /** The two loads take turns, so one change shows both. Each switch is at saturation. */
+  private void measureChanges(Trial trial) throws Exception {
+    trial.resume();
+    var stages = new LinkedHashMap<String, List<Window>>();
+    stages.put("1 group", steady(trial, "1 group"));
+    for (var count : List.of(4, 1)) {
+      var began = System.nanoTime();
+      var stored = trial.taggedEvents();
+      var stage = "change to " + count;
+      var during = new ArrayList<Window>();
+      trial.regroup(count);
+      Predicate<Node.Store> isLate =
+          store -> store.groups() == count || store.percent() >= LAST_WINDOW_PERCENT;
+      for (var i = 1; !isLate.test(trial.store()); i++) {
+        during.add(window(trial, stage, i % 2 == 0, isLate));
+      }
+      var wasMissed = trial.store().groups() == count;
+      var last = until(trial, stage, store -> store.groups() == count);
+      var switched = since(began);
+      during.add(last);
+      during.add(until(trial, stage, store -> !store.regrouping()));
+      report.note(
+          "The %s began with %d events, switched after %d s and ended after %d s. The longest write"
+              + " around the switch took %.0f ms%s",
+          stage,
+          stored,
+          switched,
+          since(began),
+          Math.max(last.longestMillis(), during.get(during.size() - 1).longestMillis()),
+          wasMissed ? ", but that window has MISSED the switch: see the table" : "");
+      stages.put(stage, during);
+      stages.put("after the " + stage, steady(trial, "after the " + stage));
+    }
+    noteStages(stages);
+  }
+
+  private List<Window> steady(Trial trial, String stage) throws Exception {
+    var all = new ArrayList<Window>();
+    for (var i = 0; i < windows; i++) {
+      all.add(window(trial, stage, true, store -> false));
+      if (i % 2 == 0) {
+        all.add(window(trial, stage, false, store -> false));
+      }
+    }
+    return all;
+  }
+
+  /** Asks for the status also while nothing changes, so that all windows bear that cost. */
+  private Window window(
+      Trial trial, String stage, boolean isSaturated, Predicate<Node.Store> endsEarly)
+      throws Exception {
+    var began = System.nanoTime();
+    return kept(
+        stage,
+        trial.measureUntil(
+            isSaturated ? Case.TAGS_256 : Case.RATE_500,
+            isSaturated ? Case.TAGS_256.load : fixedRate(),
+            () -> endsEarly.test(trial.store()) || since(began) >= seconds));
+  }
+
+  private Window until(Trial trial, String stage, Predicate<Node.Store> end) throws Exception {
+    return kept(
+        stage,
+        trial.measureUntil(
+            Case.TAGS_256,
+            Case.TAGS_256.load,
+            () -> {
+              var store = trial.store();
+              if (!end.test(store) && !store.regrouping()) {
+                throw new IllegalStateException("The regrouping was cancelled: see the logs.");
+              }
+              return end.test(store);
+            }));
+  }
+
+  private void noteStages(Map<String, List<Window>> stages) throws IOException {
+    heading(
+        format("Changes, with 256 writes in flight and at %d writes/s in turns", rate),
+        "stage | load | writes/s | of the stage before | p99 of the windows, ms | longest, ms |"
+            + " failures");
+    for (var measured : List.of(Case.TAGS_256, Case.RATE_500)) {
+      var before = Double.NaN;
+      for (var stage : stages.entrySet()) {
+        var row = stage.getValue().stream().filter(it -> it.measured() == measured).toList();
+        if (!row.isEmpty()) {
+          report.note(
+              "| %s | %s | %.0f | %s | %s | %.0f | %s |",
+              stage.getKey(),
+              measured.hasFixedRate() ? "fixed rate" : "256 in flight",
+              perSecond(row),
+              Double.isNaN(before) ? "" : format("%.2f", perSecond(row) / before),
+              spread("%.0f", row.stream().mapToDouble(Window::p99Millis)),
+              row.stream().mapToDouble(Window::longestMillis).max().orElseThrow(),
+              failures(row));
+          before = perSecond(row);
+        }
+      }
+    }
+    report.note("");
+  }
+
+  private Load fixedRate() {
+    return Case.RATE_500.load.atRate(rate);
+  }
+
+  private void heading(String title, String columns) throws IOException {
+    report.note("%n%s%n%n| %s |%n%s|", title, columns, "|---".repeat(columns.split("\\|").length));
+  }
+
+  /** Each window counts by its duration. */
+  private static double perSecond(List<Window> row) {
+    return row.stream().mapToDouble(it -> it.perSecond() * it.seconds()).sum()
+        / row.stream().mapToDouble(Window::seconds).sum();
+  }
+
+  /** Of the windows of the same round, because the machine's speed drifts. */
+  private static String ratios(
+      List<Window> row, List<Window> base, ToDoubleFunction<Window> value) {
+    return spread(
+        "%.2f",
+        IntStream.range(0, row.size())
+            .mapToDouble(i -> value.applyAsDouble(row.get(i)) / value.applyAsDouble(base.get(i))));
+  }
+
+  private static String spread(String number, DoubleStream values) {
+    return Report.describe(number, Spread.of(values.sorted().toArray()));
+  }
+
+  private static String failures(List<Window> row) {
+    var all = new TreeMap<String, Long>();
+    row.forEach(it -> it.failures().forEach((kind, count) -> all.merge(kind, count, Long::sum)));
+    return all.isEmpty() ? "none" : all.toString();
+  }
+
+  private static long since(long nanoTime) {
+    return Duration.ofNanos(System.nanoTime() - nanoTime).toSeconds();
+  }
+}
