@@ -201,13 +201,27 @@ final class DowningCluster {
     }
   }
 
+  /** Adds or removes a voter, as between three and five. */
+  void resizeVoters(int host) {
+    var isVoter = voters().contains(host);
+    if (committed.moves().isEmpty() && (isVoter ? voters().size() > 3 : host <= disks)) {
+      var move =
+          isVoter
+              ? Move.removing(PlacementTable.GROUP, host)
+              : Move.adding(PlacementTable.GROUP, host);
+      record("the voters should change by " + move);
+      commit(host, table -> table.withMoves(List.of(move)));
+      moveVersion = committed.version();
+    }
+  }
+
   private void continueMove(Move move) {
     var informed =
         HOSTS.stream()
             .filter(host -> on(host).tableVersion() >= moveVersion)
             .collect(Collectors.toSet());
     if (committed.hasQuorumOn(move.group(), informed) && random.nextInt(8) == 0) {
-      commit(move.to(), table -> table.withCompleted(move));
+      commit(move.hasTarget() ? move.to() : move.from(), table -> table.withCompleted(move));
       record("the voters are " + voters());
     }
   }

@@ -27,6 +27,7 @@ class DowningSimulationTest {
         named("without the shortcut, a firewall does no harm", DowningStories::firewall),
         named("successors learn an eviction first", DowningStories::uninformedSuccessor),
         named("a member that an operator downs is evicted", DowningStories::downedByOperator),
+        named("three of five voters keep their leases", DowningStories::fiveVoters),
         named("one cut link ends one node", DowningStories::cutLink),
         named("harmless faults end no node", DowningStories::harmlessFaults));
   }

@@ -99,6 +99,7 @@ public final class DowningStories {
             cluster::heal,
             () -> HOSTS.forEach(target -> cluster.moveVoter(host, target)),
             () -> HOSTS.forEach(source -> cluster.moveVoter(source, host)),
+            () -> cluster.resizeVoters(host),
             () -> process.diskStalledUntil = later,
             () -> cluster.leaderlessUntil = later,
             () -> cluster.loss = random.nextDouble(0.5),
@@ -130,6 +131,26 @@ public final class DowningStories {
             requireRemoved(cluster, host, 8);
           });
     }
+  }
+
+  /** The placement group grows to five voters, and then two of its first three are killed. */
+  public static void fiveVoters(long seed) {
+    settled(
+        seed,
+        5,
+        cluster -> {
+          for (var host : List.of(4, 5)) {
+            cluster.resizeVoters(host);
+            cluster.require("host " + host + " votes", 60, () -> cluster.voters().contains(host));
+          }
+          cluster.runFor(2);
+          var killed = List.of(1 + Math.floorMod(seed, 3), 1 + Math.floorMod(seed + 1, 3));
+          killed.forEach(host -> cluster.on(host).kill());
+          cluster.runFor(30);
+
+          assertThat(cluster.selfDowned).as("the hosts that have downed themselves").isEmpty();
+          assertThat(cluster.members).hasSize(3).noneMatch(member -> killed.contains(member.host));
+        });
   }
 
   /** A member is isolated before it has a placement table. */

@@ -87,6 +87,33 @@ class PlacementChaosTest {
   }
 
   @Test
+  @FullTier
+  @DisplayName(
+      "with several groups on five nodes, the rest stays up without two of the first voters")
+  void fiveVoters() {
+    Hosts.run(
+        1,
+        3,
+        2,
+        hosts -> {
+          hosts.useQuorumDowning();
+          hosts.found();
+          hosts.add();
+          hosts.add();
+          hosts.settle();
+          assertThat(hosts.table().groups().get(PlacementTable.GROUP)).hasSize(5);
+
+          hosts.host(1).kill();
+          hosts.host(2).kill();
+          hosts.runFor(Duration.ofSeconds(15));
+
+          assertThat(hosts.running())
+              .hasSize(3)
+              .allMatch(host -> host.cluster().isInClusterWith(hosts.host(3).cluster()));
+        });
+  }
+
+  @Test
   @DisplayName("a node that starts while one of its links is broken uses all groups over a relay")
   void startsWithBrokenLink() {
     Hosts.run(

@@ -147,6 +147,10 @@ public final class RecoveryOperations {
 
   /** Without the placement group, the table reaches the other nodes by gossip alone. */
   private CompletionStage<Done> replaceTable(QuorumRecovery recovery) {
+    // A newer table may have switched to other groups, which an older one would delete.
+    if (!view.dataDirsWithVersion(recovery.table().version() + 1).isEmpty()) {
+      throw QuorumRecovery.outdatedPlan();
+    }
     var next =
         recovery
             .applyTo(recovery.table())

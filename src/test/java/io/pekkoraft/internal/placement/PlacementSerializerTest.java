@@ -50,7 +50,7 @@ class PlacementSerializerTest {
           new Recoveries(
               new TreeMap<>(Map.of("events-0", new Recoveries.Generation(5, 1))),
               new TreeSet<>(Set.of("d3"))),
-          Grouping.first(1).begun(2),
+          Grouping.first(1).withEmptied(0).begun(2),
           List.of(),
           List.of());
 

@@ -13,6 +13,7 @@ import io.pekkoraft.internal.eventstore.schema.WriterHandover;
 import io.pekkoraft.internal.placement.plan.Grouping;
 import io.pekkoraft.internal.placement.plan.Grouping.Change;
 import io.pekkoraft.internal.placement.plan.Grouping.Phase;
+import io.pekkoraft.internal.placement.plan.PlacementTable;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -62,11 +63,13 @@ final class RegroupingRules {
    * the table is outdated. Without steps, the session only has to end.
    */
   Optional<List<Mutations>> transition(Grouping grouping) {
-    if (state.kind() == Kind.FILLING) {
+    if (state.kind() == Kind.FILLING && grouping.emptied().contains(number)) {
+      return Optional.of(List.of(openStep(grouping.step())));
+    } else if (state.kind() == Kind.FILLING) {
       return grouping
           .change()
           .filter(it -> it.phase() == Phase.SWITCHED && it.to().contains(number))
-          .filter(it -> hasCopied(it, grouping.step()))
+          .filter(this::hasCopied)
           .map(it -> opening(it, grouping.step()));
     }
     var mustBeSealed =
@@ -81,9 +84,9 @@ final class RegroupingRules {
   }
 
   /** False only if the recovery of a lost quorum has taken the end of the copy. */
-  private boolean hasCopied(Change change, long seal) {
+  private boolean hasCopied(Change change) {
     return change.from().overlapping(change.to(), number).stream()
-        .allMatch(source -> positionOf(source).seal() == seal);
+        .allMatch(source -> positionOf(source).seal() == change.seal());
   }
 
   private List<Mutations> opening(Change change, long step) {
@@ -93,8 +96,24 @@ final class RegroupingRules {
     var steps =
         new ArrayList<>(
             handover.opening().steps(change.from(), change.to(), number, change.floor()));
-    steps.add(stepTo(new GroupState(Kind.OPEN, step, claimed.lastBatch(), claimed.digest())));
+    steps.add(openStep(step));
     return steps;
+  }
+
+  private Mutations openStep(long step) {
+    return stepTo(new GroupState(Kind.OPEN, step, claimed.lastBatch(), claimed.digest()));
+  }
+
+  /** Why a group without a {@link #transition} does not serve, although the table says so. */
+  Optional<String> whyNeverOpens(Grouping grouping) {
+    return state.kind() == Kind.FILLING && grouping.layout().contains(number)
+        ? Optional.of(
+            "Group "
+                + PlacementTable.groupName(number)
+                + " does not serve, because its leader lacks the end of the copy that has filled"
+                + " it. If the group was recovered from this replica, it never will: restore a"
+                + " backup.")
+        : Optional.empty();
   }
 
   private static Mutations stepTo(GroupState next) {

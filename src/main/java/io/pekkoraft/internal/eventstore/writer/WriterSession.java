@@ -52,6 +52,7 @@ import java.util.function.LongFunction;
 import java.util.function.Supplier;
 import org.apache.pekko.Done;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.LoggerFactory;
 
 /**
  * Executes requests from one claim until the first failure. While the epoch is the group's current
@@ -309,6 +310,10 @@ final class WriterSession {
       closingBatch = OptionalLong.of(pipeline.lastAdded());
     } else if (isServing) {
       regrouping.release(latest).ifPresent(this::addStep);
+    } else {
+      regrouping
+          .whyNeverOpens(latest)
+          .ifPresent(LoggerFactory.getLogger(WriterSession.class)::error);
     }
   }
 

@@ -200,7 +200,7 @@ public final class PlacementView implements PeerLocator {
   }
 
   /** The present data directories that have saved at least this version of the table. */
-  Set<Integer> dataDirsWithVersion(long version) {
+  public Set<Integer> dataDirsWithVersion(long version) {
     return directory.stream()
         .flatMap(nodes -> nodes.present().entrySet().stream())
         .filter(node -> node.getValue().table().version() >= version)

@@ -16,6 +16,8 @@ import java.util.stream.Stream;
  * @param pinned whether the number of groups no longer changes by itself, because an operator has
  *     chosen it, or a regrouping was cancelled
  * @param lastEnd how the last regrouping has ended; empty while one is under way
+ * @param emptied the serving groups of which the recovery of a quorum has found no replica. They
+ *     begin again without data
  */
 public record Grouping(
     GroupLayout layout,
@@ -23,7 +25,13 @@ public record Grouping(
     long step,
     Optional<Change> change,
     boolean pinned,
-    Optional<End> lastEnd) {
+    Optional<End> lastEnd,
+    List<Integer> emptied) {
+
+  /**
+   * More than the steps, and the groups, of the regroupings that a recovered table can have missed.
+   */
+  private static final int SKIPPED = 10_000;
 
   /** How a regrouping has ended. In all cases but the first, the old groups still serve. */
   public enum End {
@@ -55,18 +63,26 @@ public record Grouping(
    *
    * @param percent an estimate of the data that is copied, from 0 to 100
    * @param floor once switched: the old groups have neither assigned nor promised a higher offset
+   * @param seal once switched: the step at which the old groups were sealed
    */
-  public record Change(GroupLayout from, GroupLayout to, Phase phase, int percent, long floor) {
+  public record Change(
+      GroupLayout from, GroupLayout to, Phase phase, int percent, long floor, long seal) {
 
     private Change in(Phase next) {
-      return new Change(from, to, next, percent, floor);
+      return new Change(from, to, next, percent, floor, seal);
     }
   }
 
   /** Of a new or restored cluster. Only these groups serve without having been filled. */
   public static Grouping first(int groups) {
     return new Grouping(
-        new GroupLayout(0, groups), groups, 0, Optional.empty(), false, Optional.empty());
+        new GroupLayout(0, groups),
+        groups,
+        0,
+        Optional.empty(),
+        false,
+        Optional.empty(),
+        List.of());
   }
 
   /** The layouts whose groups exist, the oldest first. */
@@ -114,9 +130,10 @@ public record Grouping(
         layout,
         nextNumber + groups,
         step + 1,
-        Optional.of(new Change(layout, to, Phase.COPYING, 0, 0)),
+        Optional.of(new Change(layout, to, Phase.COPYING, 0, 0, 0)),
         pinned,
-        Optional.empty());
+        Optional.empty(),
+        emptied);
   }
 
   /** The number of groups once the regrouping has ended, if there is one. */
@@ -125,7 +142,7 @@ public record Grouping(
   }
 
   public Grouping withPinned(boolean next) {
-    return new Grouping(layout, nextNumber, step, change, next, lastEnd);
+    return new Grouping(layout, nextNumber, step, change, next, lastEnd, emptied);
   }
 
   /** Cancelled by an operator; see {@link #cancelled(End)}. */
@@ -148,7 +165,8 @@ public record Grouping(
     }
     return change.isEmpty()
         ? this
-        : new Grouping(layout, nextNumber, step + 1, Optional.empty(), true, Optional.of(why));
+        : new Grouping(
+            layout, nextNumber, step + 1, Optional.empty(), true, Optional.of(why), emptied);
   }
 
   /** Copies again into other groups, because the copy can't be continued. */
@@ -158,7 +176,7 @@ public record Grouping(
 
   public Grouping copiedTo(int percent) {
     var now = require(Phase.COPYING);
-    return with(step, new Change(now.from, now.to, now.phase, percent, now.floor));
+    return with(step, new Change(now.from, now.to, now.phase, percent, now.floor, now.seal));
   }
 
   public Grouping sealing() {
@@ -176,20 +194,44 @@ public record Grouping(
         now.to,
         nextNumber,
         step,
-        Optional.of(new Change(now.from, now.to, Phase.SWITCHED, 100, floor)),
+        Optional.of(new Change(now.from, now.to, Phase.SWITCHED, 100, floor, step)),
         pinned,
-        lastEnd);
+        lastEnd,
+        List.of());
   }
 
   /** Gives the old groups up. Only after all new ones have opened. */
   public Grouping finished() {
     require(Phase.SWITCHED);
     return new Grouping(
-        layout, nextNumber, step, Optional.empty(), pinned, Optional.of(End.FINISHED));
+        layout, nextNumber, step, Optional.empty(), pinned, Optional.of(End.FINISHED), emptied);
+  }
+
+  /** For a table that may have gone back: the groups may have stored later steps and numbers. */
+  Grouping skippedAhead() {
+    return new Grouping(
+        layout, nextNumber + SKIPPED, step + SKIPPED, change, pinned, lastEnd, emptied);
+  }
+
+  /**
+   * Not while the old groups of a regrouping are kept: an empty group that opens would release
+   * them, although they have the last copy of its data.
+   */
+  public Grouping withEmptied(int number) {
+    return isIn(Phase.SWITCHED) || emptied.contains(number)
+        ? this
+        : new Grouping(
+            layout,
+            nextNumber,
+            step,
+            change,
+            pinned,
+            lastEnd,
+            Stream.concat(emptied.stream(), Stream.of(number)).toList());
   }
 
   private Grouping with(long nextStep, Change next) {
-    return new Grouping(layout, nextNumber, nextStep, Optional.of(next), pinned, lastEnd);
+    return new Grouping(layout, nextNumber, nextStep, Optional.of(next), pinned, lastEnd, emptied);
   }
 
   private Change require(Phase phase) {

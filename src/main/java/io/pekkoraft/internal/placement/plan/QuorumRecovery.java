@@ -48,9 +48,16 @@ public record QuorumRecovery(
    */
   public List<Choice> choices() {
     return table.groups().keySet().stream()
-        .filter(group -> !mayElect(group))
+        .filter(group -> !isFilling(group) && !mayElect(group))
         .map(this::choose)
         .toList();
+  }
+
+  /** A new group has nothing to recover before the switch. */
+  private boolean isFilling(String group) {
+    return PlacementTable.isInactive(group, table.grouping())
+        && table.grouping().change().isPresent()
+        && !table.isBeingReplaced(group);
   }
 
   private List<Integer> remaining(String group) {
@@ -144,12 +151,17 @@ public record QuorumRecovery(
 
   /**
    * The table after the recovery, with an unchanged version. Each recovered group has its founder
-   * and lost data directories, which ordinary moves then replace.
+   * and lost data directories, which ordinary moves then replace. A regrouping that has not
+   * switched is cancelled: its copy may be ahead of a recovered group.
    *
    * @param current {@link #table}, or a later version of it
-   * @throws IllegalArgumentException if a chosen group was recovered or moved in the meantime
+   * @throws IllegalArgumentException if a chosen group was recovered or moved in the meantime, or
+   *     other groups serve
    */
   public PlacementTable applyTo(PlacementTable current) {
+    if (!current.grouping().layout().equals(table.grouping().layout())) {
+      throw outdatedPlan();
+    }
     var next = current;
     for (var dataDir : lost) {
       next =
@@ -160,11 +172,27 @@ public record QuorumRecovery(
       requireUnchanged(current, choice.group());
       next = withGeneration(next, choice);
     }
+    return next.withGrouping(recovered(current.grouping()));
+  }
+
+  private Grouping recovered(Grouping current) {
+    var next =
+        current.isIn(Grouping.Phase.SWITCHED)
+            ? current
+            : current.cancelled(Grouping.End.QUORUM_LOST);
+    for (var choice : choices()) {
+      var number = PlacementTable.numberOf(choice.group());
+      if (choice.group().equals(PlacementTable.GROUP)) {
+        next = next.skippedAhead();
+      } else if (choice.survivor().isEmpty() && number.isPresent()) {
+        next = next.withEmptied(number.get());
+      }
+    }
     return next;
   }
 
   private void requireUnchanged(PlacementTable current, String group) {
-    if (!current.groups().get(group).equals(table.groups().get(group))
+    if (!table.groups().get(group).equals(current.groups().get(group))
         || !Objects.equals(
             current.recoveries().generations().get(group),
             table.recoveries().generations().get(group))) {

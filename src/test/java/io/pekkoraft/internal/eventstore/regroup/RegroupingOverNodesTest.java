@@ -12,6 +12,7 @@ import io.pekkoraft.internal.eventstore.TestEvents;
 import io.pekkoraft.internal.eventstore.reader.ActorHost;
 import io.pekkoraft.internal.eventstore.reader.FeedQuery;
 import io.pekkoraft.internal.eventstore.reader.Readers;
+import io.pekkoraft.internal.eventstore.replica.NodeStore;
 import io.pekkoraft.internal.node.Node;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -71,6 +72,10 @@ class RegroupingOverNodesTest {
       }
       assertThat(delivered).extracting(FeedPage.Entry::offset).isSorted().doesNotHaveDuplicates();
       assertThat(delivered).hasSize((int) written * IDS);
+      for (var name : NODES) {
+        awaitValue(
+            NodeStore.get(nodes.system(name))::replicaNames, replicas -> replicas.size() == 2);
+      }
     }
   }
 

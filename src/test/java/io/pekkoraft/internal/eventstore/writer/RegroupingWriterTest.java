@@ -172,6 +172,17 @@ class RegroupingWriterTest {
 
   @Test
   @DisplayName(
+      "a group of which a recovery has found no replica opens, unless the old ones are kept")
+  void emptied() {
+    show(fresh, SEALING.switched(0).withEmptied(1));
+    assertThat(kindOf(fresh)).isEqualTo(Kind.FILLING);
+
+    show(fresh, SEALING.switched(0).finished().withEmptied(1));
+    assertThat(kindOf(fresh)).isEqualTo(Kind.OPEN);
+  }
+
+  @Test
+  @DisplayName(
       "a part that does not continue the copy, or comes after the opening, changes nothing")
   void strayParts() {
     old.leader.run(append(ID, 1, 1));
