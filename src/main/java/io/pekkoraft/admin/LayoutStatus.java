@@ -73,6 +73,8 @@ public interface LayoutStatus {
     OUT_OF_SPACE,
 
     /** The recovery of a lost quorum has cancelled it. */
-    QUORUM_LOST
+    QUORUM_LOST,
+    /** Its copy stood still, and had deleted data whose erasure was due. */
+    ERASURE_DUE
   }
 }

@@ -11,7 +11,7 @@ public interface RestoreResult {
   /** The backup that was restored. */
   BackupInfo backup();
 
-  /** The value for {@code pekko-raft.event-store.min-groups}; 0 without an event store. */
+  /** The number of event groups, which needs no setting; 0 without an event store. */
   int groups();
 
   /** The value for {@code pekko-raft.event-store.replicas}; 0 without an event store. */

@@ -15,19 +15,18 @@ import java.util.Optional;
  */
 public final class RestoreTarget {
   private final List<Path> directories;
-  private final Optional<Integer> groups;
+
   private final Optional<Integer> replicas;
   private final Optional<Boolean> cluster;
   private final List<PeerId> peers;
 
   private RestoreTarget(
       List<Path> directories,
-      Optional<Integer> groups,
       Optional<Integer> replicas,
       Optional<Boolean> cluster,
       List<PeerId> peers) {
     this.directories = List.copyOf(directories);
-    this.groups = groups;
+
     this.replicas = replicas;
     this.cluster = cluster;
     this.peers = List.copyOf(peers);
@@ -43,13 +42,7 @@ public final class RestoreTarget {
    * @throws IllegalArgumentException if the list is empty
    */
   public static RestoreTarget of(List<Path> directories) {
-    return new RestoreTarget(
-        directories, Optional.empty(), Optional.empty(), Optional.empty(), List.of());
-  }
-
-  /** Sets the number of event groups, from 1 to 1024. Offsets stay valid. */
-  public RestoreTarget withGroups(int count) {
-    return new RestoreTarget(directories, Optional.of(count), replicas, cluster, peers);
+    return new RestoreTarget(directories, Optional.empty(), Optional.empty(), List.of());
   }
 
   /**
@@ -58,7 +51,7 @@ public final class RestoreTarget {
    * lowers the default.
    */
   public RestoreTarget withReplicas(int count) {
-    return new RestoreTarget(directories, groups, Optional.of(count), cluster, peers);
+    return new RestoreTarget(directories, Optional.of(count), cluster, peers);
   }
 
   /**
@@ -66,7 +59,7 @@ public final class RestoreTarget {
    * system. Several directories are always a cluster.
    */
   public RestoreTarget withCluster(boolean isCluster) {
-    return new RestoreTarget(directories, groups, replicas, Optional.of(isCluster), peers);
+    return new RestoreTarget(directories, replicas, Optional.of(isCluster), peers);
   }
 
   /**
@@ -74,17 +67,12 @@ public final class RestoreTarget {
    * for a single directory. The default is each group's former voters, sorted by id.
    */
   public RestoreTarget withPeers(List<PeerId> ids) {
-    return new RestoreTarget(directories, groups, replicas, cluster, ids);
+    return new RestoreTarget(directories, replicas, cluster, ids);
   }
 
   /** The data directory of each node. */
   public List<Path> directories() {
     return directories;
-  }
-
-  /** The value of {@link #withGroups}; empty if it is not set. */
-  public Optional<Integer> groups() {
-    return groups;
   }
 
   /** The value of {@link #withReplicas}; empty if it is not set. */

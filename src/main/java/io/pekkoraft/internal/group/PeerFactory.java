@@ -7,6 +7,7 @@ import io.pekkoraft.admin.WalException;
 import io.pekkoraft.internal.common.settings.PeerSettings;
 import io.pekkoraft.internal.common.util.ApplicationCode;
 import io.pekkoraft.internal.common.util.Ask;
+import io.pekkoraft.internal.common.util.GroupLayout;
 import io.pekkoraft.internal.common.util.NameRule;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
 import io.pekkoraft.internal.raft.peer.PeerSetup;
@@ -190,6 +191,11 @@ public final class PeerFactory {
   public static void validateAndOpenJournal(
       ActorSystem<?> system, String group, StateMachine<?> machine, PeerSettings settings) {
     requireValidNameAndJournalConfig(system, group, settings);
+    if (!(machine instanceof MovableStateMachine)
+        && GroupLayout.numberIn(group, GroupLayout.NAME_PREFIX).isPresent()) {
+      throw new IllegalArgumentException(
+          "The name " + group + " is reserved for a group of the event store. Choose another one.");
+    }
     MetricsExtension.initialize(system);
     GuardedSnapshotFormat.of(system, machine); // Throws if the empty state can't be written.
     if (PeerStorage.usesEmbeddedJournal(settings)) {

@@ -103,7 +103,7 @@ public final class Node implements Extension {
       DataDirectory.requireNoMigration(DataDirectory.of(system));
     }
 
-    // 2. The data directory.
+    // 2. The data directory, and its scrub.
     var store =
         new LocalStore(
             (group, peer) -> NodeStore.get(system).sizeOf(group, peer),
@@ -128,6 +128,11 @@ public final class Node implements Extension {
       NodeStore.get(system).quarantine().ifPresent(it -> it.enableIf(this::hasOtherReplicas));
       NodeStore.get(system).open();
     }
+
+    this.scrub =
+        Placement.hasDataDir(system)
+            ? Optional.of(new Scrub(system, scrubSettings, placement))
+            : Optional.empty();
 
     // 3. The parts that follow the leaders. They precede the peers, which report an election once.
     ClockExchange.start(system, placement);
@@ -155,12 +160,7 @@ public final class Node implements Extension {
       Downing.get(system).connect(started);
     }
 
-    // 5. The scrub, backups, status, erasure and health.
-    this.scrub =
-        Placement.hasDataDir(system)
-            ? Optional.of(
-                new Scrub(system, scrubSettings, placement, placement.grouping().layout().count()))
-            : Optional.empty();
+    // 5. Backups, status, erasure and health.
 
     var data =
         new EventGroups(
@@ -170,7 +170,7 @@ public final class Node implements Extension {
     var erasing =
         Optional.of(ownErasure)
             .filter(it -> Placement.hasDataDir(system) && NodeStore.get(system).hasFiles());
-    erasing.ifPresent(own -> own.start(client));
+    erasing.ifPresent(own -> own.start(placement, client));
     this.erasure = new ClusterErasure(placement, erasing);
     this.outvotedFiles =
         new OutvotedFiles(

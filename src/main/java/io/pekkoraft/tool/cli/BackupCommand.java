@@ -181,9 +181,6 @@ final class BackupCommand {
         description = "For an archive, instead of a time: the offset of the last event.")
     private Long offset;
 
-    @Option(names = "--groups", paramLabel = "N", description = "Another number of event groups.")
-    private Optional<Integer> groups = Optional.empty();
-
     @Option(
         names = "--replicas",
         paramLabel = "N",
@@ -209,7 +206,7 @@ final class BackupCommand {
     @Override
     public void run() {
       var target = RestoreTarget.of(targets).withPeers(peers);
-      target = groups.map(target::withGroups).orElse(target);
+
       target = replicas.map(target::withReplicas).orElse(target);
       restore(isCluster == null ? target : target.withCluster(isCluster));
     }
@@ -261,11 +258,9 @@ final class BackupCommand {
       println(
           "Run the event store "
               + (result.cluster() ? "on" : "without")
-              + " Pekko Cluster, with pekko-raft.event-store { min-groups = "
-              + result.groups()
-              + ", replicas = "
+              + " Pekko Cluster, with pekko-raft.event-store.replicas = "
               + result.replicas()
-              + " }.");
+              + ".");
       println(
           "Projections continue from their offsets. An offset that is newer than the backup"
               + " is refused.");

@@ -161,6 +161,7 @@ final class GroupsCommand extends PlacementCommands.Waiting {
                     + switch (end) {
                       case OUT_OF_SPACE -> ", because a disk was nearly full.";
                       case QUORUM_LOST -> " by the recovery of a lost quorum.";
+                      case ERASURE_DUE -> ", because it stood still until an erasure was due.";
                       default -> ".";
                     });
   }

@@ -7,6 +7,7 @@ import io.pekkoraft.admin.backup.RestoreTarget;
 import io.pekkoraft.internal.admin.backup.BackupNode;
 import io.pekkoraft.internal.admin.backup.BackupWriter;
 import io.pekkoraft.internal.common.files.FormatMarker;
+import io.pekkoraft.internal.common.util.GroupLayout;
 import io.pekkoraft.internal.node.Node;
 import io.pekkoraft.internal.placement.Placement;
 import io.pekkoraft.internal.placement.plan.PlacementTable;
@@ -40,22 +41,20 @@ final class ToClusterCommand extends JournalCommand.DirectoryCommand {
 
   @Override
   public Integer call() {
-    var groups = countGroups(verify());
-    var result = progress.of(listener -> convert(groups, listener));
+    requireOnlyEventStore(verify());
+    var result = progress.of(this::convert);
     println(
         String.format(
             Locale.ROOT,
-            "Start one node on each of %s, with pekko-raft.event-store { min-groups = %d, replicas"
-                + " = %d }. Projections continue from their offsets. Later writes to [%s] do not"
-                + " reach the cluster.",
+            "Start one node on each of %s, with pekko-raft.event-store.replicas = %d. Projections"
+                + " continue from their offsets. Later writes to [%s] do not reach the cluster.",
             targets,
-            result.groups(),
             result.replicas(),
             directory));
     return ExitCode.OK;
   }
 
-  private int countGroups(DataVerifier.Report report) {
+  private void requireOnlyEventStore(DataVerifier.Report report) {
     if (!report.isIntact()) {
       throw VerifyCommand.damaged(this, report, "");
     }
@@ -68,12 +67,12 @@ final class ToClusterCommand extends JournalCommand.DirectoryCommand {
       throw refusal("has no event store that was written without a cluster.");
     }
     if (report.otherActors() > 0
-        || !names.stream().allMatch(name -> name.matches(Placement.GROUP_PREFIX + "[0-9]+"))) {
+        || !names.stream()
+            .allMatch(name -> GroupLayout.numberIn(name, Placement.GROUP_PREFIX).isPresent())) {
       throw refusal(
           "also has plain groups, or actors on the local journal, which this command would leave"
               + " behind. Use `ctl backup` and `backup restore`; they include plain groups.");
     }
-    return names.size();
   }
 
   private CommandException refusal(String problem) {
@@ -81,10 +80,10 @@ final class ToClusterCommand extends JournalCommand.DirectoryCommand {
         ExitCode.FAILED, "[" + directory + "] " + problem + " Nothing was changed.");
   }
 
-  private RestoreResult convert(int groups, Consumer<BackupProgress> listener) {
+  private RestoreResult convert(Consumer<BackupProgress> listener) {
     var backup = directory.resolve("to-cluster-" + UUID.randomUUID());
     try {
-      backUp(groups, backup, listener);
+      backUp(backup, listener);
       return Backups.restore(backup, RestoreTarget.of(targets).withCluster(true), listener);
     } finally {
       Stream.ofNullable(backup.toFile().listFiles()).flatMap(Stream::of).forEach(File::delete);
@@ -92,15 +91,9 @@ final class ToClusterCommand extends JournalCommand.DirectoryCommand {
     }
   }
 
-  private void backUp(int groups, Path backup, Consumer<BackupProgress> listener) {
+  private void backUp(Path backup, Consumer<BackupProgress> listener) {
     var settings =
-        Map.of(
-            "data-dir",
-            directory.toString(),
-            "snapshots.dir",
-            snapshots().toString(),
-            "event-store.min-groups",
-            groups);
+        Map.of("data-dir", directory.toString(), "snapshots.dir", snapshots().toString());
     try (var node = MigrationNode.start(ConfigFactory.parseMap(settings).atKey("pekko-raft"))) {
       Node.get(node.system()).ready().toCompletableFuture().join();
       new BackupWriter(backup, Long.MAX_VALUE, listener, () -> false)

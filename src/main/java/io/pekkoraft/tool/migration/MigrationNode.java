@@ -48,6 +48,9 @@ public record MigrationNode(ActorSystem<Void> system) implements AutoCloseable {
         Map.of(
             Node.MIGRATING,
             true,
+            // The comparison at the end of a copy would take a regrouping for a write.
+            "pekko-raft.event-store.regrouping.automatic",
+            false,
             "pekko.cluster.configuration-compatibility-check.checkers.migration",
             JoinCheck.class.getName());
     return create(ConfigFactory.parseMap(own).withFallback(settings));

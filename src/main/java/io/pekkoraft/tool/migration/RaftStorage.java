@@ -4,6 +4,7 @@ import io.pekkoraft.RaftException.CommandRefused;
 import io.pekkoraft.internal.common.files.DataDirectory;
 import io.pekkoraft.internal.common.util.Bytes;
 import io.pekkoraft.internal.common.util.Namespace;
+import io.pekkoraft.internal.common.util.Stages;
 import io.pekkoraft.internal.eventstore.EventPage;
 import io.pekkoraft.internal.eventstore.EventRecord;
 import io.pekkoraft.internal.eventstore.EventRequest.Append;
@@ -18,6 +19,7 @@ import io.pekkoraft.internal.eventstore.EventRequest.Replay;
 import io.pekkoraft.internal.eventstore.EventRequest.SaveSnapshot;
 import io.pekkoraft.internal.eventstore.EventRequest.SaveState;
 import io.pekkoraft.internal.eventstore.EventRequest.Watch;
+import io.pekkoraft.internal.eventstore.GroupProgress;
 import io.pekkoraft.internal.eventstore.IdSummary;
 import io.pekkoraft.internal.eventstore.Payload;
 import io.pekkoraft.internal.eventstore.SnapshotCriteria;
@@ -100,11 +102,20 @@ public final class RaftStorage {
 
   /** Any write to any namespace changes the result, and no other cluster has the same. */
   List<Long> lastOffsets() {
-    var layout = client.layout();
-    return layout.numbers().stream()
-        .map(group -> client.ask(layout, Watch.end(layout.firstSliceOf(group)), timeout))
-        .map(reply -> reply.toCompletableFuture().join().lastOffset())
-        .toList();
+    return client
+        .inOneLayout(
+            layout ->
+                Stages.all(
+                    layout.numbers().stream()
+                        .map(
+                            group ->
+                                client.ask(layout, Watch.end(layout.firstSliceOf(group)), timeout))
+                        .map(
+                            reply ->
+                                reply.thenApply(GroupProgress::lastOffset).toCompletableFuture())
+                        .toList()))
+        .toCompletableFuture()
+        .join();
   }
 
   /** The names of the further namespaces that have data. */

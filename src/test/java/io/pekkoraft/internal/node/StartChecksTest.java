@@ -101,7 +101,7 @@ class StartChecksTest {
     systems.close();
 
     assertThat(journal("to-cluster", "one", "n1", "n2", "n3").exits(0).out())
-        .contains("groups = 3, replicas = 3");
+        .contains("replicas = 3");
 
     assertThat(directory.resolve("one")).isDirectoryNotContaining("glob:**to-cluster*");
     assertThat(journal("to-cluster", "n1", "n4").exits(1).err()).contains("has no event store");

@@ -73,10 +73,7 @@ public final class Restore {
     this.backup = backup;
     this.increments = increments;
     this.plan = RestorePlan.of(backup.manifest(), info, target);
-    RestorePlan.require(
-        increments.isEmpty() || plan.groups() == info.eventGroups(),
-        "An archive keeps its number of groups. Restore it, make a backup, and restore that with"
-            + " the new number.");
+
     var staged =
         target.directories().stream()
             .map(it -> it.toAbsolutePath().normalize().resolve(DataDirectory.UNFINISHED_RESTORE))

@@ -6,7 +6,6 @@ import io.pekkoraft.admin.backup.BackupException;
 import io.pekkoraft.admin.backup.BackupInfo;
 import io.pekkoraft.admin.backup.RestoreResult;
 import io.pekkoraft.admin.backup.RestoreTarget;
-import io.pekkoraft.internal.common.util.Slices;
 import io.pekkoraft.internal.common.values.RestoreResultValue;
 import io.pekkoraft.internal.placement.plan.PlacementRules;
 import java.util.List;
@@ -31,24 +30,21 @@ final class RestorePlan {
         "The backup has no plain groups, so no peers can be set.");
     if (manifest.eventGroups() == 0) {
       require(
-          target.groups().isEmpty() && target.replicas().isEmpty(),
-          "The backup has no event store, so no number of groups or replicas can be set.");
+          target.replicas().isEmpty(),
+          "The backup has no event store, so no number of replicas can be set.");
       return new RestoreResultValue(backup, 0, 0, false, peers);
     }
     var nodes = target.directories().size();
     boolean isCluster = target.cluster().orElse(nodes > 1 || manifest.cluster());
     require(isCluster || nodes == 1, "Without a cluster, there is only one data directory.");
-    int groups = target.groups().orElse(backup.eventGroups());
-    require(
-        groups >= 1 && groups <= Slices.COUNT,
-        "The number of groups must be from 1 to " + Slices.COUNT + ", but was " + groups + ".");
+
     var maxReplicas = Math.min(nodes, PlacementRules.MAX_REPLICAS);
     var usual = manifest.cluster() ? manifest.replicas() : REPLICAS_OF_FIRST_CLUSTER;
     int replicas = target.replicas().orElse(Math.min(usual, maxReplicas));
     require(
         replicas >= 1 && replicas <= maxReplicas,
         "The number of replicas must be from 1 to " + maxReplicas + ", but was " + replicas + ".");
-    return new RestoreResultValue(backup, groups, replicas, isCluster, peers);
+    return new RestoreResultValue(backup, backup.eventGroups(), replicas, isCluster, peers);
   }
 
   private static List<PeerId> peersOf(BackupManifest.PlainGroup group, RestoreTarget target) {

@@ -38,8 +38,9 @@ record Deadline(Duration length) {
   }
 
   /**
-   * @param isFirst whether the node has had no pass since its start. It then does not know the age
-   *     of the deletions that a dropped replica has missed
+   * @param isFirst whether the node has had no pass since its start, or since groups were founded
+   *     or deleted. It then does not know the age of the deletions that a dropped replica has
+   *     missed
    */
   boolean isDue(Instant deleted, boolean hasDroppedReplica, boolean isFirst, Instant now) {
     return now.isAfter(deleted.plus(isFirst && hasDroppedReplica ? grace() : length.dividedBy(2)));

@@ -6,6 +6,9 @@ import io.pekkoraft.internal.common.util.ClusterClock;
 import io.pekkoraft.internal.common.util.ExtensionKey;
 import io.pekkoraft.internal.eventstore.client.EventClient;
 import io.pekkoraft.internal.eventstore.replica.NodeStore;
+import io.pekkoraft.internal.eventstore.replica.ReplicaCommand;
+import io.pekkoraft.internal.placement.Placement;
+import io.pekkoraft.internal.placement.plan.Grouping;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -40,16 +43,28 @@ public final class Erasure implements Extension {
   private final ClusterClock clock;
   private final Semaphore wakeUps = new Semaphore(0);
 
-  /** Whether each request is done, the oldest first. Guarded by {@code this}. */
-  private final Map<String, Boolean> requests = new LinkedHashMap<>();
+  /**
+   * For each request, the oldest first: the groups in which it was done. Guarded by {@code this}.
+   */
+  private final Map<String, Optional<Groups>> requests = new LinkedHashMap<>();
+
+  /** Set before the first request. */
+  private volatile Placement placement;
 
   private volatile Optional<DeletionAge> pending = Optional.empty();
   private volatile String activity = "It is starting.";
   private volatile boolean stopped;
 
   // Only the thread uses these.
-  private boolean isFirstPass = true;
+  private Optional<Groups> lastErased = Optional.empty();
   private String lastWarning = "";
+
+  /** Changes whenever a regrouping founds or deletes groups. */
+  private record Groups(List<Integer> numbers, int nextNumber) {
+    static Groups of(Grouping grouping) {
+      return new Groups(grouping.numbers(), grouping.nextNumber());
+    }
+  }
 
   private Erasure(ActorSystem<?> system) {
     this.system = system;
@@ -65,7 +80,14 @@ public final class Erasure implements Extension {
   }
 
   /** Call it once, on a node whose event store has files. */
-  public void start(EventClient client) {
+  public void start(Placement started, EventClient client) {
+    placement = started;
+    started.onGrouping(
+        grouping -> {
+          if (grouping.change().isEmpty()) {
+            wakeUps.release();
+          }
+        });
     system
         .classicSystem()
         .registerOnTermination(
@@ -86,7 +108,7 @@ public final class Erasure implements Extension {
 
   /** Asks for a pass that begins after the first call with this id. */
   synchronized void request(String id) {
-    requests.putIfAbsent(id, false);
+    requests.putIfAbsent(id, Optional.empty());
     if (requests.size() > MAX_REQUESTS) {
       requests.remove(requests.keySet().iterator().next());
     }
@@ -97,17 +119,25 @@ public final class Erasure implements Extension {
     if (!requests.containsKey(id)) {
       return ErasureApi.Progress.absent("It has missed the request, or restarted.");
     }
-    return requests.get(id)
+    // A regrouping that began meanwhile may have brought data whose deletion was not finished.
+    if (requests
+        .get(id)
+        .filter(done -> !done.equals(Groups.of(placement.grouping())))
+        .isPresent()) {
+      requests.put(id, Optional.empty());
+      wakeUps.release();
+    }
+    return requests.get(id).isPresent()
         ? ErasureApi.Progress.ERASED
         : new ErasureApi.Progress(ErasureApi.State.ERASING, activity);
   }
 
   private synchronized List<String> openRequests() {
-    return requests.keySet().stream().filter(id -> !requests.get(id)).toList();
+    return requests.keySet().stream().filter(id -> requests.get(id).isEmpty()).toList();
   }
 
-  private synchronized void complete(List<String> ids) {
-    ids.forEach(id -> requests.replace(id, true));
+  private synchronized void complete(List<String> ids, Groups groups) {
+    ids.forEach(id -> requests.replace(id, Optional.of(groups)));
   }
 
   private void run(EventClient client) {
@@ -130,6 +160,14 @@ public final class Erasure implements Extension {
     var began = now();
     var time = clock.read().instant();
     var requested = openRequests();
+    if (!requested.isEmpty()) {
+      var obstacle = obstacleToRequests();
+      obstacle.ifPresent(it -> activity = it);
+      requested = obstacle.isEmpty() ? requested : List.of();
+    }
+    var grouping = placement.grouping();
+    var groups = Groups.of(grouping);
+    var isFirstPass = !lastErased.equals(Optional.of(groups));
     readPending();
     if (requested.isEmpty()
         && pending
@@ -144,6 +182,7 @@ public final class Erasure implements Extension {
     new ErasurePass(
             system,
             client,
+            new RegroupingWait(placement, client, this::lastBatch, clock::nanoTime),
             this::await,
             () -> deadline.patience(oldest, began, !openRequests().isEmpty(), now()))
         .run();
@@ -152,10 +191,37 @@ public final class Erasure implements Extension {
         time,
         Duration.between(began, now()).toMillis());
     pending = Optional.empty();
-    isFirstPass = false;
+    lastErased = Optional.of(groups);
     lastWarning = "";
-    complete(requested);
+    if (grouping.change().isEmpty()) {
+      complete(requested, groups);
+    }
     return true;
+  }
+
+  /**
+   * A node of a new group can't see which deletions are still to come. This node's table may be
+   * outdated, so the stored one is read. The passes that are due go on in any case.
+   */
+  private Optional<String> obstacleToRequests() {
+    if (placement.operations().isEmpty()) {
+      return Optional.empty();
+    }
+    return placement
+        .changeGrouping(same -> same)
+        .thenApply(stored -> stored.change().map(it -> "It waits for the regrouping to end."))
+        .exceptionally(silent -> Optional.of("It waits for the placement group."))
+        .toCompletableFuture()
+        .join();
+  }
+
+  private long lastBatch(int group) {
+    return placement
+        .group(group)
+        .read(new ReplicaCommand.ReadFence())
+        .toCompletableFuture()
+        .join()
+        .lastBatch();
   }
 
   private void readPending() {

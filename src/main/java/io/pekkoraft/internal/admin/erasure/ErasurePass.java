@@ -20,7 +20,11 @@ import org.apache.pekko.actor.typed.ActorSystem;
  * @param patience says which followers the logs are still kept for
  */
 record ErasurePass(
-    ActorSystem<?> system, EventClient client, Waiter waiter, Supplier<Patience> patience) {
+    ActorSystem<?> system,
+    EventClient client,
+    RegroupingWait regrouping,
+    Waiter waiter,
+    Supplier<Patience> patience) {
   /** A follower that the pass does not wait for needs a copy of its whole replica. */
   enum Patience {
     ALL_FOLLOWERS,
@@ -31,16 +35,25 @@ record ErasurePass(
   /** Blocks. */
   void run() throws IOException {
     var store = NodeStore.get(system);
+    // First, because the steps below fail while a new group has no leader.
+    awaitCopy();
+    regrouping.untilUnusedGroupsAreDeleted(
+        waiter, () -> LocalPeer.allOf(system).stream().map(LocalPeer::number).toList());
     LocalPeer.allOf(system).forEach(this::awaitDeletions);
     emptyQuarantine(store);
     if (store.pendingErasure().isPresent()) {
       var erasure = store.beginErasure();
+      awaitCopy(); // For each deletion whose mark this pass removes.
       discardLogs();
       WalExtension.eraseDeleted(system);
       erasure.rewrite(waiter);
       erasure.end();
     }
     emptyQuarantine(store); // An engine may have been moved aside before it was rewritten.
+  }
+
+  private void awaitCopy() {
+    regrouping.untilDeletionsAreCopied(waiter, () -> patience.get() == Patience.NONE);
   }
 
   private void emptyQuarantine(NodeStore store) {

@@ -4,14 +4,14 @@ import io.pekkoraft.IndexedResult;
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.ReadConsistency;
-import io.pekkoraft.internal.admin.status.ClusterMonitor;
+import io.pekkoraft.internal.common.util.GroupLayout;
 import io.pekkoraft.internal.eventstore.replica.Fence;
 import io.pekkoraft.internal.eventstore.replica.NodeStore;
 import io.pekkoraft.internal.eventstore.replica.ReplicaCommand;
 import io.pekkoraft.internal.eventstore.schema.WriterHandover;
 import io.pekkoraft.internal.group.GroupPeers;
 import io.pekkoraft.internal.group.PeerRegistry;
-import io.pekkoraft.internal.placement.plan.PlacementTable;
+import io.pekkoraft.internal.placement.Placement;
 import io.pekkoraft.internal.raft.persistence.PeerPersistence;
 import io.pekkoraft.internal.raft.protocol.SelfMessage;
 import io.pekkoraft.internal.raft.wal.WalExtension;
@@ -38,12 +38,13 @@ record LocalPeer(ActorSystem<?> system, String group, PeerId id) {
     return Stream.concat(withLog, NodeStore.get(system).replicaNames().stream())
         .distinct()
         .map(name -> name.split("/"))
-        .filter(
-            name ->
-                ClusterMonitor.get(system).placedGroups().contains(name[0])
-                    && !name[0].equals(PlacementTable.GROUP))
+        .filter(name -> GroupLayout.numberIn(name[0], Placement.GROUP_PREFIX).isPresent())
         .map(name -> new LocalPeer(system, name[0], PeerId.of(name[1])))
         .toList();
+  }
+
+  int number() {
+    return GroupLayout.numberIn(group, Placement.GROUP_PREFIX).orElseThrow();
   }
 
   private GroupPeers peers() {

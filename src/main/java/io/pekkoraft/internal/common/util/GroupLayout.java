@@ -14,6 +14,9 @@ import java.util.stream.IntStream;
  */
 public record GroupLayout(int first, int count) {
 
+  /** The name of an event group is this prefix followed by its number. */
+  public static final String NAME_PREFIX = "events-";
+
   private static final Pattern NUMBER = Pattern.compile("0|[1-9][0-9]{0,8}");
 
   public GroupLayout {

@@ -40,6 +40,7 @@ public final class NodeStore implements Extension, AutoCloseable {
   private final IncomingCopies incomingCopies;
   private Database database;
   private volatile long maxBacklogBytes;
+  private volatile ExportGuard exportGuard = ExportGuard.NONE;
 
   /** Guards the two fields below, and is held during I/O. */
   private final Object openLock = new Object();
@@ -216,6 +217,15 @@ public final class NodeStore implements Extension, AutoCloseable {
 
   public ReplicaStore replica(String group, PeerId peer) {
     return find(group, peer);
+  }
+
+  /** Call it before the peers start. */
+  public void guardExports(ExportGuard guard) {
+    exportGuard = guard;
+  }
+
+  public ExportGuard exportGuard() {
+    return exportGuard;
   }
 
   /** Turns the {@link Backlog} on. Call it before the store opens, which otherwise drops it. */

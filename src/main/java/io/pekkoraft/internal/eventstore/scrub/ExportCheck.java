@@ -61,7 +61,7 @@ public final class ExportCheck {
       if (e.isDamage()) {
         throw e;
       }
-      // The view of a backup outlives a replica that moves to another node.
+      // The view of a backup outlives a replica that moves away, or whose group is deleted.
       return new Span(Verdict.UNKNOWN, 0, Optional.empty());
     }
   }

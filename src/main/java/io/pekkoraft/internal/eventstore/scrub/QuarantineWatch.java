@@ -5,12 +5,13 @@ import io.pekkoraft.admin.RaftStatus;
 import io.pekkoraft.internal.eventstore.replica.Quarantine;
 import io.pekkoraft.internal.group.GroupPeers;
 import io.pekkoraft.internal.placement.Placement;
+import io.pekkoraft.internal.placement.plan.Grouping;
 import io.pekkoraft.internal.transport.node.RaftNode;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
-import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.apache.pekko.actor.typed.ActorSystem;
 
 /**
@@ -27,13 +28,21 @@ final class QuarantineWatch {
   /** The directories whose replicas this node has got again. */
   private List<String> refilled = List.of();
 
-  QuarantineWatch(ActorSystem<?> system, int groups, Quarantine quarantine) {
+  QuarantineWatch(ActorSystem<?> system, Placement placement, Quarantine quarantine) {
     this.status = ScrubStatus.get(system);
     this.quarantine = quarantine;
     this.areAllSafe =
         isUrgent ->
-            IntStream.range(0, groups)
-                .allMatch(group -> isSafe(system, Placement.groupName(group), isUrgent));
+            placement.placed().toCompletableFuture().isDone()
+                && groupsWithOwnData(placement.grouping())
+                    .allMatch(group -> isSafe(system, Placement.groupName(group), isUrgent));
+  }
+
+  /** A group that is still being filled has only data that the old groups have too. */
+  private static Stream<Integer> groupsWithOwnData(Grouping grouping) {
+    return grouping.numbers().stream()
+        .filter(
+            group -> grouping.isIn(Grouping.Phase.SWITCHED) || grouping.layout().contains(group));
   }
 
   /** Blocks. */

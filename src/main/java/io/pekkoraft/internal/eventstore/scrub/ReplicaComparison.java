@@ -42,8 +42,7 @@ import org.apache.pekko.actor.typed.ActorSystem;
  * {@code OUTVOTED} stops all peers of this node.
  */
 final class ReplicaComparison {
-  /** Part of the wire format: with another value, equal data has other digests. */
-  private static final int SPAN_BYTES = 512 << 10;
+  static final int SPAN_BYTES = 512 << 10;
 
   private static final Duration TIMEOUT = Duration.ofSeconds(5);
   private static final Duration VIEW_LIFETIME = TIMEOUT.multipliedBy(2);
@@ -63,7 +62,7 @@ final class ReplicaComparison {
   record Pinned(long view, long groupId, long lastBatch, boolean isCopy) {}
 
   /** Asks for the digest of a span, and closes the view. */
-  record Read(long view, long batch, Bytes from) {}
+  record Read(long view, long batch, Bytes from, int maxBytes) {}
 
   /**
    * @param cost what the throttle charges for the span
@@ -117,7 +116,7 @@ final class ReplicaComparison {
       Span span;
       var attempts = 0;
       do {
-        span = compareSpan(group, own.get(), from.get());
+        span = compareSpan(group, own.get(), from.get(), SPAN_BYTES);
         throttle.accept(span.cost());
       } while (span.verdict() == Verdict.UNKNOWN && ++attempts < ATTEMPTS);
       worst = Collections.max(List.of(worst, span.verdict()));
@@ -129,9 +128,15 @@ final class ReplicaComparison {
     return worst;
   }
 
-  Span compareSpan(int group, PeerId own, Bytes from) {
+  /** Compares about {@code maxBytes} from a key on. Blocks. */
+  Span compareSpan(int group, PeerId own, Bytes from, int maxBytes) {
     var name = Placement.groupName(group);
-    var others = placement.peers(group).stream().filter(peer -> !peer.equals(own)).toList();
+    var peers = placement.peers(group);
+    if (peers.isEmpty()) { // The group is being deleted, and must not pass for one with a single
+      // replica.
+      return new Span(Verdict.UNKNOWN, 0, Optional.empty());
+    }
+    var others = peers.stream().filter(peer -> !peer.equals(own)).toList();
     try (var view = store.pinAndRecord(name, own)) {
       var pins = await(ask(others, pinService, peer -> new Pin(name, peer)), some -> false);
       if (view.lastBatch() == 0) {
@@ -144,16 +149,19 @@ final class ReplicaComparison {
       var batch =
           pins.values().stream().mapToLong(Pinned::lastBatch).reduce(view.lastBatch(), Math::max);
       var reading =
-          digest(view, batch, from)
+          digest(view, batch, from, maxBytes)
               .thenApply(Optional::of)
               .exceptionally(lagging -> Optional.empty());
       var calls = new HashMap<PeerId, CompletableFuture<Answer<Digest>>>();
-      ask(pins.keySet(), digestService, peer -> new Read(pins.get(peer).view(), batch, from))
+      ask(
+              pins.keySet(),
+              digestService,
+              peer -> new Read(pins.get(peer).view(), batch, from, maxBytes))
           .forEach(
               (peer, call) ->
                   calls.put(peer, call.thenApply(it -> new Answer<>(it, pins.get(peer).isCopy()))));
       if (reading.join().isEmpty()) {
-        return new Span(Verdict.UNKNOWN, SPAN_BYTES, Optional.empty());
+        return new Span(Verdict.UNKNOWN, maxBytes, Optional.empty());
       }
       var digest = reading.join().get();
       Function<Collection<Answer<Digest>>, Verdict> judge =
@@ -216,11 +224,10 @@ final class ReplicaComparison {
     return new HashMap<>(replies);
   }
 
-  private CompletableFuture<Digest> digest(PinnedView view, long batch, Bytes from) {
-
+  private CompletableFuture<Digest> digest(PinnedView view, long batch, Bytes from, int maxBytes) {
     return view.whenStored(batch)
         .orTimeout(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
-        .thenApplyAsync(stored -> view.digest(batch, from, SPAN_BYTES), readers);
+        .thenApplyAsync(stored -> view.digest(batch, from, maxBytes), readers);
   }
 
   // The requests of other nodes.
@@ -240,7 +247,7 @@ final class ReplicaComparison {
   }
 
   private CompletionStage<Digest> onRead(Read request) {
-    return digest(views.use(request.view()), request.batch(), request.from())
+    return digest(views.use(request.view()), request.batch(), request.from(), request.maxBytes())
         .whenCompleteAsync((digest, failure) -> views.release(request.view()), readers);
   }
 }

@@ -1,9 +1,11 @@
 package io.pekkoraft.internal.eventstore.scrub;
 
 import io.pekkoraft.PeerId;
+import io.pekkoraft.internal.common.util.GroupLayout;
 import io.pekkoraft.internal.common.util.SettingsReader;
 import io.pekkoraft.internal.common.util.Throttle;
 import io.pekkoraft.internal.eventstore.replica.NodeStore;
+import io.pekkoraft.internal.eventstore.replica.StoreException;
 import io.pekkoraft.internal.group.SnapshotExports;
 import io.pekkoraft.internal.placement.Placement;
 import io.pekkoraft.internal.raft.wal.WalExtension;
@@ -20,7 +22,6 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.IntConsumer;
-import java.util.stream.IntStream;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -42,13 +43,13 @@ public final class Scrub {
   private static final int THREADS = 5;
 
   private final ActorSystem<?> system;
+  private final Placement placement;
   private final ScrubStatus status;
   private final ScheduledExecutorService threads;
   private final CountDownLatch stopped = new CountDownLatch(1);
   private final IntConsumer throttle;
   private final Optional<ReplicaComparison> comparison;
   private final AtomicBoolean isWalRecheckDue = new AtomicBoolean();
-  private final List<Check> checks = new ArrayList<>();
 
   /** A part of a pass. */
   private interface Check {
@@ -77,28 +78,31 @@ public final class Scrub {
     }
   }
 
-  /** Starts the scrub of a node with a data directory. It ends with the actor system. */
-  public Scrub(ActorSystem<?> system, Settings settings, Placement placement, int groups) {
+  /**
+   * Starts the scrub of a node with a data directory, before its peers. It ends with the actor
+   * system.
+   */
+  public Scrub(ActorSystem<?> system, Settings settings, Placement placement) {
     this.system = system;
+    this.placement = placement;
     this.status = ScrubStatus.get(system);
     this.throttle = new Throttle(settings.rate(), System::nanoTime, this::pause);
     this.threads = Executors.newScheduledThreadPool(THREADS, this::newThread);
-    checks.addAll(List.of(this::checkEngine, this::checkWal, this::checkSnapshots));
+
     this.comparison =
         placement.node().map(node -> new ReplicaComparison(system, placement, node, threads));
+    // A comparison waits for the scrub's threads. Each group that is exported needs one of these.
+    var exporters = Executors.newCachedThreadPool(this::newThread);
     comparison.ifPresent(
-        it ->
-            IntStream.range(0, groups)
-                .forEach(group -> checks.add(pace -> judge(group, it.compare(group, pace)))));
+        it -> NodeStore.get(system).guardExports(new RegroupingCheck(it::compareSpan, exporters)));
+    placement.onGrouping(grouping -> forgetDeletedGroups());
     settings.interval().ifPresent(interval -> threads.execute(() -> repeatPasses(interval)));
     if (comparison.isPresent()) {
-      settings
-          .interval()
-          .ifPresent(interval -> threads.execute(() -> compareCopies(interval, groups)));
+      settings.interval().ifPresent(interval -> threads.execute(() -> compareCopies(interval)));
     }
     NodeStore.get(system)
         .quarantine()
-        .map(it -> new QuarantineWatch(system, groups, it))
+        .map(it -> new QuarantineWatch(system, placement, it))
         .ifPresent(watch -> threads.execute(() -> repeat(watch)));
     // No interrupts: they would close the file channels that a thread is using.
     system
@@ -108,6 +112,7 @@ public final class Scrub {
                 () -> {
                   stopped.countDown();
                   threads.shutdown();
+                  exporters.shutdown();
                 });
   }
 
@@ -151,13 +156,15 @@ public final class Scrub {
   }
 
   /** A copy has no vote until it is compared, so it does not wait for the next pass. */
-  private void compareCopies(Duration interval, int groups) {
+  private void compareCopies(Duration interval) {
     var replicas = comparison.orElseThrow();
     while (true) {
       pause(soonNanos(interval));
-      for (var group : IntStream.range(0, groups).toArray()) {
+      for (var group : placement.grouping().numbers()) {
         hasResult(
-            pace -> !replicas.hasCopy(group) || judge(group, replicas.compare(group, pace)),
+            whileExists(
+                group,
+                pace -> !replicas.hasCopy(group) || judge(group, replicas.compare(group, pace))),
             throttle.andThen(status::read));
       }
     }
@@ -167,7 +174,7 @@ public final class Scrub {
     var soon = soonNanos(interval);
     pause(soon);
     while (true) {
-      var open = run(checks, throttle);
+      var open = run(checks(), throttle);
       // A check that never has a result must not keep the next pass from starting.
       for (var waited = 0L; waited < interval.toNanos(); waited += soon) {
         pause(Math.min(soon, interval.toNanos() - waited));
@@ -182,14 +189,57 @@ public final class Scrub {
    * @param pace gets the size of each read, and may pause
    */
   public boolean runPass(IntConsumer pace) {
-    return run(checks, pace).isEmpty();
+    return run(checks(), pace).isEmpty();
+  }
+
+  /** For the groups that exist now. */
+  private List<Check> checks() {
+    var checks =
+        new ArrayList<Check>(List.of(this::checkEngine, this::checkWal, this::checkSnapshots));
+    comparison.ifPresent(
+        replicas -> {
+          for (var group : placement.grouping().numbers()) {
+            checks.add(whileExists(group, pace -> judge(group, replicas.compare(group, pace))));
+          }
+        });
+    return checks;
+  }
+
+  /** A group that a regrouping has deleted needs no result. */
+  private Check whileExists(int group, Check check) {
+    return pace -> {
+      try {
+        return !exists(group) || check.run(pace) || !exists(group);
+      } catch (StoreException e) {
+        if (exists(group)) {
+          throw e;
+        }
+        return true;
+      } finally {
+        forgetDeletedGroups();
+      }
+    };
+  }
+
+  private boolean exists(int group) {
+    return placement.grouping().layoutOf(group).isPresent();
+  }
+
+  private void forgetDeletedGroups() {
+    status.forget(
+        subject ->
+            GroupLayout.numberIn(subject, Placement.GROUP_PREFIX)
+                .filter(group -> !exists(group))
+                .isPresent());
   }
 
   /** A new check for a backup that reads a peer of this node; empty without a cluster. */
   public Optional<ExportCheck> exportCheck(int group, PeerId peer) {
     return comparison.map(
         it ->
-            new ExportCheck(Placement.groupName(group), from -> it.compareSpan(group, peer, from)));
+            new ExportCheck(
+                Placement.groupName(group),
+                from -> it.compareSpan(group, peer, from, ReplicaComparison.SPAN_BYTES)));
   }
 
   /** Returns the checks without a result. */

@@ -6,6 +6,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Predicate;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.Extension;
 
@@ -73,6 +74,10 @@ public final class ScrubStatus implements Extension {
 
   void found() {
     findings.incrementAndGet();
+  }
+
+  void forget(Predicate<String> subjects) {
+    damage.keySet().removeIf(subjects);
   }
 
   /** Replaces what is known about a subject, and returns whether its damage is new. */

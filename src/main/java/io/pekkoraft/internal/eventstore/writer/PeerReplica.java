@@ -30,6 +30,7 @@ final class PeerReplica implements LocalReplica {
   private final PeerRegistry registry;
   private final Ask ask;
   private final ReplicaStore store;
+  private final NodeStore node;
   private final String group;
   private final PeerId peer;
   private final Duration timeout;
@@ -37,7 +38,9 @@ final class PeerReplica implements LocalReplica {
   PeerReplica(ActorSystem<?> system, String group, PeerId peer, Duration timeout) {
     this.registry = PeerRegistry.get(system);
     this.ask = Ask.in(system);
-    this.store = NodeStore.get(system).replica(group, peer);
+    this.node = NodeStore.get(system);
+    this.store = node.replica(group, peer);
+
     this.group = group;
     this.peer = peer;
     this.timeout = timeout;
@@ -102,6 +105,9 @@ final class PeerReplica implements LocalReplica {
 
   @Override
   public void export(Export request, BiConsumer<@Nullable Exported, @Nullable Throwable> callback) {
-    store.export(request).whenComplete(callback);
+    store
+        .export(request)
+        .thenCompose(part -> node.exportGuard().pass(group, peer, request.from(), part))
+        .whenComplete(callback);
   }
 }

@@ -44,7 +44,9 @@ public record Grouping(
     OUT_OF_SPACE,
 
     /** The recovery of a lost quorum has cancelled it. */
-    QUORUM_LOST
+    QUORUM_LOST,
+    /** Its copy stood still, and had deleted data whose erasure was due. */
+    ERASURE_DUE
   }
 
   public enum Phase {

@@ -65,7 +65,7 @@ public record PlacementTable(
   public static final String GROUP = "raft-placement";
 
   /** The name of an event group is this prefix followed by the group's number. */
-  public static final String EVENT_GROUP_PREFIX = "events-";
+  public static final String EVENT_GROUP_PREFIX = GroupLayout.NAME_PREFIX;
 
   private static final String PEER_PREFIX = "s";
   private static final int LARGE_CLUSTER_VOTERS = 5;

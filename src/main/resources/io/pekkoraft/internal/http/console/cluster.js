@@ -16,6 +16,7 @@ const PHASES = {
 const CANCELLATIONS = {
   cancelled: 'The last regrouping was cancelled.',
   'out-of-space': 'The last regrouping was cancelled, because a disk was nearly full.',
+  'erasure-due': 'The last regrouping was cancelled, because it stood still until an erasure was due.',
   'quorum-lost': 'The last regrouping was cancelled by the recovery of a lost quorum.',
 };
 

@@ -160,7 +160,7 @@ class BackupAndRestoreTest {
       "after a restore, a query continues from its offset, and refuses one after the backup")
   void offsets() throws Exception {
     assertThat(restore(backup, shared.resolve("same")).exits(0).out())
-        .contains("without Pekko Cluster", "groups = 3, replicas = 1", "Projections continue");
+        .contains("without Pekko Cluster", "replicas = 1", "Projections continue");
     var system = systems.start("same", SETTINGS);
     var sum = RaftGroup.spawn(system, "sum", PEERS, SumMachine::new);
 
@@ -176,14 +176,14 @@ class BackupAndRestoreTest {
   }
 
   @Test
-  @DisplayName("after a restore into other groups, offsets keep their meaning")
-  void otherGroups() throws Exception {
-    var outcome =
-        restore(backup, shared.resolve("five"), "--groups", 5, "--replicas", 1, "--peers", "x");
-    assertThat(outcome.exits(0).out()).contains("groups = 5, replicas = 1", "Projections continue");
-
+  @DisplayName(
+      "a restored store needs no setting for its groups, and plain groups can get other peers")
+  void otherPeers() throws Exception {
+    restore(backup, shared.resolve("other"), "--replicas", 1, "--peers", "x").exits(0);
     var system =
-        systems.start("five", SETTINGS + "pekko-raft.event-store { min-groups = 5, replicas = 1 }");
+        systems.start(
+            "other", SETTINGS + "pekko-raft.event-store { min-groups = 1, replicas = 1 }");
+    assertThat(Node.get(system).groups()).hasSize(3);
     var sum = RaftGroup.spawn(system, "sum", PeerId.setOf("x"), SumMachine::new);
     assertThat(await(sum.read(new SumMachine.Get()))).isEqualTo(42);
     await(Notebook.write(system, "Note|1", "d"));
@@ -199,8 +199,7 @@ class BackupAndRestoreTest {
   }
 
   @Test
-  @DisplayName(
-      "an offset that a restore has discarded stays refused after a second one into other groups")
+  @DisplayName("an offset that a restore has discarded stays refused after a second one")
   void repeatedRestore() throws Exception {
     var discarded = new ArrayList<Offset>();
     restore(backup, shared.resolve("abandoned")).exits(0);
@@ -217,8 +216,8 @@ class BackupAndRestoreTest {
     await(RaftStore.get(first).backups().create(directory));
     PersistenceSystems.stop(first);
 
-    restore(directory, shared.resolve("second"), "--groups", 5).exits(0);
-    var second = systems.start("second", SETTINGS + "pekko-raft.event-store.min-groups = 5");
+    restore(directory, shared.resolve("second")).exits(0);
+    var second = systems.start("second", SETTINGS);
     await(Notebook.write(second, "Note|1", "e"));
 
     for (var offset : discarded) {
@@ -332,7 +331,7 @@ class BackupAndRestoreTest {
         .contains("has data");
     assertThat(restore(backup, n1, n2).exits(1).err()).contains("--peers");
     assertThat(restore(backup, n1, n2, n1.resolve("n3")).exits(1).err()).contains("separate");
-    assertThat(restore(backup, n1, "--groups", 1025).exits(1).err()).contains("1 to 1024");
+
     assertThat(restore(backup, n1, "--cluster", "--replicas", 3).exits(1).err())
         .contains("1 to 1,");
     assertThat(directory).isEmptyDirectory();

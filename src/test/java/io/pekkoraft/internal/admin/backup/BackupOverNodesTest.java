@@ -154,13 +154,8 @@ class BackupOverNodesTest {
     Backups.restore(backup, RestoreTarget.of(List.of(data)).withCluster(false).withReplicas(1));
     var config =
         ConfigFactory.parseMap(
-            Map.of(
-                "pekko-raft.data-dir",
-                data.toString(),
-                "pekko-raft.event-store.min-groups",
-                GROUPS,
-                "pekko-raft.event-store.replicas",
-                1));
+            Map.of("pekko-raft.data-dir", data.toString(), "pekko-raft.event-store.replicas", 1));
+
     var kit = ActorTestKit.create("restored", config.withFallback(ConfigFactory.load()));
     try {
       await(RaftSharding.get(kit.system()).init(Account.entity()));

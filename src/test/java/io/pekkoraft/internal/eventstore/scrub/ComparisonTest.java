@@ -6,7 +6,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.pekkoraft.GoldenFile;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.internal.common.util.Bytes;
+import io.pekkoraft.internal.eventstore.CopyPosition;
+import io.pekkoraft.internal.eventstore.Exported;
 import io.pekkoraft.internal.eventstore.replica.PinnedView;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -15,6 +19,7 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
 
 class ComparisonTest {
   @ParameterizedTest
@@ -67,7 +72,7 @@ class ComparisonTest {
     Map.of(
             "scrub/pin", new ReplicaComparison.Pin("g", PeerId.of("s1")),
             "scrub/pinned", new ReplicaComparison.Pinned(-1, -2, 3, true),
-            "scrub/read", new ReplicaComparison.Read(-1, 4, key),
+            "scrub/read", new ReplicaComparison.Read(-1, 4, key, 7),
             "scrub/digest", new PinnedView.Digest(-5, 6, Optional.of(key)))
         .forEach(GoldenFile::assertRecord);
   }
@@ -88,6 +93,47 @@ class ComparisonTest {
 
     assertThatThrownBy(() -> check.compareThrough(Bytes.wrap(new byte[2])))
         .hasMessageContaining("differs");
+  }
+
+  private static CopyPosition at(int key) {
+    return new CopyPosition(1, 1, 1, Bytes.wrap(new byte[] {(byte) key}), 0);
+  }
+
+  /** Each key is a span. The data ends at the key 9. */
+  private static List<Integer> comparedForRegrouping(int from, int to, Verdict ofKeyFive) {
+    var compared = new ArrayList<Integer>();
+    var check =
+        new RegroupingCheck(
+            (group, own, start, maxBytes) -> {
+              int key = start.toArray()[0];
+              compared.add(key);
+              return new ReplicaComparison.Span(
+                  key == 5 ? ofKeyFive : Verdict.SOUND,
+                  1,
+                  Optional.of(at(key + 1).nextKey()).filter(next -> key < 9));
+            },
+            Runnable::run);
+    var part = new Exported(List.of(new Exported.Step(Bytes.EMPTY, at(to))), false, false, 0, 0, 0);
+    check.pass("events-3", PeerId.of("s1"), at(from), part).toCompletableFuture().join();
+    return compared;
+  }
+
+  @Test
+  @DisplayName(
+      "a regrouping compares the keys that a part adds, and with the last page all that follow")
+  void regrouping() {
+    var end = CopyPosition.END.toArray()[0];
+    assertThat(comparedForRegrouping(2, 5, Verdict.OUTVOTED)).containsExactly(2, 3, 4);
+    assertThat(comparedForRegrouping(7, end, Verdict.SOUND)).containsExactly(7, 8, 9);
+    assertThat(comparedForRegrouping(end, end, Verdict.SOUND)).isEmpty();
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = "SOUND", mode = EnumSource.Mode.EXCLUDE)
+  @DisplayName("a regrouping copies no key that a majority has not confirmed")
+  void unconfirmed(Verdict verdict) {
+    assertThatThrownBy(() -> comparedForRegrouping(4, 7, verdict))
+        .hasMessageContaining("does not copy events-3");
   }
 
   @Test

@@ -1,0 +1,117 @@
+package io.pekkoraft.internal.admin.erasure;
+
+import io.pekkoraft.internal.common.util.Waiter;
+import io.pekkoraft.internal.eventstore.CopyPosition;
+import io.pekkoraft.internal.eventstore.EventRequest.Import;
+import io.pekkoraft.internal.eventstore.client.EventClient;
+import io.pekkoraft.internal.placement.GroupingSource;
+import io.pekkoraft.internal.placement.plan.Grouping;
+import io.pekkoraft.internal.placement.plan.Grouping.Change;
+import io.pekkoraft.internal.placement.plan.Grouping.Phase;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.List;
+import java.util.TreeMap;
+import java.util.function.BooleanSupplier;
+import java.util.function.IntToLongFunction;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Keeps a pass from ending while a regrouping has deleted data in groups that the deletion has not
+ * reached. Their nodes have no mark of it, so no deadline runs there. The methods block.
+ *
+ * @param lastBatch reads the last committed batch of the group with a number
+ */
+record RegroupingWait(
+    GroupingSource table, EventClient client, IntToLongFunction lastBatch, LongSupplier nanoTime) {
+  private static final Logger LOG = LoggerFactory.getLogger(Erasure.class);
+  private static final Duration TIMEOUT = Duration.ofSeconds(5);
+
+  /** Outlasts elections, so that even a short deadline cancels only a copy that stands still. */
+  static final Duration MIN_PATIENCE = Duration.ofMinutes(1);
+
+  /**
+   * Replaced and cancelled groups miss all later deletions.
+   *
+   * @param own the numbers of the groups that have a log or data on this node
+   */
+  void untilUnusedGroupsAreDeleted(Waiter waiter, Supplier<Collection<Integer>> own) {
+    waiter.until(
+        "a regrouping to delete the groups that no longer serve",
+        () -> {
+          var grouping = table.grouping();
+          return !grouping.isIn(Phase.SWITCHED) && grouping.numbers().containsAll(own.get());
+        });
+  }
+
+  /**
+   * Returns when the new groups have all deletions so far, or the copy has ended.
+   *
+   * @param isLate whether the regrouping must yield to the deadline
+   */
+  void untilDeletionsAreCopied(Waiter waiter, BooleanSupplier isLate) {
+    var change = table.grouping().change().filter(it -> it.phase() != Phase.SWITCHED);
+    if (change.isEmpty()) {
+      return;
+    }
+    var awaited = new TreeMap<Integer, Long>();
+    change
+        .get()
+        .from()
+        .numbers()
+        .forEach(source -> awaited.put(source, lastBatch.applyAsLong(source)));
+    var began = nanoTime.getAsLong();
+    waiter.until(
+        "a regrouping to copy the deletions",
+        () -> {
+          while (isCopying(table.grouping(), change.get())
+              && !awaited.isEmpty()
+              && hasCopied(change.get(), awaited.firstKey(), awaited.firstEntry().getValue())) {
+            awaited.pollFirstEntry();
+          }
+          if (awaited.isEmpty() || !isCopying(table.grouping(), change.get())) {
+            return true;
+          }
+          if (nanoTime.getAsLong() - began >= MIN_PATIENCE.toNanos() && isLate.getAsBoolean()) {
+            cancel(change.get());
+          }
+          return false;
+        });
+  }
+
+  private static boolean isCopying(Grouping grouping, Change change) {
+    return grouping
+        .change()
+        .filter(it -> it.to().equals(change.to()) && it.phase() != Phase.SWITCHED)
+        .isPresent();
+  }
+
+  /** An import without steps only returns the position. */
+  private boolean hasCopied(Change change, int source, long batch) {
+    var to = change.to();
+    return to.overlapping(change.from(), source).stream()
+        .allMatch(
+            target ->
+                client
+                    .ask(
+                        to,
+                        new Import(to.firstSliceOf(target), source, CopyPosition.START, List.of()),
+                        TIMEOUT)
+                    .handle((position, failure) -> failure == null && position.batch() >= batch)
+                    .toCompletableFuture()
+                    .join());
+  }
+
+  private void cancel(Change change) {
+    LOG.warn(
+        "This node cancels the regrouping, because it does not copy the deletions, and the deadline"
+            + " of their erasure is near. See `pekko-raft ctl status`, and begin it again.");
+    table
+        .changeGrouping(it -> isCopying(it, change) ? it.cancelled(Grouping.End.ERASURE_DUE) : it)
+        .toCompletableFuture()
+        .join();
+  }
+}
