@@ -26,7 +26,7 @@ public interface LayoutStatus {
   /** How the last regrouping has ended; empty while one is under way, and before the first. */
   Optional<End> lastEnd();
 
-  /** Why an automatic regrouping that would help has not begun, as sentences. */
+  /** Why the regrouping under way waits, or one that would help has not begun, as sentences. */
   Optional<String> whyWaiting();
 
   /** A change of the number of groups. It copies all data into new groups. */

@@ -85,7 +85,8 @@ final class GroupsCommand extends PlacementCommands.Waiting {
           ctl.warn(line);
         }
         if (polls % POLLS_PER_DIAGNOSIS == 0) {
-          for (var problem : whyStuck().filter(said::add).toList()) {
+          var reasons = Stream.concat(placement.layout().whyWaiting().stream(), whyStuck());
+          for (var problem : reasons.filter(said::add).toList()) {
             progress.end();
             ctl.warn(problem);
           }
@@ -128,7 +129,9 @@ final class GroupsCommand extends PlacementCommands.Waiting {
 
   /** The number of groups and its change, as sentences. */
   static String describe(LayoutStatus layout) {
-    return whyCancelled(layout).map(it -> it + " ").orElse("") + present(layout);
+    return whyCancelled(layout).map(it -> it + " ").orElse("")
+        + present(layout)
+        + layout.whyWaiting().map(" "::concat).orElse("");
   }
 
   private static String present(LayoutStatus layout) {
@@ -146,8 +149,7 @@ final class GroupsCommand extends PlacementCommands.Waiting {
     }
     return "The store has "
         + BackupCommand.count(layout.groups().size(), "event group")
-        + (layout.pinned() ? ", until you choose another number or run `ctl groups auto`." : ".")
-        + layout.whyWaiting().map(" "::concat).orElse("");
+        + (layout.pinned() ? ", until you choose another number or run `ctl groups auto`." : ".");
   }
 
   /** A cancellation pins the number. Once that is undone, the cancellation is of no interest. */
