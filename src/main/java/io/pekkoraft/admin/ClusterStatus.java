@@ -95,8 +95,7 @@ public record ClusterStatus(
    * @param down whether the node does not answer, although the cluster still counts on it
    * @param replicas the number of its replicas, without that of the placement group
    * @param leaders the number of these replicas that lead their groups
-   * @param whyNoReplica why it has no replica although it is up and has a data directory, as
-   *     sentences
+   * @param whyNoReplica why it has no replica although it is up, as sentences
    * @param disk empty if the node has not reported it, or keeps its data in memory
    * @param info empty unless the node runs the event store in a Pekko Cluster
    */

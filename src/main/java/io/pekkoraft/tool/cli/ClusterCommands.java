@@ -47,10 +47,8 @@ final class ClusterCommands {
   static void printStatus(CtlCommand ctl, ClusterStatus cluster) {
     ctl.println(cluster.summary());
     printSection(ctl, nodes(cluster.nodes()));
-    cluster
-        .nodes()
-        .forEach(
-            node -> PlacementCommands.printWhyNoReplica(ctl, node.name(), node.whyNoReplica()));
+    PlacementCommands.printWhyNoReplica(
+        ctl, cluster.nodes(), ClusterStatus.Node::name, ClusterStatus.Node::whyNoReplica);
     if (cluster.nodes().stream().anyMatch(node -> node.info().isPresent())) {
       printSection(ctl, members(cluster));
     }

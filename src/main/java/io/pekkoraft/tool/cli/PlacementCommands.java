@@ -7,11 +7,14 @@ import io.pekkoraft.internal.admin.api.ClusterApi.NodeRequest;
 import io.pekkoraft.internal.admin.api.ClusterApi.ReplicasRequest;
 import io.pekkoraft.internal.placement.plan.PlacementTable;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import java.util.function.ToIntFunction;
 import java.util.stream.IntStream;
 import picocli.CommandLine.Command;
@@ -84,7 +87,11 @@ final class PlacementCommands {
           dir.leaders());
     }
     table.print(ctl.out());
-    placement.dataDirs().forEach(dir -> printWhyNoReplica(ctl, dir.node(), dir.whyNoReplica()));
+    printWhyNoReplica(
+        ctl,
+        placement.dataDirs(),
+        PlacementStatus.DataDir::node,
+        PlacementStatus.DataDir::whyNoReplica);
     if (!placement.moves().isEmpty()) {
       ctl.out().println();
       moves(placement.moves()).print(ctl.out());
@@ -101,8 +108,21 @@ final class PlacementCommands {
     }
   }
 
-  static void printWhyNoReplica(CtlCommand ctl, String node, Optional<String> reason) {
-    reason.ifPresent(it -> ctl.println(node + " has no replica. " + it));
+  /** Nodes with the same reason share a line. */
+  static <T> void printWhyNoReplica(
+      CtlCommand ctl,
+      List<T> nodes,
+      Function<T, String> name,
+      Function<T, Optional<String>> reason) {
+    var byReason = new TreeMap<String, List<String>>();
+    for (var node : nodes) {
+      reason
+          .apply(node)
+          .ifPresent(
+              why -> byReason.computeIfAbsent(why, it -> new ArrayList<>()).add(name.apply(node)));
+    }
+    byReason.forEach(
+        (why, names) -> ctl.println("No replica is on " + String.join(", ", names) + ". " + why));
   }
 
   static Table moves(List<PlacementStatus.Move> moves) {

@@ -77,7 +77,7 @@ class PlacementCommandsTest {
         {"layout": {"groups": ["events-0"]}, "withoutQuorum": [],
          "moves": [{"group": "events-0", "from": "n1", "to": "n1", "progress": 0.4}],
          "dataDirs": [{"peer": "s1", "node": "n1", "state": "lost"},
-                      {"peer": "s5", "node": "n1", "state": "up"},
+                      {"peer": "s5", "node": "n1", "state": "up", "whyNoReplica": "It is new."},
                       {"peer": "s2", "node": "n2", "state": "lost"}]}
         """;
     try (var server = StubServer.start(() -> 200, content)) {
@@ -85,6 +85,7 @@ class PlacementCommandsTest {
           .containsPattern("n1 \\(old disk\\) +lost")
           .containsPattern("n1 +up")
           .containsPattern("n2 +lost")
+          .contains("No replica is on n1. It is new.")
           .containsPattern("events-0 +n1 \\(old disk\\) +n1 +40 %");
     }
   }

@@ -316,9 +316,20 @@ final class StatusCollector {
         location.dataDir().flatMap(DataDir::zone),
         counted.size(),
         (int) counted.stream().filter(Replica::leader).count(),
-        location.dataDir().filter(it -> isUp).flatMap(DataDir::whyNoReplica),
+        isUp && info.isPresent() && counted.isEmpty() ? whyNoReplica(location) : Optional.empty(),
         location.address().map(usages::get).flatMap(NodeUsage::disk),
         info);
+  }
+
+  private Optional<String> whyNoReplica(Location location) {
+    if (location.dataDir().isPresent()) {
+      return location.dataDir().get().whyNoReplica();
+    }
+    return location
+        .address()
+        .map(usages::get)
+        .filter(usage -> usage.disk().isEmpty())
+        .map(usage -> "Only nodes with the role in pekko-raft.event-store.role store data.");
   }
 
   private static List<Replica> replicasOn(String node, Stream<Group> groups) {

@@ -243,7 +243,7 @@ class ConsoleBrowserTest {
 
   @Test
   @Order(2)
-  @DisplayName("the page shows a regrouping with its old and new groups, and why a node is a spare")
+  @DisplayName("the page shows a regrouping with its old and new groups, and why a node is empty")
   void regrouping() {
     // The later tests need this cluster's groups, so the test adds the regrouping to its status.
     browser.run(
@@ -256,13 +256,12 @@ class ConsoleBrowserTest {
           const newGroups = [16, 17, 18, 19].map((number) => `events-${number}`);
           status.inactiveGroups = newGroups.map((name) => ({ ...status.groups[0], name, state: 'unavailable' }));
           status.layout.regrouping = { oldGroups: status.layout.groups, newGroups, phase: 'copying', percent: 40 };
-          status.nodes[3].whyNoReplica = 'The store is too small to be split.';
           return Response.json(status);
         };
         """);
 
     awaitText("#regrouping", "Changing from 16 to 4 event groups: 40 %");
-    awaitText("#spares", "n4 has no replica. The store is too small to be split.");
+    awaitText("#spares", "n4 has no replica. Only nodes with the role");
     assertThat(browser.text("#groups"))
         .containsPattern("(?s)Old, serving.*15.*New, being filled\\s+16");
     assertThat(browser.count("#groups .inactive")).isEqualTo(4);
