@@ -85,6 +85,7 @@ enum Story implements LongFunction<String> {
   BACKUP_CUT(1, new UnitTests("admin.backup.ConsistentCutTest")),
   ARCHIVE(6, seed -> ArchiveSimulation.run(seed, 3, Duration.ofHours(2))),
   ARCHIVE_LOCATION(1, new UnitTests("admin.archive.ArchiveLocationTest")),
+  ARCHIVE_REGROUPING(1, new UnitTests("admin.archive.ArchiveRegroupingTest")),
   ARCHIVE_TIMES(1, new UnitTests("admin.archive.ArchiveTimeTest")),
   DRILL(1, new UnitTests("admin.archive.DrillTest")),
   MOVE_STEPS(1, new UnitTests("placement.driver.ReplicaMoveTest")),
