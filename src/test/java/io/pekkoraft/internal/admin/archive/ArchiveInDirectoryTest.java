@@ -209,11 +209,12 @@ class ArchiveInDirectoryTest {
         };
     write.call();
     var before = awaitArchived(node);
-    await(placement.changeGrouping(it -> it.begun(1)));
-    awaitValue(write, it -> it.layout().count() == 1);
+    var first = placement.grouping().layout();
+    await(placement.changeGrouping(it -> it.begun(3)));
+    awaitValue(write, it -> !it.layout().equals(first));
     var during = Instant.now();
     awaitValue(write, it -> it.change().isEmpty());
-    await(placement.changeGrouping(it -> it.begun(4)));
+    await(placement.changeGrouping(it -> it.begun(2)));
     awaitValue(write, it -> it.change().isEmpty());
     var after = awaitArchived(node);
     var order = allEvents(node);
@@ -233,8 +234,8 @@ class ArchiveInDirectoryTest {
     }
     var catalog = Archive.at(archive.toString()).catalog();
     assertThat(catalog.index().inventory().bases()).hasSize(1);
-    assertThat(catalog.to(RestorePoint.at(before)).groups()).isEqualTo(3);
-    assertThat(catalog.to(RestorePoint.newest()).groups()).isEqualTo(4);
+    assertThat(catalog.to(RestorePoint.at(before)).groups()).isEqualTo(first.count());
+    assertThat(catalog.to(RestorePoint.newest()).groups()).isEqualTo(2);
   }
 
   private static List<EventEnvelope> allEvents(ActorSystem<?> system) throws Exception {
