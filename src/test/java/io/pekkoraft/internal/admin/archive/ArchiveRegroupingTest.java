@@ -137,6 +137,7 @@ class ArchiveRegroupingTest extends ArchiveFixture {
     store.objects = new TreeMap<>();
     var before = writeAndWait();
     cluster.regroup(2);
+    cluster.members.forEach(cluster::finishIfReleasedBy); // They have yet to miss the archive.
     var between = cluster.now();
     cluster.pass(Duration.ofSeconds(2));
     var after = writeAndWait();
