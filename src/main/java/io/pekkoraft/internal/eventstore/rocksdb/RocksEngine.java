@@ -232,7 +232,16 @@ public final class RocksEngine implements StorageEngine {
 
   @Override
   public void compact(Set<Integer> ranges) {
-    compact(ranges, options.compact);
+    if (ranges.isEmpty()) {
+      return;
+    }
+    // Nothing newer would ever reach the last level of a dropped range, where a view has kept data.
+    var dropped = new TreeSet<>(ranges);
+    ranges().forEach(dropped::remove);
+    var live = new TreeSet<>(ranges);
+    live.removeAll(dropped);
+    compact(dropped, options.rewrite);
+    compact(live, options.compact);
   }
 
   /**

@@ -5,6 +5,7 @@ import io.pekkoraft.internal.common.util.Causes;
 import io.pekkoraft.internal.common.util.LogLevels;
 import io.pekkoraft.internal.common.util.Stopwatches;
 import io.pekkoraft.internal.placement.driver.ThrottledLog.Topic;
+import io.pekkoraft.internal.placement.plan.Grouping;
 import io.pekkoraft.internal.placement.plan.LeaderPlanner;
 import io.pekkoraft.internal.placement.plan.LeaderPlanner.Transfer;
 import io.pekkoraft.internal.placement.plan.PlacementRules;
@@ -213,6 +214,7 @@ public final class PlacementDriver extends AbstractBehavior<PlacementDriver.Mess
     if (!table.equals(result.table())) {
       logDataDirChanges(next);
       logMoves(next);
+      table.ifPresent(before -> logRegrouping(before.grouping(), next.grouping()));
       table = result.table();
       endedMoves.keySet().retainAll(next.moves());
       firstVersions.keySet().retainAll(next.moves());
@@ -292,6 +294,27 @@ public final class PlacementDriver extends AbstractBehavior<PlacementDriver.Mess
       if (!before.contains(move)) {
         log.info("{} is under way.", describe(move, next));
       }
+    }
+  }
+
+  private void logRegrouping(Grouping before, Grouping next) {
+    var log = getContext().getLog();
+    var end = next.lastEnd().filter(it -> before.change().isPresent());
+    if (next.change().isPresent() && !next.layouts().equals(before.layouts())) {
+      log.info(
+          "A regrouping from {} to {} groups is under way.",
+          next.layouts().get(0).count(),
+          next.targetCount());
+    } else if (end.equals(Optional.of(Grouping.End.OUT_OF_SPACE))) {
+      log.warn(
+          "The regrouping to {} groups has cancelled itself, because a disk was nearly full."
+              + " Enlarge the disks or add nodes, and run `pekko-raft ctl groups`.",
+          before.targetCount());
+    } else if (end.isPresent()) {
+      log.info(
+          "The regrouping to {} groups is {}.",
+          before.targetCount(),
+          end.get() == Grouping.End.FINISHED ? "complete" : "cancelled");
     }
   }
 

@@ -473,7 +473,7 @@ public final class RegroupingPlanner {
   private Optional<String> about(GroupLayout layout, Predicate<Integer> condition, String format) {
     return Optional.of(dataDirsOf(layout, condition))
         .filter(dataDirs -> !dataDirs.isEmpty())
-        .map(dataDirs -> format.formatted(nodesOf(dataDirs)));
+        .map(dataDirs -> format.replace("%s", nodesOf(dataDirs).toString()));
   }
 
   private List<String> nodesOf(Collection<Integer> dataDirs) {

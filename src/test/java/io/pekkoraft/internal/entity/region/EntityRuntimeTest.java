@@ -7,11 +7,17 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.typesafe.config.ConfigFactory;
+import io.pekkoraft.ClusterNodes;
 import io.pekkoraft.admin.RaftStatus;
 import io.pekkoraft.admin.health.Health;
 import io.pekkoraft.internal.common.util.Slices;
 import io.pekkoraft.internal.group.Explanations;
 import io.pekkoraft.internal.node.Node;
+import io.pekkoraft.internal.placement.LocalPlacement;
+import io.pekkoraft.internal.placement.driver.PlacementGroup;
+import io.pekkoraft.internal.placement.driver.PlacementStateMachine;
+import io.pekkoraft.internal.placement.plan.PlacementTable;
+import io.pekkoraft.javadsl.RaftGroup;
 import io.pekkoraft.sharding.Entity;
 import io.pekkoraft.sharding.EntityTypeKey;
 import io.pekkoraft.sharding.javadsl.RaftSharding;
@@ -19,6 +25,7 @@ import io.pekkoraft.store.javadsl.RaftStore;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
+import java.util.Set;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.actor.testkit.typed.javadsl.LoggingTestKit;
 import org.apache.pekko.persistence.Persistence;
@@ -123,6 +130,32 @@ class EntityRuntimeTest {
 
     await(sharding.init(accounts("Account")));
     assertThat(RaftStore.get(kit.system()).groups()).hasSize(16);
+  }
+
+  @Test
+  @DisplayName(
+      "a first start that a crash has interrupted ends with the groups of the stored table")
+  void interruptedFirstStart() throws Exception {
+    start("");
+    var placement =
+        RaftGroup.spawn(
+            kit.system(),
+            PlacementTable.GROUP,
+            Set.of(LocalPlacement.PEER),
+            PlacementStateMachine::new);
+    await(new PlacementGroup(placement).store(LocalPlacement.firstTable(3)));
+    kit.shutdownTestKit();
+
+    var sharding = start("pekko-raft.event-store.min-groups = 5");
+    await(sharding.init(accounts("Account")));
+
+    assertThat(RaftStore.get(kit.system()).groups()).hasSize(3);
+    for (var block = 0; block < ClusterNodes.ACCOUNTS; block++) {
+      await(
+          sharding
+              .entityRefFor(Account.KEY, ClusterNodes.accountId(block))
+              .<Account.Balance>askWithStatus(replyTo -> new Account.Deposit(1, replyTo), TIMEOUT));
+    }
   }
 
   @Test

@@ -18,13 +18,16 @@ import io.pekkoraft.internal.raft.rules.snapshot.CopyCursor;
 import io.pekkoraft.testkit.SimulatedEngine;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Queue;
+import java.util.Random;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -289,6 +292,52 @@ class NodeStoreTest {
 
     assertThat(keys).containsExactly("a", "|", "b", "c", "|");
     assertThatThrownBy(() -> view.page(Bytes.EMPTY, 50)).hasMessageContaining("is closed");
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  @DisplayName(
+      "a quiet node frees the space of an erased replica that a backup has held, also after a"
+          + " restart")
+  void freesHeldSpace(boolean restarts, @TempDir Path directory) throws IOException {
+    Supplier<NodeStore> open =
+        () ->
+            new NodeStore(
+                () -> RocksEngine.open(directory, 16 << 20),
+                NodeStore.Environment.on(Runnable::run));
+    var value = new byte[1 << 20];
+    new Random(1).nextBytes(value);
+    store = open.get();
+    try {
+      var p1 = new Run("p1");
+      for (byte key = 0; key < 4; key++) {
+        p1.apply(Mutations.builder().put(new byte[] {key}, value).build());
+      }
+      new Run("p2").put("a", 1).disk.flush();
+      try (var backup = store.pin("g", PeerId.of("p2"))) {
+        store.erase("g", PeerId.of("p1"));
+        store.reclaimSpace(() -> 0);
+        assertThat(tableBytes(directory))
+            .as("while %s is open", backup)
+            .isGreaterThan(value.length);
+      }
+      if (restarts) {
+        store.close();
+        store = open.get();
+        store.open();
+      }
+
+      store.reclaimSpace(Duration.ofMinutes(1)::toNanos);
+    } finally {
+      store.close();
+    }
+    assertThat(tableBytes(directory)).isLessThan(value.length);
+  }
+
+  private static long tableBytes(Path directory) throws IOException {
+    return BitFlips.files(directory, ".*sst").stream()
+        .mapToLong(file -> file.toFile().length())
+        .sum();
   }
 
   @ParameterizedTest

@@ -49,6 +49,18 @@ class ClusterObserverTest {
   }
 
   @Test
+  @DisplayName(
+      "the storing nodes are stable from their last change, to which a draining node adds none")
+  void stable() {
+    table = table.withDataDir(3, dataDir -> dataDir.withState(DataDirState.DRAINING));
+    observeForAMinute(node(1).seeing(node(2), node(3)));
+
+    assertThat(observeForAMinute(node(1).seeing(node(2))).stableFor())
+        .isEqualTo(MINUTE.multipliedBy(2));
+    assertThat(observeForAMinute(node(1).seeing()).stableFor()).isEqualTo(MINUTE);
+  }
+
+  @Test
   @DisplayName("a data directory that is away has departed only when its node has left the cluster")
   void departed() {
     var directory = node(1).seeing(node(2));
