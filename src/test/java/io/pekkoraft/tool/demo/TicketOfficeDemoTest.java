@@ -199,7 +199,9 @@ class TicketOfficeDemoTest {
                     "pekko-raft.demo.port",
                     0,
                     "pekko-raft.event-store.min-groups",
-                    2))
+                    2,
+                    "pekko-raft.event-store.regrouping.automatic",
+                    false))
             .withFallback(ConfigFactory.load());
     var nodes = new TicketOfficeNodes(config, Runnable::run);
     stopActions.add(nodes::terminate);
