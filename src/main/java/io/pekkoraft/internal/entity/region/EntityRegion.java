@@ -11,6 +11,7 @@ import io.pekkoraft.internal.common.util.MessageBatcher.Batch;
 import io.pekkoraft.internal.common.util.Slices;
 import io.pekkoraft.internal.group.PeerEvents;
 import io.pekkoraft.internal.group.PeerRegistry;
+import io.pekkoraft.internal.placement.Placement;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
@@ -146,6 +147,14 @@ public final class EntityRegion extends AbstractBehavior<EntityRegion.Message> {
                         processors,
                         commandRouter,
                         isTypeStarted)));
+  }
+
+  /** Tells a region which groups serve, from the time when they are placed. */
+  public static void follow(ActorRef<Message> region, Placement placement) {
+    placement.refused().thenAccept(reason -> region.tell(new Refuse(reason)));
+    placement
+        .placed()
+        .thenRun(() -> placement.onGrouping(it -> region.tell(new Serve(it.layout()))));
   }
 
   /** Creates the batcher through which all senders on this node send commands to a region. */

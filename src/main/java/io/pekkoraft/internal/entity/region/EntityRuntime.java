@@ -47,14 +47,10 @@ public final class EntityRuntime implements Extension {
   private final ToldCommands toldCommands;
   private final EntityTraffic traffic;
 
-  /** Until the groups are placed, all asks wait in one queue. */
-  private volatile Admissions admissions = new Admissions(new GroupLayout(0, 1));
+  private volatile Admissions admissions;
 
   /** The admission controls of one layout: for each type, one for each group. */
   private record Admissions(GroupLayout layout, Map<String, List<AskAdmission>> byType) {
-    Admissions(GroupLayout layout) {
-      this(layout, new ConcurrentHashMap<>());
-    }
 
     AskAdmission of(String type, String persistenceId) {
       var ofType = byType.get(type); // Unlike computeIfAbsent, it never takes a lock.
@@ -72,20 +68,19 @@ public final class EntityRuntime implements Extension {
     var node = Node.get(system);
     this.system = system;
     this.placement = node.placement();
+    placement.reportRaftEntities(); // Early, so that a new cluster begins with enough groups.
     this.runningTypes = node.runningTypes();
     this.region = spawnRegion(processors(node.writers(), settings));
     this.commands = EntityRegion.batcherFor(region);
     this.traffic = EntityTraffic.get(system);
     this.toldCommands = new ToldCommands(system);
-    placement.refused().thenAccept(reason -> region.tell(new EntityRegion.Refuse(reason)));
-    placement.placed().thenRun(() -> placement.onGrouping(grouping -> serve(grouping.layout())));
-  }
-
-  private void serve(GroupLayout layout) {
-    if (!layout.equals(admissions.layout())) {
-      admissions = new Admissions(layout);
-    }
-    region.tell(new EntityRegion.Serve(layout));
+    placement.onGrouping(
+        grouping -> {
+          if (admissions == null || !admissions.layout().equals(grouping.layout())) {
+            admissions = new Admissions(grouping.layout(), new ConcurrentHashMap<>());
+          }
+        });
+    EntityRegion.follow(region, placement);
   }
 
   /**
