@@ -87,7 +87,7 @@ final class ArchiveMutants {
         mutant(
             "a deposed archiver offers its segment",
             STAYS,
-            Story.ARCHIVE,
+            Story.ARCHIVE_LOCATION,
             in("Archiver", "|| !archive.isNewest(own.claim)", "")),
         mutant(
             "a failed upload is repeated with other content",

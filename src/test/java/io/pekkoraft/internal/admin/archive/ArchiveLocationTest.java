@@ -150,6 +150,23 @@ class ArchiveLocationTest extends ArchiveFixture {
   }
 
   @Test
+  @DisplayName("a node that is deposed during an upload does not offer that segment")
+  void deposedDuringUpload() {
+    var before = writeAndArchive();
+    var former = cluster.archiver();
+    cluster.pass(Duration.ofSeconds(1));
+    during(
+        "put",
+        () -> {
+          cluster.members.get(1).lead(0, 0);
+          cluster.archiver().rounds();
+        });
+    former.rounds();
+
+    assertThat(former.status().newest()).contains(before);
+  }
+
+  @Test
   @DisplayName("a consent begins an emptied archive anew, and does not cover the next loss")
   void consentIsUsedOnce() {
     writeAndArchive();
