@@ -146,7 +146,8 @@ final class SourceCopy {
               var isStored = reached.stream().allMatch(end::equals);
               return new Round(
                   isStored && part.hasCaughtUp(),
-                  part.isLost(),
+                  // Otherwise another regrouper has gone on, and has released the batches.
+                  isStored && part.isLost(),
                   part.gainedBytes(),
                   part.percent(),
                   isStored && part.hasCaughtUp() ? end.seal() : 0,

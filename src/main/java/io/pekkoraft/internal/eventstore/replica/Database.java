@@ -486,6 +486,10 @@ final class Database {
       return;
     }
     var key = StoredReplica.key(name);
+    // The replica never applies the batch with which a regrouping has asked for its batches.
+    var keptAfter =
+        get(loaded.range(), RegroupingKeys.KEEP)
+            .map(it -> RegroupingKeys.Keep.decode(it).afterBatch());
     run(
         store ->
             discard(
@@ -494,9 +498,19 @@ final class Database {
                 changes -> {
                   changes.put(CATALOG, key, loaded.encode());
                   changes.delete(loaded.range(), DISPOSABLE);
+                  copyBacklog.keepForRegrouping(loaded.group().value(), keptAfter, changes);
                 }));
     catalog.put(name, loaded);
     replica.stored(loaded.lastBatch());
+  }
+
+  private Optional<byte[]> get(int range, byte[] key) {
+    return call(
+        store -> {
+          try (var view = store.view()) {
+            return view.get(range, key);
+          }
+        });
   }
 
   /** Binds the data to the group that a recovery has founded from it, and returns its fence. */
