@@ -32,7 +32,7 @@ public final class Coverage {
     count(kind, event, 1);
   }
 
-  private void count(Kind kind, String event, long times) {
+  void count(Kind kind, String event, long times) {
     counts.computeIfAbsent(kind, k -> new TreeMap<>()).merge(event, times, Long::sum);
   }
 

@@ -181,8 +181,8 @@ public final class SimulatedEngine {
           () -> false,
           () ->
               keys(range).values().stream()
-                  .flatMap(versions -> valueAt(versions, lastWrite).stream())
-                  .mapToLong(value -> value.length)
+                  .mapToLong(
+                      versions -> versions.lastEntry().getValue().map(it -> it.length).orElse(0))
                   .sum());
     }
 

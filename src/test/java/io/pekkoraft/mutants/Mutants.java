@@ -40,6 +40,7 @@ final class Mutants {
             SnapshotMutants.all(),
             StoreMutants.all(),
             OrderMutants.all(),
+            RegroupingMutants.all(),
             ArchiveMutants.all(),
             ClockMutants.all(),
             JournalMutants.all(),

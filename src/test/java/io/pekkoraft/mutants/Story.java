@@ -7,6 +7,7 @@ import io.pekkoraft.internal.eventstore.writer.FencingStories;
 import io.pekkoraft.testkit.DowningStories;
 import io.pekkoraft.testkit.FoundingStories;
 import io.pekkoraft.testkit.OrderStories;
+import io.pekkoraft.testkit.RegroupingStories;
 import java.time.Duration;
 import java.util.function.LongConsumer;
 import java.util.function.LongFunction;
@@ -80,6 +81,11 @@ enum Story implements LongFunction<String> {
   FEEDS(1, new UnitTests("eventstore.schema.FeedScanTest")),
   MISSING_DATA(1, new UnitTests("eventstore.schema.MissingDataTest")),
   REGROUPING(1, new UnitTests("eventstore.schema.RegroupingTest")),
+  SPLIT_AND_MERGE(5, RegroupingStories::withoutFaults),
+  CANCELLED_AT_SEAL(5, RegroupingStories::cancelledAtSeal),
+  OUTDATED_TABLE(12, RegroupingStories::successorWithOutdatedTable),
+  FORMER_REGROUPER(12, RegroupingStories::formerRegrouper),
+  CLOCKS_AT_SWITCH(5, RegroupingStories::clocksFallBackAtSwitch),
   VOTES(1, new UnitTests("eventstore.scrub.ComparisonTest")),
   REQUESTS(1, new UnitTests("eventstore.schema.RequestRulesTest")),
   BACKUP_CUT(1, new UnitTests("admin.backup.ConsistentCutTest")),

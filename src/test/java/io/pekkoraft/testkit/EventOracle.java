@@ -24,8 +24,8 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * Appends events to one entity in each group, and requires that no acknowledged event is lost or
- * doubled.
+ * Appends events to one entity in each group of the new cluster, and requires that no acknowledged
+ * event is lost or doubled.
  */
 final class EventOracle {
   private static final String TYPE = "Account";
@@ -90,19 +90,21 @@ final class EventOracle {
     var expected = acknowledged.stream().map(Map::copyOf).toList();
     hosts.runFor(Duration.ofSeconds(1)); // The followers apply the last events.
     for (var group = 0; group < hosts.groups(); group++) {
+      var id = ids.get(group);
+      var name = Placement.groupName(hosts.table().grouping().layout().numberOfId(id));
       for (var host : hosts.running()) {
-        if (hosts.groupsOn(host).contains(Placement.groupName(group))) {
-          requireAll(expected.get(group), host, Placement.groupName(group));
+        if (hosts.groupsOn(host).contains(name)) {
+          requireAll(expected.get(group), id, host, name);
         }
       }
     }
   }
 
-  private void requireAll(Map<Long, Payload> expected, Host host, String group) {
+  private void requireAll(Map<Long, Payload> expected, String id, Host host, String group) {
     var stored = new HashMap<Long, Payload>();
     for (var entry :
         hosts
-            .resultOf(host.readReplica(group, EventOracle::feed))
+            .resultOf(host.readReplica(group, view -> feed(view, id)))
             .orElseThrow(() -> new AssertionError(host + " can't read " + group))) {
       assertThat(entry.number())
           .as("the next event of %s on %s", group, host)
@@ -113,7 +115,9 @@ final class EventOracle {
   }
 
   /** Reads through an index, in which an event that was stored twice has two entries. */
-  private static List<FeedPage.Entry> feed(StoreView view) {
-    return TestEvents.entries(view, new Feed(Feed.Kind.EVENTS_BY_TYPE, TYPE));
+  private static List<FeedPage.Entry> feed(StoreView view, String id) {
+    return TestEvents.entries(view, new Feed(Feed.Kind.EVENTS_BY_TYPE, TYPE)).stream()
+        .filter(entry -> entry.persistenceId().equals(id))
+        .toList();
   }
 }

@@ -1,9 +1,9 @@
 package io.pekkoraft.testkit;
 
-import com.typesafe.config.Config;
 import com.typesafe.config.ConfigValueFactory;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.admin.RaftEvent;
+import io.pekkoraft.admin.RaftStatus;
 import io.pekkoraft.admin.health.Health;
 import io.pekkoraft.admin.health.HealthReport;
 import io.pekkoraft.internal.common.settings.PeerSettings;
@@ -16,15 +16,18 @@ import io.pekkoraft.internal.eventstore.client.EventRouter;
 import io.pekkoraft.internal.eventstore.client.EventServer;
 import io.pekkoraft.internal.eventstore.reader.ActorHost;
 import io.pekkoraft.internal.eventstore.reader.Readers;
+import io.pekkoraft.internal.eventstore.regroup.Regrouper;
 import io.pekkoraft.internal.eventstore.replica.NodeStore;
-import io.pekkoraft.internal.eventstore.replica.ReplicaStateMachine;
+import io.pekkoraft.internal.eventstore.replica.SimulatedStoreRuntime;
 import io.pekkoraft.internal.eventstore.replica.StoreView;
 import io.pekkoraft.internal.eventstore.schema.WriteTime;
 import io.pekkoraft.internal.eventstore.writer.EventWriters;
+import io.pekkoraft.internal.eventstore.writer.WriterRequest;
 import io.pekkoraft.internal.group.SimulatedRuntime;
 import io.pekkoraft.internal.placement.ClusterPlacement;
 import io.pekkoraft.internal.placement.Placement;
 import io.pekkoraft.internal.placement.PlacementOperations;
+import io.pekkoraft.internal.placement.StoreSettings;
 import io.pekkoraft.internal.placement.node.LocalStore;
 import io.pekkoraft.internal.placement.node.PlacementStorage;
 import io.pekkoraft.internal.placement.node.PlacementStorage.Saved;
@@ -35,6 +38,8 @@ import io.pekkoraft.internal.placement.plan.PlacementTable.DataDirState;
 import io.pekkoraft.internal.raft.rules.snapshot.SnapshotStorage;
 import io.pekkoraft.internal.transport.PeerKey;
 import io.pekkoraft.internal.transport.node.RaftNode;
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
@@ -64,10 +69,11 @@ final class Host {
   private static final JacksonObjectMapperProviderSetup MAPPERS =
       JacksonObjectMapperProviderSetup.create(new SharedMappers());
   private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(5);
+  private static final Duration RECLAIM_INTERVAL = Duration.ofSeconds(1);
 
   private final Hosts hosts;
   private final PeerId name;
-  private final Config config;
+
   private Address address;
   private Volume volume;
   private Node process;
@@ -76,6 +82,8 @@ final class Host {
   private PekkoClusterModel cluster;
   private ClusterPlacement placement;
   private EventClient client;
+  private EventWriters writers;
+  private boolean savesTables = true;
   private Duration clockSkew = Duration.ZERO;
   private Readers readers;
 
@@ -97,17 +105,18 @@ final class Host {
 
     @Override
     public void save(Saved next) {
+      if (!savesTables && !saved.map(Saved::table).equals(Optional.of(next.table()))) {
+        throw new UncheckedIOException(new IOException("No space left on device"));
+      }
       saved = Optional.of(next);
       hosts.tableSaved(next.table());
     }
   }
 
-  Host(Hosts hosts, int number, Config settings) {
+  Host(Hosts hosts, int number) {
     this.hosts = hosts;
     this.name = PeerId.of("n" + number);
-    this.config =
-        settings.withValue(
-            "pekko-raft.event-store.node-name", ConfigValueFactory.fromAnyRef(name.value()));
+
     this.address = new Address("pekko", "sim", name.value(), 1);
     this.volume = new Volume();
   }
@@ -119,6 +128,11 @@ final class Host {
     hosts.disturb(this + " starts at " + address);
     process = new Node(hosts.world(), name, ++starts, volume.disk);
     cluster = new PekkoClusterModel(hosts, this);
+    var config =
+        hosts
+            .settings()
+            .withValue(
+                "pekko-raft.event-store.node-name", ConfigValueFactory.fromAnyRef(name.value()));
     var setup =
         ActorSystemSetup.create(
             BootstrapSetup.create(config).withClassloader(new NodeClassLoader()),
@@ -151,7 +165,7 @@ final class Host {
             new Placement.Setup(
                 hosts.groups(),
                 3,
-                ReplicaStateMachine::new,
+                () -> new ObservedReplica(hosts.commitOracle()),
                 WriteTime::of,
                 raft,
                 new LocalStore(NodeStore.get(system)::sizeOf, NodeStore.get(system)::spareBytes)),
@@ -159,7 +173,7 @@ final class Host {
             Optional.of(volume));
     NodeStore.get(system).open();
 
-    var writers =
+    writers =
         EventWriters.start(
             system,
             placement,
@@ -177,11 +191,28 @@ final class Host {
     readers = null;
     placement.start();
     placement.refused().thenAccept(hosts.world()::fail);
+    var own = process;
+    Regrouper.start(
+        placement,
+        client,
+        new ActorHost(system, "regrouper", () -> own.nanoTime() / 1_000_000),
+        StoreSettings.of(system).regroupingRate(),
+        List.of());
+    system
+        .scheduler()
+        .scheduleWithFixedDelay(
+            RECLAIM_INTERVAL,
+            RECLAIM_INTERVAL,
+            () -> SimulatedStoreRuntime.reclaimSpace(NodeStore.get(system), own::nanoTime),
+            system.executionContext());
   }
 
   private Behavior<RaftEvent> onEvent(RaftEvent event) {
     var text = this + " " + event.group() + "/" + event.peer() + " " + event.description();
     hosts.record(text);
+    if (event instanceof RaftEvent.RoleChanged change && change.role() == RaftStatus.Role.LEADER) {
+      hosts.elected(event.group(), this);
+    }
     if (event instanceof RaftEvent.SnapshotInstalled
         && !event.group().equals(PlacementTable.GROUP)) {
       copies++;
@@ -251,6 +282,16 @@ final class Host {
 
   <R> CompletableFuture<R> ask(EventRequest<R> request) {
     return request(() -> client.ask(client.layout(), request, REQUEST_TIMEOUT));
+  }
+
+  /** Passes a request to this host's own writer of a group, in the name of any sender. */
+  void submit(int group, WriterRequest request) {
+    process.execute(() -> writers.of(group).submit(List.of(request)));
+  }
+
+  /** A host that can't save a newer table goes on with the one that it has. */
+  void setSavesTables(boolean saves) {
+    savesTables = saves;
   }
 
   void setClockSkew(Duration skew) {

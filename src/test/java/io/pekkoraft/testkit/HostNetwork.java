@@ -10,7 +10,6 @@ import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
 import java.util.SplittableRandom;
-import java.util.stream.Stream;
 import org.apache.pekko.actor.Address;
 
 /**
@@ -49,12 +48,17 @@ final class HostNetwork {
 
   /** Whether both processes run, and messages pass in both directions. */
   boolean connects(Node one, Node other) {
-    return Stream.of(one, other).allMatch(node -> node.isAlive() && !node.isPaused())
+    return runs(one)
+        && runs(other)
         && (one == other || isIntact(one, other) && isIntact(other, one));
   }
 
+  private static boolean runs(Node node) {
+    return node.isAlive() && !node.isPaused();
+  }
+
   private boolean isIntact(Node from, Node to) {
-    return !cut.contains(new Link(from.peer(), to.peer()));
+    return cut.isEmpty() || !cut.contains(new Link(from.peer(), to.peer()));
   }
 
   NodeTransport bind(Node node, Address address) {

@@ -10,12 +10,15 @@ import io.pekkoraft.internal.placement.PlacementOperations;
 import io.pekkoraft.internal.placement.plan.PlacementTable;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import org.apache.pekko.actor.Address;
@@ -30,6 +33,8 @@ final class Hosts {
           .withFallback(NodeConfig.COMPLETE);
   private static final Duration SETTLE_TIMEOUT = Duration.ofMinutes(5);
 
+  private static final Duration AWAIT_TIMEOUT = Duration.ofSeconds(60);
+
   private final Trace trace = new Trace(Integer.getInteger("sim.lines", 100));
   private final int groups;
   private final World world;
@@ -37,6 +42,10 @@ final class Hosts {
   private final HostNetwork network;
   private final AvailabilityOracle oracle;
   private final EventOracle eventOracle;
+  private final CommitOracle commitOracle;
+  private final Map<String, Host> lastLeaders = new HashMap<>();
+  private Runnable tableListener = () -> {};
+  private Config settings = SETTINGS;
   private final List<Host> all = new ArrayList<>();
   private PlacementTable table = PlacementTable.create("");
   private boolean downsByQuorum;
@@ -46,6 +55,7 @@ final class Hosts {
     this.groups = groups;
     this.oracle = new AvailabilityOracle(this);
     this.eventOracle = new EventOracle(this);
+    this.commitOracle = new CommitOracle(this);
     this.world = new World(seed, trace);
     this.random = world.random();
     this.network = new HostNetwork(world);
@@ -94,9 +104,25 @@ final class Hosts {
     seedCount = 0;
   }
 
+  /** The hosts use these settings from their next start. */
+  void configure(String overrides) {
+    settings = ConfigFactory.parseString(overrides).withFallback(settings);
+  }
+
+  Config settings() {
+    return settings;
+  }
+
   Host add() {
-    all.add(new Host(this, all.size() + 1, SETTINGS));
+    all.add(new Host(this, all.size() + 1));
     return host(all.size());
+  }
+
+  /** The host leaves Pekko Cluster, and never returns. No host can be added afterwards. */
+  void remove(Host host) {
+    host.cluster().leave();
+    host.kill();
+    all.remove(host);
   }
 
   /** Starts all hosts, waits for their groups, and begins to check their availability. */
@@ -118,7 +144,7 @@ final class Hosts {
     all.forEach(this::requireAnswersThrough);
     eventOracle.requireAllInEachReplica();
     assertThat(table.replicasToChange()).isZero();
-    if (groups == 1) {
+    if (table.grouping().layout().count() == 1) {
       assertThat(Set.copyOf(table.groups().values())).as("the sets of voters").hasSize(1);
     }
   }
@@ -171,7 +197,22 @@ final class Hosts {
     if (saved.version() > table.version()) {
       table = saved;
       record("table " + saved.version() + ": " + saved.groups() + " " + saved.moves());
+      tableListener.run();
     }
+  }
+
+  /** Calls the listener whenever {@link #table} has changed. */
+  void onTable(Runnable listener) {
+    tableListener = listener;
+  }
+
+  void elected(String group, Host leader) {
+    lastLeaders.put(group, leader);
+  }
+
+  /** It may have stopped since. Any host if the group has never had a leader. */
+  Host lastLeaderOf(String group) {
+    return lastLeaders.getOrDefault(group, anyOf(all));
   }
 
   /** The newest table that any host has saved. */
@@ -199,6 +240,27 @@ final class Hosts {
 
   void runFor(Duration duration) {
     world.runUntil(() -> false, time().plus(duration).toNanos());
+  }
+
+  /** Requires that a condition becomes true, and stops at the first moment at which it is. */
+  void await(String goal, BooleanSupplier isReached) {
+    await(goal, AWAIT_TIMEOUT, isReached);
+  }
+
+  void await(String goal, Duration timeout, BooleanSupplier isReached) {
+    if (!world.runUntil(isReached, time().plus(timeout).toNanos())) {
+      throw new AssertionError(
+          "It is not true after " + timeout.toSeconds() + " s that " + goal + ".");
+    }
+  }
+
+  /** Like {@link #await}, with an attempt in each second. */
+  void repeat(String goal, Runnable attempt, BooleanSupplier isReached) {
+    var deadline = time().plus(AWAIT_TIMEOUT);
+    do {
+      assertThat(time()).as("the time by which %s", goal).isLessThan(deadline);
+      attempt.run();
+    } while (!world.runUntil(isReached, time().plusSeconds(1).toNanos()));
   }
 
   void later(Duration delay, Runnable action) {
@@ -232,8 +294,13 @@ final class Hosts {
     return all.stream().limit(seedCount).map(Host::address).toList();
   }
 
+  /** Of the new cluster. */
   int groups() {
     return groups;
+  }
+
+  CommitOracle commitOracle() {
+    return commitOracle;
   }
 
   EventOracle eventOracle() {

@@ -146,6 +146,10 @@ final class PekkoClusterModel implements PekkoCluster {
     enter(new ArrayList<>());
   }
 
+  void leave() {
+    members.remove(this);
+  }
+
   boolean isInClusterWith(PekkoClusterModel other) {
     return !isDown && other.members.contains(this);
   }

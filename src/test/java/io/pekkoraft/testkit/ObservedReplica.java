@@ -1,0 +1,77 @@
+package io.pekkoraft.testkit;
+
+import io.pekkoraft.CommandHandler;
+import io.pekkoraft.PeerId;
+import io.pekkoraft.QueryHandler;
+import io.pekkoraft.SnapshotFormat;
+import io.pekkoraft.admin.GroupId;
+import io.pekkoraft.internal.common.util.GroupLayout;
+import io.pekkoraft.internal.eventstore.replica.Fence;
+import io.pekkoraft.internal.eventstore.replica.ReplicaCommand.Batch;
+import io.pekkoraft.internal.eventstore.replica.ReplicaStateMachine;
+import io.pekkoraft.internal.group.MovableStateMachine;
+import io.pekkoraft.internal.placement.Placement;
+import io.pekkoraft.internal.raft.persistence.DiskState;
+import java.util.Optional;
+import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.serialization.Serialization;
+
+/** The state machine of an event group, which shows each batch that it accepts to an oracle. */
+final class ObservedReplica extends MovableStateMachine<Fence> {
+  private final ReplicaStateMachine machine = new ReplicaStateMachine();
+  private final CommitOracle oracle;
+  private int number;
+
+  ObservedReplica(CommitOracle oracle) {
+    this.oracle = oracle;
+  }
+
+  @Override
+  public void attach(ActorSystem<?> system, String group, PeerId peer) {
+    number = GroupLayout.numberIn(group, Placement.GROUP_PREFIX).orElseThrow();
+    machine.attach(system, group, peer);
+  }
+
+  @Override
+  public CommandHandler<Fence> commandHandler() {
+    var handler = machine.commandHandler();
+    return (context, fence, command) -> {
+      if (command instanceof Batch batch
+          && batch.epoch() == fence.epoch()
+          && batch.number() == fence.lastBatch() + 1) {
+        oracle.applied(number, batch);
+      }
+      return handler.handle(context, fence, command);
+    };
+  }
+
+  @Override
+  public Optional<DiskState> diskState() {
+    return machine.diskState();
+  }
+
+  @Override
+  public void erase(ActorSystem<?> system, String group, PeerId peer) {
+    machine.erase(system, group, peer);
+  }
+
+  @Override
+  public Fence reassignTo(GroupId group) {
+    return machine.reassignTo(group);
+  }
+
+  @Override
+  public Fence emptyState() {
+    return machine.emptyState();
+  }
+
+  @Override
+  public QueryHandler<Fence> queryHandler() {
+    return machine.queryHandler();
+  }
+
+  @Override
+  public SnapshotFormat<Fence> snapshotFormat(Serialization serialization) {
+    return machine.snapshotFormat(serialization);
+  }
+}

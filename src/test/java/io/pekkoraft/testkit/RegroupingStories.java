@@ -1,0 +1,107 @@
+package io.pekkoraft.testkit;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.pekkoraft.internal.common.util.GroupLayout;
+import io.pekkoraft.testkit.RegroupedCluster.Step;
+import java.time.Duration;
+import java.util.List;
+import java.util.function.Consumer;
+
+/** Short stories of regroupings on three hosts, each with one fault at most. */
+public final class RegroupingStories {
+  private RegroupingStories() {}
+
+  private static void run(long seed, int groups, Consumer<RegroupedCluster> story) {
+    Hosts.run(
+        seed,
+        3,
+        groups,
+        hosts -> {
+          var cluster =
+              new RegroupedCluster(hosts, Duration.ofMillis(50), RegroupedCluster.LOW_RATE);
+          story.accept(cluster);
+          cluster.awaitEnd();
+          cluster.finish();
+        });
+  }
+
+  /** One group becomes three, and then two. No request fails, or waits for more than 1 s. */
+  public static void withoutFaults(long seed) {
+    run(
+        seed,
+        1,
+        cluster -> {
+          cluster.begin(3);
+          cluster.awaitEnd();
+          cluster.begin(2);
+          cluster.await(Step.DELETING);
+          assertThat(cluster.restarts()).as("how often a copy has begun again").isZero();
+          assertThat(cluster.grouping().layout()).isEqualTo(new GroupLayout(4, 2));
+        });
+  }
+
+  /** The old group serves again without a failed request, and the next regrouping succeeds. */
+  public static void cancelledAtSeal(long seed) {
+    run(
+        seed,
+        1,
+        cluster -> {
+          cluster.begin(2);
+          cluster.await(Step.SEALING);
+          cluster.cancel(cluster.regrouper());
+          cluster.awaitEnd();
+          assertThat(cluster.grouping().layout()).isEqualTo(new GroupLayout(0, 1));
+          cluster.begin(2);
+        });
+  }
+
+  /** The successor of a sealed group's leader has not learned of the seal from its table. */
+  public static void successorWithOutdatedTable(long seed) {
+    run(
+        seed,
+        1,
+        cluster -> {
+          var hosts = cluster.hosts;
+          cluster.load.expectFaults();
+          cluster.begin(2);
+          cluster.awaitCopied(5);
+          var informed = List.of(cluster.regrouper(), cluster.oldLeader());
+          hosts.all().forEach(host -> host.setSavesTables(informed.contains(host)));
+          cluster.await(Step.SEALED);
+          cluster.oldLeader().kill();
+          hosts.runFor(Duration.ofSeconds(2));
+          hosts.all().forEach(host -> host.setSavesTables(true));
+          hosts.all().forEach(Host::start);
+        });
+  }
+
+  /** The regrouper continues after a pause, in which another has copied further. */
+  public static void formerRegrouper(long seed) {
+    run(
+        seed,
+        1,
+        cluster -> {
+          cluster.load.expectFaults();
+          cluster.begin(2);
+          cluster.awaitCopied(5);
+          cluster.regrouper().pause(Duration.ofSeconds(2));
+        });
+  }
+
+  /** Only the table then tells the new groups what the old ones have promised to the readers. */
+  public static void clocksFallBackAtSwitch(long seed) {
+    run(
+        seed,
+        2,
+        cluster -> {
+          var all = cluster.hosts.all();
+          cluster.load.expectFaults();
+          cluster.begin(4);
+          cluster.await(Step.SWITCHED);
+          all.forEach(Host::losePower);
+          all.forEach(host -> host.setClockSkew(Duration.ofSeconds(-10)));
+          all.forEach(Host::start);
+        });
+  }
+}
