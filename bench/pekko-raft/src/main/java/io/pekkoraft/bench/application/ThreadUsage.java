@@ -26,7 +26,7 @@ record ThreadUsage(Map<String, Used> threads) {
   record Used(String group, long nanos, long allocatedBytes) {
     /** The processor time, if these threads belong to the library or to RocksDB; else 0. */
     long ownNanos() {
-      return group.contains("raft") || group.equals(ROCKSDB) ? nanos : 0;
+      return group.matches(".*raft.*|journal-writer|" + ROCKSDB) ? nanos : 0;
     }
   }
 
