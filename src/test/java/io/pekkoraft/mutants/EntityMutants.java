@@ -58,6 +58,14 @@ final class EntityMutants {
             edit(
                 "internal/entity/region/CommandChannel.java",
                 "enqueue(command, /* waitsForLeader= */ true);",
-                "enqueue(new Numbered(++shared.lastNumber, command.delivery()), true);")));
+                "enqueue(new Numbered(++shared.lastNumber, command.delivery()), true);")),
+        mutant(
+            "a command to an entity overtakes earlier ones that a replaced group has not answered",
+            COMMAND_ORDER,
+            Story.ENTITY_REGROUPING,
+            edit(
+                "internal/entity/region/CommandChannel.java",
+                "isReplaced = true;",
+                "isReplaced = true; shared.inFlightByEntity.clear();")));
   }
 }

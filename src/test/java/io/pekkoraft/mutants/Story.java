@@ -5,6 +5,7 @@ import io.pekkoraft.internal.entity.region.EntityStories;
 import io.pekkoraft.internal.eventstore.replica.StoreStories;
 import io.pekkoraft.internal.eventstore.writer.FencingStories;
 import io.pekkoraft.testkit.DowningStories;
+import io.pekkoraft.testkit.EntityRegroupingStories;
 import io.pekkoraft.testkit.FoundingStories;
 import io.pekkoraft.testkit.OrderStories;
 import io.pekkoraft.testkit.RegroupingStories;
@@ -137,6 +138,8 @@ enum Story implements LongFunction<String> {
   QUIESCENT_SLOW_REPLIES(10, QuiescenceStories::slowReplies),
   QUIESCENT_LOST_MESSAGE(20, QuiescenceStories::lostMessage),
   ENTITIES(20, EntityStories::transfer),
+
+  ENTITY_REGROUPING(3, EntityRegroupingStories::withoutFaults),
 
   /** Entities under random faults. */
   ENTITY_CHAOS(10, EntityStories::chaos),

@@ -49,6 +49,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.BiConsumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.apache.pekko.actor.Address;
@@ -86,6 +87,7 @@ final class Host {
   private boolean savesTables = true;
   private Duration clockSkew = Duration.ZERO;
   private Readers readers;
+  private BiConsumer<Placement, EventWriters> application = (placement, writers) -> {};
 
   private final class Volume implements PlacementStorage {
     private final String id = Integer.toHexString(hosts.random().nextInt());
@@ -119,6 +121,11 @@ final class Host {
 
     this.address = new Address("pekko", "sim", name.value(), 1);
     this.volume = new Volume();
+  }
+
+  /** From the next start on, each process of this host starts an application before its peers. */
+  void runInEachProcess(BiConsumer<Placement, EventWriters> next) {
+    application = next;
   }
 
   void start() {
@@ -189,6 +196,7 @@ final class Host {
     client = new EventRouter(system, placement, raft, writers);
     EventServer.start(system, placement, writers);
     readers = null;
+    application.accept(placement, writers);
     placement.start();
     placement.refused().thenAccept(hosts.world()::fail);
     var own = process;

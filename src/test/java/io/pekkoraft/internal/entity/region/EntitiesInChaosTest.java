@@ -2,6 +2,7 @@ package io.pekkoraft.internal.entity.region;
 
 import io.pekkoraft.Seeds;
 import io.pekkoraft.WithoutLogging;
+import io.pekkoraft.testkit.EntityRegroupingStories;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Tag;
@@ -44,5 +45,18 @@ class EntitiesInChaosTest {
           + " handled in order")
   void duringTransfers() {
     seeds().forEach(EntityStories::transfer);
+  }
+
+  @Test
+  @DisplayName("while groups split and merge, each command is handled soon, once, and in order")
+  void duringRegroupings() {
+    seeds().limit(Seeds.count(1)).forEach(EntityRegroupingStories::withoutFaults);
+  }
+
+  @Test
+  @DisplayName(
+      "with a fault at each switch, entities are linearizable, and keep each sender's order")
+  void faultsDuringRegroupings() {
+    seeds().limit(Seeds.count(1)).forEach(EntityRegroupingStories::withFaults);
   }
 }
