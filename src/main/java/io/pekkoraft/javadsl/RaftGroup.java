@@ -96,7 +96,8 @@ public final class RaftGroup {
    * backoff, and then recovers from its journal. A peer that has detected a violation of Raft's
    * safety guarantees is not restarted automatically.
    *
-   * @param name the name of the group; together with a peer's id it names the peer's journal
+   * @param name the name of the group; together with a peer's id it names the peer's journal. Names
+   *     such as {@code events-0} are reserved
    * @param peers the ids of the peers
    * @param machine creates the state machine of each peer
    * @throws IllegalArgumentException if a name or a setting is invalid, or the machine's state
@@ -129,7 +130,8 @@ public final class RaftGroup {
    * Spawns one peer of a group in this actor system. The other peers run on other nodes and are
    * spawned there in the same way. The nodes may start in any order.
    *
-   * @param name the name of the group; together with a peer's id it names the peer's journal
+   * @param name the name of the group; together with a peer's id it names the peer's journal. Names
+   *     such as {@code events-0} are reserved
    * @param self the peer that runs on this node
    * @param nodes the node address of each founder (initial peer) of the group; every node must be
    *     given the same map

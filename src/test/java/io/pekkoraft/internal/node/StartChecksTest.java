@@ -9,11 +9,14 @@ import io.pekkoraft.ChildJvm;
 import io.pekkoraft.FullTier;
 import io.pekkoraft.LongRun;
 import io.pekkoraft.Notebook;
+import io.pekkoraft.PeerId;
 import io.pekkoraft.PersistenceSystems;
+import io.pekkoraft.SumMachine;
 import io.pekkoraft.admin.health.Health;
 import io.pekkoraft.internal.common.files.FormatMarker;
 import io.pekkoraft.internal.eventstore.TestEvents;
 import io.pekkoraft.internal.plugin.PluginStore;
+import io.pekkoraft.javadsl.RaftGroup;
 import io.pekkoraft.tool.cli.Shell;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -212,5 +215,15 @@ class StartChecksTest {
   public static void main(String[] arguments) {
     new PersistenceSystems(Path.of(arguments[0]))
         .start("data", "pekko.coordinated-shutdown.exit-jvm = on");
+  }
+
+  @Test
+  @DisplayName("a plain group can't take a name that a regrouping may need")
+  void reservedName() {
+    var system = systems.start("one", "");
+
+    assertThatThrownBy(
+            () -> RaftGroup.spawn(system, "events-70", PeerId.setOf("p1"), SumMachine::new))
+        .hasMessageContaining("is reserved");
   }
 }
