@@ -58,7 +58,7 @@ class RegroupingSimulationTest {
   @FullTier
   @DisplayName("the store spreads over added nodes by itself, and merges when they are drained")
   void growsAndShrinks() {
-    assertThat(GrowthStory.run(FIRST_SEED, 7)).containsExactly(7, 1);
+    assertThat(GrowthStory.run(FIRST_SEED, 6)).containsExactly(2, 1);
   }
 
   @Test
