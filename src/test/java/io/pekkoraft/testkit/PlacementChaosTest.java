@@ -208,7 +208,7 @@ class PlacementChaosTest {
   void founderIsLost() {
     Hosts.run(
         1,
-        5,
+        6,
         3,
         hosts -> {
           hosts.all().forEach(Host::start);
@@ -308,7 +308,8 @@ class PlacementChaosTest {
 
           hosts.runFor(AvailabilityOracle.BOUND);
           setReplicas(hosts, 3);
-          hosts.runFor(AvailabilityOracle.BOUND);
+          // With several groups, the placement group keeps five voters until the nodes are lost.
+          hosts.runFor(HALF_A_MINUTE);
           assertThat(hosts.table().groups().values()).allMatch(group -> group.size() == 3);
           hosts.host(3).kill();
           hosts.running().forEach(hosts::requireAnswersThrough);
