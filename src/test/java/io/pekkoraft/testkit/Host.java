@@ -175,7 +175,8 @@ final class Host {
                 () -> new ObservedReplica(hosts.commitOracle()),
                 WriteTime::of,
                 raft,
-                new LocalStore(NodeStore.get(system)::sizeOf, NodeStore.get(system)::spareBytes)),
+                new LocalStore(
+                    NodeStore.get(system)::sizeOf, NodeStore.get(system)::spareBytes, () -> false)),
             cluster,
             Optional.of(volume));
     NodeStore.get(system).open();

@@ -107,7 +107,8 @@ public final class Node implements Extension {
     var store =
         new LocalStore(
             (group, peer) -> NodeStore.get(system).sizeOf(group, peer),
-            () -> NodeStore.get(system).spareBytes());
+            () -> NodeStore.get(system).spareBytes(),
+            () -> ArchiveNode.get(system).isFailing());
     var setup =
         new Placement.Setup(
             settings.minGroups(),
@@ -301,15 +302,25 @@ public final class Node implements Extension {
    * recovery.
    */
   private CompletionStage<Done> whenGroupsAnswer() {
-    var groups = placement.groups();
+    var layout = placement.grouping().layout();
+    var groups = layout.numbers().stream().map(placement::group).toList();
     var requests =
         groups.stream()
             .map(group -> StartupRequest.untilAnswered(system, group.admin()::members))
             .toList();
+    // A node that was down during a regrouping begins with groups that no longer exist.
+    placement.onGrouping(
+        latest -> {
+          if (latest.hasEnded(layout)) {
+            requests.forEach(request -> request.complete(null));
+          }
+        });
     return StartupRequest.whileAnswersArrive(system, requests, START_PATIENCE)
-        .thenApply(
+        .thenCompose(
             silent -> {
-              if (silent > 0) {
+              if (placement.grouping().hasEnded(layout)) {
+                return whenGroupsAnswer();
+              } else if (silent > 0) {
                 LOG.warn(
                     "The event store has started, but {} of the {} groups do not answer yet. If"
                         + " this lasts, see `pekko-raft ctl placement` and `pekko-raft ctl"
@@ -322,7 +333,7 @@ public final class Node implements Extension {
                     groups.size(),
                     groups.size());
               }
-              return Done.done();
+              return CompletableFuture.completedStage(Done.done());
             });
   }
 

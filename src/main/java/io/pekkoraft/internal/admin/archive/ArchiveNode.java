@@ -45,6 +45,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class ArchiveNode implements Extension {
   private static final Logger LOG = LoggerFactory.getLogger(ArchiveNode.class);
+  private static final Duration FAILING_AFTER = Duration.ofSeconds(30);
   private static final ExtensionKey<ArchiveNode> ID = new ExtensionKey<>(ArchiveNode::new);
   private static final int SEGMENT_BYTES = 8 << 20;
 
@@ -324,6 +325,12 @@ public final class ArchiveNode implements Extension {
 
   private Optional<String> problem() {
     return segments.problem.or(() -> bases.problem);
+  }
+
+  /** Whether the rounds have failed for longer than an election explains. Does not block. */
+  public boolean isFailing() {
+    return segments.problem.isPresent()
+        && archiver.map(it -> it.standstill().compareTo(FAILING_AFTER) > 0).orElse(true);
   }
 
   /** Whether the old groups of a switched regrouping may be deleted. Does not block. */

@@ -332,6 +332,11 @@ public final class Regrouper {
       last.ifPresent(it -> percent = Math.min(99, it.percent()));
       if (failure != null) {
         owner.failed(failure);
+      } else if (!round.hasCaughtUp() && !round.isLost() && round.gainedBytes() <= 0) {
+        // It yields to the application, so only a lighter load or an operator ends this.
+        owner.failed(
+            new IllegalStateException(
+                "The copy falls behind the writes. It goes on when there are fewer."));
       }
       var current = rounds;
       host.schedule(

@@ -46,6 +46,10 @@ final class ReplicaComparison {
 
   private static final Duration TIMEOUT = Duration.ofSeconds(5);
   private static final Duration VIEW_LIFETIME = TIMEOUT.multipliedBy(2);
+
+  /** For the other replicas to pin a view, once a majority has. */
+  private static final Duration GRACE = Duration.ofSeconds(1);
+
   private static final int ATTEMPTS = 3;
 
   private final ActorSystem<?> system;
@@ -138,7 +142,11 @@ final class ReplicaComparison {
     }
     var others = peers.stream().filter(peer -> !peer.equals(own)).toList();
     try (var view = store.pinAndRecord(name, own)) {
-      var pins = await(ask(others, pinService, peer -> new Pin(name, peer)), some -> false);
+      var pinning = ask(others, pinService, peer -> new Pin(name, peer));
+      // A replica whose store is stalled must not delay each span until the timeout.
+      await(pinning, some -> 2 * (some.size() + 1) > peers.size());
+      pinning.values().forEach(pin -> pin.orTimeout(GRACE.toMillis(), TimeUnit.MILLISECONDS));
+      var pins = await(pinning, some -> false);
       if (view.lastBatch() == 0) {
         var isEmpty = pins.values().stream().allMatch(pin -> pin.lastBatch() == 0);
         return new Span(isEmpty ? Verdict.SOUND : Verdict.UNKNOWN, 0, Optional.empty());

@@ -25,6 +25,14 @@ public final class ClusterObserver {
   /** How long a node outside the Pekko Cluster is away before it counts as departed. */
   private static final Duration DEPARTED_AFTER = Duration.ofSeconds(5);
 
+  /** A node that has failed is likely to return or be replaced, which would undo a regrouping. */
+  static final Duration PATIENCE_AFTER_LOSS = Duration.ofDays(1);
+
+  private Set<Integer> lastStoring = Set.of();
+
+  /** Whether the last change of the storing nodes was that one went away without a drain. */
+  private boolean isAfterLoss;
+
   private final Stopwatches<Integer> awayTimes = new Stopwatches<>();
   private final Stopwatches<StoringNodes> stableTimes = new Stopwatches<>();
 
@@ -83,7 +91,21 @@ public final class ClusterObserver {
         directory.leaders(table),
         reports,
         storing.hasRaftEntities(),
-        stableTimes.update(List.of(storing), nowNanos).get(storing));
+        stableFor(storing, table, nowNanos));
+  }
+
+  private Duration stableFor(StoringNodes storing, PlacementTable table, long nowNanos) {
+    if (!storing.dataDirs().equals(lastStoring)) {
+      isAfterLoss =
+          lastStoring.stream()
+              .filter(number -> !storing.dataDirs().contains(number))
+              .map(table.dataDirs()::get)
+              .anyMatch(gone -> gone != null && gone.state() != DataDirState.DRAINING);
+      lastStoring = storing.dataDirs();
+    }
+    var unchanged = stableTimes.update(List.of(storing), nowNanos).get(storing);
+    var counted = isAfterLoss ? unchanged.minus(PATIENCE_AFTER_LOSS) : unchanged;
+    return counted.isNegative() ? Duration.ZERO : counted;
   }
 
   private static boolean hasDeparted(DataDir dataDir, Duration away, Set<Address> members) {

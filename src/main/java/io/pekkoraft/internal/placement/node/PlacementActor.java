@@ -408,6 +408,7 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
               + next.version()
               + " of the placement table, so it does not use this version yet. "
               + e.getMessage());
+      handOverIfOutdated(next);
       return false;
     }
     latestTableAtNanos = nanoTime();
@@ -420,6 +421,15 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
     table = Optional.of(next);
     ledGroups.retainAll(next.groups().keySet()); // A leader that is stopped reports no new role.
     return true;
+  }
+
+  /**
+   * A writer follows the table of its node, so it would hold the requests of a seal without end.
+   */
+  private void handOverIfOutdated(PlacementTable unsaved) {
+    if (!unsaved.grouping().equals(view.grouping())) {
+      ledGroups.forEach(group -> setup.groups().of(group).admin().transferLeadership());
+    }
   }
 
   private void warnOfOtherReplicas(PlacementTable current) {

@@ -34,7 +34,11 @@ final class StoreReporter {
 
   StoreReport report() {
     return new StoreReport(
-        rule, storeBytes, store.spareBytes().getAsLong(), !failedGroups.isEmpty());
+        rule,
+        storeBytes,
+        store.spareBytes().getAsLong(),
+        !failedGroups.isEmpty(),
+        store.hasArchiveProblem().getAsBoolean());
   }
 
   void peerFailed(String group) {

@@ -206,6 +206,13 @@ public final class RegroupingPlanner {
                     layout,
                     reporting(StoreReport::hasFailedReplica),
                     "Replicas have failed on the nodes %s. See `pekko-raft ctl explain`."))
+        .or(
+            () ->
+                about(
+                    layout,
+                    reporting(StoreReport::hasArchiveProblem),
+                    "The archive has a problem on the nodes %s, and the old groups could not be"
+                        + " deleted without it. See `pekko-raft ctl status`."))
         .or(this::whyUnsettled);
   }
 
@@ -359,7 +366,7 @@ public final class RegroupingPlanner {
                 + SettingsReader.text(stableAfter())
                 + " ("
                 + SETTINGS
-                + "stable-after).");
+                + "stable-after), and a day longer if one has gone without a drain.");
   }
 
   /** A recovery before the switch cancels the regrouping, so any recovered new group is later. */

@@ -12,7 +12,11 @@ import java.util.Optional;
  * @param hasFailedReplica whether one of its replicas has failed, and knows no leader yet
  */
 public record StoreReport(
-    GroupCountRule rule, Optional<Long> storeBytes, long spareBytes, boolean hasFailedReplica) {
+    GroupCountRule rule,
+    Optional<Long> storeBytes,
+    long spareBytes,
+    boolean hasFailedReplica,
+    boolean hasArchiveProblem) {
 
   private static final int SIGNIFICANT_BITS = 6;
 

@@ -57,7 +57,19 @@ class ClusterObserverTest {
 
     assertThat(observeForAMinute(node(1).seeing(node(2))).stableFor())
         .isEqualTo(MINUTE.multipliedBy(2));
-    assertThat(observeForAMinute(node(1).seeing()).stableFor()).isEqualTo(MINUTE);
+  }
+
+  @Test
+  @DisplayName(
+      "after a node has failed, the others count as stable only a day later, or when it is back")
+  void afterLoss() {
+    observeForAMinute(node(1).seeing(node(2), node(3)));
+    assertThat(observeForAMinute(node(1).seeing(node(2))).stableFor()).isZero();
+
+    now += ClusterObserver.PATIENCE_AFTER_LOSS.toNanos();
+    assertThat(observeForAMinute(node(1).seeing(node(2))).stableFor())
+        .isEqualTo(MINUTE.multipliedBy(2));
+    assertThat(observeForAMinute(node(1).seeing(node(2), node(3))).stableFor()).isEqualTo(MINUTE);
   }
 
   @Test

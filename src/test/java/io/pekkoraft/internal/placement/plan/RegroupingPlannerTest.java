@@ -31,6 +31,7 @@ class RegroupingPlannerTest {
   private final Map<Integer, GroupCountRule> rules = new HashMap<>();
   private final Set<Integer> away = new HashSet<>();
   private final Set<Integer> failed = new HashSet<>();
+  private boolean isArchiveFailing;
   private PlacementTable table = onNodes(3);
   private long storeBytes = 4 * GIB;
   private Duration stableFor = STABLE_AFTER;
@@ -57,7 +58,8 @@ class RegroupingPlannerTest {
                     rules.getOrDefault(number, RULE),
                     Optional.of(storeBytes),
                     spareBytes.getOrDefault(number, 64 * GIB),
-                    failed.contains(number))));
+                    failed.contains(number),
+                    isArchiveFailing)));
     return new Observation(
         present.values(),
         Map.of(),
@@ -178,6 +180,8 @@ class RegroupingPlannerTest {
     assertRefused(2, "Replicas are being moved");
     table = onNodes(4).withPaused(true);
     assertRefused(2, "paused");
+    isArchiveFailing = true;
+    assertRefused(2, "The archive has a problem");
     failed.add(2);
     assertRefused(2, "Replicas have failed on the nodes [n2]");
     spareBytes.put(1, -1L);
