@@ -5,11 +5,11 @@ import java.util.Optional;
 
 /**
  * A range of format versions; both bounds are inclusive. One format version stands for all formats
- * that the library stores or sends. Versions 1 to 4 were never released.
+ * that the library stores or sends. Versions 1 to 5 were never released.
  */
 public record FormatVersions(int oldest, int newest) {
   /** The versions that this build reads and writes. */
-  public static final FormatVersions SUPPORTED = new FormatVersions(5, 5);
+  public static final FormatVersions SUPPORTED = new FormatVersions(6, 6);
 
   /**
    * Why a build with this range must not use data, and the remedy; empty if it may.
