@@ -49,7 +49,9 @@ final class GrowthStory {
       hosts.add().start();
     }
     var leaving = hosts.all().subList(size, hosts.all().size());
+    setPaused(true); // Otherwise replicas would move to hosts that are drained next.
     leaving.forEach(this::drain);
+    setPaused(false);
     hosts.settle();
     hosts.await("the number of groups changes", () -> !cluster.grouping().layout().equals(before));
     cluster.awaitEnd();
@@ -59,6 +61,13 @@ final class GrowthStory {
     var replicas = hosts.all().stream().mapToLong(this::replicasOn).summaryStatistics();
     assertThat(replicas.getMin()).as("the fewest replicas on a host").isEqualTo(replicas.getMax());
     return cluster.grouping().layout().count();
+  }
+
+  private void setPaused(boolean isPaused) {
+    hosts.repeat(
+        "the placement is paused: " + isPaused,
+        () -> hosts.host(1).operate(operations -> operations.setPaused(isPaused)),
+        () -> hosts.table().paused() == isPaused);
   }
 
   private void drain(Host host) {
