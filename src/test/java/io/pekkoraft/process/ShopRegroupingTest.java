@@ -153,23 +153,29 @@ class ShopRegroupingTest {
   @Order(3)
   @DisplayName("the space of the old groups is freed")
   void space() throws Exception {
+    // A forgotten copy, in RocksDB or in the WAL, would double the size.
+    var bytes = cluster.poll(this::largestDataDir, it -> it < 2 * Catalog.BYTES);
+
+    cluster.report("the largest data directory stores %d bytes in %d", Catalog.BYTES, bytes);
+    for (var node : cluster.serving()) {
+      assertThat(sizeOf(node.dataDir().resolve("state").toFile())).isGreaterThan(Catalog.BYTES / 2);
+    }
+  }
+
+  /**
+   * A snapshot writes the memtables to files. A follower deletes the new group's log only when the
+   * leader has one too.
+   */
+  private long largestDataDir() throws Exception {
     var group = "--group=" + layout().at("/groups/0").asText();
     for (var node : cluster.serving()) {
-      var dataDir = node.dataDir().toFile();
-      // A snapshot writes the memtables to files, and makes the new group's log unneeded.
-      Callable<Long> size =
-          () -> {
-            cluster.poll(
-                () -> node.ctl("snapshot", cluster.peerOf(node), group), it -> it.exitCode() == 0);
-            return sizeOf(dataDir);
-          };
-
-      // A forgotten copy, in RocksDB or in the WAL, would double the size.
-      var bytes = cluster.poll(size, it -> it < 2 * Catalog.BYTES);
-
-      assertThat(sizeOf(new File(dataDir, "state"))).isGreaterThan(Catalog.BYTES / 2);
-      cluster.report("%s stores %d bytes in %d", node, Catalog.BYTES, bytes);
+      cluster.poll(
+          () -> node.ctl("snapshot", cluster.peerOf(node), group), it -> it.exitCode() == 0);
     }
+    return cluster.serving().stream()
+        .mapToLong(node -> sizeOf(node.dataDir().toFile()))
+        .max()
+        .orElseThrow();
   }
 
   /** A file that is deleted meanwhile counts as empty. */
