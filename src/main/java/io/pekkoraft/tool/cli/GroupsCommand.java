@@ -55,7 +55,7 @@ final class GroupsCommand extends PlacementCommands.Waiting {
       throw new CommandException(
           ExitCode.USAGE, "--cancel takes no number. Cancel first, and then choose one.");
     } else if (cancels) {
-      return show(PlacementCommands.change(ctl, "cancel-regrouping", Map.of()));
+      return cancel();
     } else if (number.isEmpty()) {
       return list();
     } else if (number.get().equals("auto")) {
@@ -67,6 +67,18 @@ final class GroupsCommand extends PlacementCommands.Waiting {
     var groups = Integer.parseInt(number.get());
     var stored = PlacementCommands.change(ctl, "groups", new GroupsRequest(groups));
     return show(noWait ? stored : await(stored, groups));
+  }
+
+  /** A regrouping may finish just before the request, which then changes nothing. */
+  private int cancel() {
+    var placement = PlacementCommands.change(ctl, "cancel-regrouping", Map.of());
+    if (whyCancelled(placement.layout()).isEmpty()) {
+      throw new CommandException(
+          ExitCode.FAILED,
+          "Nothing was cancelled, because no regrouping is under way. "
+              + present(placement.layout()));
+    }
+    return show(placement);
   }
 
   private int show(PlacementStatus placement) {
@@ -171,8 +183,8 @@ final class GroupsCommand extends PlacementCommands.Waiting {
   private static String activity(Regrouping regrouping) {
     return switch (regrouping.phase()) {
       case COPYING -> "copying";
-      case SEALING -> "switching to the new groups";
-      case SWITCHED -> "releasing the old groups";
+      case SEALING -> "sealing the old groups";
+      case SWITCHED -> "switched, and releasing the old groups";
     };
   }
 

@@ -82,7 +82,7 @@ class RecoveryOverNodesTest {
   void twoDisksLost() throws Exception {
     try (var nodes = new ClusterNodes(directory, "pekko-raft.event-store.min-groups = 8")) {
       nodes.startThree();
-      nodes.initAll(); // The placement group is on these three nodes.
+      nodes.initAll();
       nodes.start("n4");
       nodes.start("n5");
       nodes.initAll();
@@ -99,7 +99,8 @@ class RecoveryOverNodesTest {
       nodes.kill("n2");
       var plan = awaitPlan(admin, lost, any -> true);
       var recovered = plan.groups().stream().map(RecoveryPlan.Group::name).toList();
-      assertThat(recovered).contains(PlacementTable.GROUP).hasSizeBetween(2, 8);
+      // The placement group has five voters.
+      assertThat(recovered).doesNotContain(PlacementTable.GROUP).hasSizeBetween(1, 7);
       assertThat(plan.groups().stream().flatMap(group -> group.lastWrite().stream()))
           .isNotEmpty()
           .allMatch(start::isBefore);

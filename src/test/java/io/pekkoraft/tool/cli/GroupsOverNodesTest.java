@@ -58,6 +58,8 @@ class GroupsOverNodesTest {
           .contains("was cancelled", "has 2 event groups, until");
       assertThat(ctl("groups", "auto").exits(ExitCode.OK).out())
           .doesNotContain("cancelled", "until");
+      assertThat(ctl("groups", "--cancel").exits(ExitCode.FAILED).err())
+          .contains("Nothing was cancelled");
     }
   }
 

@@ -182,7 +182,7 @@ public record Grouping(
   }
 
   public Grouping sealing() {
-    return with(step + 1, require(Phase.COPYING).in(Phase.SEALING));
+    return with(step + 1, copiedTo(99).require(Phase.COPYING).in(Phase.SEALING));
   }
 
   public Grouping unsealed() {

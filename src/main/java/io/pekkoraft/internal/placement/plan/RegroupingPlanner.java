@@ -1,7 +1,6 @@
 package io.pekkoraft.internal.placement.plan;
 
 import io.pekkoraft.internal.common.util.GroupLayout;
-import io.pekkoraft.internal.common.util.SettingsReader;
 import io.pekkoraft.internal.placement.plan.Grouping.Change;
 import io.pekkoraft.internal.placement.plan.Grouping.End;
 import io.pekkoraft.internal.placement.plan.Grouping.Phase;
@@ -363,7 +362,7 @@ public final class RegroupingPlanner {
         ? Optional.empty()
         : Optional.of(
             "It changes when the storing nodes have been the same for "
-                + SettingsReader.text(stableAfter())
+                + text(stableAfter())
                 + " ("
                 + SETTINGS
                 + "stable-after), and a day longer if one has gone without a drain.");
@@ -488,6 +487,11 @@ public final class RegroupingPlanner {
   }
 
   private static String text(long bytes) {
-    return (long) Math.ceil((double) Math.max(0, bytes) / MIB) + " MiB";
+    var mebibytes = (long) Math.ceil((double) Math.max(0, bytes) / MIB);
+    return mebibytes > 0 && mebibytes % 1024 == 0 ? mebibytes / 1024 + " GiB" : mebibytes + " MiB";
+  }
+
+  private static String text(Duration time) {
+    return time.toSeconds() >= 120 ? time.toMinutes() + " minutes" : time.toSeconds() + " s";
   }
 }

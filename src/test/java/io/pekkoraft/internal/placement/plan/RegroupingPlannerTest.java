@@ -165,7 +165,7 @@ class RegroupingPlannerTest {
     assertThat(planner().whyNoReplica(4))
         .get()
         .asString()
-        .contains("should have 4 groups", "n4 5120 MiB");
+        .contains("should have 4 groups", "n4 5 GiB");
 
     spareBytes.put(4, 7 * GIB);
     table = planner().chosen(4);
@@ -238,7 +238,7 @@ class RegroupingPlannerTest {
   void automatic() {
     table = onNodes(4);
     storeBytes = GIB / 2;
-    assertWaits("from about 512 MiB to 1024 MiB");
+    assertWaits("from about 512 MiB to 1 GiB");
     storeBytes = GIB;
     stableFor = STABLE_AFTER.minusSeconds(1);
     assertWaits("stable-after");
