@@ -51,6 +51,15 @@ public final class Regrouper {
 
   private static final int MAX_LONG_ROUNDS = 10;
 
+  /**
+   * A round that is not short has waited behind the application's work, so the copy yields to it,
+   * for a multiple of the excess.
+   */
+  private static final int YIELD_FACTOR = 8;
+
+  /** The writes of a longer pause would make the next round longer still. */
+  private static final long MAX_YIELD_MILLIS = 1_000;
+
   private final GroupingSource table;
   private final EventClient client;
   private final ReaderHost host;
@@ -359,7 +368,8 @@ public final class Regrouper {
         return wasShort ? IDLE_PAUSE : URGENT_PAUSE;
       }
       var due = 1000L * last.get().gainedBytes() / rate() - tookMillis;
-      return Duration.ofMillis(Math.max(URGENT_PAUSE.toMillis(), due));
+      var yielding = Math.min(MAX_YIELD_MILLIS, YIELD_FACTOR * (tookMillis - SHORT_ROUND_MILLIS));
+      return Duration.ofMillis(Math.max(URGENT_PAUSE.toMillis(), Math.max(due, yielding)));
     }
   }
 }
