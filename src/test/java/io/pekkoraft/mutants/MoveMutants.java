@@ -59,6 +59,14 @@ final class MoveMutants {
                 "change = change.remove(sourcePeer());",
                 "")),
         mutant(
+            "a deposed driver repeats a move that has ended",
+            TABLE,
+            Story.MOVE_STEPS,
+            edit(
+                "internal/placement/driver/ReplicaMove.java",
+                "moves.contains(move) ? step : WAIT",
+                "step")),
+        mutant(
             "a move believes a deposed leader",
             TABLE,
             Story.MOVE_STEPS,

@@ -340,9 +340,13 @@ public final class PlacementDriver extends AbstractBehavior<PlacementDriver.Mess
       getContext()
           .pipeToSelf(
               new ReplicaMove(move, isTargetLost, successors, mayChangeVoters(move))
-                  .step(setup.groups().of(move.group()).admin()),
+                  .step(setup.groups().of(move.group()).admin(), this::storedMoves),
               (result, failure) -> new MoveStepEnded(move, result, failure));
     }
+  }
+
+  private CompletionStage<List<Move>> storedMoves() {
+    return placement.read().thenApply(stored -> stored.orElseThrow().moves());
   }
 
   /** The voters of the placement group grant leases according to their own tables. */

@@ -13,6 +13,7 @@ import java.util.Map;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
 /**
@@ -60,22 +61,40 @@ record ReplicaMove(
     return PlacementTable.peerOn(move.to());
   }
 
-  /** Takes the next step. The future fails when the group refuses a change or does not answer. */
-  CompletionStage<StepResult> step(RaftAdmin admin) {
+  /**
+   * Takes the next step. The future fails when the group refuses a change or does not answer.
+   *
+   * @param storedMoves reads the moves of the table in the placement group
+   */
+  CompletionStage<StepResult> step(
+      RaftAdmin admin, Supplier<CompletionStage<List<Move>>> storedMoves) {
     return admin
         .status()
         .thenCompose(
-            statuses -> {
-              var step = next(statuses);
-              if (step instanceof Change change) {
-                return admin
-                    .changeMembership(change.change())
-                    .thenApply(changed -> change.result());
-              }
-              return step instanceof Report report
-                  ? resultOf(report.result())
-                  : transferLeadership(admin, statuses);
-            });
+            statuses ->
+                confirmed(next(statuses), storedMoves)
+                    .thenCompose(step -> take(step, admin, statuses)));
+  }
+
+  /**
+   * A driver that was paused may know a move that has long ended, and been reversed. So the move
+   * must be in the table after the configuration was read. If it ends later, it has changed that
+   * configuration, and the group refuses the step.
+   */
+  CompletionStage<Step> confirmed(Step step, Supplier<CompletionStage<List<Move>>> storedMoves) {
+    return step instanceof Report
+        ? CompletableFuture.completedStage(step)
+        : storedMoves.get().thenApply(moves -> moves.contains(move) ? step : WAIT);
+  }
+
+  private CompletionStage<StepResult> take(
+      Step step, RaftAdmin admin, Map<PeerId, RaftStatus> statuses) {
+    if (step instanceof Change change) {
+      return admin.changeMembership(change.change()).thenApply(changed -> change.result());
+    }
+    return step instanceof Report report
+        ? resultOf(report.result())
+        : transferLeadership(admin, statuses);
   }
 
   /**

@@ -19,6 +19,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
@@ -102,6 +103,20 @@ class ReplicaMoveTest {
     assertThat(next(move)).isEqualTo(WAIT);
     statuses.remove(peerOn(2));
     assertThat(next(move)).isEqualTo(WAIT);
+  }
+
+  @Test
+  @DisplayName("a driver with an outdated table does not repeat a move that has ended")
+  void endedMove() {
+    given(THREE);
+    var move = Move.removing("g", 3);
+    var driven = new ReplicaMove(move, false, List.of(), true);
+    var removal = next(move);
+
+    assertThat(driven.confirmed(removal, () -> CompletableFuture.completedStage(List.of(move))))
+        .isCompletedWithValue(removal);
+    assertThat(driven.confirmed(removal, () -> CompletableFuture.completedStage(List.of())))
+        .isCompletedWithValue(WAIT);
   }
 
   @Test
