@@ -4,6 +4,7 @@ import io.pekkoraft.internal.placement.cluster.PekkoCluster.ClusterMember;
 import io.pekkoraft.internal.placement.gossip.NodeDirectory;
 import io.pekkoraft.internal.placement.gossip.NodeReport;
 import io.pekkoraft.internal.placement.plan.PlacementTable;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.SortedSet;
@@ -26,7 +27,7 @@ final class Contacts {
       List<NodeReport> known,
       Optional<PlacementTable> table,
       List<ClusterMember> members) {
-    var contacts = new TreeSet<>(Address.addressOrdering());
+    var contacts = new HashSet<Address>(); // Each node names all others, so most are repeated.
     var present = directory.present();
     table.stream()
         .flatMap(current -> current.dataDirs().values().stream())
@@ -39,6 +40,8 @@ final class Contacts {
         .forEach(member -> contacts.add(member.address()));
     known.forEach(node -> contacts.add(node.address()));
     directory.sharingTable().forEach(node -> contacts.addAll(node.presentDataDirs().values()));
-    return contacts;
+    var sorted = new TreeSet<>(Address.addressOrdering());
+    sorted.addAll(contacts);
+    return sorted;
   }
 }

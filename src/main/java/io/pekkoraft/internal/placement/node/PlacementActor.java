@@ -80,6 +80,8 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
   /** How long a node without a data directory keeps a new table that no directory has confirmed. */
   private static final Duration CONFIRMATION_TIME = Duration.ofSeconds(3);
 
+  private static final int LARGE_CLUSTER_NODES = 8;
+
   private final Setup setup;
   private final PlacementView view;
   private final RaftNode node;
@@ -180,7 +182,7 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
   public Receive<Message> createReceive() {
     return newReceiveBuilder()
         .onMessage(Tick.class, tick -> onTick())
-        .onMessage(ReachabilityChanged.class, changed -> reconcile())
+        .onMessage(ReachabilityChanged.class, changed -> reconcileSoon())
         .onMessage(GossipReceived.class, this::onGossip)
         .onMessage(TableStored.class, this::onTableStored)
         .onMessage(PeerRoleChanged.class, this::onPeerRoleChanged)
@@ -234,7 +236,15 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
             .receive(message.received(), view.clients(), nanoTime())
             .filter(this::adopt)
             .isPresent();
-    return hasNewTable || !before.equals(gossip.known()) ? reconcile() : Behaviors.same();
+    if (hasNewTable) {
+      return reconcile();
+    }
+    return before.equals(gossip.known()) ? Behaviors.same() : reconcileSoon();
+  }
+
+  /** All nodes report each change, so in a large cluster the next tick takes them together. */
+  private Behavior<Message> reconcileSoon() {
+    return contacts.size() < LARGE_CLUSTER_NODES ? reconcile() : Behaviors.same();
   }
 
   private Behavior<Message> onTableStored(TableStored message) {
