@@ -158,7 +158,7 @@ final class WriterActor {
         .onMessage(StoreRead.class, thenFlush(reply -> reply.session().onStoreRead(reply)))
         .onMessage(Confirmed.class, thenFlush(reply -> reply.session().onConfirmed(reply)))
         .onMessage(ReadFailed.class, thenFlush(reply -> reply.session().end(reply.cause())))
-        .onMessage(PartRead.class, thenFlush(read -> read.session().onPartRead(read)))
+        .onMessage(PartRead.class, thenFlush(read -> read.copies().onPartRead(read)))
         .onMessage(GroupingChanged.class, thenFlush(changed -> {}))
         .onMessage(WatchesDue.class, thenFlush(due -> due.session().onWatchesDue()))
         .onMessage(Poll.class, thenFlush(poll -> poll(poll.session())))

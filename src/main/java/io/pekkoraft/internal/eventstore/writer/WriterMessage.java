@@ -84,7 +84,7 @@ sealed interface WriterMessage extends DeadLetterSuppression {
    * @param part null after a failure
    */
   record PartRead(
-      WriterSession session,
+      CopyRequests copies,
       WriterRequest request,
       @Nullable Exported part,
       @Nullable Throwable failure)

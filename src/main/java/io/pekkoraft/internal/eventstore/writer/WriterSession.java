@@ -7,12 +7,9 @@ import io.pekkoraft.RaftException.OutcomeUnknown;
 import io.pekkoraft.RaftException.Overloaded;
 import io.pekkoraft.internal.common.util.ClusterClock;
 import io.pekkoraft.internal.eventstore.EventRequest.CopyRequest;
-import io.pekkoraft.internal.eventstore.EventRequest.Export;
 import io.pekkoraft.internal.eventstore.EventRequest.Fetch;
 import io.pekkoraft.internal.eventstore.EventRequest.IdRequest;
-import io.pekkoraft.internal.eventstore.EventRequest.Import;
 import io.pekkoraft.internal.eventstore.EventRequest.Insertion;
-import io.pekkoraft.internal.eventstore.EventRequest.KeepBatches;
 import io.pekkoraft.internal.eventstore.EventRequest.Load;
 import io.pekkoraft.internal.eventstore.EventRequest.SaveSnapshot;
 import io.pekkoraft.internal.eventstore.EventRequest.Watch;
@@ -35,22 +32,18 @@ import io.pekkoraft.internal.eventstore.schema.WriterHandover;
 import io.pekkoraft.internal.eventstore.writer.WriterMessage.BatchAnswered;
 import io.pekkoraft.internal.eventstore.writer.WriterMessage.BatchFailed;
 import io.pekkoraft.internal.eventstore.writer.WriterMessage.Confirmed;
-import io.pekkoraft.internal.eventstore.writer.WriterMessage.PartRead;
 import io.pekkoraft.internal.eventstore.writer.WriterMessage.ReadFailed;
 import io.pekkoraft.internal.eventstore.writer.WriterMessage.StoreRead;
 import io.pekkoraft.internal.eventstore.writer.WriterMessage.WatchesDue;
 import io.pekkoraft.internal.placement.plan.Eviction;
 import io.pekkoraft.internal.placement.plan.Grouping;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.function.IntSupplier;
 import java.util.function.LongFunction;
 import java.util.function.Supplier;
-import org.apache.pekko.Done;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 
@@ -92,12 +85,10 @@ final class WriterSession {
 
   private final Supplier<Grouping> grouping;
   private final RegroupingRules regrouping;
+  private final CopyRequests copies;
 
   /** The requests that wait until the group is open, or is replaced. */
   private final List<WriterRequest> held = new ArrayList<>();
-
-  /** The requests of a regrouping that wait for a batch, the oldest first. */
-  private final Deque<Stored> storing = new ArrayDeque<>();
 
   /** Unless it is set, the session decides nothing, and commits only what a regrouping needs. */
   private boolean isServing;
@@ -163,8 +154,6 @@ final class WriterSession {
       MutationBuilder.FollowUp followUp,
       long lastOffset) {}
 
-  private record Stored(WriterRequest job, Object result, long batch) {}
-
   /** An answer or refusal that waits for a read of the fence. */
   record Reply(WriterRequest job, @Nullable Object result, @Nullable RuntimeException refusal) {}
 
@@ -184,6 +173,7 @@ final class WriterSession {
     this.pipeline = new BatchPipeline<>(claimed, setup.maxBatchBytes());
     this.grouping = setup.grouping();
     this.regrouping = new RegroupingRules(number, grouping.get(), claimed, handover);
+    this.copies = new CopyRequests(this, regrouping, pipeline, replica, mailbox, jobs);
     var groups = setup.shares(number);
     this.heads = new HeadCache(setup.headCacheBytes() / groups);
     this.reads = new StoreReads(setup.cores(), groups, replica, mailbox, this);
@@ -242,7 +232,7 @@ final class WriterSession {
   }
 
   /** Adds a step that belongs to no request, and returns the number of its batch. */
-  private long addStep(Mutations step) {
+  long addStep(Mutations step) {
     beginFormat(activeFormat.getAsInt());
     pipeline.addStep(step);
     return pipeline.lastAdded();
@@ -265,7 +255,7 @@ final class WriterSession {
     while (jobs.hasReady() && ensureFenced(jobs.peekReady().sender.evicted())) {
       var job = jobs.takeReady();
       if (job.request instanceof CopyRequest) {
-        copy(job);
+        copies.execute(job, grouping.get().step());
         continue;
       }
       // A held watch never touches the fence. So it is not held by a stopped peer, which reports no
@@ -325,58 +315,13 @@ final class WriterSession {
     while (jobs.hasReady()) {
       var job = jobs.takeReady();
       if (job.request instanceof CopyRequest && closingBatch.isEmpty()) {
-        copy(job);
+        copies.execute(job, grouping.get().step());
       } else {
         held.add(job);
       }
     }
     pipeline.send(this::propose);
     confirmations.start(Integer.MAX_VALUE, this::confirm);
-  }
-
-  private void copy(WriterRequest job) {
-    if (job.request instanceof Export export) {
-      replica.export(
-          export,
-          mailbox.pipe(
-              part -> new PartRead(this, job, part, null),
-              cause -> new PartRead(this, job, null, cause)));
-    } else if (job.request instanceof Import part) {
-      store(job, part);
-    } else if (job.request instanceof KeepBatches keep && isServing) {
-      storing.add(
-          new Stored(
-              job,
-              Done.done(),
-              addStep(regrouping.keep(keep.afterBatch(), grouping.get().step()))));
-    } else {
-      answer(job, job.request instanceof KeepBatches ? Done.done() : regrouping.state());
-    }
-  }
-
-  private void store(WriterRequest job, Import part) {
-    try {
-      requireDiskSpace();
-      regrouping.store(part, pipeline.maxStepBytes()).forEach(pipeline::addStep);
-    } catch (CommandRefused | IllegalArgumentException reason) {
-      refuse(job, reason);
-      return;
-    }
-    var position = regrouping.positionOf(part.source());
-    if (pipeline.lastAdded() > pipeline.lastCommitted()) {
-      storing.add(new Stored(job, position, pipeline.lastAdded()));
-    } else {
-      answer(job, position);
-    }
-  }
-
-  /** A part has only committed data, so it needs no confirmation, and outlasts its session. */
-  void onPartRead(PartRead read) {
-    if (read.part() == null) {
-      jobs.end(read.request(), null, refusalFor(read.failure()));
-    } else {
-      jobs.end(read.request(), regrouping.marked(read.part()), null);
-    }
   }
 
   // Deciding.
@@ -450,7 +395,7 @@ final class WriterSession {
    * The answer of a deposed writer may be outdated, so it waits for the fence. Two need not wait: a
    * load is proven by the write that follows it, and a page with all it has asked for is final.
    */
-  private void answer(WriterRequest job, Object result) {
+  void answer(WriterRequest job, Object result) {
     if (job.request instanceof Load
         || job.request instanceof Fetch fetch && fetch.to() <= ((FeedPage) result).end()) {
       jobs.end(job, result, null);
@@ -460,7 +405,7 @@ final class WriterSession {
   }
 
   /** A refusal waits for the fence too: it may rest on data that another writer has changed. */
-  private void refuse(WriterRequest job, RuntimeException reason) {
+  void refuse(WriterRequest job, RuntimeException reason) {
     if (job.request instanceof Fetch fetch && reason instanceof SequenceConflict) {
       addStep(OffsetGaps.refusal(fetch.seen()));
     }
@@ -519,7 +464,7 @@ final class WriterSession {
     }
   }
 
-  private void requireDiskSpace() {
+  void requireDiskSpace() {
     var refusal = replica.writeRefusal();
     if (refusal.isPresent()) {
       throw new CommandRefused(CommandRefused.Reason.DISK_FULL, refusal.get());
@@ -575,10 +520,7 @@ final class WriterSession {
   void learn(Fence fence) {
     pipeline.takeCommitted(fence).forEach(this::committed);
     watermark.batchCommitted(pipeline.lastCommitted());
-    while (!storing.isEmpty() && storing.getFirst().batch() <= pipeline.lastCommitted()) {
-      var stored = storing.remove();
-      jobs.end(stored.job(), stored.result(), null);
-    }
+    copies.answerCommitted();
     if (fence.epoch() > epoch) {
       end(superseded());
       // The fence remembers where this epoch has ended, so the remaining batches will never be
@@ -620,9 +562,7 @@ final class WriterSession {
       watches.drain(job -> jobs.retry(job, endReason));
       deferred.forEach(job -> jobs.retry(job, endReason));
       held.forEach(job -> jobs.retry(job, endReason));
-      // They may have taken effect, but their repetition changes nothing then.
-      storing.forEach(stored -> jobs.retry(stored.job(), endReason));
-      storing.clear();
+      copies.drain(job -> jobs.retry(job, endReason));
     }
   }
 
