@@ -14,8 +14,8 @@ import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
-import java.util.stream.Stream;
 import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.AddressFromURIString;
 
@@ -326,118 +326,79 @@ public record PlacementTable(
 
   // Changes. Only withVersion changes the version.
 
-  private PlacementTable with(
-      SortedMap<Integer, DataDir> newDataDirs,
-      SortedMap<String, SortedSet<Integer>> newGroups,
-      List<Move> newMoves) {
+  /** The components of a table that is being changed. */
+  private static final class Draft {
+    long version;
+    int formatVersion;
+    boolean paused;
+    int replicas;
+    int highestDataDirNumber;
+    final SortedMap<Integer, DataDir> dataDirs;
+    final SortedMap<String, SortedSet<Integer>> groups;
+    final List<Move> moves;
+    Recoveries recoveries;
+    Grouping grouping;
+    final List<Eviction> evictions;
+    List<NodeIncarnation> members;
+
+    Draft(PlacementTable table) {
+      version = table.version;
+      formatVersion = table.formatVersion;
+      paused = table.paused;
+      replicas = table.replicas;
+      highestDataDirNumber = table.highestDataDirNumber;
+      dataDirs = new TreeMap<>(table.dataDirs);
+      groups = new TreeMap<>(table.groups);
+      moves = new ArrayList<>(table.moves);
+      recoveries = table.recoveries;
+      grouping = table.grouping;
+      evictions = new ArrayList<>(table.evictions);
+      members = table.members;
+    }
+  }
+
+  private PlacementTable with(Consumer<Draft> change) {
+    var it = new Draft(this);
+    change.accept(it);
     return new PlacementTable(
         id,
-        version,
-        formatVersion,
-        paused,
-        replicas,
-        highestDataDirNumber,
-        newDataDirs,
-        newGroups,
-        newMoves,
-        recoveries,
-        grouping,
-        evictions,
-        members);
+        it.version,
+        it.formatVersion,
+        it.paused,
+        it.replicas,
+        it.highestDataDirNumber,
+        it.dataDirs,
+        it.groups,
+        it.moves,
+        it.recoveries,
+        it.grouping,
+        it.evictions,
+        it.members);
   }
 
   public PlacementTable withVersion(long next) {
-    return new PlacementTable(
-        id,
-        next,
-        formatVersion,
-        paused,
-        replicas,
-        highestDataDirNumber,
-        dataDirs,
-        groups,
-        moves,
-        recoveries,
-        grouping,
-        evictions,
-        members);
+    return with(it -> it.version = next);
   }
 
   public PlacementTable withFormatVersion(int next) {
-    return new PlacementTable(
-        id,
-        version,
-        next,
-        paused,
-        replicas,
-        highestDataDirNumber,
-        dataDirs,
-        groups,
-        moves,
-        recoveries,
-        grouping,
-        evictions,
-        members);
+    return with(it -> it.formatVersion = next);
   }
 
   public PlacementTable withPaused(boolean next) {
-    return new PlacementTable(
-        id,
-        version,
-        formatVersion,
-        next,
-        replicas,
-        highestDataDirNumber,
-        dataDirs,
-        groups,
-        moves,
-        recoveries,
-        grouping,
-        evictions,
-        members);
+    return with(it -> it.paused = next);
   }
 
   PlacementTable withReplicas(int next) {
-    return new PlacementTable(
-        id,
-        version,
-        formatVersion,
-        paused,
-        next,
-        highestDataDirNumber,
-        dataDirs,
-        groups,
-        moves,
-        recoveries,
-        grouping,
-        evictions,
-        members);
+    return with(it -> it.replicas = next);
   }
 
   /** Adds a data directory under the next number. */
   public PlacementTable withNewDataDir(DataDir dataDir) {
-    var next = new TreeMap<>(dataDirs);
-    next.put(highestDataDirNumber + 1, dataDir);
-    return new PlacementTable(
-        id,
-        version,
-        formatVersion,
-        paused,
-        replicas,
-        highestDataDirNumber + 1,
-        next,
-        groups,
-        moves,
-        recoveries,
-        grouping,
-        evictions,
-        members);
+    return with(it -> it.dataDirs.put(++it.highestDataDirNumber, dataDir));
   }
 
   public PlacementTable withDataDir(int number, UnaryOperator<DataDir> change) {
-    var next = new TreeMap<>(dataDirs);
-    next.computeIfPresent(number, (same, dataDir) -> change.apply(dataDir));
-    return with(next, groups, moves);
+    return with(it -> it.dataDirs.computeIfPresent(number, (same, known) -> change.apply(known)));
   }
 
   /** Removes a data directory without replicas. */
@@ -446,20 +407,16 @@ public record PlacementTable(
       throw new IllegalStateException(
           "Data directory " + number + " can't be removed: it has replicas of " + groupsOn(number));
     }
-    var next = new TreeMap<>(dataDirs);
-    next.remove(number);
-    return with(next, groups, moves);
+    return with(it -> it.dataDirs.remove(number));
   }
 
   public PlacementTable withGroup(String name, SortedSet<Integer> members) {
-    var next = new TreeMap<>(groups);
-    next.put(name, members);
-    return with(dataDirs, next, moves);
+    return with(it -> it.groups.put(name, members));
   }
 
   /** Adds moves to the moves in progress. */
   public PlacementTable withMoves(List<Move> added) {
-    return with(dataDirs, groups, Stream.concat(moves.stream(), added.stream()).toList());
+    return with(it -> it.moves.addAll(added));
   }
 
   /** Ends a move: the new peer replaces the old peer in the group. */
@@ -481,48 +438,24 @@ public record PlacementTable(
 
   /** Ends a move without effect: the group keeps its old peer. */
   public PlacementTable withCancelled(Move move) {
-    var remaining = new ArrayList<>(moves);
-    remaining.remove(move);
-    return with(dataDirs, groups, remaining);
+    return with(it -> it.moves.remove(move));
   }
 
   /** Also removes the groups that it no longer has. {@link NewGroups} places its new ones. */
   public PlacementTable withGrouping(Grouping next) {
-    var kept = new TreeMap<>(groups);
-    grouping.numbers().stream()
-        .filter(number -> next.layoutOf(number).isEmpty())
-        .forEach(number -> kept.remove(groupName(number)));
-    return new PlacementTable(
-        id,
-        version,
-        formatVersion,
-        paused,
-        replicas,
-        highestDataDirNumber,
-        dataDirs,
-        kept,
-        moves.stream().filter(move -> kept.containsKey(move.group())).toList(),
-        recoveries.of(kept.keySet()),
-        next,
-        evictions,
-        members);
+    return with(
+        it -> {
+          grouping.numbers().stream()
+              .filter(number -> next.layoutOf(number).isEmpty())
+              .forEach(number -> it.groups.remove(groupName(number)));
+          it.moves.removeIf(move -> !it.groups.containsKey(move.group()));
+          it.recoveries = recoveries.of(it.groups.keySet());
+          it.grouping = next;
+        });
   }
 
   PlacementTable withRecoveries(Recoveries next) {
-    return new PlacementTable(
-        id,
-        version,
-        formatVersion,
-        paused,
-        replicas,
-        highestDataDirNumber,
-        dataDirs,
-        groups,
-        moves,
-        next,
-        grouping,
-        evictions,
-        members);
+    return with(it -> it.recoveries = next);
   }
 
   /** Ignores an outdated decision, so that the ends of a cut link do not evict each other. */
@@ -538,38 +471,14 @@ public record PlacementTable(
     if (evictionOf(node).isPresent()) {
       return this;
     }
-    var next = new ArrayList<>(evictions);
-    next.add(new Eviction(evictionCount() + 1, node, reason, timeMillis));
-    return new PlacementTable(
-        id,
-        version,
-        formatVersion,
-        paused,
-        replicas,
-        highestDataDirNumber,
-        dataDirs,
-        groups,
-        moves,
-        recoveries,
-        grouping,
-        next.subList(Math.max(0, next.size() - Eviction.MAX_KEPT), next.size()),
-        members);
+    return with(
+        it -> {
+          it.evictions.add(new Eviction(evictionCount() + 1, node, reason, timeMillis));
+          it.evictions.subList(0, Math.max(0, it.evictions.size() - Eviction.MAX_KEPT)).clear();
+        });
   }
 
   public PlacementTable withMembers(List<NodeIncarnation> next) {
-    return new PlacementTable(
-        id,
-        version,
-        formatVersion,
-        paused,
-        replicas,
-        highestDataDirNumber,
-        dataDirs,
-        groups,
-        moves,
-        recoveries,
-        grouping,
-        evictions,
-        next);
+    return with(it -> it.members = next);
   }
 }
