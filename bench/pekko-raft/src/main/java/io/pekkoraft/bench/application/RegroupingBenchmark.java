@@ -163,10 +163,20 @@ public final class RegroupingBenchmark implements Callable<Integer> {
       trial.measure(Case.TAGS_256, FILL);
     }
     trial.measure(Case.TAGS_256, Case.TAGS_256.load.lasting(1 + 1000 * warmUp));
+    awaitCompactions(trial);
     report.note(
-        "%s: %d events after %d s; %s", trial, trial.taggedEvents(), since(began), trial.store());
+        "%s: %d events after %d s, for each of which the busiest node has written %d bytes; %s",
+        trial, trial.taggedEvents(), since(began), trial.writtenBytesPerEvent(), trial.store());
     trial.pause();
     return trial;
+  }
+
+  /** Those of the fill would take the processors from the windows, and differ between clusters. */
+  private void awaitCompactions(Trial trial) throws Exception {
+    for (var quiet = 0; quiet < 2; ) {
+      var window = trial.measure(Case.RATE_500, fixedRate().lasting(1000));
+      quiet = window.threadMicros().getOrDefault(ThreadUsage.ROCKSDB, 0.0) < 10 ? quiet + 1 : 0;
+    }
   }
 
   private void finish(Trial trial) throws IOException {

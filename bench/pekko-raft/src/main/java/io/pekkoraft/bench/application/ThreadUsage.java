@@ -11,7 +11,7 @@ import java.util.TreeMap;
 
 /** What the threads of this JVM have used so far, by their ids. */
 record ThreadUsage(Map<String, Used> threads) {
-  private static final String ROCKSDB = "flushes and compactions";
+  static final String ROCKSDB = "flushes and compactions";
 
   /** The groups of the threads that Java does not list, by the beginning of their names. */
   private static final Map<String, String> NATIVE =

@@ -232,7 +232,7 @@ final class Trial implements AutoCloseable {
     private final ResourceUsage serversBefore;
     private final long busyBefore;
     private final long packetsBefore;
-    private final Map<Long, Long> writtenBefore = new HashMap<>();
+    private final Map<Long, FileWrites> writtenBefore = new HashMap<>();
 
     Costs() throws IOException {
       nodes.askAll(Request.of(Action.NOTHING, 0)); // Later outcomes count from here.
@@ -241,7 +241,7 @@ final class Trial implements AutoCloseable {
       busyBefore = busyNanos();
       packetsBefore = sentPackets();
       for (var pid : nodes.pids()) {
-        writtenBefore.put(pid, writtenBytes(pid));
+        writtenBefore.put(pid, FileWrites.of(pid));
       }
     }
 
@@ -278,7 +278,8 @@ final class Trial implements AutoCloseable {
                 .flatMap(outcome -> outcome.threads().values().stream())
                 .mapToLong(ThreadUsage.Used::ownNanos)
                 .sum();
-        nodeCosts.add(new Window.NodeCost(own, writtenBytes(pid) - writtenBefore.get(pid)));
+        nodeCosts.add(
+            new Window.NodeCost(own, FileWrites.of(pid).bytesSince(writtenBefore.get(pid))));
       }
       return new Window(
           setup.name(),
@@ -340,6 +341,15 @@ final class Trial implements AutoCloseable {
         .toList();
   }
 
+  /** What the busiest node has written to files since its start, divided by all events. */
+  long writtenBytesPerEvent() throws IOException {
+    var most = 0L;
+    for (var pid : nodes.pids()) {
+      most = Math.max(most, FileWrites.of(pid).bytesSince(FileWrites.NONE));
+    }
+    return most / taggedEvents;
+  }
+
   /** The size of one node's event store, divided by the acknowledged deposits. */
   long storedBytesPerEvent() throws IOException {
     nodes.ask(0, Request.of(Action.FLUSH, 0));
@@ -361,14 +371,6 @@ final class Trial implements AutoCloseable {
     var ticks = Files.readAllLines(Path.of("/proc/stat")).get(0).split(" +");
     return Stream.of(1, 2, 3, 6, 7, 8)
         .mapToLong(column -> TimeUnit.MILLISECONDS.toNanos(10 * Long.parseLong(ticks[column])))
-        .sum();
-  }
-
-  /** Counts a page each time that it becomes dirty, so a small synced write counts 4 KiB. */
-  private static long writtenBytes(long pid) throws IOException {
-    return Files.readAllLines(Path.of("/proc/" + pid + "/io")).stream()
-        .filter(line -> line.startsWith("write_bytes:"))
-        .mapToLong(line -> Long.parseLong(line.replaceAll("\\D", "")))
         .sum();
   }
 

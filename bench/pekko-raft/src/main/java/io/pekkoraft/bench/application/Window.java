@@ -43,7 +43,7 @@ record Window(
    * What one node has used in the whole window.
    *
    * @param ownNanos the processor time in the threads of the library and of RocksDB
-   * @param writtenBytes what Linux had to write to the disk for it
+   * @param writtenBytes see {@link FileWrites}
    */
   record NodeCost(long ownNanos, long writtenBytes) {}
 }
