@@ -96,6 +96,11 @@ final class RegroupingMutants {
                 "call.request instanceof IdRequest",
                 "false")),
         mutant(
+            "regrouping: a leader that can't save the table keeps its group",
+            UNNOTICED,
+            Story.OUTDATED_LEADER,
+            edit("internal/placement/node/PlacementActor.java", "handOverIfOutdated(next);", "")),
+        mutant(
             "regrouping: a cancellation leaves the seal",
             UNNOTICED,
             Story.CANCELLED_AT_SEAL,

@@ -85,6 +85,7 @@ enum Story implements LongFunction<String> {
   SPLIT_AND_MERGE(5, RegroupingStories::withoutFaults),
   CANCELLED_AT_SEAL(5, RegroupingStories::cancelledAtSeal),
   OUTDATED_TABLE(12, RegroupingStories::successorWithOutdatedTable),
+  OUTDATED_LEADER(5, RegroupingStories::leaderWithOutdatedTable),
   FORMER_REGROUPER(12, RegroupingStories::formerRegrouper),
   CLOCKS_AT_SWITCH(5, RegroupingStories::clocksFallBackAtSwitch),
   VOTES(1, new UnitTests("eventstore.scrub.ComparisonTest")),

@@ -44,6 +44,8 @@ class RegroupingSimulationTest {
     withSeeds(RegroupingStories::cancelledAtSeal);
   }
 
+  
+
   @Test
   @FullTier
   @DisplayName("with a fault at each step, of the regrouper, the leaders and all, nothing is lost")

@@ -7,6 +7,7 @@ import io.pekkoraft.testkit.RegroupedCluster.Step;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 
 /** Short stories of regroupings on three hosts, each with one fault at most. */
 public final class RegroupingStories {
@@ -73,6 +74,27 @@ public final class RegroupingStories {
           hosts.runFor(Duration.ofSeconds(2));
           hosts.all().forEach(host -> host.setSavesTables(true));
           hosts.all().forEach(Host::start);
+        });
+  }
+
+  /** The old group's leader can't save the table with the seal, so it lets another peer lead. */
+  public static void leaderWithOutdatedTable(long seed) {
+    run(
+        seed,
+        3,
+        cluster -> {
+          cluster.load.expectFaults();
+          cluster.begin(2);
+          cluster.awaitCopied(5);
+          var outdated =
+              Stream.generate(cluster::oldLeader)
+                  .limit(100)
+                  .filter(host -> host != cluster.regrouper())
+                  .findFirst()
+                  .orElseThrow();
+          outdated.setSavesTables(false);
+          cluster.await(Step.SWITCHED);
+          outdated.setSavesTables(true);
         });
   }
 

@@ -71,7 +71,7 @@ final class OpeningCheck {
         .toList();
   }
 
-  private boolean passes(List<PeerId> voters, Map<PeerId, RaftStatus> statuses) {
+  boolean passes(List<PeerId> voters, Map<PeerId, RaftStatus> statuses) {
 
     return GroupPeers.leaderAmong(statuses.values())
         .map(
