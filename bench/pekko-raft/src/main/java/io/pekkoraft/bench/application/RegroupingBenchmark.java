@@ -39,7 +39,7 @@ public final class RegroupingBenchmark implements Callable<Integer> {
       new Load(Load.Kind.FILL, Load.Accounts.TEN_THOUSAND, 48, 0, 2000);
 
   /** From here on, one window lasts until the switch, so that no gap in the load hides a wait. */
-  private static final int LAST_WINDOW_PERCENT = 70;
+  private static final int LAST_WINDOW_PERCENT = 95;
 
   private enum Part {
     COST,
@@ -294,7 +294,8 @@ public final class RegroupingBenchmark implements Callable<Integer> {
       Predicate<Node.Store> isLate =
           store -> store.groups() == count || store.percent() >= LAST_WINDOW_PERCENT;
       for (var i = 1; !isLate.test(trial.store()); i++) {
-        during.add(window(trial, stage, i % 2 == 0, isLate));
+        // Only every fourth is saturated, because the copy hardly advances meanwhile.
+        during.add(window(trial, stage, i % 4 == 0, isLate));
       }
       var wasMissed = trial.store().groups() == count;
       var last = until(trial, stage, store -> store.groups() == count);
