@@ -76,11 +76,10 @@ public final class PlacementDriver extends AbstractBehavior<PlacementDriver.Mess
   /** The moves that have a step in progress. */
   private final Set<Move> runningMoves = new HashSet<>();
 
-  /**
-   * The moves that have ended but are still in the table. The next planning round removes them, so
-   * that the table changes at most once per round.
-   */
-  private final Map<Move, ReplicaMove.StepResult> endedMoves = new HashMap<>();
+  private final EndedMoves endedMoves = new EndedMoves();
+
+  /** The last table that this driver has tried to store. */
+  private Optional<PlacementTable> proposed = Optional.empty();
 
   /** The version of the table in which this driver has first seen each move. */
   private final Map<Move, Long> firstVersions = new HashMap<>();
@@ -118,11 +117,12 @@ public final class PlacementDriver extends AbstractBehavior<PlacementDriver.Mess
       implements Message {}
 
   /**
+   * @param version of the table from which the step began
    * @param result the result of the step; null if it failed
    * @param failure why the step failed; null if it succeeded. A failed step is retried
    */
   private record MoveStepEnded(
-      Move move, ReplicaMove.@Nullable StepResult result, @Nullable Throwable failure)
+      Move move, long version, ReplicaMove.@Nullable StepResult result, @Nullable Throwable failure)
       implements Message {}
 
   private record TransferEnded(Transfer transfer, boolean hasSucceeded) implements Message {}
@@ -216,7 +216,7 @@ public final class PlacementDriver extends AbstractBehavior<PlacementDriver.Mess
       logMoves(next);
       table.ifPresent(before -> logRegrouping(before.grouping(), next.grouping()));
       table = result.table();
-      endedMoves.keySet().retainAll(next.moves());
+      endedMoves.tableChanged(next, /* isOwn= */ table.equals(proposed));
       firstVersions.keySet().retainAll(next.moves());
     }
     if (!hasPlannedThisTick) {
@@ -232,7 +232,7 @@ public final class PlacementDriver extends AbstractBehavior<PlacementDriver.Mess
    */
   private void plan() {
 
-    var current = withoutEndedMoves(table.get());
+    var current = endedMoves.applyTo(table.get());
     var observation = setup.observation().get();
     var next =
         new RegroupingPlanner(
@@ -244,22 +244,12 @@ public final class PlacementDriver extends AbstractBehavior<PlacementDriver.Mess
       endedMoves.remove(move);
     }
     if (!next.equals(table.get())) {
-      awaitTable(placement.store(next.withVersion(current.version() + 1)));
+      proposed = Optional.of(next.withVersion(current.version() + 1));
+      awaitTable(placement.store(proposed.get()));
     }
     if (!next.paused() && newMoves.isEmpty()) {
       leaderPlanner().next(LeaderPlanner.MAX_TRANSFERS_PER_ROUND).forEach(this::transfer);
     }
-  }
-
-  private PlacementTable withoutEndedMoves(PlacementTable current) {
-    var next = current;
-    for (var ended : endedMoves.entrySet()) {
-      next =
-          ended.getValue() == ReplicaMove.StepResult.COMPLETED
-              ? next.withCompleted(ended.getKey())
-              : next.withCancelled(ended.getKey());
-    }
-    return next;
   }
 
   private void logDataDirChanges(PlacementTable next) {
@@ -286,7 +276,7 @@ public final class PlacementDriver extends AbstractBehavior<PlacementDriver.Mess
     var log = getContext().getLog();
     for (var move : before) {
       if (!next.moves().contains(move)) {
-        var isComplete = endedMoves.get(move) == ReplicaMove.StepResult.COMPLETED;
+        var isComplete = endedMoves.isComplete(move);
         log.info("{} is {}.", describe(move, table.get()), isComplete ? "complete" : "cancelled");
       }
     }
@@ -333,15 +323,16 @@ public final class PlacementDriver extends AbstractBehavior<PlacementDriver.Mess
   // Moves.
 
   private void continueMove(Move move) {
-    if (!endedMoves.containsKey(move) && runningMoves.add(move)) {
+    if (!endedMoves.contains(move) && runningMoves.add(move)) {
       var target = table.get().dataDirs().get(move.to());
       var isTargetLost = target == null || target.state().isLost();
+      var version = table.get().version();
       var successors = leaderPlanner().successorsFor(move);
       getContext()
           .pipeToSelf(
               new ReplicaMove(move, isTargetLost, successors, mayChangeVoters(move))
                   .step(setup.groups().of(move.group()).admin(), this::storedMoves),
-              (result, failure) -> new MoveStepEnded(move, result, failure));
+              (result, failure) -> new MoveStepEnded(move, version, result, failure));
     }
   }
 
@@ -371,7 +362,7 @@ public final class PlacementDriver extends AbstractBehavior<PlacementDriver.Mess
       if (ended.result() == ReplicaMove.StepResult.CONTINUE) {
         continueMove(move);
       } else if (ended.result() != ReplicaMove.StepResult.WAIT) {
-        endedMoves.put(move, ended.result());
+        endedMoves.add(move, ended.result(), ended.version());
       }
     }
     return this;
@@ -385,7 +376,7 @@ public final class PlacementDriver extends AbstractBehavior<PlacementDriver.Mess
 
   private LeaderPlanner leaderPlanner() {
     var now = nanoTime();
-    var current = withoutEndedMoves(table.get());
+    var current = endedMoves.applyTo(table.get());
     var observation = setup.observation().get();
     var leaders = new TreeMap<>(observation.leaders());
     recentTransfers

@@ -78,8 +78,9 @@ record ReplicaMove(
 
   /**
    * A driver that was paused may know a move that has long ended, and been reversed. So the move
-   * must be in the table after the configuration was read. If it ends later, it has changed that
-   * configuration, and the group refuses the step.
+   * must be in the table after the configuration was read. If it completes later, it has changed
+   * that configuration, and the group refuses the step. If it is cancelled, at most a learner
+   * stays.
    */
   CompletionStage<Step> confirmed(Step step, Supplier<CompletionStage<List<Move>>> storedMoves) {
     return step instanceof Report
