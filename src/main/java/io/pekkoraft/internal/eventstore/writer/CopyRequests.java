@@ -1,14 +1,17 @@
 package io.pekkoraft.internal.eventstore.writer;
 
 import io.pekkoraft.RaftException.CommandRefused;
+import io.pekkoraft.RaftException.NotLeader;
 import io.pekkoraft.internal.eventstore.EventRequest.CopyRequest;
 import io.pekkoraft.internal.eventstore.EventRequest.Export;
 import io.pekkoraft.internal.eventstore.EventRequest.Import;
 import io.pekkoraft.internal.eventstore.EventRequest.KeepBatches;
 import io.pekkoraft.internal.eventstore.GroupState;
 import io.pekkoraft.internal.eventstore.writer.WriterMessage.PartRead;
+import io.pekkoraft.internal.placement.plan.Grouping;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.Optional;
 import java.util.function.Consumer;
 import org.apache.pekko.Done;
 
@@ -42,9 +45,9 @@ final class CopyRequests {
   }
 
   /**
-   * @param step of this node's table
+   * @param grouping of this node's table
    */
-  void execute(WriterRequest job, long step) {
+  void execute(WriterRequest job, Grouping grouping) {
     if (job.request instanceof Export export) {
       replica.export(
           export,
@@ -55,11 +58,14 @@ final class CopyRequests {
       store(job, part);
     } else if (!(job.request instanceof KeepBatches keep)) {
       session.answer(job, rules.state());
-    } else if (rules.state().kind() == GroupState.Kind.OPEN) {
-      var batch = session.addStep(rules.keep(keep.afterBatch(), step));
-      storing.add(new Stored(job, Done.done(), batch));
-    } else {
+    } else if (rules.state().kind() != GroupState.Kind.OPEN) {
       session.answer(job, Done.done());
+    } else if (grouping.change().isEmpty()) {
+      // After a cancellation, no later table would release the batches.
+      session.refuse(job, new NotLeader("This node knows of no regrouping.", Optional.empty()));
+    } else {
+      var batch = session.addStep(rules.keep(keep.afterBatch(), grouping.step()));
+      storing.add(new Stored(job, Done.done(), batch));
     }
   }
 

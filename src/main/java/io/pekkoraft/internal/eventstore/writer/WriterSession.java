@@ -255,7 +255,7 @@ final class WriterSession {
     while (jobs.hasReady() && ensureFenced(jobs.peekReady().sender.evicted())) {
       var job = jobs.takeReady();
       if (job.request instanceof CopyRequest) {
-        copies.execute(job, grouping.get().step());
+        copies.execute(job, grouping.get());
         continue;
       }
       // A held watch never touches the fence. So it is not held by a stopped peer, which reports no
@@ -315,7 +315,7 @@ final class WriterSession {
     while (jobs.hasReady()) {
       var job = jobs.takeReady();
       if (job.request instanceof CopyRequest && closingBatch.isEmpty()) {
-        copies.execute(job, grouping.get().step());
+        copies.execute(job, grouping.get());
       } else {
         held.add(job);
       }

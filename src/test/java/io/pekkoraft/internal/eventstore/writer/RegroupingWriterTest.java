@@ -227,4 +227,15 @@ class RegroupingWriterTest {
     show(old, COPYING.cancelled());
     assertThat(old.data.get(RegroupingKeys.KEEP)).isEmpty();
   }
+
+  @Test
+  @DisplayName("a request to keep the batches that comes after the cancellation is refused")
+  void lateKeep() {
+    show(old, COPYING.cancelled());
+    var keep = old.leader.submit(Sender.LOCAL, new KeepBatches(0, 0));
+    old.settleWithTimers();
+
+    assertThat(failureOf(keep)).isInstanceOf(NotLeader.class);
+    assertThat(old.data.get(RegroupingKeys.KEEP)).isEmpty();
+  }
 }
