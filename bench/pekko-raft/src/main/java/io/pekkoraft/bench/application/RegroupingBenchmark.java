@@ -280,106 +280,72 @@ public final class RegroupingBenchmark implements Callable<Integer> {
     return most / row.stream().mapToLong(Window::commands).sum();
   }
 
-  /** The two loads take turns, so one change shows both. Each switch is at saturation. */
   private void measureChanges(Trial trial) throws Exception {
+    measureChange(trial, 1, 4);
+    measureChange(trial, 4, 1);
+  }
+
+  /**
+   * A control cluster, which does not change, takes turns with the first minutes of the copy. The
+   * rest runs at the fixed rate, because the copy hardly advances at saturation.
+   */
+  private void measureChange(Trial trial, int from, int to) throws Exception {
+    var control = fill(3, from);
+    var stage = format("change from %d to %d", from, to);
+    var stored = trial.taggedEvents();
     trial.resume();
-    var stages = new LinkedHashMap<String, List<Window>>();
-    stages.put("1 group", steady(trial, "1 group"));
-    for (var count : List.of(4, 1)) {
-      var began = System.nanoTime();
-      var stored = trial.taggedEvents();
-      var stage = "change to " + count;
-      var during = new ArrayList<Window>();
-      trial.regroup(count);
-      Predicate<Node.Store> isLate =
-          store -> store.groups() == count || store.percent() >= LAST_WINDOW_PERCENT;
-      for (var i = 1; !isLate.test(trial.store()); i++) {
-        // Only every fourth is saturated, because the copy hardly advances meanwhile.
-        during.add(window(trial, stage, i % 4 == 0, isLate));
-      }
-      var wasMissed = trial.store().groups() == count;
-      var last = until(trial, stage, store -> store.groups() == count);
-      var switched = since(began);
-      during.add(last);
-      during.add(until(trial, stage, store -> !store.regrouping()));
-      report.note(
-          "The %s began with %d events, switched after %d s and ended after %d s. The longest write"
-              + " around the switch took %.0f ms%s",
-          stage,
-          stored,
-          switched,
-          since(began),
-          Math.max(last.longestMillis(), during.get(during.size() - 1).longestMillis()),
-          wasMissed ? ", but that window has MISSED the switch: see the table" : "");
-      stages.put(stage, during);
-      stages.put("after the " + stage, steady(trial, "after the " + stage));
-    }
-    noteStages(stages);
-  }
+    trial.regroup(to);
+    trial.pause();
+    var turns = inTurns(List.of(control, trial), Case.TAGS_256, Case.TAGS_256.load);
+    report.note(
+        "The %s began with %d events. With 256 writes in flight, its throughput was %s of that of"
+            + " the control, and %.2f in all windows together. Failures: %s",
+        stage,
+        stored,
+        ratios(turns.get(trial), turns.get(control), Window::perSecond),
+        perSecond(turns.get(trial)) / perSecond(turns.get(control)),
+        failures(turns.get(trial)));
+    finish(control);
 
-  private List<Window> steady(Trial trial, String stage) throws Exception {
-    var all = new ArrayList<Window>();
-    for (var i = 0; i < windows; i++) {
-      all.add(window(trial, stage, true, store -> false));
-      if (i % 2 == 0) {
-        all.add(window(trial, stage, false, store -> false));
-      }
-    }
-    return all;
-  }
-
-  /** Asks for the status also while nothing changes, so that all windows bear that cost. */
-  private Window window(
-      Trial trial, String stage, boolean isSaturated, Predicate<Node.Store> endsEarly)
-      throws Exception {
+    trial.resume();
     var began = System.nanoTime();
-    return kept(
-        stage,
-        trial.measureUntil(
-            isSaturated ? Case.TAGS_256 : Case.RATE_500,
-            isSaturated ? Case.TAGS_256.load : fixedRate(),
-            () -> endsEarly.test(trial.store()) || since(began) >= seconds));
+    var copy =
+        until(
+            trial,
+            stage,
+            Case.RATE_500,
+            fixedRate(),
+            store -> store.groups() == to || store.percent() >= LAST_WINDOW_PERCENT);
+    var wasMissed = trial.store().groups() == to;
+    var end = until(trial, stage, Case.TAGS_256, Case.TAGS_256.load, store -> !store.regrouping());
+    if (trial.store().groups() != to) {
+      throw new IllegalStateException("The regrouping was cancelled: see the logs.");
+    }
+    report.note(
+        "The rest took %d s. At %.0f writes/s, the p99 was %.0f ms. At saturation from %d %% on,"
+            + " the longest write took %.0f ms%s. Failures: %s",
+        since(began),
+        copy.perSecond(),
+        copy.p99Millis(),
+        LAST_WINDOW_PERCENT,
+        end.longestMillis(),
+        wasMissed ? ", but the switch was earlier" : "",
+        failures(List.of(copy, end)));
+    trial.pause();
   }
 
-  private Window until(Trial trial, String stage, Predicate<Node.Store> end) throws Exception {
+  private Window until(
+      Trial trial, String stage, Case measured, Load load, Predicate<Node.Store> end)
+      throws Exception {
     return kept(
         stage,
         trial.measureUntil(
-            Case.TAGS_256,
-            Case.TAGS_256.load,
+            measured,
+            load,
             () -> {
               var store = trial.store();
-              if (!end.test(store) && !store.regrouping()) {
-                throw new IllegalStateException("The regrouping was cancelled: see the logs.");
-              }
-              return end.test(store);
+              return end.test(store) || !store.regrouping();
             }));
-  }
-
-  private void noteStages(Map<String, List<Window>> stages) throws IOException {
-    heading(
-        format("Changes, with 256 writes in flight and at %d writes/s in turns", rate),
-        "stage | load | writes/s | of the stage before | p99 of the windows, ms | longest, ms |"
-            + " failures");
-    for (var measured : List.of(Case.TAGS_256, Case.RATE_500)) {
-      var before = Double.NaN;
-      for (var stage : stages.entrySet()) {
-        var row = stage.getValue().stream().filter(it -> it.measured() == measured).toList();
-        if (!row.isEmpty()) {
-          report.note(
-              "| %s | %s | %.0f | %s | %s | %.0f | %s |",
-              stage.getKey(),
-              measured.hasFixedRate() ? "fixed rate" : "256 in flight",
-              perSecond(row),
-              Double.isNaN(before) ? "" : format("%.2f", perSecond(row) / before),
-              spread("%.0f", row.stream().mapToDouble(Window::p99Millis)),
-              row.stream().mapToDouble(Window::longestMillis).max().orElseThrow(),
-              failures(row));
-          before = perSecond(row);
-        }
-      }
-    }
-    report.note("");
   }
 
   private Load fixedRate() {
