@@ -7,8 +7,12 @@ import io.pekkoraft.Seeds;
 import io.pekkoraft.WithoutLogging;
 import io.pekkoraft.testkit.RegroupingChaos.Fault;
 import io.pekkoraft.testkit.RegroupingChaos.Target;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongConsumer;
+import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Tag;
@@ -26,6 +30,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 class RegroupingSimulationTest {
   private static final long FIRST_SEED = Long.getLong("sim.regrouping-seed", 1);
   private static final int REGROUPINGS_PER_SEED = 20;
+  private static final int MAX_FAILURES = 5;
 
   private static void withSeeds(LongConsumer story) {
     LongStream.range(FIRST_SEED, FIRST_SEED + Seeds.count(1)).forEach(story);
@@ -43,8 +48,6 @@ class RegroupingSimulationTest {
   void cancelledAtSeal() {
     withSeeds(RegroupingStories::cancelledAtSeal);
   }
-
-  
 
   @Test
   @FullTier
@@ -77,17 +80,41 @@ class RegroupingSimulationTest {
   @DisplayName("under random faults at each step, groups split and merge, and nothing is lost")
   void longRun() {
     var goalSeconds = 3600 * Double.parseDouble(System.getProperty("sim.regrouping-hours"));
+    var seeds = new AtomicLong(FIRST_SEED);
+    var seconds = new AtomicLong();
+    var failures = new ConcurrentLinkedQueue<AssertionError>();
     var coverage = new Coverage();
-    var seed = FIRST_SEED;
-    for (var seconds = 0L; seconds < goalSeconds; seed++) {
-      seconds += RegroupingChaos.run(seed, REGROUPINGS_PER_SEED, coverage).time().toSeconds();
-      System.out.printf("Seed %d passed: %d virtual minutes so far%n", seed, seconds / 60);
-    }
+    // Each core takes the next seed. They share one JVM, because compiling costs much of the time.
+    IntStream.range(0, Runtime.getRuntime().availableProcessors())
+        .parallel()
+        .forEach(
+            core -> {
+              while (seconds.get() < goalSeconds && failures.size() < MAX_FAILURES) {
+                runSeed(seeds.getAndIncrement(), seconds, coverage).ifPresent(failures::add);
+              }
+            });
+    assertThat(failures).isEmpty();
     System.out.println(coverage);
     if (goalSeconds >= 3600) {
       assertThat(coverage.of(Coverage.Kind.FAULT).keySet())
           .containsAll(RegroupingChaos.hits(Target.values()))
           .containsAll(RegroupingChaos.hits(Fault.values()));
     }
+  }
+
+  private static Optional<AssertionError> runSeed(long seed, AtomicLong seconds, Coverage all) {
+    var own = new Coverage();
+    try {
+      var time = RegroupingChaos.run(seed, REGROUPINGS_PER_SEED, own).time();
+      var minutes = seconds.addAndGet(time.toSeconds()) / 60;
+      System.out.printf("Seed %d passed: %d virtual minutes so far%n", seed, minutes);
+    } catch (AssertionError failure) {
+      System.out.println(failure.getMessage());
+      return Optional.of(failure);
+    }
+    synchronized (all) {
+      all.add(own);
+    }
+    return Optional.empty();
   }
 }
