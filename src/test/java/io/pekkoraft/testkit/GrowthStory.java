@@ -14,12 +14,16 @@ import java.util.stream.IntStream;
  */
 final class GrowthStory {
   private static final int FIRST_HOSTS = 3;
+  private static final Duration STABLE_AFTER = Duration.ofSeconds(5);
 
   private final Hosts hosts;
   private final RegroupedCluster cluster;
 
   private GrowthStory(Hosts hosts) {
-    hosts.configure("pekko-raft.event-store.regrouping { split-size = 1 KiB, stable-after = 5s }");
+    hosts.configure(
+        "pekko-raft.event-store.regrouping { split-size = 1 KiB, stable-after = "
+            + STABLE_AFTER.toMillis()
+            + " }");
     this.hosts = hosts;
     this.cluster = new RegroupedCluster(hosts, Duration.ofMillis(500), RegroupedCluster.HIGH_RATE);
     cluster.load.expectFaults(); // Requests also go to hosts that are starting or leaving.
@@ -45,8 +49,8 @@ final class GrowthStory {
 
   private int resize(int size) {
     var before = cluster.grouping().layout();
-    while (hosts.all().size() < size) {
-      hosts.add().start();
+    if (hosts.all().size() < size) {
+      growTo(size);
     }
     var leaving = hosts.all().subList(size, hosts.all().size());
     setPaused(true); // Otherwise replicas would move to hosts that are drained next.
@@ -61,6 +65,17 @@ final class GrowthStory {
     var replicas = hosts.all().stream().mapToLong(this::replicasOn).summaryStatistics();
     assertThat(replicas.getMin()).as("the fewest replicas on a host").isEqualTo(replicas.getMax());
     return cluster.grouping().layout().count();
+  }
+
+  /** However long the cluster was stable before, the new hosts may be there only for a rollout. */
+  private void growTo(int size) {
+    hosts.runFor(STABLE_AFTER.plusSeconds(1));
+    var before = cluster.grouping();
+    while (hosts.all().size() < size) {
+      hosts.add().start();
+    }
+    hosts.runFor(STABLE_AFTER);
+    assertThat(cluster.grouping()).as("the groups, until the hosts have stayed").isEqualTo(before);
   }
 
   private void setPaused(boolean isPaused) {

@@ -14,7 +14,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.stream.Collectors;
 import org.apache.pekko.actor.Address;
 
 /**
@@ -79,11 +78,7 @@ public final class ClusterObserver {
     var reports = new TreeMap<String, StoreReport>();
     nodes.forEach((id, node) -> node.store().ifPresent(report -> reports.put(id, report)));
     var storing =
-        new StoringNodes(
-            present.stream()
-                .filter(number -> table.dataDirs().get(number).state() == DataDirState.UP)
-                .collect(Collectors.toSet()),
-            directory.hasRaftEntities());
+        new StoringNodes(PlacementRules.storing(table, present), directory.hasRaftEntities());
     return new Observation(
         dataDirs,
         away,
@@ -91,6 +86,7 @@ public final class ClusterObserver {
         directory.leaders(table),
         reports,
         storing.hasRaftEntities(),
+        storing.dataDirs(),
         stableFor(storing, table, nowNanos));
   }
 

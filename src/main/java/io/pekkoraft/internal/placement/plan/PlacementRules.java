@@ -37,8 +37,8 @@ public record PlacementRules(Duration lostAfter, int movesPerNode) {
    * @param leaders the number of the directory that leads each group, if the group has a leader
    * @param reports of the present directories, by their ids
    * @param hasRaftEntities whether any node runs {@code RaftEntity}
-   * @param stableFor for how long that has not changed, nor the set of the present directories that
-   *     may have replicas
+   * @param storing the present directories that may have replicas, by the observer's table
+   * @param stableFor for how long neither of these two has changed
    */
   public record Observation(
       Collection<DataDir> dataDirs,
@@ -47,6 +47,7 @@ public record PlacementRules(Duration lostAfter, int movesPerNode) {
       Map<String, Integer> leaders,
       Map<String, StoreReport> reports,
       boolean hasRaftEntities,
+      Set<Integer> storing,
       Duration stableFor) {
 
     /** Without the facts that only a {@link RegroupingPlanner} needs. */
@@ -55,7 +56,7 @@ public record PlacementRules(Duration lostAfter, int movesPerNode) {
         Map<Integer, Duration> away,
         Set<Integer> departed,
         Map<String, Integer> leaders) {
-      this(dataDirs, away, departed, leaders, Map.of(), false, Duration.ZERO);
+      this(dataDirs, away, departed, leaders, Map.of(), false, Set.of(), Duration.ZERO);
     }
   }
 
@@ -159,6 +160,13 @@ public record PlacementRules(Duration lostAfter, int movesPerNode) {
   public static Set<Integer> dataDirNumbers(PlacementTable table, Collection<DataDir> present) {
     return present.stream()
         .flatMap(dataDir -> table.dataDirNumberOf(dataDir.id()).stream())
+        .collect(Collectors.toSet());
+  }
+
+  /** Those of the present data directories that may have replicas. */
+  public static Set<Integer> storing(PlacementTable table, Set<Integer> present) {
+    return present.stream()
+        .filter(number -> table.dataDirs().get(number).state() == DataDirState.UP)
         .collect(Collectors.toSet());
   }
 

@@ -168,8 +168,10 @@ public final class RegroupingPlanner {
         : settings.stableAfter();
   }
 
+  /** The table is ahead of the observation in the round that adds a node, and after a drain. */
   private boolean isStable() {
-    return observation.stableFor().compareTo(stableAfter()) >= 0;
+    return observation.storing().equals(PlacementRules.storing(table, present))
+        && observation.stableFor().compareTo(stableAfter()) >= 0;
   }
 
   // Refusals.

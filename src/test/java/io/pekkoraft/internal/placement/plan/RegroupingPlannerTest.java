@@ -67,6 +67,7 @@ class RegroupingPlannerTest {
         SamplePlacement.leadersOf(table),
         reports,
         hasRaftEntities,
+        PlacementRules.storing(table, present.keySet()),
         stableFor);
   }
 
@@ -109,6 +110,19 @@ class RegroupingPlannerTest {
     assertThatThrownBy(() -> planner().chosen(groups))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageContaining(reason);
+  }
+
+  @Test
+  @DisplayName("the time for which other nodes were stable does not count for a table's new one")
+  void tableAheadOfObservation() {
+    table = onNodes(4);
+    setState(4, DataDirState.DRAINING);
+    var outdated = observation();
+    setState(4, DataDirState.UP);
+    var settings = new RegroupingPlanner.Settings(STABLE_AFTER, 4 << 20);
+
+    assertThat(new RegroupingPlanner(settings, table, outdated).next()).isEqualTo(table);
+    assertThat(planner().next().grouping().targetCount()).isEqualTo(4);
   }
 
   @Test
