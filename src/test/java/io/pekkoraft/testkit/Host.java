@@ -220,7 +220,7 @@ final class Host {
     var text = this + " " + event.group() + "/" + event.peer() + " " + event.description();
     hosts.record(text);
     if (event instanceof RaftEvent.RoleChanged change && change.role() == RaftStatus.Role.LEADER) {
-      hosts.elected(event.group(), this);
+      hosts.elected(event.group(), change.term(), this);
     }
     if (event instanceof RaftEvent.SnapshotInstalled
         && !event.group().equals(PlacementTable.GROUP)) {

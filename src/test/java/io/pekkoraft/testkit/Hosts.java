@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
+import io.pekkoraft.Term;
 import io.pekkoraft.admin.PlacementStatus;
 import io.pekkoraft.admin.health.HealthReport;
 import io.pekkoraft.internal.placement.PlacementOperations;
@@ -44,6 +45,7 @@ final class Hosts {
   private final EventOracle eventOracle;
   private final CommitOracle commitOracle;
   private final Map<String, Host> lastLeaders = new HashMap<>();
+  private final Map<String, Term> lastTerms = new HashMap<>();
   private Runnable tableListener = () -> {};
   private Config settings = SETTINGS;
   private final List<Host> all = new ArrayList<>();
@@ -206,8 +208,12 @@ final class Hosts {
     tableListener = listener;
   }
 
-  void elected(String group, Host leader) {
-    lastLeaders.put(group, leader);
+  /** A paused candidate may learn that it has won a term which has long ended. */
+  void elected(String group, Term term, Host leader) {
+    if (term.compareTo(lastTerms.getOrDefault(group, term)) >= 0) {
+      lastTerms.put(group, term);
+      lastLeaders.put(group, leader);
+    }
   }
 
   /** It may have stopped since. Any host if the group has never had a leader. */
