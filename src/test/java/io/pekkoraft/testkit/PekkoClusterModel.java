@@ -51,7 +51,7 @@ final class PekkoClusterModel implements PekkoCluster {
     this.address = host.address();
     this.uid = hosts.random().nextLong();
     this.seeds = hosts.seeds();
-    var mayFound = host.table().isEmpty() && !hosts.downsByQuorum(); // as RejoinExtension decides
+    var mayFound = host.table().isEmpty() && !hosts.downsByQuorum(); // as Rejoin decides
     join(seeds.stream().filter(seed -> mayFound || !seed.equals(address)).toList());
     hosts.later(TICK_INTERVAL, this::tick);
   }

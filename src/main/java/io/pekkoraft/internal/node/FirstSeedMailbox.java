@@ -13,14 +13,14 @@ import scala.Option;
 /**
  * The mailbox of the actor with which Pekko's first seed node founds a cluster. Pekko starts that
  * actor before it loads any extension, and it may be done after one round trip. So where the {@link
- * RejoinExtension} is going to replace the actor, this mailbox keeps it idle until then.
+ * Rejoin} is going to replace the actor, this mailbox keeps it idle until then.
  */
 public final class FirstSeedMailbox implements MailboxType {
   public FirstSeedMailbox(ActorSystem.Settings settings, Config config) {}
 
   @Override
   public MessageQueue create(Option<ActorRef> owner, Option<ActorSystem> system) {
-    return RejoinExtension.restrictsFirstSeed(Adapter.toTyped(system.get()))
+    return Rejoin.restrictsFirstSeed(Adapter.toTyped(system.get()))
         ? new DiscardingQueue()
         : new UnboundedMailbox().create(owner, system);
   }

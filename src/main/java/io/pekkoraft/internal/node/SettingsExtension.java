@@ -7,7 +7,10 @@ import org.apache.pekko.actor.AbstractExtensionId;
 import org.apache.pekko.actor.ExtendedActorSystem;
 import org.apache.pekko.actor.Extension;
 
-/** Fails the start of an actor system that has unknown settings, or no {@link SupportedStack}. */
+/**
+ * Precedes all other extensions. It fails the start of an actor system that has unknown or ignored
+ * settings, or no {@link SupportedStack}.
+ */
 public final class SettingsExtension extends AbstractExtensionId<Extension> {
   @Override
   public Extension createExtension(ExtendedActorSystem system) {
@@ -16,7 +19,12 @@ public final class SettingsExtension extends AbstractExtensionId<Extension> {
 
   private static Extension start(ExtendedActorSystem system) {
     SupportedStack.require();
-    UnknownSettingsCheck.refuse(system.settings().config());
+    var config = system.settings().config();
+    Includes.refuseIgnored(config);
+    UnknownSettingsCheck.refuse(config);
+    if (Includes.hasCluster(config)) {
+      Rejoin.run(system);
+    }
     return new Extension() {};
   }
 }

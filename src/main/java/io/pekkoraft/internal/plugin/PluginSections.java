@@ -44,7 +44,9 @@ public final class PluginSections {
 
   private void checkAll(ConfigObject parent, String prefix) {
     for (var key : new TreeSet<>(parent.keySet())) {
-      if (parent.get(key) instanceof ConfigObject child) {
+      // A block with the library's own section is the configuration of some actor system, which is
+      // checked where that starts.
+      if (parent.get(key) instanceof ConfigObject child && !child.containsKey("pekko-raft")) {
         var path = prefix + ConfigUtil.joinPath(key);
         if (definesPlugin(child, "")) {
           namespaceOf(path, child.toConfig());

@@ -96,8 +96,8 @@ public final class Plugins implements Extension {
     if (connected == null) {
       throw new IllegalStateException(
           "The event store has not started with this actor system. Include pekko-raft-persistence"
-              + " in its configuration, load that with ConfigFactory.load, and add to Pekko's lists"
-              + " of library-extensions with += instead of replacing them.");
+              + " in its configuration, and do not set pekko.actor.typed.library-extensions there:"
+              + " list your own extensions in pekko.actor.typed.extensions.");
     }
     return connected;
   }

@@ -1,9 +1,7 @@
 package io.pekkoraft.internal.node;
 
 import io.pekkoraft.internal.common.files.DataDirectory;
-import io.pekkoraft.internal.common.pekko.RefusedStart;
 import io.pekkoraft.internal.common.util.OptionalDependency;
-import io.pekkoraft.internal.common.util.TestPlugins;
 import io.pekkoraft.internal.placement.Placement;
 import io.pekkoraft.internal.placement.StoreSettings;
 import io.pekkoraft.internal.placement.cluster.PekkoCluster;
@@ -12,30 +10,12 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.apache.pekko.Done;
 import org.apache.pekko.actor.typed.ActorSystem;
-import org.apache.pekko.actor.typed.Extension;
-import org.apache.pekko.actor.typed.ExtensionId;
 
-/**
- * Builds the node with the actor system, and connects the plugins to it. {@code
- * pekko-raft-persistence.conf} loads this extension, because a node must run its replicas even if
- * no persistent actor runs on it.
- */
-public final class PluginExtension extends ExtensionId<Extension> {
-  private static final PluginExtension ID = new PluginExtension();
+/** Builds the node, and connects the plugins of {@code pekko-raft-persistence} to it. */
+final class PluginStart {
+  private PluginStart() {}
 
-  /** Pekko finds the id by this method. */
-  public static PluginExtension getInstance() {
-    return ID;
-  }
-
-  @Override
-  public Extension createExtension(ActorSystem<?> system) {
-    return TestPlugins.areUsedBy(system)
-        ? new Extension() {}
-        : RefusedStart.guard(system, () -> start(system));
-  }
-
-  private static Node start(ActorSystem<?> system) {
+  static void run(ActorSystem<?> system) {
     OptionalDependency.PERSISTENCE_QUERY.requireFor("The plugins of pekko-raft-persistence");
     var plugins = Plugins.get(system); // Checks their settings before a file is created.
     var node = Node.get(system);
@@ -43,7 +23,6 @@ public final class PluginExtension extends ExtensionId<Extension> {
     if (system.settings().config().getBoolean(DataDirectory.TEMPORARY)) {
       awaitIfAlone(system, node);
     }
-    return node;
   }
 
   /** The first election can take longer than the 3 s for which Pekko's test kit awaits a reply. */

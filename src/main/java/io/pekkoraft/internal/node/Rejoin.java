@@ -1,41 +1,33 @@
 package io.pekkoraft.internal.node;
 
-import io.pekkoraft.internal.common.pekko.RefusedStart;
 import io.pekkoraft.internal.common.util.TestPlugins;
-import io.pekkoraft.internal.common.util.UnknownSettingsCheck;
 import io.pekkoraft.internal.placement.ClusterPlacement;
 import io.pekkoraft.internal.placement.Placement;
 import io.pekkoraft.internal.placement.cluster.PekkoCluster;
 import io.pekkoraft.internal.placement.cluster.PekkoCluster.Provider;
 import java.time.Duration;
-import org.apache.pekko.actor.AbstractExtensionId;
 import org.apache.pekko.actor.ExtendedActorSystem;
-import org.apache.pekko.actor.Extension;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.DispatcherSelector;
 import org.apache.pekko.actor.typed.javadsl.Adapter;
 
 /**
  * Keeps a restarted first seed node, or Cluster Bootstrap, from forming a second Pekko Cluster
- * before the application has started the event groups. {@code pekko-raft-cluster.conf} loads this
- * extension with the actor system. It acts only if the node has saved a placement table or has this
- * library's downing provider, and not with the provider of another library.
+ * before the application has started the event groups. It acts only if the node has saved a
+ * placement table or has this library's downing provider, and not with the provider of another
+ * library.
  */
-public final class RejoinExtension extends AbstractExtensionId<Extension> {
+final class Rejoin {
   /**
    * The placement forms the cluster instead of the first seed node. So if the application waits for
    * the cluster before it starts the groups, they start by themselves after this time.
    */
   private static final Duration START_GROUPS_AFTER = Duration.ofSeconds(10);
 
-  @Override
-  public Extension createExtension(ExtendedActorSystem classic) {
-    return RefusedStart.guard(classic, () -> start(classic));
-  }
+  private Rejoin() {}
 
-  private static Extension start(ExtendedActorSystem classic) {
-    // This extension precedes all others.
-    UnknownSettingsCheck.refuse(classic.settings().config());
+  /** Call it before any other extension is loaded. */
+  static void run(ExtendedActorSystem classic) {
     var system = Adapter.toTyped(classic);
     if (Placement.isClusterNode(system)) {
       var cluster = PekkoCluster.of(system, "");
@@ -46,7 +38,6 @@ public final class RejoinExtension extends AbstractExtensionId<Extension> {
         leaveFoundingToPlacement(system, cluster);
       }
     }
-    return new Extension() {};
   }
 
   /** Whether this is the first seed node, but Pekko must not found a cluster on it. */
