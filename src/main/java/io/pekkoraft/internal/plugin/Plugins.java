@@ -48,6 +48,7 @@ public final class Plugins implements Extension {
               + SettingsReader.text(timeout)
               + ".");
     }
+    ReliableDeliveryCheck.run(system.settings().config(), timeout);
     this.readerBytes =
         Math.max(MIN_READER_BYTES, MemoryBudget.get(system).bytesFor(MemoryBudget.Share.QUERIES));
     this.prefetch =

@@ -3,8 +3,10 @@ package io.pekkoraft.tool.migration;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import com.typesafe.config.ConfigResolveOptions;
+import com.typesafe.config.ConfigValueFactory;
 import io.pekkoraft.internal.common.files.DataDirectory;
 import io.pekkoraft.internal.node.Node;
+import io.pekkoraft.internal.plugin.ReliableDeliveryCheck;
 import io.pekkoraft.tls.ArteryTls;
 import java.nio.file.Path;
 import java.util.List;
@@ -81,6 +83,9 @@ public record MigrationNode(ActorSystem<Void> system) implements AutoCloseable {
               .withoutPath("pekko-raft.archive")
               .withoutPath("pekko-raft.persistence.query")
               .withFallback(config);
+    }
+    for (var key : ReliableDeliveryCheck.TIMEOUTS) { // This node runs no producer.
+      config = config.withValue(key, ConfigValueFactory.fromAnyRef("365 days"));
     }
     return ArteryTls.configure(
         config.withFallback(ConfigFactory.defaultReferenceUnresolved()).resolve());

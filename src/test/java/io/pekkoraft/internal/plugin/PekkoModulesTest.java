@@ -1,0 +1,201 @@
+package io.pekkoraft.internal.plugin;
+
+import static io.pekkoraft.Futures.await;
+import static io.pekkoraft.Futures.awaitUntil;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.typesafe.config.ConfigFactory;
+import io.pekkoraft.Notebook;
+import io.pekkoraft.PersistenceSystems;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.TimeUnit;
+import org.apache.pekko.actor.testkit.typed.javadsl.TestProbe;
+import org.apache.pekko.actor.typed.ActorRef;
+import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.actor.typed.Props;
+import org.apache.pekko.actor.typed.delivery.ConsumerController.SequencedMessage;
+import org.apache.pekko.cluster.sharding.typed.ShardingEnvelope;
+import org.apache.pekko.cluster.sharding.typed.delivery.ShardingProducerController;
+import org.apache.pekko.cluster.sharding.typed.delivery.ShardingProducerController.RequestNext;
+import org.apache.pekko.persistence.testkit.javadsl.PersistenceInit;
+import org.apache.pekko.persistence.typed.PersistenceId;
+import org.apache.pekko.persistence.typed.ReplicaId;
+import org.apache.pekko.persistence.typed.ReplicationId;
+import org.apache.pekko.persistence.typed.delivery.EventSourcedProducerQueue;
+import org.apache.pekko.persistence.typed.javadsl.CommandHandler;
+import org.apache.pekko.persistence.typed.javadsl.EventHandler;
+import org.apache.pekko.persistence.typed.javadsl.ReplicatedEventSourcedBehavior;
+import org.apache.pekko.persistence.typed.javadsl.ReplicatedEventSourcing;
+import org.apache.pekko.persistence.typed.javadsl.ReplicationContext;
+import org.apache.pekko.serialization.JSerializer;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The modules of Pekko that build on Pekko Persistence. */
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+class PekkoModulesTest {
+  private static final Duration TIMEOUT = Duration.ofSeconds(60);
+  private static final String SETTINGS =
+      """
+      b.journal = ${pekko-raft.persistence.journal} { namespace = b }
+      b.query = ${pekko-raft.persistence.query} { write-plugin = b.journal }
+      pekko.actor {
+        serializers.orders = "io.pekkoraft.internal.plugin.PekkoModulesTest$PausingSerializer"
+        serialization-bindings."io.pekkoraft.internal.plugin.PekkoModulesTest$Order" = orders
+      }
+      """;
+
+  @AutoClose private PersistenceSystems systems;
+  private ActorSystem<Void> system;
+
+  record Order(String text) {}
+
+  /** Holds the first write for longer than Pekko's producer waits by default. */
+  public static final class PausingSerializer extends JSerializer {
+    private final CompletableFuture<Boolean> pause = new CompletableFuture<>();
+
+    @Override
+    public int identifier() {
+      return 9002;
+    }
+
+    @Override
+    public boolean includeManifest() {
+      return false;
+    }
+
+    @Override
+    public byte[] toBinary(Object order) {
+      pause.completeOnTimeout(true, 4, TimeUnit.SECONDS).join();
+      return ((Order) order).text().getBytes(StandardCharsets.UTF_8);
+    }
+
+    @Override
+    public Object fromBinaryJava(byte[] bytes, Class<?> manifest) {
+      return new Order(new String(bytes, StandardCharsets.UTF_8));
+    }
+  }
+
+  @BeforeAll
+  void start(@TempDir Path directory) throws Exception {
+    systems = new PersistenceSystems(directory);
+    system = systems.start("data", SETTINGS);
+    await(Notebook.write(system, "Warm|1", "a"));
+  }
+
+  @Test
+  @DisplayName("a write that takes 4 s costs no message of reliable delivery")
+  void reliableDelivery() {
+    var region = TestProbe.<ShardingEnvelope<SequencedMessage<Order>>>create(system);
+    var producer = TestProbe.<RequestNext<Order>>create(system);
+    var queue = EventSourcedProducerQueue.<Order>create(PersistenceId.ofUniqueId("orders"));
+    system
+        .systemActorOf(
+            ShardingProducerController.create(
+                Order.class, "orders", region.ref(), Optional.of(queue)),
+            "producer",
+            Props.empty())
+        .tell(new ShardingProducerController.Start<>(producer.ref()));
+
+    var next = producer.receiveMessage(TIMEOUT).sendNextTo();
+    List.of("a", "b").forEach(text -> next.tell(new ShardingEnvelope<>("1", new Order(text))));
+
+    assertThat(region.receiveMessage(TIMEOUT).message().message()).isEqualTo(new Order("a"));
+  }
+
+  @Test
+  @DisplayName("a timeout with which reliable delivery would lose messages is refused")
+  void shortRequestTimeout() {
+    for (var key : ReliableDeliveryCheck.TIMEOUTS) {
+      assertThatThrownBy(() -> systems.start("refused", key + " = 3s"))
+          .hasMessageContainingAll(key, "lose messages");
+    }
+  }
+
+  @Test
+  @DisplayName("the downing provider shortens no timeout after which a shard restarts")
+  void shardTimeouts() {
+    assertThat(
+            ConfigFactory.parseResources("pekko-raft-downing.conf")
+                .getObject("pekko.cluster.sharding"))
+        .doesNotContainKeys("waiting-for-state-timeout", "updating-state-timeout");
+  }
+
+  @Test
+  @DisplayName("PersistenceInit completes")
+  void persistenceInit() throws Exception {
+    await(PersistenceInit.initializeDefaultPlugins(system, TIMEOUT));
+  }
+
+  /** Reports each event that it applies. */
+  private static final class Replica
+      extends ReplicatedEventSourcedBehavior<String, String, String> {
+    private final ConcurrentLinkedQueue<String> applied;
+
+    Replica(ReplicationContext context, ConcurrentLinkedQueue<String> applied) {
+      super(context);
+      this.applied = applied;
+    }
+
+    @Override
+    public String journalPluginId() {
+      return replica().equals("b") ? "b.journal" : PluginSections.JOURNAL;
+    }
+
+    private String replica() {
+      return getReplicationContext().replicaId().id();
+    }
+
+    @Override
+    public String emptyState() {
+      return "";
+    }
+
+    @Override
+    public CommandHandler<String, String, String> commandHandler() {
+      return (state, text) -> Effect().persist(text);
+    }
+
+    @Override
+    public EventHandler<String, String> eventHandler() {
+      return (state, text) -> {
+        applied.add(replica() + " has " + text);
+        return state;
+      };
+    }
+  }
+
+  private ActorRef<String> replica(String name, ConcurrentLinkedQueue<String> applied) {
+    return system.systemActorOf(
+        ReplicatedEventSourcing.perReplicaJournalConfig(
+            new ReplicationId("Replicated", "1", new ReplicaId(name)),
+            Map.of(
+                new ReplicaId("a"), "pekko-raft.persistence.query", new ReplicaId("b"), "b.query"),
+            context -> new Replica(context, applied)),
+        "replica-" + name,
+        Props.empty());
+  }
+
+  @Test
+  @DisplayName("Replicated Event Sourcing exchanges events between two namespaces")
+  void replicatedEventSourcing() throws Exception {
+    var applied = new ConcurrentLinkedQueue<String>();
+    replica("a", applied).tell("x");
+    replica("b", applied).tell("y");
+
+    awaitUntil(() -> applied.size() >= 4);
+    assertThat(applied).containsExactlyInAnyOrder("a has x", "a has y", "b has x", "b has y");
+  }
+}
