@@ -1,5 +1,6 @@
 package io.pekkoraft.internal.node;
 
+import io.pekkoraft.internal.common.files.IgnoredIncludes;
 import io.pekkoraft.internal.common.pekko.RefusedStart;
 import io.pekkoraft.internal.common.util.SupportedStack;
 import io.pekkoraft.internal.common.util.UnknownSettingsCheck;
@@ -20,7 +21,7 @@ public final class SettingsExtension extends AbstractExtensionId<Extension> {
   private static Extension start(ExtendedActorSystem system) {
     SupportedStack.require();
     var config = system.settings().config();
-    Includes.refuseIgnored(config);
+    IgnoredIncludes.refuse(config);
     UnknownSettingsCheck.refuse(config);
     if (Includes.hasCluster(config)) {
       Rejoin.run(system);

@@ -7,8 +7,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import com.typesafe.config.ConfigValueType;
+import io.pekkoraft.FreePorts;
 import io.pekkoraft.Notebook;
 import io.pekkoraft.PersistenceSystems;
+import io.pekkoraft.internal.common.files.IgnoredIncludes;
 import java.io.File;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -56,7 +58,8 @@ class ConfigLayoutsTest {
   @EnumSource
   @DisplayName("a cluster node stores events, and has Pekko's own extensions")
   void layouts(Layout layout) throws Exception {
-    var system = ActorSystem.create(Behaviors.empty(), "shop", layout.load.apply(SETTINGS));
+    var port = "pekko.remote.artery.canonical.port = " + FreePorts.next() + "\n";
+    var system = ActorSystem.create(Behaviors.empty(), "shop", layout.load.apply(SETTINGS + port));
     try {
       assertThat(await(Notebook.write(system, "Note|1", "a", "b"))).isEqualTo("ab");
       for (var list : List.of("pekko.library-extensions", "pekko.actor.typed.library-extensions")) {
@@ -101,7 +104,7 @@ class ConfigLayoutsTest {
 
   private static void requireIncludes(File file) {
     var config = ConfigFactory.load(ConfigFactory.parseFile(file));
-    Includes.refuseIgnored(config);
+    IgnoredIncludes.refuse(config);
     assertThat(
             List.of(
                 Includes.hasCluster(config),
