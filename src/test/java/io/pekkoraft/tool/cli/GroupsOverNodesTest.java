@@ -51,8 +51,10 @@ class GroupsOverNodesTest {
       writeForMinutesOfCopying();
       awaitValue(() -> ctl("groups", "3", "--no-wait").out(), it -> it.contains("from 2 to 3"));
       awaitValue(this::statusWithoutProblemsOfNewGroups, GroupsOverNodesTest::newGroupsHaveFormed);
-      assertThat(ctl("groups").exits(ExitCode.OK).out())
-          .contains("events-1 (old)", "events-5 (new)");
+      // The list comes from a status that the node keeps for a moment.
+      awaitValue(
+          () -> ctl("groups").exits(ExitCode.OK).out(),
+          it -> it.contains("events-1 (old)") && it.contains("events-5 (new)"));
 
       assertThat(ctl("groups", "--cancel").exits(ExitCode.OK).out())
           .contains("was cancelled", "has 2 event groups, until");
