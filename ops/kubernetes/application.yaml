@@ -8,7 +8,7 @@ metadata:
 data:
   application.conf: |
     include required(classpath("application.conf"))
-    include "pekko-raft-tls"
+    include classpath("pekko-raft-tls")
     NODE = 0 # The sample numbers its nodes only to run them on one machine.
     shop { host = "0.0.0.0", port = 8100 }
     pekko {

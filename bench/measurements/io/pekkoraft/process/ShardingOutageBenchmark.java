@@ -80,7 +80,7 @@ class ShardingOutageBenchmark {
                   name, SweepingShop.class, TestMatrix.groups(), number -> hosts.get(number - 1))) {
         cluster.set(SHARDING);
         if (database != null) {
-          cluster.exclude("pekko-raft");
+          cluster.includeOnly();
           var plugins =
               database.jdbcPlugins().root().render(ConfigRenderOptions.concise().setJson(false));
           cluster.set(plugins);

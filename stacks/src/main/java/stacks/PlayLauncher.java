@@ -13,7 +13,7 @@ public final class PlayLauncher {
     System.setProperty("play.http.secret.key", UUID.randomUUID().toString());
     Scenario.runAndExit(
         config -> {
-          var application = new GuiceApplicationBuilder().in(Mode.PROD).loadConfig(config).build();
+          var application = new GuiceApplicationBuilder().in(Mode.PROD).configure(config).build();
           return Adapter.toTyped(application.injector().instanceOf(ActorSystem.class));
         });
   }

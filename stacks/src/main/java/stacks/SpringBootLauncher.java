@@ -1,6 +1,7 @@
 package stacks;
 
 import com.typesafe.config.Config;
+import com.typesafe.config.ConfigFactory;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.springframework.boot.SpringApplication;
@@ -11,7 +12,8 @@ import stacks.check.Scenario;
 public final class SpringBootLauncher {
   @Bean
   ActorSystem<?> actorSystem(Config config) {
-    return ActorSystem.create(Behaviors.empty(), "application", config);
+    return ActorSystem.create(
+        Behaviors.empty(), "application", config.withFallback(ConfigFactory.load()));
   }
 
   public static void main(String[] arguments) {

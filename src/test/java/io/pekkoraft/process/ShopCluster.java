@@ -25,6 +25,7 @@ import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import shop.RaftEntityShop;
 import shop.Shop;
 
@@ -77,7 +78,7 @@ final class ShopCluster implements AutoCloseable {
     set("pekko-raft.event-store.allow-ephemeral-storage = on"); // The build may run in a container.
     var first = nodes(1, 2, 3).stream();
     if (hasRaftEntities()) {
-      exclude("pekko-raft-downing");
+      includeOnly("pekko-raft-cluster", "pekko-raft-persistence");
       set("pekko.extensions = []");
       set("pekko.cluster.seed-nodes = " + first.map(ShopNode::seedNode).toList());
     } else {
@@ -108,9 +109,12 @@ final class ShopCluster implements AutoCloseable {
     settings.append(hocon).append('\n');
   }
 
-  /** Removes the sample's includes of files whose names begin with {@code prefix}. */
-  void exclude(String prefix) {
-    application = application.replaceAll("(?m)^include \"" + prefix + ".*", "");
+  /** Replaces the sample's include of the library's settings. */
+  void includeOnly(String... parts) {
+    var includes = Stream.of(parts).map("include classpath(\"%s\")\n"::formatted);
+    application =
+        application.replace(
+            "include classpath(\"pekko-raft\")", includes.collect(Collectors.joining()));
   }
 
   String application() {

@@ -13,6 +13,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
@@ -22,6 +23,7 @@ import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.Props;
 import org.apache.pekko.actor.typed.RecipientRef;
 import org.apache.pekko.actor.typed.javadsl.AskPattern;
+import org.apache.pekko.cluster.Cluster;
 import org.apache.pekko.cluster.sharding.typed.javadsl.ClusterSharding;
 import org.apache.pekko.cluster.sharding.typed.javadsl.Entity;
 import org.apache.pekko.cluster.sharding.typed.javadsl.EntityTypeKey;
@@ -65,24 +67,28 @@ public final class Scenario {
     this.launcher = launcher;
   }
 
-  /** The launcher starts an actor system with the name {@code application}. */
+  /**
+   * The launcher gets the settings of one node, loads the others in its own way, and starts an
+   * actor system with the name {@code application}. At the end, a downed node must end the process.
+   */
   public static void runAndExit(Function<Config, ActorSystem<?>> launcher) {
     try {
-      new Scenario(launcher).run();
+      var cluster = Cluster.get(new Scenario(launcher).run());
       System.out.printf(
           "passed with Pekko %s, Jackson %s, Netty %s, JDK %s%n",
           Version.current(),
           PackageVersion.VERSION,
           Channel.class.getPackage().getImplementationVersion(),
           Runtime.version().feature());
-      Runtime.getRuntime().halt(0);
+      cluster.down(cluster.selfAddress());
+      await(new CompletableFuture<>());
     } catch (Throwable e) {
       e.printStackTrace();
       Runtime.getRuntime().halt(1);
     }
   }
 
-  private void run() throws IOException {
+  private ActorSystem<?> run() throws IOException {
     var nodes = startAll();
     nodes.forEach(node -> raiseAll(node, 1, 1));
     await(states(nodes.get(0)).upsertObject("State|1", 1, "kept", ""));
@@ -109,6 +115,7 @@ public final class Scenario {
             .close();
       }
     }
+    return restarted;
   }
 
   private List<ActorSystem<?>> startAll() {
@@ -121,11 +128,14 @@ public final class Scenario {
               """
               pekko.remote.artery.canonical.port = %1$s
               pekko.cluster.seed-nodes = %2$s
-              pekko-raft { data-dir = ${data}/%1$s, http.port = %3$s }
+              pekko-raft { data-dir = "%4$s/%1$s", http.port = %3$s }
               """
-                  .formatted(port, seeds, HAS_HTTP ? port + HTTP_PORT_OFFSET : "off"));
-      var node =
-          launcher.apply(ConfigFactory.load(own.withFallback(ConfigFactory.defaultApplication())));
+                  .formatted(
+                      port,
+                      seeds,
+                      HAS_HTTP ? port + HTTP_PORT_OFFSET : "off",
+                      System.getProperty("data")));
+      var node = launcher.apply(own);
       ClusterSharding.get(node)
           .init(Entity.of(SHARDED, entity -> new Counter(SHARDED.name(), entity.getEntityId())));
       RaftSharding.get(node)

@@ -7,6 +7,7 @@ import com.fasterxml.jackson.databind.module.SimpleModule;
 import com.fasterxml.jackson.databind.ser.std.ToStringSerializer;
 import com.fasterxml.jackson.databind.util.StdConverter;
 import com.fasterxml.jackson.datatype.jdk8.Jdk8Module;
+import io.pekkoraft.internal.common.pekko.LibraryExtensions;
 import io.pekkoraft.internal.common.util.FormatVersions;
 import io.pekkoraft.internal.placement.driver.PlacementStateMachine.Read;
 import io.pekkoraft.internal.placement.driver.PlacementStateMachine.Replace;
@@ -61,6 +62,8 @@ public final class PlacementSerializer extends ManifestSerializer {
     super(
         system,
         TYPES.keySet().stream().collect(Collectors.toMap(TYPES::get, manifest -> manifest)));
+    // For applications with their own logging filter: no node joins a cluster without serializers.
+    LibraryExtensions.require(system.settings().config());
   }
 
   @Override

@@ -97,8 +97,8 @@ public final class Plugins implements Extension {
     if (connected == null) {
       throw new IllegalStateException(
           "The event store has not started with this actor system. Include pekko-raft-persistence"
-              + " in its configuration, and do not set pekko.actor.typed.library-extensions there:"
-              + " list your own extensions in pekko.actor.typed.extensions.");
+              + " in its configuration, and set no library-extensions there:"
+              + " list your own in pekko.extensions or pekko.actor.typed.extensions.");
     }
     return connected;
   }

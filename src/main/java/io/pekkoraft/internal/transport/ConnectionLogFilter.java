@@ -1,5 +1,6 @@
 package io.pekkoraft.internal.transport;
 
+import io.pekkoraft.internal.common.pekko.LibraryExtensions;
 import io.pekkoraft.internal.common.util.SupportedStack;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicLong;
@@ -28,6 +29,8 @@ public final class ConnectionLogFilter extends Slf4jLoggingFilter {
     super(settings, events);
     // Remoting loads the serializers before any extension could explain why they fail.
     SupportedStack.require();
+    // No extension can notice that all are missing.
+    LibraryExtensions.require(settings.config());
   }
 
   @Override

@@ -10,17 +10,21 @@ import com.typesafe.config.ConfigValueType;
 import io.pekkoraft.FreePorts;
 import io.pekkoraft.Notebook;
 import io.pekkoraft.PersistenceSystems;
-import io.pekkoraft.internal.common.files.IgnoredIncludes;
-import java.io.File;
+import java.io.IOException;
+import java.net.URL;
+import java.net.URLClassLoader;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.function.Function;
+import java.util.UUID;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
+import org.apache.pekko.japi.function.Function;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.DisplayName;
-import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -28,11 +32,13 @@ import org.junit.jupiter.params.provider.ValueSource;
 class ConfigLayoutsTest {
   private static final String SETTINGS =
       """
-      include "pekko-raft-cluster"
-      include "pekko-raft-persistence"
-      include "pekko-raft-downing"
-      include "pekko-raft-test"
+      include classpath("pekko-raft")
+      include classpath("pekko-raft-test")
       """;
+
+  private static final Path BARE_FILE = Path.of("node-" + UUID.randomUUID() + ".conf");
+
+  @TempDir private static Path resources;
 
   private enum Layout {
     NAMED_BLOCK(text -> inBlock(text).getConfig("shop")),
@@ -41,7 +47,12 @@ class ConfigLayoutsTest {
         text ->
             ConfigFactory.parseString(text)
                 .resolve()
-                .withFallback(ConfigFactory.defaultReference()));
+                .withFallback(ConfigFactory.defaultReference())),
+    BARE_FILE_NAME(
+        text ->
+            ConfigFactory.load(
+                ConfigFactory.parseFile(Files.writeString(BARE_FILE, text).toFile()))),
+    RESOURCE_IN_DIRECTORY(Layout::inDirectory);
 
     private final Function<String, Config> load;
 
@@ -49,17 +60,34 @@ class ConfigLayoutsTest {
       this.load = load;
     }
 
+    private static Config inDirectory(String text) throws IOException {
+      Files.writeString(
+          Files.createDirectories(resources.resolve("prod")).resolve("node.conf"), text);
+      try (var loader = new URLClassLoader(new URL[] {resources.toUri().toURL()})) {
+        return ConfigFactory.load(ConfigFactory.parseResources(loader, "prod/node.conf"));
+      }
+    }
+
     private static Config inBlock(String text) {
       return ConfigFactory.load(ConfigFactory.parseString("shop {\n" + text + "}"));
     }
+  }
+
+  @AfterEach
+  void deleteFile() throws IOException {
+    Files.deleteIfExists(BARE_FILE);
+  }
+
+  private static ActorSystem<Void> start(Layout layout, String settings) throws Exception {
+    var port = "\npekko.remote.artery.canonical.port = " + FreePorts.next() + "\n";
+    return ActorSystem.create(Behaviors.empty(), "shop", layout.load.apply(settings + port));
   }
 
   @ParameterizedTest
   @EnumSource
   @DisplayName("a cluster node stores events, and has Pekko's own extensions")
   void layouts(Layout layout) throws Exception {
-    var port = "pekko.remote.artery.canonical.port = " + FreePorts.next() + "\n";
-    var system = ActorSystem.create(Behaviors.empty(), "shop", layout.load.apply(SETTINGS + port));
+    var system = start(layout, SETTINGS);
     try {
       assertThat(await(Notebook.write(system, "Note|1", "a", "b"))).isEqualTo("ab");
       for (var list : List.of("pekko.library-extensions", "pekko.actor.typed.library-extensions")) {
@@ -82,37 +110,27 @@ class ConfigLayoutsTest {
         .noneMatch(it -> it.getValue().valueType() == ConfigValueType.LIST);
   }
 
-  @Test
-  @DisplayName(
-      "the ignored includes of a file without a directory stop the start; the advice works")
-  void bareFileName() throws Exception {
-    var file = Files.createTempFile(Path.of(""), "node", ".conf").getFileName();
-    try {
-      Files.writeString(file, SETTINGS + "pekko.loglevel = INFO");
-      var ignored = ConfigFactory.load(ConfigFactory.parseFile(file.toFile()));
-      assertThatThrownBy(() -> ActorSystem.create(Behaviors.empty(), "shop", ignored))
-          .hasMessageContainingAll("./" + file, "include classpath(\"pekko-raft-cluster\")");
-
-      requireIncludes(new File("./" + file));
-      Files.writeString(
-          file, SETTINGS.replaceAll("\".*\"", "classpath($0)") + "pekko.loglevel = INFO");
-      requireIncludes(file.toFile());
-    } finally {
-      Files.delete(file);
-    }
+  @ParameterizedTest
+  @EnumSource(names = {"BARE_FILE_NAME", "RESOURCE_IN_DIRECTORY"})
+  @DisplayName("an include that Typesafe Config has ignored stops the start")
+  void ignoredInclude(Layout layout) {
+    assertThatThrownBy(() -> start(layout, "include \"pekko-raft\""))
+        .hasMessageContaining("Write include classpath(\"pekko-raft\")");
+    assertThatThrownBy(() -> start(layout, SETTINGS + "include \"pekko-raft-tls\""))
+        .hasMessageContaining("Write include classpath(\"pekko-raft-tls\")");
   }
 
-  private static void requireIncludes(File file) {
-    var config = ConfigFactory.load(ConfigFactory.parseFile(file));
-    IgnoredIncludes.refuse(config);
-    assertThat(
-            List.of(
-                Includes.hasCluster(config),
-                Includes.hasPersistence(config),
-                Includes.hasDowning(config)))
-        .containsOnly(true);
-    assertThat(config.getBoolean("pekko-raft.node.enabled"))
-        .as("an include's own include")
-        .isTrue();
+  @ParameterizedTest
+  @CsvSource({
+    "pekko, org.apache.pekko.persistence.Persistence$",
+    "pekko.actor.typed, org.apache.pekko.cluster.typed.Cluster$"
+  })
+  @DisplayName("a replaced list of library extensions stops the start, and the advice works")
+  void replacedList(String section, String extension) throws Exception {
+    var own = "extensions += \"" + extension + "\"";
+    assertThatThrownBy(() -> start(Layout.NAMED_BLOCK, SETTINGS + section + ".library-" + own))
+        .hasStackTraceContaining("Move your own extensions to " + section + ".extensions");
+
+    PersistenceSystems.stop(start(Layout.NAMED_BLOCK, SETTINGS + section + "." + own));
   }
 }

@@ -61,6 +61,21 @@ class MigrationNodeTest {
   }
 
   @Test
+  @DisplayName("the settings in a named block reach the command through the file of the guide")
+  void namedBlock(@TempDir Path directory) throws Exception {
+    Files.writeString(
+        directory.resolve("application.conf"),
+        "shop { include classpath(\"pekko-raft\"), pekko-raft.data-dir = own }");
+    var lifting = "include \"application\", pekko = ${shop.pekko}, pekko-raft = ${shop.pekko-raft}";
+    var file = Files.writeString(directory.resolve("migration.conf"), lifting).toFile();
+
+    var settings = MigrationNode.settingsFor(RequiredIncludes.parse(file));
+
+    assertThat(settings.getString("pekko.actor.provider")).isEqualTo("cluster");
+    assertThat(settings.getString("pekko-raft.data-dir")).isEqualTo("own");
+  }
+
+  @Test
   @FullTier
   @DisplayName(
       "a node of a migration ends instead of joining the cluster of the running application")

@@ -327,10 +327,12 @@ class ConsoleBrowserTest {
     kill("n3");
     var config = nodes.get("n3").settings().config();
     // The node founds its cluster before it starts its replicas, and so learns of the others.
-    var alone =
-        ConfigFactory.parseString(
-            "pekko { cluster.seed-nodes = [], actor.typed.library-extensions = [] }");
-    var n3 = ActorSystem.create(Behaviors.empty(), "shop", alone.withFallback(config));
+    var alone = ConfigFactory.parseString("pekko.cluster.seed-nodes = []");
+    var n3 =
+        ActorSystem.create(
+            Behaviors.empty(),
+            "shop",
+            alone.withFallback(config.withoutPath("pekko-raft.persistence")));
     nodes.put("n3", n3);
     Cluster.get(n3).join(n3.address());
     RaftSharding.get(n3).init(TicketOffice.entity());
