@@ -6,6 +6,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.typesafe.config.ConfigFactory;
+import io.pekkoraft.FreePorts;
+import io.pekkoraft.FullTier;
 import io.pekkoraft.Notebook;
 import io.pekkoraft.PersistenceSystems;
 import java.nio.charset.StandardCharsets;
@@ -15,16 +17,22 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
 import org.apache.pekko.actor.testkit.typed.javadsl.TestProbe;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.Props;
 import org.apache.pekko.actor.typed.delivery.ConsumerController.SequencedMessage;
+import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.cluster.sharding.typed.ShardingEnvelope;
 import org.apache.pekko.cluster.sharding.typed.delivery.ShardingProducerController;
 import org.apache.pekko.cluster.sharding.typed.delivery.ShardingProducerController.RequestNext;
+import org.apache.pekko.cluster.sharding.typed.javadsl.ClusterSharding;
+import org.apache.pekko.cluster.sharding.typed.javadsl.Entity;
+import org.apache.pekko.cluster.sharding.typed.javadsl.EntityTypeKey;
 import org.apache.pekko.persistence.testkit.javadsl.PersistenceInit;
 import org.apache.pekko.persistence.typed.PersistenceId;
 import org.apache.pekko.persistence.typed.ReplicaId;
@@ -125,12 +133,52 @@ class PekkoModulesTest {
   }
 
   @Test
-  @DisplayName("the downing provider shortens no timeout after which a shard restarts")
+  @DisplayName(
+      "the includes shorten no timeout after which a shard with remembered entities restarts")
   void shardTimeouts() {
-    assertThat(
-            ConfigFactory.parseResources("pekko-raft-downing.conf")
-                .getObject("pekko.cluster.sharding"))
-        .doesNotContainKeys("waiting-for-state-timeout", "updating-state-timeout");
+    for (var timeout : List.of("waiting-for-state-timeout", "updating-state-timeout")) {
+      var key = "pekko.cluster.sharding." + timeout;
+      assertThat(ConfigFactory.load("pekko-raft").getDuration(key))
+          .isGreaterThanOrEqualTo(ConfigFactory.defaultReference().getDuration(key));
+    }
+  }
+
+  @Test
+  @FullTier
+  @DisplayName("remembered entities start without a message after a restart of the cluster")
+  void rememberedEntities() throws Exception {
+    var key = EntityTypeKey.create(String.class, "Remembered");
+    var ids = IntStream.range(0, 200).mapToObj(Integer::toString).toList();
+    var settings =
+        """
+        include classpath("pekko-raft")
+        pekko-raft.event-store.replicas = 1
+        pekko.remote.artery.canonical { hostname = 127.0.0.1, port = %1$s }
+        pekko.coordinated-shutdown.run-by-actor-system-terminate = off
+        pekko.cluster { seed-nodes = ["pekko://app@127.0.0.1:%1$s"], jmx.enabled = off }
+        pekko.cluster.sharding { remember-entities = on, remember-entities-store = eventsourced }
+        pekko.cluster.sharding.number-of-shards = 4
+        """
+            .formatted(FreePorts.next());
+    for (var addressed : List.of(ids, List.<String>of())) {
+      var node = systems.start("remembered", settings);
+      var started = ConcurrentHashMap.<String>newKeySet();
+      var region =
+          ClusterSharding.get(node)
+              .init(
+                  Entity.of(
+                      key,
+                      entity -> {
+                        started.add(entity.getEntityId());
+                        return Behaviors.ignore();
+                      }));
+      awaitUntil(
+          () -> {
+            addressed.forEach(id -> region.tell(new ShardingEnvelope<>(id, "start")));
+            return started.containsAll(ids);
+          });
+      PersistenceSystems.stop(node);
+    }
   }
 
   @Test
