@@ -358,6 +358,18 @@
       </properties>
     </profile>
     <profile>
+      <!-- mvn -Pdemo compiles the library and starts the ticket office. -->
+      <id>demo</id>
+      <properties>
+        <exec.executable>${java.home}/bin/java</exec.executable>
+        <!-- The optimizing compiler would take half of the processor time of the start. -->
+        <exec.args>-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -XX:ReservedCodeCacheSize=240m -XX:MetaspaceSize=256m -Xms512m -classpath %classpath ${exec.mainClass} demo --sharding --data target/demo</exec.args>
+      </properties>
+      <build>
+        <defaultGoal>compile exec:exec</defaultGoal>
+      </build>
+    </profile>
+    <profile>
       <!-- mvn -Pfull verify adds mutants, processes, the browser, more seeds, the test of the jars and the check of the format. -->
       <id>full</id>
       <properties>

@@ -142,10 +142,11 @@ class GuideTest {
   }
 
   @Test
-  @DisplayName("the README's counter prints the sum that the README promises")
+  @DisplayName("the counter prints the sum that getting-started.md promises")
   void counter() throws Exception {
     awaitOutput("", () -> Counter.main(new String[0]), "The sum is 42");
-    assertThat(Files.readString(Path.of("README.md"))).contains("It prints `The sum is 42`");
+    assertThat(Files.readString(Path.of("docs/guide/getting-started.md")))
+        .contains("`The sum is 42`");
   }
 
   @Test
