@@ -57,6 +57,29 @@
 
   <profiles>
     <profile>
+      <id>scala-3</id>
+      <properties>
+        <scala>3</scala>
+      </properties>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>net.alchim31.maven</groupId>
+            <artifactId>scala-maven-plugin</artifactId>
+            <version>4.9.5</version>
+            <configuration>
+              <scalaVersion>3.3.4</scalaVersion>
+              <recompileMode>all</recompileMode>
+              <sendJavaToScalac>false</sendJavaToScalac>
+            </configuration>
+            <executions>
+              <execution><goals><goal>compile</goal></goals></execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+    <profile>
       <id>r2dbc</id>
       <dependencies>
         <dependency>

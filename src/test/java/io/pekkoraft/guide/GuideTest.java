@@ -115,6 +115,16 @@ class GuideTest {
                     .containsSubsequence(withoutWhitespace(block).split("//\\.{3}")));
   }
 
+  @Test
+  @DisplayName("the program and the settings in scala.md are those that stacks/run runs")
+  void scalaCode() throws IOException {
+    var page = Path.of("docs", "guide", "scala.md");
+    assertThat(codeBlocks(page, "scala"))
+        .contains(Files.readString(Path.of("stacks/src/main/scala/stacks/Account.scala")));
+    assertThat(codeBlocks(page, "hocon"))
+        .contains(Files.readString(Path.of("stacks/src/main/resources/account.conf")));
+  }
+
   /** Runs a program with an in-memory journal until it has printed these texts. */
   private void awaitOutput(String applicationConf, Runnable program, String... expected)
       throws IOException {
