@@ -668,6 +668,10 @@
           <execution>
             <id>default-jar</id>
             <configuration>
+              <archive>
+                <manifest><addDefaultImplementationEntries>true</addDefaultImplementationEntries></manifest>
+                <manifestEntries><Automatic-Module-Name>io.pekkoraft</Automatic-Module-Name></manifestEntries>
+              </archive>
               <excludes>
                 <exclude>io/pekkoraft/testkit/**</exclude>
                 <exclude>simulation.conf</exclude>
@@ -680,6 +684,10 @@
             <goals><goal>jar</goal></goals>
             <configuration>
               <classifier>testkit</classifier>
+              <archive>
+                <manifest><addDefaultImplementationEntries>true</addDefaultImplementationEntries></manifest>
+                <manifestEntries><Automatic-Module-Name>io.pekkoraft.testkit</Automatic-Module-Name></manifestEntries>
+              </archive>
               <includes>
                 <include>io/pekkoraft/testkit/**</include>
                 <include>simulation.conf</include>
