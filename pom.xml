@@ -9,6 +9,8 @@
   <version>0.1.0</version>
   <name>Pekko Raft</name>
   <description>Strong consistency for Apache Pekko applications without an external database.</description>
+  <!-- A placeholder: the project has no public repository yet. The other addresses follow from this one. -->
+  <url>https://repository.invalid/pekko-raft</url>
   <inceptionYear>2026</inceptionYear>
   <licenses>
     <license>
@@ -16,6 +18,18 @@
       <url>https://www.apache.org/licenses/LICENSE-2.0.txt</url>
     </license>
   </licenses>
+  <developers>
+    <developer>
+      <name>The Pekko Raft maintainers</name>
+      <url>${project.url}</url>
+    </developer>
+  </developers>
+  <scm>
+    <url>${project.url}</url>
+    <connection>scm:git:${project.url}.git</connection>
+    <developerConnection>scm:git:${project.url}.git</developerConnection>
+    <tag>v${project.version}</tag>
+  </scm>
 
   <properties>
     <maven.compiler.release>17</maven.compiler.release>
@@ -418,7 +432,7 @@
       </properties>
     </profile>
     <profile>
-      <!-- mvn -Prelease package adds the jars with the sources and the Javadoc. -->
+      <!-- mvn -Prelease package adds the jars with the sources and the Javadoc, and the bill of materials. verify signs them. -->
       <id>release</id>
       <build>
         <plugins>
@@ -447,6 +461,27 @@
             <artifactId>maven-javadoc-plugin</artifactId>
             <executions>
               <execution><goals><goal>jar</goal></goals></execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <groupId>org.cyclonedx</groupId>
+            <artifactId>cyclonedx-maven-plugin</artifactId>
+            <version>2.9.3</version>
+            <configuration>
+              <outputFormat>json</outputFormat>
+              <outputName>${project.build.finalName}-cyclonedx</outputName>
+              <includeProvidedScope>false</includeProvidedScope>
+            </configuration>
+            <executions>
+              <execution><goals><goal>makeBom</goal></goals></execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-gpg-plugin</artifactId>
+            <version>3.2.8</version>
+            <executions>
+              <execution><goals><goal>sign</goal></goals></execution>
             </executions>
           </plugin>
         </plugins>
