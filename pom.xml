@@ -39,6 +39,8 @@
     <!-- The main class for `mvn exec:java`; override it with -Dexec.mainClass=... -->
     <exec.mainClass>io.pekkoraft.tool.cli.Main</exec.mainClass>
     <scala.binary.version>2.13</scala.binary.version>
+    <!-- Leaves out target/pekko-raft.jar. -->
+    <executable.skip>false</executable.skip>
 
     <pekko.version>1.7.0</pekko.version>
     <netty-4.1.version>4.1.135.Final</netty-4.1.version>
@@ -487,6 +489,59 @@
         </plugins>
       </build>
     </profile>
+    <profile>
+      <!-- mvn verify -Dapi.baseline=VERSION compares the public API with that release. docs/operations/upgrades.md has the rules. -->
+      <id>compatibility</id>
+      <activation><property><name>api.baseline</name></property></activation>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>com.github.siom79.japicmp</groupId>
+            <artifactId>japicmp-maven-plugin</artifactId>
+            <version>0.27.0</version>
+            <configuration>
+              <oldVersion>
+                <dependency>
+                  <groupId>${project.groupId}</groupId>
+                  <artifactId>${project.artifactId}</artifactId>
+                  <version>${api.baseline}</version>
+                </dependency>
+              </oldVersion>
+              <parameter>
+                <onlyModified>true</onlyModified>
+                <ignoreMissingOldVersion>false</ignoreMissingOldVersion>
+                <breakBuildOnBinaryIncompatibleModifications>true</breakBuildOnBinaryIncompatibleModifications>
+                <excludes>
+                  <exclude>io.pekkoraft.internal</exclude>
+                  <exclude>io.pekkoraft.protocol</exclude>
+                  <exclude>@org.apache.pekko.annotation.InternalApi</exclude>
+                  <exclude>@org.apache.pekko.annotation.ApiMayChange</exclude>
+                </excludes>
+              </parameter>
+            </configuration>
+            <executions>
+              <execution>
+                <id>binary</id>
+                <goals><goal>cmp</goal></goals>
+              </execution>
+              <execution>
+                <!-- Finds new abstract methods in the types that applications implement. -->
+                <id>source</id>
+                <goals><goal>cmp</goal></goals>
+                <configuration>
+                  <parameter>
+                    <breakBuildOnSourceIncompatibleModifications>true</breakBuildOnSourceIncompatibleModifications>
+                    <excludes combine.children="append">
+                      <exclude>@org.apache.pekko.annotation.DoNotInherit</exclude>
+                    </excludes>
+                  </parameter>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
   </profiles>
 
   <build>
@@ -680,6 +735,7 @@
             <phase>prepare-package</phase>
             <goals><goal>unpack-dependencies</goal></goals>
             <configuration>
+              <skip>${executable.skip}</skip>
               <includeScope>runtime</includeScope>
               <includes>LICENSE*,NOTICE*,META-INF/*LICENSE*,META-INF/NOTICE*,META-INF/COPYING*</includes>
               <outputDirectory>${project.build.outputDirectory}/META-INF/licenses</outputDirectory>
@@ -743,6 +799,7 @@
             <phase>package</phase>
             <goals><goal>shade</goal></goals>
             <configuration>
+              <skip>${executable.skip}</skip>
               <outputFile>${project.build.directory}/pekko-raft.jar</outputFile>
               <createDependencyReducedPom>false</createDependencyReducedPom>
               <filters>
@@ -831,8 +888,11 @@
         <configuration>
           <excludePackageNames>io.pekkoraft.internal:io.pekkoraft.internal.*:io.pekkoraft.tool:io.pekkoraft.tool.*</excludePackageNames>
           <doclint>all,-missing</doclint>
+          <!-- Uses the class path although the jar has a module name, because some Scala jars are not valid modules. -->
+          <legacyMode>true</legacyMode>
           <notimestamp>true</notimestamp>
           <quiet>true</quiet>
+          <additionalJOption>-J-XX:TieredStopAtLevel=1</additionalJOption>
         </configuration>
       </plugin>
       <plugin>
