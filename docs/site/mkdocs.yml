@@ -23,10 +23,6 @@ theme:
     - media: "(prefers-color-scheme: dark)"
       scheme: slate
 
-plugins:
-  - search:
-      separator: '[\s.,:=/()"]+' # Finds a setting by the last part of its name.
-
 markdown_extensions:
   - sane_lists
   - pymdownx.highlight
@@ -73,6 +69,7 @@ nav:
       - docs/glossary.md
       - docs/benchmarks.md
       - CHANGELOG.md
+      - SECURITY.md
       - THIRD-PARTY.md
   - Internals:
       - docs/internals/architecture.md
