@@ -36,6 +36,7 @@ nav:
   - Replicated journal:
       - Tutorial: docs/guide/tutorial.md
       - Pekko Persistence: docs/guide/persistence.md
+      - docs/guide/configuration.md
       - docs/guide/projections.md
       - docs/guide/downing.md
       - Migration: docs/guide/migration.md
