@@ -84,8 +84,8 @@ public record MigrationNode(ActorSystem<Void> system) implements AutoCloseable {
               .withoutPath("pekko-raft.persistence.query")
               .withFallback(config);
     }
-    for (var key : ReliableDeliveryCheck.TIMEOUTS) { // This node runs no producer.
-      config = config.withValue(key, ConfigValueFactory.fromAnyRef("365 days"));
+    for (var queue : ReliableDeliveryCheck.QUEUES) { // This node runs no producer.
+      config = config.withValue(queue + ".request-timeout", ConfigValueFactory.fromAnyRef("0s"));
     }
     return ArteryTls.configure(
         config.withFallback(ConfigFactory.defaultReferenceUnresolved()).resolve());

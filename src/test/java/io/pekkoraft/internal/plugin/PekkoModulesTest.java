@@ -16,6 +16,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -70,9 +71,9 @@ class PekkoModulesTest {
 
   record Order(String text) {}
 
-  /** Holds the first write for longer than Pekko's producer waits by default. */
+  /** Holds each write until {@link #pause} completes. */
   public static final class PausingSerializer extends JSerializer {
-    private final CompletableFuture<Boolean> pause = new CompletableFuture<>();
+    private static volatile CompletableFuture<Boolean> pause;
 
     @Override
     public int identifier() {
@@ -86,7 +87,7 @@ class PekkoModulesTest {
 
     @Override
     public byte[] toBinary(Object order) {
-      pause.completeOnTimeout(true, 4, TimeUnit.SECONDS).join();
+      pause.join();
       return ((Order) order).text().getBytes(StandardCharsets.UTF_8);
     }
 
@@ -103,33 +104,86 @@ class PekkoModulesTest {
     await(Notebook.write(system, "Warm|1", "a"));
   }
 
-  @Test
-  @DisplayName("a write that takes 4 s costs no message of reliable delivery")
-  void reliableDelivery() {
-    var region = TestProbe.<ShardingEnvelope<SequencedMessage<Order>>>create(system);
-    var producer = TestProbe.<RequestNext<Order>>create(system);
-    var queue = EventSourcedProducerQueue.<Order>create(PersistenceId.ofUniqueId("orders"));
-    system
-        .systemActorOf(
-            ShardingProducerController.create(
-                Order.class, "orders", region.ref(), Optional.of(queue)),
-            "producer",
-            Props.empty())
-        .tell(new ShardingProducerController.Start<>(producer.ref()));
+  /** A sharding producer with its durable queue. */
+  private final class Producer {
+    final TestProbe<ShardingEnvelope<SequencedMessage<Order>>> region = TestProbe.create(system);
+    final TestProbe<RequestNext<Order>> requests = TestProbe.create(system);
+    final ActorRef<ShardingProducerController.Command<Order>> controller;
 
-    var next = producer.receiveMessage(TIMEOUT).sendNextTo();
-    List.of("a", "b").forEach(text -> next.tell(new ShardingEnvelope<>("1", new Order(text))));
+    Producer(String id, String settings) {
+      var config =
+          ConfigFactory.parseString(settings)
+              .atPath("durable-queue")
+              .withFallback(
+                  system
+                      .settings()
+                      .config()
+                      .getConfig("pekko.reliable-delivery.sharding.producer-controller"));
+      var queue = EventSourcedProducerQueue.<Order>create(PersistenceId.ofUniqueId(id));
+      controller =
+          system.systemActorOf(
+              ShardingProducerController.create(
+                  Order.class,
+                  id,
+                  region.ref(),
+                  Optional.of(queue),
+                  ShardingProducerController.Settings$.MODULE$.create(config)),
+              "producer-" + UUID.randomUUID(),
+              Props.empty());
+      controller.tell(new ShardingProducerController.Start<>(requests.ref()));
+    }
 
-    assertThat(region.receiveMessage(TIMEOUT).message().message()).isEqualTo(new Order("a"));
+    void send(String... texts) {
+      var next = requests.receiveMessage(TIMEOUT).sendNextTo();
+      List.of(texts).forEach(text -> next.tell(new ShardingEnvelope<>("1", new Order(text))));
+    }
+
+    String firstDelivered() {
+      return ((Order) region.receiveMessage(TIMEOUT).message().message()).text();
+    }
   }
 
   @Test
-  @DisplayName("a timeout with which reliable delivery would lose messages is refused")
-  void shortRequestTimeout() {
-    for (var key : ReliableDeliveryCheck.TIMEOUTS) {
-      assertThatThrownBy(() -> systems.start("refused", key + " = 3s"))
-          .hasMessageContainingAll(key, "lose messages");
+  @DisplayName("a write that takes 4 s costs no message of reliable delivery")
+  void reliableDelivery() {
+    PausingSerializer.pause = new CompletableFuture<>();
+    var producer = new Producer("paused", "");
+
+    producer.send("a", "b");
+    PausingSerializer.pause.completeOnTimeout(true, 4, TimeUnit.SECONDS);
+
+    assertThat(producer.firstDelivered()).isEqualTo("a");
+  }
+
+  @Test
+  @FullTier
+  @DisplayName(
+      "a producer stops instead of repeating a write, and its successor delivers the message")
+  void longOutage() {
+    PausingSerializer.pause = new CompletableFuture<>();
+    var producer = new Producer("stalled", "request-timeout = 10s");
+
+    producer.send("a", "b");
+    try {
+      producer.region.expectTerminated(producer.controller, TIMEOUT);
+    } finally {
+      PausingSerializer.pause.complete(true);
     }
+
+    assertThat(new Producer("stalled", "").firstDelivered()).isEqualTo("a");
+  }
+
+  @Test
+  @DisplayName("settings with which reliable delivery would lose messages are refused")
+  void losingSettings() {
+    for (var queue : ReliableDeliveryCheck.QUEUES) {
+      for (var setting : List.of(queue + ".retry-attempts = 2", queue + ".request-timeout = 60s")) {
+        assertThatThrownBy(() -> systems.start("refused", setting))
+            .hasMessageContainingAll(setting, "lose messages");
+      }
+    }
+    assertThatThrownBy(() -> systems.start("refused", "pekko-raft.persistence.timeout = 3s"))
+        .hasMessageContaining("lose messages");
   }
 
   @Test
