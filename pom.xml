@@ -890,6 +890,7 @@
           <doclint>all,-missing</doclint>
           <!-- Uses the class path although the jar has a module name, because some Scala jars are not valid modules. -->
           <legacyMode>true</legacyMode>
+          <bottom>Apache License 2.0</bottom>
           <notimestamp>true</notimestamp>
           <quiet>true</quiet>
           <additionalJOption>-J-XX:TieredStopAtLevel=1</additionalJOption>

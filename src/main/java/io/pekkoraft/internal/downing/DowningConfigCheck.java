@@ -102,8 +102,8 @@ public final class DowningConfigCheck {
       warnings.add(
           JOIN_DECIDER
               + " lets Cluster Bootstrap found a cluster without a quorum, and hides the discovered"
-              + " nodes from the replicas. Use include \"pekko-raft-cluster\", and do not set the"
-              + " key.");
+              + " nodes from the replicas. Use include classpath(\"pekko-raft-cluster\"), and do"
+              + " not set the key.");
     }
     if (config.getInt("pekko-raft.event-store.replicas") < 3) {
       warnings.add(
@@ -127,7 +127,7 @@ public final class DowningConfigCheck {
               + key
               + ": "
               + harm
-              + ". Use include \"pekko-raft-downing\", and do not set the key.");
+              + ". Use include classpath(\"pekko-raft-downing\"), and do not set the key.");
     }
   }
 }

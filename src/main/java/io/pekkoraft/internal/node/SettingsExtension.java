@@ -21,7 +21,7 @@ public final class SettingsExtension extends AbstractExtensionId<Extension> {
   private static Extension start(ExtendedActorSystem system) {
     SupportedStack.require();
     var config = system.settings().config();
-    IgnoredIncludes.refuse(config);
+    IgnoredIncludes.refuse(config, system.dynamicAccess().classLoader());
     UnknownSettingsCheck.refuse(config);
     if (Includes.hasCluster(config)) {
       Rejoin.run(system);

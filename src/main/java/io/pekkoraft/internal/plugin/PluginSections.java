@@ -10,6 +10,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.IntStream;
 
 /**
  * Finds the namespace of each section of the configuration that defines one of our plugins. A copy
@@ -48,12 +49,23 @@ public final class PluginSections {
       // checked where that starts.
       if (parent.get(key) instanceof ConfigObject child && !child.containsKey("pekko-raft")) {
         var path = prefix + ConfigUtil.joinPath(key);
-        if (definesPlugin(child, "")) {
+        if (definesPlugin(child, "") && !isLifted(path, child)) {
           namespaceOf(path, child.toConfig());
         }
         checkAll(child, path + ".");
       }
     }
+  }
+
+  /**
+   * After {@code getConfig("shop").withFallback(all)}, a section is there with and without that
+   * prefix. A plugin that is started under the longer path is still checked then.
+   */
+  private boolean isLifted(String path, ConfigObject section) {
+    var keys = ConfigUtil.splitPath(path);
+    return IntStream.range(1, keys.size())
+        .mapToObj(first -> ConfigUtil.joinPath(keys.subList(first, keys.size())))
+        .anyMatch(lifted -> config.hasPath(lifted) && config.getValue(lifted).equals(section));
   }
 
   private static boolean definesPlugin(ConfigObject section, String kind) {

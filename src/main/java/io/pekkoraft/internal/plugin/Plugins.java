@@ -92,7 +92,7 @@ public final class Plugins implements Extension {
       throw new IllegalStateException(
           "This actor system opens no event store, because it uses Pekko's plugins for tests."
               + " Replace the other plugins and the read journal too, or replace none and include"
-              + " \"pekko-raft-test\".");
+              + " classpath(\"pekko-raft-test\").");
     }
     if (connected == null) {
       throw new IllegalStateException(

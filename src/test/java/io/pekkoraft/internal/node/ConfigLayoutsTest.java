@@ -17,11 +17,15 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.UUID;
+import org.apache.pekko.actor.BootstrapSetup;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.japi.function.Function;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -39,6 +43,7 @@ class ConfigLayoutsTest {
   private static final Path BARE_FILE = Path.of("node-" + UUID.randomUUID() + ".conf");
 
   @TempDir private static Path resources;
+  @AutoClose private static URLClassLoader loader;
 
   private enum Layout {
     NAMED_BLOCK(text -> inBlock(text).getConfig("shop")),
@@ -63,14 +68,18 @@ class ConfigLayoutsTest {
     private static Config inDirectory(String text) throws IOException {
       Files.writeString(
           Files.createDirectories(resources.resolve("prod")).resolve("node.conf"), text);
-      try (var loader = new URLClassLoader(new URL[] {resources.toUri().toURL()})) {
-        return ConfigFactory.load(ConfigFactory.parseResources(loader, "prod/node.conf"));
-      }
+      return ConfigFactory.load(ConfigFactory.parseResources(loader, "prod/node.conf"));
     }
 
     private static Config inBlock(String text) {
       return ConfigFactory.load(ConfigFactory.parseString("shop {\n" + text + "}"));
     }
+  }
+
+  @BeforeAll
+  static void extendClassPath() throws IOException {
+    Files.writeString(resources.resolve("base.conf"), SETTINGS);
+    loader = new URLClassLoader(new URL[] {resources.toUri().toURL()});
   }
 
   @AfterEach
@@ -80,7 +89,9 @@ class ConfigLayoutsTest {
 
   private static ActorSystem<Void> start(Layout layout, String settings) throws Exception {
     var port = "\npekko.remote.artery.canonical.port = " + FreePorts.next() + "\n";
-    return ActorSystem.create(Behaviors.empty(), "shop", layout.load.apply(settings + port));
+    var config = layout.load.apply(settings + port);
+    return ActorSystem.create(
+        Behaviors.empty(), "shop", BootstrapSetup.create(config).withClassloader(loader));
   }
 
   @ParameterizedTest
@@ -116,8 +127,25 @@ class ConfigLayoutsTest {
   void ignoredInclude(Layout layout) {
     assertThatThrownBy(() -> start(layout, "include \"pekko-raft\""))
         .hasMessageContaining("Write include classpath(\"pekko-raft\")");
+    assertThatThrownBy(() -> start(layout, "include \"base.conf\""))
+        .hasMessageContaining("Write include classpath(\"base\")");
     assertThatThrownBy(() -> start(layout, SETTINGS + "include \"pekko-raft-tls\""))
         .hasMessageContaining("Write include classpath(\"pekko-raft-tls\")");
+  }
+
+  @Test
+  @DisplayName("a tenant's section in a lifted block is not taken for a second tenant")
+  void liftedTenant() {
+    var settings =
+        """
+        include classpath("pekko-raft-persistence")
+        include classpath("pekko-raft-test")
+        shop.b.journal = ${pekko-raft.persistence.journal} { namespace = b }
+        """;
+    var all = ConfigFactory.load(ConfigFactory.parseString(settings));
+
+    PersistenceSystems.stop(
+        ActorSystem.create(Behaviors.empty(), "shop", all.getConfig("shop").withFallback(all)));
   }
 
   @ParameterizedTest

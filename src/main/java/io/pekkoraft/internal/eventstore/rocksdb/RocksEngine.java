@@ -115,7 +115,7 @@ public final class RocksEngine implements StorageEngine {
         "The event store in ["
             + directory
             + "] is in use by another actor system. Give each node its own pekko-raft.data-dir; in"
-            + " tests, include \"pekko-raft-test\".",
+            + " tests, include classpath(\"pekko-raft-test\").",
         null);
   }
 

@@ -145,7 +145,7 @@ final class Wal implements AutoCloseable {
                           + "] is in use by another process, or by another actor system of this"
                           + " process. Stop that process or actor system, or choose another"
                           + " directory with pekko-raft.data-dir (in tests, include"
-                          + " \"pekko-raft-test\")",
+                          + " classpath(\"pekko-raft-test\"))",
                       null));
     } catch (IOException e) {
       throw new WalException.NotOpened(

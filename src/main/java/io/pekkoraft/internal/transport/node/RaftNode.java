@@ -160,9 +160,9 @@ public final class RaftNode implements Extension {
 
     if (!config.getBoolean("pekko-raft.node.enabled")) {
       throw new IllegalArgumentException(
-          "The settings for peers on several nodes are missing. Add include \"pekko-raft-node\" (or"
-              + " \"pekko-raft-cluster\", for a Pekko Cluster) to the application's"
-              + " configuration.");
+          "The settings for peers on several nodes are missing. Add include"
+              + " classpath(\"pekko-raft-node\") (or \"pekko-raft-cluster\", for a Pekko Cluster)"
+              + " to the application's configuration.");
     }
     var tcp = TcpSettings.of(config); // Reports a missing Netty before its classes are loaded.
     return new TcpTransport(system, address, new SplittableRandom().nextLong(), tcp);
@@ -175,7 +175,7 @@ public final class RaftNode implements Extension {
           "Other nodes can't reach the actor system "
               + system.name()
               + ". Set pekko.actor.provider to remote or cluster, for example with include"
-              + " \"pekko-raft-node\" in the configuration.");
+              + " classpath(\"pekko-raft-node\") in the configuration.");
     }
     return address;
   }

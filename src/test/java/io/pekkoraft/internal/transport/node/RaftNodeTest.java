@@ -101,10 +101,10 @@ class RaftNodeTest {
       delimiter = '|',
       value = {
         "pekko-raft.tls { certificate = pom.xml, private-key = pom.xml, authority = pom.xml }"
-            + " | include \"pekko-raft-tls\"",
-        "pekko-raft.node.enabled = off | include \"pekko-raft-node\"",
+            + " | include classpath(\"pekko-raft-tls\")",
+        "pekko-raft.node.enabled = off | include classpath(\"pekko-raft-node\")",
         "pekko.remote.artery.transport = tls-tcp | can't use the TLS of Artery",
-        "pekko.actor.provider = local | include \"pekko-raft-node\""
+        "pekko.actor.provider = local | include classpath(\"pekko-raft-node\")"
       })
   void refusesToStart(String settings, String expectedAdvice) throws Exception {
     var system =
