@@ -104,6 +104,7 @@ nav:
           - Repair: docs/internals/decisions/repair.md
           - Messages between nodes: docs/internals/decisions/nodes.md
           - Large data and formats: docs/internals/decisions/transfer.md
+          - Configuration: docs/internals/decisions/configuration.md
           - What is wrong: docs/internals/decisions/problems.md
           - State machines: docs/internals/decisions/state-machines.md
           - Clients and sessions: docs/internals/decisions/clients.md
