@@ -48,6 +48,14 @@ public final class Scenario {
   private static final io.pekkoraft.sharding.EntityTypeKey<Raise> AT_LEADER =
       io.pekkoraft.sharding.EntityTypeKey.create(Raise.class, "AtLeader");
 
+  /** As in the guide. Not for nodes that crash here, because Pekko gives that the same reason. */
+  private static final String EXIT_WHEN_DOWNED =
+      """
+      pekko.coordinated-shutdown.reason-overrides {
+        "org.apache.pekko.actor.CoordinatedShutdown$ClusterDowningReason$" { exit-jvm = on, exit-code = 6 }
+      }
+      """;
+
   private final Function<Config, ActorSystem<?>> launcher;
   private final List<Integer> ports =
       ThreadLocalRandom.current()
@@ -89,7 +97,7 @@ public final class Scenario {
   }
 
   private ActorSystem<?> run() throws IOException {
-    var nodes = startAll();
+    var nodes = startAll("");
     nodes.forEach(node -> raiseAll(node, 1, 1));
     await(states(nodes.get(0)).upsertObject("State|1", 1, "kept", ""));
     overtakeStalledWrite(nodes.get(1));
@@ -98,7 +106,7 @@ public final class Scenario {
     raiseAll(nodes.get(1), 2, 2);
     crash(nodes);
 
-    var restarted = startAll().get(0);
+    var restarted = startAll(EXIT_WHEN_DOWNED).get(0);
     raiseAll(restarted, 0, 2);
     query(restarted);
     var refusal = await(states(restarted).deleteObject("State|1", 7).handle((done, e) -> e));
@@ -118,7 +126,7 @@ public final class Scenario {
     return restarted;
   }
 
-  private List<ActorSystem<?>> startAll() {
+  private List<ActorSystem<?>> startAll(String settings) {
     var seeds =
         ports.stream().map(port -> "\"pekko://application@127.0.0.1:" + port + "\"").toList();
     var nodes = new ArrayList<ActorSystem<?>>();
@@ -135,7 +143,7 @@ public final class Scenario {
                       seeds,
                       HAS_HTTP ? port + HTTP_PORT_OFFSET : "off",
                       System.getProperty("data")));
-      var node = launcher.apply(own);
+      var node = launcher.apply(own.withFallback(ConfigFactory.parseString(settings)));
       ClusterSharding.get(node)
           .init(Entity.of(SHARDED, entity -> new Counter(SHARDED.name(), entity.getEntityId())));
       RaftSharding.get(node)
