@@ -102,9 +102,11 @@ class ShopOnKubernetesTest {
     }
 
     private void awaitRollout(String workload) throws Exception {
+      // Not in the common pool: it has two threads here, and each wait of the kubelet needs one.
       var rollout =
           CompletableFuture.runAsync(
-              () -> kubernetes.kubectl("rollout status --timeout=6m %s", workload));
+              () -> kubernetes.kubectl("rollout status --timeout=6m %s", workload),
+              task -> new Thread(task).start());
       while (!rollout.isDone()) {
         cluster.runFor(Duration.ofSeconds(1));
         assertThat(kubelet.crashed()).map(Container::log).isEmpty();
