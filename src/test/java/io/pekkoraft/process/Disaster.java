@@ -3,6 +3,7 @@ package io.pekkoraft.process;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import io.pekkoraft.admin.backup.BackupProgress;
 import io.pekkoraft.admin.backup.RestoreTarget;
 import io.pekkoraft.store.javadsl.Backups;
@@ -47,9 +48,13 @@ final class Disaster {
         AGE.matcher(cluster.admin("/metrics").body()).results().findFirst().orElseThrow().group(1));
   }
 
+  private JsonNode status() throws Exception {
+    return cluster.admin("/raft/cluster").json().path("archive");
+  }
+
   /** The restorable instant in the console of any node. */
   Instant shown() throws Exception {
-    var newest = cluster.admin("/raft/cluster").json().at("/archive/newest");
+    var newest = status().path("newest");
     return newest.isTextual() ? Instant.parse(newest.asText()) : Instant.EPOCH;
   }
 
@@ -67,9 +72,9 @@ final class Disaster {
       cluster.runFor(Duration.ofMillis(300));
       shown = Collections.max(List.of(shown, shown()));
 
-      assertThat(soldBy.firstKey().plusSeconds(120))
-          .as("the archive advances")
-          .isAfter(Instant.now());
+      if (Instant.now().isAfter(soldBy.firstKey().plusSeconds(120))) {
+        throw new AssertionError("The archive does not advance: " + status());
+      }
     } while (shown.isBefore(soldBy.firstKey()));
     assertThat(age()).isNotNegative();
     cluster.kill(1, 2, 3);

@@ -37,7 +37,7 @@ public final class Backlog {
   private record Span(long first, long last) {}
 
   /**
-   * Consecutive batches.
+   * Consecutive batches. Whatever its limit, a page is empty only if the next batch is not kept.
    *
    * @param digest after the last of them
    */
@@ -164,7 +164,7 @@ public final class Backlog {
   static Page read(StorageEngine.View view, int range, BatchPosition after, int maxBytes) {
     var batches = new ArrayList<Mutations>();
     var digest = after.digest();
-    for (var size = 0; size < maxBytes; ) {
+    for (var size = 0; batches.isEmpty() || size < maxBytes; ) {
       var value =
           view.get(range, key(after.group(), after.batch() + batches.size() + 1)).orElse(null);
       if (value == null) {

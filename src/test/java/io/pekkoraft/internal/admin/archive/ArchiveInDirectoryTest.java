@@ -3,6 +3,7 @@ package io.pekkoraft.internal.admin.archive;
 import static io.pekkoraft.Futures.await;
 import static io.pekkoraft.Futures.awaitUntil;
 import static io.pekkoraft.Futures.awaitValue;
+import static java.nio.file.StandardCopyOption.ATOMIC_MOVE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import ch.qos.logback.classic.Logger;
@@ -134,6 +135,27 @@ class ArchiveInDirectoryTest {
     assertThat(await(RaftStore.get(node).backups().claimArchive()).newest()).isPresent();
     awaitArchived(node);
     assertThat(restored(Optional.empty())).isEqualTo("ab");
+  }
+
+  @Test
+  @DisplayName("when no node remembers the archive's end, the backlog proves it without a consent")
+  void forgottenEnd() throws Exception {
+    var first = systems.start("data", archiving());
+    await(Notebook.write(first, ID, "a"));
+    awaitArchived(first);
+    PersistenceSystems.stop(first);
+    try (var files = Files.newDirectoryStream(directory.resolve("data"), "archive-mark*")) {
+      Files.delete(files.iterator().next());
+    }
+    // A file in its place delays the takeover until the store is ahead of the archive.
+    var share = Files.move(archive, directory.resolve("share"));
+    var obstacle = Files.createFile(directory.resolve("obstacle"));
+    Files.createSymbolicLink(archive, obstacle);
+    var node = systems.start("data", archiving());
+    await(Notebook.write(node, ID, "b"));
+    Files.move(Files.createSymbolicLink(directory.resolve("link"), share), archive, ATOMIC_MOVE);
+
+    assertThat(restored(Optional.of(awaitArchived(node)))).isEqualTo("ab");
   }
 
   @Test

@@ -490,6 +490,15 @@ class NodeStoreTest {
     assertThat(backlogAfter(1)).isEmpty();
   }
 
+  @Test
+  @DisplayName("the smallest page of the backlog has a batch, because an empty one means a gap")
+  void smallestBacklogPage() {
+    restartWithBacklog(1000, () -> 1000);
+    new Run("p1").put("a", 400).put("b", 400);
+
+    assertThat(store.backlog(new BatchPosition(GROUP.value(), 0, 0), 0).batches()).hasSize(1);
+  }
+
   @ParameterizedTest
   @CsvSource({"1000, 9000", "9000, 1000"})
   @DisplayName(
