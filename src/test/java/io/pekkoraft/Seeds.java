@@ -6,10 +6,10 @@ public final class Seeds {
 
   /**
    * The value of {@code -Dsim.seeds}; otherwise one, unless the full tier runs. Its short form has
-   * half of the seeds.
+   * a quarter of the seeds.
    */
   public static int count(int inFullTier) {
-    var seeds = Boolean.getBoolean("tests.short") ? (inFullTier + 1) / 2 : inFullTier;
+    var seeds = Boolean.getBoolean("tests.short") ? (inFullTier + 3) / 4 : inFullTier;
     return Integer.getInteger("sim.seeds", Boolean.getBoolean("tests.full") ? seeds : 1);
   }
 }

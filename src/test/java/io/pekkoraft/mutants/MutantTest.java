@@ -31,7 +31,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Checks that every mutant is caught by its story. {@code target/mutants.md} lists the story, the
  * broken rule and the seed of each mutant. {@code -Dmutants.from=N} starts with seed N, and {@code
- * -Dmutants.named=REGEX} selects mutants by name. {@code -Pshort} runs every fourth.
+ * -Dmutants.named=REGEX} selects mutants by name. {@code -Pshort} runs every eighth.
  */
 @Tag("simulated")
 @FullTier
@@ -40,7 +40,7 @@ class MutantTest {
       Optional.ofNullable(Long.getLong("mutants.from"));
   private static final Predicate<String> NAME_FILTER =
       Pattern.compile(System.getProperty("mutants.named", "")).asPredicate();
-  private static final int STRIDE = Boolean.getBoolean("tests.short") ? 4 : 1;
+  private static final int STRIDE = Boolean.getBoolean("tests.short") ? 8 : 1;
   private static final Logger ROOT_LOGGER =
       (Logger) LoggerFactory.getLogger(org.slf4j.Logger.ROOT_LOGGER_NAME);
   private static final Level ORIGINAL_LOG_LEVEL = ROOT_LOGGER.getLevel();

@@ -2,6 +2,7 @@ package io.pekkoraft.process;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.pekkoraft.FourEventLoops;
 import io.pekkoraft.mutants.NextRelease;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
@@ -9,6 +10,7 @@ import shop.Shop;
 
 /** Nodes of this build and of the {@link NextRelease} in one cluster. */
 @Processes
+@FourEventLoops
 class RollingUpgradeTest {
   private static final String REFUSAL = "has format version " + NextRelease.VERSION;
 

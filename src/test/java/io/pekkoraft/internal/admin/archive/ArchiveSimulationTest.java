@@ -19,7 +19,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 @FullTier
 class ArchiveSimulationTest {
   static IntStream seeds() {
-    return IntStream.range(0, Seeds.count(3));
+    return IntStream.rangeClosed(1, Seeds.count(3));
   }
 
   @ParameterizedTest

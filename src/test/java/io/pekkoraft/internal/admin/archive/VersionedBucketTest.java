@@ -2,7 +2,7 @@ package io.pekkoraft.internal.admin.archive;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.pekkoraft.FullTier;
+import io.pekkoraft.LongRun;
 import io.pekkoraft.S3Server;
 import io.pekkoraft.internal.admin.objectstore.ObjectStore;
 import java.nio.file.Path;
@@ -15,11 +15,11 @@ import software.amazon.awssdk.services.s3.model.BucketVersioningStatus;
 
 /**
  * The model's nodes on a real SeaweedFS. Its listing of a versioned bucket ends early after 1 002
- * deleted objects, and keeps objects from before the versioning. The short form has 1 010 segments.
+ * deleted objects, and keeps objects from before the versioning.
  */
-@FullTier
+@LongRun
 class VersionedBucketTest {
-  private static final int SEGMENTS = Boolean.getBoolean("tests.short") ? 1010 : 1500;
+  private static final int SEGMENTS = 1500;
   private static final int UNVERSIONED = 20;
 
   @Test
