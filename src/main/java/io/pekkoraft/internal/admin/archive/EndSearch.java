@@ -12,6 +12,7 @@ import java.util.function.IntFunction;
 import java.util.function.LongPredicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.LongStream;
 import java.util.stream.Stream;
 
 /**
@@ -72,7 +73,16 @@ record EndSearch(int lastGeneration, Optional<Index> index, Optional<BackupExcep
             it ->
                 listed.merge(
                     new Claim(generation, it.group(1)), Long.parseLong(it.group(2)), Math::max));
+    listed.entrySet().removeIf(it -> isOnlyListed(it.getKey(), it.getValue(), archive));
     return listed;
+  }
+
+  /**
+   * A stale listing may show the writers of a deleted archive, whose generations began at 1 too.
+   */
+  private static boolean isOnlyListed(Claim claim, long lastOrdinal, Archive archive) {
+    return !archive.has(claim)
+        && LongStream.rangeClosed(1, lastOrdinal).noneMatch(it -> archive.has(claim.segment(it)));
   }
 
   private static EndSearch search(

@@ -230,6 +230,22 @@ class ArchiveLocationTest extends ArchiveFixture {
   }
 
   @Test
+  @DisplayName("a deleted archive that listings still show is no damage of the next one")
+  void listingOfFormerArchive() {
+    store.listsDeleted = true;
+    writeAndArchive();
+    cluster.members.get(1).lead(0, 0);
+    writeAndArchive();
+    List.copyOf(store.objects.keySet()).forEach(store::delete);
+    assertRefusedOnAllNodes(cluster, "is empty");
+    cluster.archiver().archiver.consent();
+    writeAndArchive();
+
+    assertThat(eventsAt(RestorePoint.newest())).isEqualTo(3);
+    assertThat(verify()).hasSize(1);
+  }
+
+  @Test
   @DisplayName("with listings that keep deleted objects, no expired time is offered")
   void staleListings() {
     store.listsDeleted = true;
