@@ -2,6 +2,7 @@ package io.pekkoraft.process;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.pekkoraft.LongRun;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -16,6 +17,7 @@ import shop.RaftEntityShop;
  * none.
  */
 @Processes
+@LongRun
 class RaftEntityNetworkTest {
   @Test
   @DisplayName("three nodes serve whenever two of them can talk, and none ends by itself")
