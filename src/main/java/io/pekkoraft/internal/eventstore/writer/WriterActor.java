@@ -113,6 +113,7 @@ final class WriterActor {
     return withCommonRules(
         Behaviors.receive(WriterMessage.class)
             .onMessage(Flush.class, flush -> claimForRequests())
+            .onMessage(GroupingChanged.class, changed -> claimForGrouping())
             // If the peer still leads, there is no successor to wait for.
             .onMessage(Poll.class, poll -> poll(poll.session()) ? claim() : Behaviors.same()));
   }
@@ -206,6 +207,14 @@ final class WriterActor {
       jobs.refuseReady(replaced());
     }
     return jobs.hasReady() ? claim() : Behaviors.same();
+  }
+
+  /**
+   * Only a session follows the table. Without one, an idle group would stay sealed after a
+   * cancellation, and keep its batches, so that backups and erasures would wait for a request.
+   */
+  private Behavior<WriterMessage> claimForGrouping() {
+    return replica.isEmpty() || isReplaced() ? becomeIdle() : claim();
   }
 
   /** Its requests go to the groups that have its slices now. */
@@ -345,6 +354,9 @@ final class WriterActor {
     if (session.isInDoubt()) {
       mailbox.schedule(setup.doubtTimeout(), new GiveUp(session));
       mailbox.self().tell(new Poll(session));
+    }
+    if (session.hasChangedState()) {
+      mailbox.self().tell(new GroupingChanged());
     }
     return becomeIdle();
   }

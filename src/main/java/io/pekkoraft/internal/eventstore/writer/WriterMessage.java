@@ -17,6 +17,7 @@ sealed interface WriterMessage extends DeadLetterSuppression {
 
   record LeadershipLost() implements WriterMessage {}
 
+  /** The table has changed, or a session has ended with a step towards it. */
   record GroupingChanged() implements WriterMessage {}
 
   /** See {@link EventWriter#pause}. Two pauses are never equal. */

@@ -307,8 +307,13 @@ final class WriterSession {
     }
   }
 
+  /** Whether another {@link GroupState} is committed, which only a new session can take over. */
+  boolean hasChangedState() {
+    return closingBatch.isPresent() && pipeline.lastCommitted() >= closingBatch.getAsLong();
+  }
+
   private void advanceClosed() {
-    if (closingBatch.isPresent() && pipeline.lastCommitted() >= closingBatch.getAsLong()) {
+    if (hasChangedState()) {
       end(new NotLeader("The group is being regrouped.", Optional.empty()));
       return;
     }

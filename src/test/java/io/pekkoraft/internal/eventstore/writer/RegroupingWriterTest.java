@@ -23,6 +23,7 @@ import io.pekkoraft.internal.eventstore.TestEvents;
 import io.pekkoraft.internal.eventstore.replica.Mutations;
 import io.pekkoraft.internal.eventstore.replica.RegroupingKeys;
 import io.pekkoraft.internal.eventstore.schema.Regrouping;
+import io.pekkoraft.internal.eventstore.schema.WriterHandover;
 import io.pekkoraft.internal.placement.plan.Grouping;
 import java.util.List;
 import org.junit.jupiter.api.DisplayName;
@@ -225,6 +226,30 @@ class RegroupingWriterTest {
     assertThat(old.data.get(RegroupingKeys.KEEP)).isPresent();
 
     show(old, COPYING.cancelled());
+    assertThat(old.data.get(RegroupingKeys.KEEP)).isEmpty();
+  }
+
+  @Test
+  @DisplayName("a cancellation lifts the seal and releases the batches, although no request comes")
+  void cancelledWhileIdle() {
+    old.leader.run(new KeepBatches(0, 0));
+    show(old, SEALING);
+
+    show(old, SEALING.cancelled());
+
+    assertThat(WriterHandover.read(old.data).state().orElseThrow().kind()).isEqualTo(Kind.OPEN);
+    assertThat(old.data.get(RegroupingKeys.KEEP)).isEmpty();
+  }
+
+  @Test
+  @DisplayName("a leader whose claim has failed follows the next table, although no request comes")
+  void cancelledWithoutSession() {
+    old.leader.run(new KeepBatches(0, 0));
+    old.proposalsToRefuse = 1;
+    elect(old, COPYING);
+
+    show(old, COPYING.cancelled());
+
     assertThat(old.data.get(RegroupingKeys.KEEP)).isEmpty();
   }
 
