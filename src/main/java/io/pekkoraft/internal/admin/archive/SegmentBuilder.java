@@ -4,12 +4,15 @@ import io.pekkoraft.internal.common.util.GroupLayout;
 import io.pekkoraft.internal.eventstore.replica.Backlog;
 import io.pekkoraft.internal.eventstore.replica.BatchPosition;
 import io.pekkoraft.internal.eventstore.replica.Fence;
+import io.pekkoraft.internal.eventstore.replica.Mutations;
 import io.pekkoraft.internal.placement.Placement;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /**
  * Fetches the batches for the segment after an index from the backlogs of the replicas. For one
@@ -76,6 +79,12 @@ final class SegmentBuilder {
    * @param layout the new groups
    */
   static Segment crossing(Index index, Groups groups, GroupLayout layout) {
+    var offset = index.end().offset();
+    var openings = ofNewGroups(offset, groups, layout).build(offset);
+    return new Segment(offset, offset, openings.tails(), index.positions());
+  }
+
+  private static SegmentBuilder ofNewGroups(long offset, Groups groups, GroupLayout layout) {
     groups.settle(layout, 0); // Waits until they have opened.
     var states = groups.states(layout);
     var fences = groups.fences(layout);
@@ -87,11 +96,32 @@ final class SegmentBuilder {
           new BatchPosition(
               surveys.get(group).newest().group(), state.filledBatch(), state.filledDigest()));
     }
-    var offset = index.end().offset();
-    var openings =
-        new SegmentBuilder(layout, offset, filled, surveys, Integer.MAX_VALUE)
-            .build(offset, fences);
-    return new Segment(offset, offset, openings.tails(), index.positions());
+    return new SegmentBuilder(layout, offset, filled, surveys, Integer.MAX_VALUE).upTo(fences);
+  }
+
+  private SegmentBuilder upTo(List<Fence> fences) {
+    cursors.forEach(cursor -> cursor.readUpTo(fences.get(cursor.group)));
+    return this;
+  }
+
+  /**
+   * The first write of each group that the archive lacks, also of the new groups of a regrouping.
+   *
+   * @throws Gap if the backlogs can't tell
+   */
+  static List<Mutations.Stamp> firstWritesAfter(Index index, Groups groups) {
+    var layout = index.groups();
+    var fences = groups.fences(layout);
+    var archived = new SegmentBuilder(index, groups.survey(layout), MAX_PAGE_BYTES).upTo(fences);
+    var later =
+        groups
+            .switched()
+            .filter(it -> it.from().equals(layout))
+            .map(it -> ofNewGroups(index.end().offset(), groups, it.to()));
+    return Stream.concat(Stream.of(archived), later.stream())
+        .flatMap(builder -> builder.cursors.stream())
+        .flatMap(cursor -> cursor.firstWrite().stream())
+        .toList();
   }
 
   /**
@@ -110,7 +140,7 @@ final class SegmentBuilder {
    * @throws Gap if the backlogs can't tell
    */
   void requireOwnHistory(List<Fence> fences) {
-    cursors.forEach(cursor -> cursor.readUpTo(fences.get(cursor.group)));
+    upTo(fences);
     cursors.stream().filter(it -> it.horizon() < Long.MAX_VALUE).forEach(Cursor::fetch);
   }
 
@@ -121,7 +151,10 @@ final class SegmentBuilder {
    * @param fences read after all writes up to {@code target} were committed
    */
   Segment build(long target, List<Fence> fences) {
-    cursors.forEach(cursor -> cursor.readUpTo(fences.get(cursor.group)));
+    return upTo(fences).build(target);
+  }
+
+  private Segment build(long target) {
     while (true) {
       var last = Collections.min(cursors, Comparator.comparingLong(Cursor::horizon));
       if (last.horizon() > target) {
@@ -176,6 +209,13 @@ final class SegmentBuilder {
     /** The tail has all of the group's writes that begin up to this offset, or up to the target. */
     long horizon() {
       return end.batch() >= lastBatch ? Long.MAX_VALUE : lastOffset;
+    }
+
+    Optional<Mutations.Stamp> firstWrite() {
+      while (horizon() == from) {
+        fetch();
+      }
+      return tail.stamps().filter(it -> it.last() > from).findFirst();
     }
 
     void fetch() {

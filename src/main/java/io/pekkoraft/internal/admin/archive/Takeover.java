@@ -29,6 +29,11 @@ final class Takeover {
   private static final String OF_COPY =
       "has writes that this cluster has not made: a copy of its disks has run." + IF_ORIGINAL;
 
+  private static final String OF_IDLE_COPY =
+      "has gone on without this cluster's writes: a copy of its disks has run, or a clock was"
+          + " wrong."
+          + IF_ORIGINAL;
+
   private final Archive archive;
   private final Groups groups;
   private final Duration patience;
@@ -149,12 +154,21 @@ final class Takeover {
     }
     try {
       new SegmentBuilder(found, surveys, 1).requireOwnHistory(fences);
-      return Optional.empty();
+      return !isKnown(found.mark(), reports) && hasPassedOverWrites(found)
+          ? Optional.of(OF_IDLE_COPY)
+          : Optional.empty();
     } catch (SegmentBuilder.Diverged e) {
       return Optional.of(OF_COPY);
     } catch (SegmentBuilder.Gap e) {
       return unlessKnown(found, reports);
     }
+  }
+
+  /** An idle copy adds no batch to the archive, but it advances its time. */
+  private boolean hasPassedOverWrites(Index found) {
+    var completeMillis = found.timeline().latestMillis() - Timeline.MAX_COMMIT_MILLIS;
+    return SegmentBuilder.firstWritesAfter(found, groups).stream()
+        .anyMatch(it -> it.time().isCertain() && it.time().millis() < completeMillis);
   }
 
   private static Optional<String> unlessKnown(Index found, List<ArchiveReport> reports) {

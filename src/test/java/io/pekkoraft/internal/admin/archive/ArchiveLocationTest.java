@@ -14,6 +14,8 @@ import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The status is what a restore would find, whatever happens to the location. */
 class ArchiveLocationTest extends ArchiveFixture {
@@ -361,6 +363,39 @@ class ArchiveLocationTest extends ArchiveFixture {
     assertThat(eventsAt(RestorePoint.newest())).isEqualTo(2);
     assertThat(verify()).hasSize(1);
     assertRefusedOnAllNodes(copy, "a copy of its disks has run");
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  @DisplayName("the original does not continue the times that an idle copy has called complete")
+  void idleCopyMeanwhile(boolean regroups) {
+    writeAndArchive();
+    var copy = cluster.copyAt("/data");
+    if (regroups) {
+      cluster.regroup(2);
+    }
+    write();
+    var time = copy.catchUp();
+    copy.runFor(Duration.ofMinutes(3));
+    assertRefusedOnAllNodes(cluster, "a copy of its disks has run");
+
+    cluster.archiver().archiver.consent();
+    cluster.catchUp();
+    assertThat(eventsAt(time)).isEqualTo(2);
+  }
+
+  @Test
+  @DisplayName(
+      "a restore finds a write that an idle copy has passed by less than a commit may take")
+  void briefIdleCopy() {
+    writeAndArchive();
+    var copy = cluster.copyAt("/data");
+    write();
+    var time = copy.catchUp();
+    copy.step(Duration.ofSeconds(30));
+
+    cluster.catchUp();
+    assertThat(eventsAt(time)).isEqualTo(2);
   }
 
   @Test
