@@ -41,7 +41,7 @@ final class DemoCommand extends StartCommand {
 
   @Option(
       names = "--sharding",
-      description = "Runs a ticket office with replicated entities instead of the key-value store.")
+      description = "Runs a ticket office on Cluster Sharding instead of the key-value store.")
   private boolean sharding;
 
   DemoCommand() {

@@ -58,15 +58,8 @@ final class NodeCommand extends StartCommand {
 
   @Option(
       names = "--sharding",
-      description = "Runs a ticket office with replicated entities instead of the key-value store.")
+      description = "Runs a ticket office on Cluster Sharding instead of the key-value store.")
   private boolean sharding;
-
-  @Option(
-      names = "--plain",
-      description =
-          "With --sharding: also runs shows on plain Pekko Cluster Sharding over the replicated"
-              + " journal, and lets a Raft quorum down failed nodes.")
-  private boolean plain;
 
   NodeCommand() {
     super("node");
@@ -82,7 +75,6 @@ final class NodeCommand extends StartCommand {
             data,
             Optional.ofNullable(config),
             joins,
-            sharding,
-            plain));
+            sharding));
   }
 }

@@ -21,7 +21,6 @@ import java.util.regex.Pattern;
  * @param config an optional configuration file
  * @param joins whether this node is added to an existing group
  * @param sharding whether to run the ticket office instead of the key-value store
- * @param plain whether the ticket office also runs shows on Pekko Cluster Sharding
  */
 public record NodeArguments(
     PeerId id,
@@ -30,8 +29,7 @@ public record NodeArguments(
     Path data,
     Optional<Path> config,
     boolean joins,
-    boolean sharding,
-    boolean plain) {
+    boolean sharding) {
   /** A network address. */
   public record HostPort(String host, int port) {
     /** A host name or an IP address, with or without brackets. */
@@ -71,8 +69,8 @@ public record NodeArguments(
   }
 
   /**
-   * @throws IllegalArgumentException when {@code cluster} lacks {@code id}, when both {@code joins}
-   *     and {@code sharding} are set, or when {@code plain} is set without {@code sharding}
+   * @throws IllegalArgumentException when {@code cluster} lacks {@code id}, or when both {@code
+   *     joins} and {@code sharding} are set
    */
   public NodeArguments {
     cluster = Collections.unmodifiableMap(new LinkedHashMap<>(cluster));
@@ -90,10 +88,6 @@ public record NodeArguments(
       throw new IllegalArgumentException(
           "--join can't be used with --sharding, where a new node gets its replicas automatically."
               + " Remove --join.");
-    }
-    if (plain && !sharding) {
-      throw new IllegalArgumentException(
-          "--plain requires --sharding. Add --sharding, or remove --plain.");
     }
   }
 

@@ -8,13 +8,10 @@ import io.pekkoraft.internal.common.util.Causes;
 import io.pekkoraft.internal.common.util.UnknownSettingsCheck;
 import io.pekkoraft.javadsl.RaftGroup;
 import io.pekkoraft.javadsl.RaftSettings;
-import io.pekkoraft.sharding.javadsl.RaftSharding;
 import io.pekkoraft.tls.ArteryTls;
 import io.pekkoraft.tool.dashboard.Dashboard;
 import io.pekkoraft.tool.demo.NodeArguments.HostPort;
-import io.pekkoraft.tool.demo.Shows.Variant;
 import java.nio.file.Files;
-import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.Locale;
 import java.util.Map;
@@ -26,7 +23,6 @@ import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.CoordinatedShutdown;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
-import org.apache.pekko.cluster.sharding.typed.javadsl.ClusterSharding;
 import org.apache.pekko.http.javadsl.server.Route;
 
 /** A node in a process of its own, with its peers and an HTTP server. */
@@ -42,8 +38,7 @@ public final class NodeProcess {
   private static final String TICKET_OFFICE_USAGE =
       """
         {url}/               the seats of a show, in a browser
-        {url}/shows/{show}   the sold seats; POST, DELETE on /seats/{seat}?customer=NAME;
-                             with --plain, also /plain/shows/{show}
+        {url}/shows/{show}   the sold seats; POST, DELETE on /seats/{seat}?customer=NAME
         {url}/sales          the sales of all shows, from a projection
         {url}/console        the nodes, groups and entities of the cluster, in a browser
       """;
@@ -148,26 +143,10 @@ public final class NodeProcess {
   private Launcher.Running ticketOffice() {
     launcher.printEvents(RaftEventPrinter::leaderLine);
     printIfDowned(CoordinatedShutdown.get(system));
-    RaftSharding.get(system).init(TicketOffice.entity()).exceptionally(this::logFailedEntities);
-    var shows = new EnumMap<>(Map.of(Variant.REPLICATED, Shows.replicated(system)));
-    if (arguments.plain()) {
-      PlainTicketOffice.start(ClusterSharding.get(system));
-      shows.put(Variant.PLAIN, Shows.plain(system));
-    }
+    var shows = Shows.start(system);
     var sales = new SalesProjection(system);
     var office = new TicketOfficeRoutes(system, shows, /* controlsNodes= */ false).route();
     return running(office.orElse(SalesRoute.of(() -> Stream.of(sales))), TICKET_OFFICE_USAGE);
-  }
-
-  private Done logFailedEntities(Throwable failure) {
-    system
-        .log()
-        .error(
-            "The ticket office's entities failed to start on node {}, so this node sells no seats."
-                + " Correct the cause and restart the node. Cause: {}",
-            system.address(),
-            failure.getMessage());
-    return Done.done();
   }
 
   private Launcher.Running running(Route route, String usage) {

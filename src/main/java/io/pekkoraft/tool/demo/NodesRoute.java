@@ -7,13 +7,11 @@ import io.pekkoraft.internal.admin.api.AdminJson;
 import io.pekkoraft.internal.common.util.Stages;
 import io.pekkoraft.internal.http.AdminDirectives;
 import io.pekkoraft.internal.http.RaftJson;
-import io.pekkoraft.tool.demo.OutageMeasurements.Measurement;
 import io.pekkoraft.tool.demo.TicketOfficeNodes.NodeSlot;
 import io.pekkoraft.tool.demo.TicketOfficeNodes.NodeSlot.Phase;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
-import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -35,23 +33,19 @@ import org.apache.pekko.http.javadsl.server.Route;
  *   <li>{@code POST /demo/nodes/{id}/kill} stops a node as if it had crashed.
  *   <li>{@code POST /demo/nodes/{id}/start} restarts a node with the same address and data.
  *   <li>{@code POST /demo/nodes/{id}/remove} drains a node and then removes it.
- *   <li>{@code GET /demo/outages} returns how long shows were unavailable after each kill, the
- *       latest kill first.
  * </ul>
  */
 final class NodesRoute extends AdminDirectives {
   private static final Duration STATUS_TIMEOUT = Duration.ofMillis(500);
 
   private final TicketOfficeNodes nodes;
-  private final OutageMeasurements outageMeasurements;
 
   @JsonInclude(JsonInclude.Include.NON_ABSENT)
   private record NodeList(
       List<ObjectNode> nodes, Optional<Integer> moving, Optional<Boolean> balanced) {}
 
-  NodesRoute(TicketOfficeNodes nodes, OutageMeasurements outageMeasurements) {
+  NodesRoute(TicketOfficeNodes nodes) {
     this.nodes = nodes;
-    this.outageMeasurements = outageMeasurements;
   }
 
   Route route() {
@@ -60,7 +54,6 @@ final class NodesRoute extends AdminDirectives {
         () ->
             concat(
                 path("nodes", () -> concat(get(() -> answer(listNodes())), adminPost(this::add))),
-                path("outages", () -> get(() -> complete(RaftJson.ok(outagesJson())))),
                 pathPrefix(
                     PathMatchers.segment("nodes").slash(PathMatchers.segment()), this::node)));
   }
@@ -79,10 +72,10 @@ final class NodesRoute extends AdminDirectives {
   }
 
   private Route kill(String id) {
-    record Killed(String killed, int led, String then) {}
+    record Killed(String killed, String then) {}
     var consequence = consequenceOfKill(id);
-    return answer(
-        outageMeasurements.kill(id).thenApply(it -> new Killed(id, it.groupsLed(), consequence)));
+    nodes.kill(id);
+    return complete(RaftJson.ok(new Killed(id, consequence)));
   }
 
   private Route remove(String id) {
@@ -186,31 +179,5 @@ final class NodesRoute extends AdminDirectives {
             + " Nodes that reach no quorum of the placement group restart."
         : "No other node is running. A show is available again when a quorum of its group has"
             + " started.";
-  }
-
-  private Map<String, ?> outagesJson() {
-    return Map.of(
-        "outages", outageMeasurements.latest().stream().map(NodesRoute::measurementJson).toList());
-  }
-
-  private static ObjectNode measurementJson(Measurement measurement) {
-    var json =
-        RaftJson.object()
-            .put("node", measurement.node())
-            .put("killed", measurement.killedAt().toString())
-            .put("led", measurement.groupsLed())
-            .put("down", measurement.nodesDown());
-    var sinceKill = measurement.sinceKill();
-    measurement
-        .outages()
-        .forEach(
-            (variant, outage) ->
-                json.putObject(variant.httpName())
-                    .put("seconds", outage.duration(sinceKill).toMillis() / 1000.0)
-                    .put("state", AdminJson.word(outage.state()))
-                    .put("shows", outage.probed())
-                    .put("waiting", outage.waiting().size())
-                    .put("failed", outage.failedWrites()));
-    return json;
   }
 }

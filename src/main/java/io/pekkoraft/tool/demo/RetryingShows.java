@@ -4,7 +4,6 @@ import io.pekkoraft.RaftException.OutcomeUnknown;
 import io.pekkoraft.internal.common.util.Causes;
 import io.pekkoraft.internal.http.HttpProblem;
 import io.pekkoraft.internal.http.ProblemException;
-import io.pekkoraft.tool.demo.Shows.Variant;
 import io.pekkoraft.tool.demo.TicketOffice.Command;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
@@ -17,7 +16,7 @@ import org.apache.pekko.actor.typed.ActorRef;
  * outcome of a command is unknown, the command is retried, which is safe because all commands are
  * idempotent. If the retries fail too, the first failure is reported.
  */
-record RetryingShows(TicketOfficeNodes nodes, Variant variant) implements Shows {
+record RetryingShows(TicketOfficeNodes nodes) implements Shows {
   private static final int MAX_ATTEMPTS = 10;
 
   @Override
@@ -34,8 +33,7 @@ record RetryingShows(TicketOfficeNodes nodes, Variant variant) implements Shows 
     var remainingNanos = deadlineNanos - System.nanoTime();
     return nodes
         .nodeFor(show)
-        .map(
-            node -> node.ask(variant, show, command, Duration.ofNanos(Math.max(remainingNanos, 1))))
+        .map(node -> node.ask(show, command, Duration.ofNanos(Math.max(remainingNanos, 1))))
         .orElseGet(RetryingShows::noNodeRunning)
         .exceptionallyCompose(
             failure ->

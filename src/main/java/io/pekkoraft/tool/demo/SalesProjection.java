@@ -1,11 +1,9 @@
 package io.pekkoraft.tool.demo;
 
 import io.pekkoraft.persistence.javadsl.RaftReadJournal;
-import io.pekkoraft.tool.demo.Shows.Variant;
 import io.pekkoraft.tool.demo.TicketOffice.Event;
 import io.pekkoraft.tool.demo.TicketOffice.SeatSold;
 import java.time.Duration;
-import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -35,15 +33,15 @@ final class SalesProjection {
 
   private final ActorSystem<?> system;
   private final Map<String, Row> rowsByPersistenceId = new TreeMap<>();
-  private final Map<Variant, Offset> offsets = new EnumMap<>(Variant.class);
+  private Offset offset = Offset.noOffset();
   private @Nullable CompletionStage<Done> caughtUp;
 
   /**
    * @param sold the number of sales, including those that were cancelled later
    */
-  record Row(String show, Variant variant, long sold, long cancelled) {
+  record Row(String show, long sold, long cancelled) {
     private Row plus(Row other) {
-      return new Row(show, variant, sold + other.sold, cancelled + other.cancelled);
+      return new Row(show, sold + other.sold, cancelled + other.cancelled);
     }
   }
 
@@ -57,44 +55,36 @@ final class SalesProjection {
    */
   synchronized CompletionStage<List<Row>> table() {
     if (caughtUp == null) {
-      caughtUp =
-          follow(Variant.REPLICATED, TicketOffice.KEY.name())
-              .thenCombine(
-                  follow(Variant.PLAIN, PlainTicketOffice.KEY.name()),
-                  (replicated, plain) -> Done.done());
+      caughtUp = follow(TicketOffice.KEY.name());
     }
     return caughtUp.thenApply(done -> rows());
   }
 
   /** Completes when the stored events are counted, and then goes on with new events. */
-  private CompletionStage<Done> follow(Variant variant, String type) {
+  private CompletionStage<Done> follow(String type) {
     var journal =
         PersistenceQuery.get(system)
             .getReadJournalFor(RaftReadJournal.class, RaftReadJournal.Identifier());
-    var stored = run(variant, from -> journal.currentEventsBySlices(type, 0, LAST_SLICE, from));
-    stored.thenRun(() -> run(variant, from -> journal.eventsBySlices(type, 0, LAST_SLICE, from)));
+    var stored = run(from -> journal.currentEventsBySlices(type, 0, LAST_SLICE, from));
+    stored.thenRun(() -> run(from -> journal.eventsBySlices(type, 0, LAST_SLICE, from)));
     return stored;
   }
 
-  private CompletionStage<Done> run(
-      Variant variant, Function<Offset, Source<EventEnvelope<Event>, NotUsed>> query) {
+  private CompletionStage<Done> run(Function<Offset, Source<EventEnvelope<Event>, NotUsed>> query) {
     return RestartSource.onFailuresWithBackoff(
-            RESTART, () -> query.apply(offset(variant)).map(envelope -> count(variant, envelope)))
+            RESTART, () -> query.apply(offset()).map(envelope -> count(envelope)))
         .run(system);
   }
 
-  private synchronized Row count(Variant variant, EventEnvelope<Event> envelope) {
+  private synchronized Row count(EventEnvelope<Event> envelope) {
     var show = PersistenceId.extractEntityId(envelope.persistenceId());
-    var change =
-        envelope.event() instanceof SeatSold
-            ? new Row(show, variant, 1, 0)
-            : new Row(show, variant, 0, 1);
-    offsets.put(variant, envelope.offset());
+    var change = envelope.event() instanceof SeatSold ? new Row(show, 1, 0) : new Row(show, 0, 1);
+    offset = envelope.offset();
     return rowsByPersistenceId.merge(envelope.persistenceId(), change, Row::plus);
   }
 
-  private synchronized Offset offset(Variant variant) {
-    return offsets.getOrDefault(variant, Offset.noOffset());
+  private synchronized Offset offset() {
+    return offset;
   }
 
   private synchronized List<Row> rows() {

@@ -14,10 +14,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/**
- * The rules for selling and cancelling the seats of a show, shared by {@link TicketOffice} and
- * {@link PlainTicketOffice}.
- */
+/** The rules for selling and cancelling the seats of a show. */
 final class SeatRules {
   static final Show EMPTY = new Show(Map.of());
 

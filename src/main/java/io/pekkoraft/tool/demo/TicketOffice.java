@@ -1,23 +1,30 @@
 package io.pekkoraft.tool.demo;
 
 import io.pekkoraft.CborSerializable;
-import io.pekkoraft.sharding.Entity;
-import io.pekkoraft.sharding.EntityTypeKey;
-import io.pekkoraft.sharding.RaftEntity;
 import io.pekkoraft.tool.demo.SeatRules.Decision;
 import java.util.Map;
 import java.util.regex.Pattern;
 import org.apache.pekko.actor.typed.ActorRef;
+import org.apache.pekko.actor.typed.Behavior;
+import org.apache.pekko.cluster.sharding.typed.ShardingEnvelope;
+import org.apache.pekko.cluster.sharding.typed.javadsl.Entity;
+import org.apache.pekko.cluster.sharding.typed.javadsl.EntityTypeKey;
+import org.apache.pekko.persistence.typed.PersistenceId;
 import org.apache.pekko.persistence.typed.javadsl.CommandHandlerWithReply;
 import org.apache.pekko.persistence.typed.javadsl.EventHandler;
+import org.apache.pekko.persistence.typed.javadsl.EventSourcedBehaviorWithEnforcedReplies;
 import org.apache.pekko.persistence.typed.javadsl.ReplyEffect;
 
 /**
- * The replicated entity that sells the seats of one show, A1 to J10. A sold seat can be sold again
- * only after its sale was cancelled. Commands are idempotent.
+ * The entity that sells the seats of one show, A1 to J10. A sold seat can be sold again only after
+ * its sale was cancelled. Commands are idempotent.
+ *
+ * <p>It is an ordinary event-sourced actor on Pekko Cluster Sharding. The configuration alone puts
+ * its events into the replicated journal.
  */
 public final class TicketOffice
-    extends RaftEntity<TicketOffice.Command, TicketOffice.Event, TicketOffice.Show> {
+    extends EventSourcedBehaviorWithEnforcedReplies<
+        TicketOffice.Command, TicketOffice.Event, TicketOffice.Show> {
   public static final EntityTypeKey<Command> KEY = EntityTypeKey.create(Command.class, "Show");
 
   private static final Pattern SEAT = Pattern.compile("[A-J]([1-9]|10)");
@@ -69,12 +76,18 @@ public final class TicketOffice
     }
   }
 
-  /**
-   * The entity definition to pass to {@code RaftSharding.init}. The entity id is the name of the
-   * show.
-   */
-  public static Entity<Command> entity() {
-    return Entity.of(KEY, context -> new TicketOffice());
+  private TicketOffice(String show) {
+    super(PersistenceId.of(KEY.name(), show));
+  }
+
+  /** Creates the entity of the show with this name. */
+  public static Behavior<Command> create(String show) {
+    return new TicketOffice(show);
+  }
+
+  /** The definition for {@code ClusterSharding.init}. The entity id is the name of the show. */
+  public static Entity<Command, ShardingEnvelope<Command>> entity() {
+    return Entity.of(KEY, context -> create(context.getEntityId()));
   }
 
   /** Whether {@code seat} is one of A1 to J10. */

@@ -22,9 +22,7 @@ final class TicketOfficeConfig {
     var cluster = cluster(seeds, arguments.id().value());
     // A node has at most one replica of a group.
     var replicas = Math.min(seeds.size(), ConfigFactory.load().getInt(REPLICAS));
-    // Cluster Sharding restarts the entities of a failed node only after the node was downed.
-    var downing = ConfigFactory.parseResources("pekko-raft-downing.conf");
-    return (arguments.plain() ? cluster.withFallback(downing) : cluster)
+    return cluster
         .withFallback(ConfigFactory.parseMap(Map.of(REPLICAS, replicas)))
         .withFallback(ConfigFactory.parseResources("ticket-office-node.conf"));
   }

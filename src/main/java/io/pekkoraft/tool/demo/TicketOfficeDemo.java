@@ -2,9 +2,6 @@ package io.pekkoraft.tool.demo;
 
 import com.typesafe.config.Config;
 import io.pekkoraft.internal.common.util.Stages;
-import io.pekkoraft.tool.demo.Shows.Variant;
-import java.time.Duration;
-import java.util.EnumMap;
 import java.util.Locale;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
@@ -19,10 +16,9 @@ import org.apache.pekko.http.javadsl.server.Directives;
 
 /**
  * The ticket office demo, which runs all nodes of a Pekko Cluster in this process. It sells the
- * seats of shows in two variants: with replicated entities, and with plain Pekko Cluster Sharding
- * entities. The HTTP server has its own actor system, which keeps running when a node is killed.
- * The server's settings are in {@code application.conf}, and those of the nodes in {@code
- * ticket-office-demo.conf}.
+ * seats of shows with Pekko Cluster Sharding. The HTTP server has its own actor system, which keeps
+ * running when a node is killed. The server's settings are in {@code application.conf}, and those
+ * of the nodes in {@code ticket-office-demo.conf}.
  */
 public final class TicketOfficeDemo {
 
@@ -32,8 +28,6 @@ public final class TicketOfficeDemo {
    */
   private static final int NODES_TIMEOUT_SECONDS = 120;
 
-  private static final Duration WARM_UP_TIMEOUT = Duration.ofSeconds(20);
-
   private static final String BANNER =
       """
       The ticket office listens on {url}
@@ -41,11 +35,9 @@ public final class TicketOfficeDemo {
 
         {url}/                        seats, nodes and outages, in a browser
         {url}/shows/{show}            the sold seats; POST, DELETE on /seats/{seat}?customer=NAME
-        {url}/plain/shows/{show}      the same shows on plain Pekko Cluster Sharding
         {url}/sales                   the sales of all shows, from a projection
         {url}/demo/nodes/n1/kill      POST kills n1, as a crash would; POST n1/start restarts it
         {url}/demo/nodes              the nodes, each with its own console; POST adds one
-        {url}/demo/outages            how long both variants were unavailable after a kill
       """;
 
   private final ActorSystem<Void> httpSystem;
@@ -73,17 +65,12 @@ public final class TicketOfficeDemo {
     awaitAll(nodes.ids().stream().map(nodes::start));
     awaitAll(nodes.running().map(TicketOfficeNode::ready));
     awaitAll(nodes.running().map(TicketOfficeNode::joined));
-    var outages = new OutageMeasurements(httpSystem, nodes);
-    outages.warmUp(WARM_UP_TIMEOUT).toCompletableFuture().join();
-    var shows = new EnumMap<Variant, Shows>(Variant.class);
-    for (var variant : Variant.values()) {
-      shows.put(variant, new RetryingShows(nodes, variant));
-    }
+    var shows = new RetryingShows(nodes);
     return new Launcher.Running(
         Directives.concat(
             new TicketOfficeRoutes(httpSystem, shows, /* controlsNodes= */ true).route(),
             SalesRoute.of(() -> nodes.running().map(TicketOfficeNode::sales)),
-            new NodesRoute(nodes, outages).route()),
+            new NodesRoute(nodes).route()),
         String.format(Locale.ROOT, BANNER, nodes.ids(), launcher.dataDirectory()));
   }
 

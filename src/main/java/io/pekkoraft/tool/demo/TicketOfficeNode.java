@@ -7,12 +7,9 @@ import io.pekkoraft.admin.management.RaftManagement;
 import io.pekkoraft.internal.group.Explanations;
 import io.pekkoraft.internal.http.RaftHttp;
 import io.pekkoraft.internal.transport.node.RaftNode;
-import io.pekkoraft.sharding.javadsl.RaftSharding;
 import io.pekkoraft.store.javadsl.PlacementAdmin;
 import io.pekkoraft.store.javadsl.RaftStore;
-import io.pekkoraft.tool.demo.Shows.Variant;
 import java.time.Duration;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -27,20 +24,17 @@ import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.cluster.Cluster;
-import org.apache.pekko.cluster.sharding.typed.javadsl.ClusterSharding;
 
 /**
  * A node of the ticket office demo, from its start until it stops; a restart creates a new
- * instance. The node is an actor system in the Pekko Cluster. It runs Raft peers for the
- * {@linkplain TicketOffice replicated shows}, and some of the {@linkplain PlainTicketOffice plain
- * shows}.
+ * instance. The node is an actor system in the Pekko Cluster.
  */
 final class TicketOfficeNode {
   static final String SYSTEM_NAME = "ticket-office";
   static final String HOST = "127.0.0.1";
 
   private final ActorSystem<Void> system;
-  private final Map<Variant, Shows> shows;
+  private final Shows shows;
   private final SalesProjection sales;
   private final CompletionStage<Done> ready;
   private final CompletableFuture<String> adminUrl;
@@ -54,15 +48,14 @@ final class TicketOfficeNode {
   TicketOfficeNode(Config config, int adminPort) {
     system = ActorSystem.create(Behaviors.empty(), SYSTEM_NAME, config);
     try {
-      ready = RaftSharding.get(system).init(TicketOffice.entity());
-      PlainTicketOffice.start(ClusterSharding.get(system));
+      ready = RaftStore.get(system).ready();
+      shows = Shows.start(system);
       adminUrl = serveConsole(adminPort).toCompletableFuture();
     } catch (RuntimeException e) {
       system.terminate();
       throw e;
     }
-    shows =
-        Map.of(Variant.REPLICATED, Shows.replicated(system), Variant.PLAIN, Shows.plain(system));
+
     sales = new SalesProjection(system);
     Cluster.get(system).registerOnMemberUp(() -> joined.complete(Done.done()));
   }
@@ -111,10 +104,7 @@ final class TicketOfficeNode {
    * the node is already stopped, or is killed before the reply arrives.
    */
   <Reply> CompletionStage<Reply> ask(
-      Variant variant,
-      String show,
-      Function<ActorRef<Reply>, TicketOffice.Command> command,
-      Duration timeout) {
+      String show, Function<ActorRef<Reply>, TicketOffice.Command> command, Duration timeout) {
     var pendingReply = new CompletableFuture<Reply>();
     pendingReplies.add(pendingReply);
     pendingReply.whenComplete((reply, failure) -> pendingReplies.remove(pendingReply));
@@ -124,7 +114,6 @@ final class TicketOfficeNode {
     }
     try {
       shows
-          .get(variant)
           .ask(show, command, timeout)
           .whenComplete(
               (reply, failure) -> {

@@ -3,10 +3,8 @@ package io.pekkoraft.tool.demo;
 import io.pekkoraft.internal.common.settings.PeerSettings;
 import io.pekkoraft.internal.http.RaftJson;
 import io.pekkoraft.internal.http.StaticFiles;
-import io.pekkoraft.tool.demo.Shows.Variant;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.http.javadsl.server.AllDirectives;
 import org.apache.pekko.http.javadsl.server.PathMatchers;
@@ -20,47 +18,30 @@ import org.apache.pekko.http.javadsl.server.Route;
 final class TicketOfficeRoutes extends AllDirectives {
   private static final String INDEX = "office.html";
   private static final List<String> FILES =
-      List.of(
-          INDEX,
-          "office.css",
-          "office.js",
-          "seats.js",
-          "nodes.js",
-          "outages.js",
-          "sales.js",
-          "ticket.svg");
+      List.of(INDEX, "office.css", "office.js", "seats.js", "nodes.js", "sales.js", "ticket.svg");
 
   private final StaticFiles files = new StaticFiles(TicketOfficeRoutes.class, FILES);
-  private final Map<Variant, Shows> shows;
+  private final Shows shows;
   private final Duration timeout;
   private final Features features;
 
   /**
    * @param nodes whether the page has buttons that kill and start nodes
    */
-  private record Features(List<Variant> variants, boolean nodes) {}
+  private record Features(boolean nodes) {}
 
   /**
    * @param system the actor system whose {@code pekko-raft.client.timeout} limits each request
    * @param shows the variants that run
    */
-  TicketOfficeRoutes(ActorSystem<?> system, Map<Variant, Shows> shows, boolean controlsNodes) {
+  TicketOfficeRoutes(ActorSystem<?> system, Shows shows, boolean controlsNodes) {
     this.shows = shows;
     this.timeout = PeerSettings.create(system).client().timeout();
-    this.features = new Features(shows.keySet().stream().sorted().toList(), controlsNodes);
+    this.features = new Features(controlsNodes);
   }
 
   Route route() {
-    return concat(
-        showsOf(Variant.REPLICATED),
-        get(this::page),
-        pathPrefix("plain", () -> showsOf(Variant.PLAIN)));
-  }
-
-  private Route showsOf(Variant variant) {
-    return shows.containsKey(variant)
-        ? new ShowsRoute(shows.get(variant), timeout).route()
-        : reject();
+    return concat(new ShowsRoute(shows, timeout).route(), get(this::page));
   }
 
   private Route page() {

@@ -2,7 +2,6 @@
 
 import { seatMap } from './seats.js';
 import { watchNodes } from './nodes.js';
-import { watchOutages } from './outages.js';
 import { watchSales } from './sales.js';
 
 const $ = (id) => document.getElementById(id);
@@ -115,11 +114,9 @@ async function begin() {
   chooseVariant(document.querySelector('input[name=variant]:checked').value);
   watchSales();
   const offered = await (await fetch('/office')).json();
-  $('variants').hidden = offered.variants.length < 2;
   if (offered.nodes) {
     document.querySelectorAll('[data-node-control]').forEach((card) => { card.hidden = false; });
     watchNodes();
-    watchOutages();
   }
 }
 

@@ -8,8 +8,6 @@ import io.pekkoraft.admin.management.RaftManagement;
 import io.pekkoraft.internal.eventstore.TestEvents;
 import io.pekkoraft.internal.node.Node;
 import io.pekkoraft.internal.placement.LocalPlacement;
-import io.pekkoraft.sharding.Entity;
-import io.pekkoraft.sharding.javadsl.RaftSharding;
 import io.pekkoraft.store.javadsl.RaftStore;
 import io.pekkoraft.tool.cli.Shell.Outcome;
 import io.pekkoraft.tool.demo.TicketOffice;
@@ -36,6 +34,7 @@ class EntityCommandsTest {
       ActorTestKit.create(
           ConfigFactory.parseString("pekko-raft.event-store.min-groups = 2")
               .withFallback(ConfigFactory.parseString(LocalPlacement.TEST_REPLICAS + " = 3"))
+              .withFallback(ConfigFactory.parseResources("pekko-raft-persistence.conf"))
               .withFallback(ConfigFactory.load("in-memory-long-timeouts.conf")));
 
   private String endpoint;
@@ -43,18 +42,22 @@ class EntityCommandsTest {
   @BeforeAll
   void serve() throws Exception {
     var system = kit.system();
-    var sharding = RaftSharding.get(system);
-    await(sharding.init(Entity.of(TicketOffice.KEY, context -> new TicketOffice())));
+    await(RaftStore.get(system).ready());
     var binding = await(RaftManagement.bind(system, "127.0.0.1", 0));
     endpoint = "http://127.0.0.1:" + binding.localAddress().getPort();
   }
 
   /** Writes once to a new entity. */
   private void createEntity(String entityId) throws Exception {
-    await(
-        RaftSharding.get(kit.system())
-            .entityRefFor(TicketOffice.KEY, entityId)
-            .<Reply>ask(replyTo -> new Buy("A1", "ann", replyTo), Duration.ofSeconds(20)));
+    buy(entityId, "A1", "ann");
+  }
+
+  private void buy(String entityId, String seat, String customer) {
+    var replies = kit.<Reply>createTestProbe();
+    var show = kit.spawn(TicketOffice.create(entityId));
+    show.tell(new Buy(seat, customer, replies.ref()));
+    replies.receiveMessage(Duration.ofSeconds(20));
+    kit.stop(show, Duration.ofSeconds(20));
   }
 
   private Outcome ctl(String... arguments) {
@@ -124,10 +127,7 @@ class EntityCommandsTest {
     try {
       var probe = kit.createTestProbe();
       probe.awaitAssert(Duration.ofSeconds(20), () -> assertThat(out.toString()).contains("A1"));
-      await(
-          RaftSharding.get(kit.system())
-              .entityRefFor(TicketOffice.KEY, "lear")
-              .<Reply>ask(replyTo -> new Buy("B2", "bob", replyTo), Duration.ofSeconds(20)));
+      buy("lear", "B2", "bob");
 
       probe.awaitAssert(
           Duration.ofSeconds(20),
@@ -193,8 +193,7 @@ class EntityCommandsTest {
   }
 
   @Test
-  @DisplayName(
-      "a retired type is shown without its classes and removed with --yes; a running type is not")
+  @DisplayName("a retired type is shown without its classes and removed with --yes")
   void removesType() throws Exception {
     var client = Node.get(kit.system()).client();
     for (var written :
@@ -217,7 +216,5 @@ class EntityCommandsTest {
 
     assertThat(ctl("entities", "Old").exits(ExitCode.OK).out()).isEmpty();
     assertThat(ctl("types").exits(ExitCode.OK).out()).doesNotContain("Old");
-    assertThat(ctl("remove-type", "Show", "--yes").exits(ExitCode.FAILED).err())
-        .contains("this node runs");
   }
 }

@@ -45,7 +45,7 @@ class AdminTokenTest {
             RaftRoutes.of(group, group.admin()::spawnPeer),
             RaftManagement.route(kit.system()),
             // The token check precedes any use of the null arguments.
-            new NodesRoute(null, null).route(),
+            new NodesRoute(null).route(),
             new PeersRoute(group.admin(), FaultInjection.get(kit.system())).route());
     http = HttpTestClient.serve(kit.system(), Directives.pathPrefix("orders", () -> routes));
   }

@@ -60,7 +60,6 @@ class HostNameCheckTest {
             Path.of("unused"),
             Optional.empty(),
             false,
-            false,
             false);
     Thread.currentThread().interrupt(); // The first wait ends at once.
     assertThatThrownBy(() -> NodeProcess.start(node))

@@ -21,7 +21,6 @@ class NodeArgumentsTest {
         Path.of("data"),
         Optional.empty(),
         false,
-        false,
         false);
   }
 

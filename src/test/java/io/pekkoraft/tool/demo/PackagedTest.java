@@ -9,7 +9,6 @@ import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.FullTier;
 import io.pekkoraft.HttpTestClient;
 import io.pekkoraft.guide.Counter;
-import io.pekkoraft.sharding.javadsl.RaftSharding;
 import io.pekkoraft.store.javadsl.RaftStore;
 import io.pekkoraft.testkit.Chaos;
 import io.pekkoraft.testkit.Evolution;
@@ -61,7 +60,7 @@ class PackagedTest {
       var banner =
           demo.awaitLine(Pattern.compile("ticket office listens on http://127\\.0\\.0\\.1:(\\d+)"));
       var http = new HttpTestClient(Integer.parseInt(banner.group(1)));
-      for (var show : List.of("/shows/hamlet", "/plain/shows/lear")) {
+      for (var show : List.of("/shows/hamlet", "/shows/lear")) {
         awaitUntil(() -> http.postAsync(show + "/seats/A1?customer=ann").join().status() == 200);
       }
       assertThat(awaitValue(() -> http.get("/sales"), sales -> sales.status() == 200).text())
@@ -240,18 +239,15 @@ class PackagedTest {
   static final class EntityApplication {
     public static void main(String[] arguments) {
       var system = ActorSystem.create(Behaviors.empty(), "entities");
-      RaftSharding.get(system);
+
       RaftStore.get(system).ready();
     }
   }
 
   @Test
-  @DisplayName("if a dependency for entities or metrics is missing, the error names it")
+  @DisplayName("if a dependency for metrics is missing, the error names it")
   void missingDependencies() {
-    try (var entities = startApplication(EntityApplication.class)) {
-      entities.awaitLine(
-          Pattern.compile("Replicated entities need .*:pekko-persistence-typed_2.13"));
-    }
+
     var metrics = "-Dpekko-raft.monitoring.metrics=micrometer";
     try (var withMetrics = startApplication(Counter.class, metrics)) {
       withMetrics.awaitLine(Pattern.compile("Metrics need io.micrometer:micrometer-core"));

@@ -24,16 +24,10 @@ class TicketOfficeConfigTest {
             Path.of("unused"),
             Optional.empty(),
             false,
-            true,
-            false);
+            true);
     var node =
         TicketOfficeConfig.of(arguments, at -> new Address("pekko", "app", at.host(), at.port()));
-    var application =
-        ConfigFactory.parseString(
-            """
-            include "pekko-raft-cluster"
-            include "pekko-raft-persistence"
-            """);
+    var application = ConfigFactory.parseString("include \"pekko-raft\"");
 
     var differences = ConfigFactory.load(node).entrySet();
     differences.removeAll(ConfigFactory.load(application).entrySet());

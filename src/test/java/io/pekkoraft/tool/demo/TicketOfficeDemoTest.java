@@ -14,7 +14,6 @@ import io.pekkoraft.HttpTestClient;
 import io.pekkoraft.HttpTestClient.Response;
 import io.pekkoraft.RaftException.OutcomeUnknown;
 import io.pekkoraft.internal.placement.plan.Eviction;
-import io.pekkoraft.tool.demo.Shows.Variant;
 import io.pekkoraft.tool.demo.TicketOffice.Buy;
 import java.net.URI;
 import java.nio.file.Files;
@@ -118,8 +117,6 @@ class TicketOfficeDemoTest {
   void killNode() throws Exception {
     var demo = start();
     var http = new HttpTestClient(demo.port());
-    sell(http, "/plain/shows/hamlet/seats/A1?customer=ann").is(200);
-    sell(http, "/plain/shows/hamlet/seats/A1?customer=bob").is(409);
     sell(http, "/shows/hamlet/seats/A1?customer=ann").is(200);
     sell(http, "/shows/hamlet/seats/A2?customer=bob").is(200);
     withRetries(() -> http.delete("/shows/hamlet/seats/A2?customer=bob")).is(200);
@@ -132,23 +129,6 @@ class TicketOfficeDemoTest {
     post(http, "/demo/nodes/" + victim + "/kill").isProblem(409);
     assertSales(http);
 
-    awaitUntil(
-        () ->
-            http.get("/demo/outages")
-                .json()
-                .at("/outages/0/replicated/state")
-                .asText()
-                .equals("ended"));
-    var outage = http.get("/demo/outages").json().at("/outages/0");
-    assertThat(outage.get("node").textValue()).isEqualTo(victim);
-    assertThat(outage.at("/replicated/seconds").doubleValue()).isPositive();
-    assertThat(outage.at("/replicated/shows").intValue()).isPositive();
-    assertThat(node(http, victim).get("state").textValue()).isEqualTo("down");
-    var plain =
-        awaitValue(
-            () -> http.get("/demo/outages").json().at("/outages/0/plain"),
-            json -> json.get("state").asText().equals("ended"));
-    assertThat(plain.get("seconds").doubleValue()).isPositive();
     var other = victim.equals("n1") ? "n2" : "n1";
     var console =
         new HttpTestClient(URI.create(node(http, other).get("console").textValue()).getPort());
@@ -171,9 +151,7 @@ class TicketOfficeDemoTest {
 
   private static void assertSales(HttpTestClient http) throws Exception {
     sell(http, "/shows/hamlet/seats/A1?customer=eve").is(409);
-    sell(http, "/plain/shows/hamlet/seats/A1?customer=eve").is(409);
-    awaitValue(
-        () -> sales(http), Map.of("plain hamlet", "1-0", "replicated hamlet", "2-1")::equals);
+    awaitValue(() -> sales(http), Map.of("hamlet", "2-1")::equals);
   }
 
   /** The sales and cancellations of each show, except the shows that measure the outage. */
@@ -181,11 +159,7 @@ class TicketOfficeDemoTest {
     var sales = new TreeMap<String, String>();
     for (var row : getWithRetries(http, "/sales").is(200).json().get("shows")) {
       var show = row.get("show").textValue();
-      if (!OutageProbe.SHOWS.contains(show)) {
-        sales.put(
-            row.get("variant").textValue() + " " + show,
-            row.get("sold") + "-" + row.get("cancelled"));
-      }
+      sales.put(show, row.get("sold") + "-" + row.get("cancelled"));
     }
     return sales;
   }
@@ -243,7 +217,7 @@ class TicketOfficeDemoTest {
   void allNodesKilled() throws Exception {
     var nodes = startFirstNode();
     var sold =
-        new RetryingShows(nodes, Variant.REPLICATED)
+        new RetryingShows(nodes)
             .<TicketOffice.Reply>ask(
                 "hamlet", to -> new Buy("A1", "ann", to), Duration.ofMinutes(1));
     nodes.kill("n1");

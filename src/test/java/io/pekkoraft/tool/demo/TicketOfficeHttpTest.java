@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.internal.http.RaftHttp;
-import io.pekkoraft.sharding.javadsl.RaftSharding;
 import java.io.BufferedReader;
 import java.io.InputStreamReader;
 import java.net.URI;
@@ -16,7 +15,6 @@ import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
@@ -32,26 +30,26 @@ class TicketOfficeHttpTest {
   @AutoClose("shutdownTestKit")
   private final ActorTestKit kit =
       ActorTestKit.create(
-          ConfigFactory.parseString("pekko-raft.event-store.min-groups = 2")
-              .withFallback(ConfigFactory.load("in-memory-long-timeouts.conf")));
+          ConfigFactory.load(
+              ConfigFactory.parseString(
+"""
+include "pekko-raft"
+include "pekko-raft-test"
+include "long-timeouts"
+""")));
 
   private final HttpClient client = HttpClient.newHttpClient();
   private ServerBinding binding;
 
   @BeforeAll
   void bind() throws Exception {
-    var sharding = RaftSharding.get(kit.system());
-    sharding.init(TicketOffice.entity()).toCompletableFuture().get(20, TimeUnit.SECONDS);
+
     binding =
         RaftHttp.bind(
                 kit.system(),
                 "127.0.0.1",
                 0,
-                new TicketOfficeRoutes(
-                        kit.system(),
-                        Map.of(Shows.Variant.REPLICATED, Shows.replicated(kit.system())),
-                        false)
-                    .route(),
+                new TicketOfficeRoutes(kit.system(), Shows.start(kit.system()), false).route(),
                 1024)
             .toCompletableFuture()
             .get(20, TimeUnit.SECONDS);
@@ -109,8 +107,7 @@ class TicketOfficeHttpTest {
   @Test
   @DisplayName("a server without plain shows and node control neither lists nor serves them")
   void withoutOptionalRoutes() throws Exception {
-    assertThat(send("GET", "/office").body())
-        .isEqualTo("{\"variants\":[\"replicated\"],\"nodes\":false}");
+    assertThat(send("GET", "/office").body()).isEqualTo("{\"nodes\":false}");
     assertThat(send("GET", "/plain/shows/hamlet").statusCode()).isEqualTo(404);
     assertThat(send("GET", "/demo/nodes").statusCode()).isEqualTo(404);
   }

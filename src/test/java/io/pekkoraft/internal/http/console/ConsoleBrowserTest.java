@@ -9,7 +9,7 @@ import io.pekkoraft.Browser;
 import io.pekkoraft.FreePorts;
 import io.pekkoraft.FullTier;
 import io.pekkoraft.persistence.javadsl.RaftReadJournal;
-import io.pekkoraft.sharding.javadsl.RaftSharding;
+import io.pekkoraft.store.javadsl.RaftStore;
 import io.pekkoraft.tool.cli.Shell;
 import io.pekkoraft.tool.demo.TicketOffice;
 import io.pekkoraft.tool.demo.TicketOffice.Buy;
@@ -27,6 +27,7 @@ import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.cluster.Cluster;
+import org.apache.pekko.cluster.sharding.typed.javadsl.ClusterSharding;
 import org.apache.pekko.persistence.query.Offset;
 import org.apache.pekko.persistence.query.PersistenceQuery;
 import org.junit.jupiter.api.AfterAll;
@@ -119,7 +120,8 @@ class ConsoleBrowserTest {
               .withFallback(ConfigFactory.defaultReferenceUnresolved())
               .resolve();
       nodes.put(name, ActorSystem.create(Behaviors.empty(), "shop", config));
-      ready.add(RaftSharding.get(nodes.get(name)).init(TicketOffice.entity()));
+      ClusterSharding.get(nodes.get(name)).init(TicketOffice.entity());
+      ready.add(RaftStore.get(nodes.get(name)).ready());
       if (proxy == null) {
         proxy = new PrefixProxy("http://127.0.0.1:" + httpPort);
       }
@@ -162,7 +164,7 @@ class ConsoleBrowserTest {
 
   private void sell(String seat) throws Exception {
     await(
-        RaftSharding.get(nodes.get("n2"))
+        ClusterSharding.get(nodes.get("n2"))
             .entityRefFor(TicketOffice.KEY, "hamlet")
             .<Reply>ask(replyTo -> new Buy(seat, "ann", replyTo), Duration.ofSeconds(30)));
   }
@@ -335,7 +337,7 @@ class ConsoleBrowserTest {
             alone.withFallback(config.withoutPath("pekko-raft.persistence")));
     nodes.put("n3", n3);
     Cluster.get(n3).join(n3.address());
-    RaftSharding.get(n3).init(TicketOffice.entity());
+    RaftStore.get(n3).ready();
 
     awaitText("#subline", "Restart the nodes of the second cluster: n3.");
     assertThat(browser.text("h1")).startsWith("The Pekko Cluster is split");
