@@ -6,22 +6,19 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
+import io.pekkoraft.Account.Balance;
 import io.pekkoraft.admin.health.Health;
 import io.pekkoraft.internal.common.util.Slices;
-import io.pekkoraft.internal.entity.region.Account;
-import io.pekkoraft.internal.entity.region.Account.Balance;
-import io.pekkoraft.internal.entity.region.Account.Deposit;
 import io.pekkoraft.internal.transport.node.RaftNode;
-import io.pekkoraft.sharding.javadsl.EntityRef;
-import io.pekkoraft.sharding.javadsl.RaftSharding;
+import io.pekkoraft.store.javadsl.RaftStore;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.ExecutionException;
 import java.util.stream.IntStream;
 import org.apache.pekko.Done;
 import org.apache.pekko.actor.Address;
@@ -29,12 +26,13 @@ import org.apache.pekko.actor.CoordinatedShutdown;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.cluster.MemberStatus;
+import org.apache.pekko.cluster.sharding.typed.javadsl.EntityRef;
 import org.apache.pekko.cluster.typed.Cluster;
 import org.apache.pekko.cluster.typed.JoinSeedNodes;
 
 /**
- * Starts and stops the nodes of a Pekko Cluster in one process, for tests with {@link Account}
- * entities.
+ * Starts and stops the nodes of a Pekko Cluster in one process. They run what users run: {@link
+ * Account}s on Pekko's Cluster Sharding, with the replicated journal and downing by a quorum.
  */
 public final class ClusterNodes implements AutoCloseable {
   private static final String DEFAULT_SETTINGS =
@@ -49,9 +47,9 @@ public final class ClusterNodes implements AutoCloseable {
         }
         cluster {
           jmx.multi-mbeans-in-same-jvm = on
-          gossip-interval = 200ms
-          leader-actions-interval = 200ms
           periodic-tasks-initial-delay = 200ms
+          # A shard that moves drops the commands that its entities have stashed.
+          sharding.rebalance-interval = 1h
         }
       }
       pekko-raft {
@@ -64,7 +62,10 @@ public final class ClusterNodes implements AutoCloseable {
 
   private static final String STORE_ROLE = "store";
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
-  private static final int MAX_TRIES = 20;
+  private static final Duration RETRY_AFTER = Duration.ofSeconds(1);
+
+  /** Keeps members in the cluster while a test holds the placement group without a quorum. */
+  public static final String LONG_LEASE = "pekko-raft.downing.lease = 1h";
 
   /** Enough accounts that each of four groups has at least one. */
   public static final int ACCOUNTS = 8;
@@ -121,7 +122,7 @@ public final class ClusterNodes implements AutoCloseable {
     return start(id, List.of(STORE_ROLE), data);
   }
 
-  /** Starts a node that only sends commands. */
+  /** Starts a node that runs entities, but has no replicas. */
   public ActorSystem<Void> startWithoutDisk(String id) {
     return start(id, List.of(), directory.resolve(id));
   }
@@ -167,7 +168,7 @@ public final class ClusterNodes implements AutoCloseable {
     return ConfigFactory.parseMap(nodeSettings)
         .withFallback(ConfigFactory.parseString(settings))
         .withFallback(ConfigFactory.parseString(DEFAULT_SETTINGS))
-        .withFallback(ConfigFactory.parseResources("pekko-raft-cluster.conf"))
+        .withFallback(ConfigFactory.parseResources("pekko-raft.conf"))
         .withFallback(ConfigFactory.systemProperties())
         .withFallback(ConfigFactory.defaultReferenceUnresolved())
         .resolve();
@@ -181,8 +182,10 @@ public final class ClusterNodes implements AutoCloseable {
     return addresses.get(id);
   }
 
+  /** Starts the shard region of a node. The result completes when the node's store is ready. */
   public CompletionStage<Done> init(String id) {
-    return RaftSharding.get(system(id)).init(Account.entity());
+    Account.init(system(id));
+    return RaftStore.get(system(id)).ready();
   }
 
   /**
@@ -208,7 +211,7 @@ public final class ClusterNodes implements AutoCloseable {
   }
 
   public EntityRef<Account.Command> account(String node, String id) {
-    return RaftSharding.get(system(node)).entityRefFor(Account.KEY, id);
+    return Account.ref(system(node), id);
   }
 
   /**
@@ -222,19 +225,19 @@ public final class ClusterNodes implements AutoCloseable {
   }
 
   /**
-   * Deposits 1 in an account. Retries after a failure, because a node may just have been killed.
+   * Deposits 1 in an account, exactly once. Cluster Sharding loses the commands for a node that has
+   * just been killed, so this first repeats a read until the account answers.
    */
   public Balance deposit(String node, String id) throws Exception {
-    for (var tries = 1; ; tries++) {
-      try {
-        return await(
-            account(node, id).<Balance>askWithStatus(replyTo -> new Deposit(1, replyTo), TIMEOUT));
-      } catch (ExecutionException e) {
-        if (tries == MAX_TRIES) {
-          throw e;
-        }
-      }
-    }
+    var account = account(node, id);
+    awaitValue(
+        () ->
+            await(
+                account
+                    .<Balance>askWithStatus(Account.Get::new, RETRY_AFTER)
+                    .handle((balance, failure) -> failure)),
+        Objects::isNull);
+    return await(Account.deposit(system(node), id, TIMEOUT));
   }
 
   /** Stops a node abruptly, without leaving the cluster. */

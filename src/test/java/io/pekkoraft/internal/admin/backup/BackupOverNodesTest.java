@@ -6,17 +6,16 @@ import static io.pekkoraft.Futures.awaitValue;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.typesafe.config.ConfigFactory;
+import io.pekkoraft.Account;
+import io.pekkoraft.Account.Balance;
 import io.pekkoraft.ClusterNodes;
 import io.pekkoraft.FourEventLoops;
 import io.pekkoraft.FullTier;
 import io.pekkoraft.admin.backup.RestoreTarget;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
 import io.pekkoraft.internal.common.util.Slices;
-import io.pekkoraft.internal.entity.region.Account;
-import io.pekkoraft.internal.entity.region.Account.Balance;
 import io.pekkoraft.internal.node.Node;
 import io.pekkoraft.internal.transport.node.RaftNode;
-import io.pekkoraft.sharding.javadsl.RaftSharding;
 import io.pekkoraft.store.javadsl.Backups;
 import io.pekkoraft.store.javadsl.RaftStore;
 import java.nio.file.Path;
@@ -27,13 +26,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import org.apache.pekko.Done;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.pattern.StatusReply;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.DisplayName;
@@ -80,7 +79,7 @@ class BackupOverNodesTest {
     }
 
     private void write(String id) {
-      deposit(system, id)
+      Account.deposit(system, id, TIMEOUT)
           .whenComplete(
               (balance, failure) -> {
                 if (failure != null) {
@@ -105,15 +104,10 @@ class BackupOverNodesTest {
         .orElseThrow();
   }
 
-  private static CompletionStage<Balance> deposit(ActorSystem<?> system, String id) {
-    return RaftSharding.get(system)
-        .entityRefFor(Account.KEY, id)
-        .askWithStatus(replyTo -> new Account.Deposit(1, replyTo), TIMEOUT);
-  }
-
-  private static long amount(ActorSystem<?> system, String id) throws Exception {
-    var account = RaftSharding.get(system).entityRefFor(Account.KEY, id);
-    return await(account.<Balance>askWithStatus(Account.Get::new, TIMEOUT)).amount();
+  private static long amount(ActorTestKit kit, String id) {
+    var replies = kit.<StatusReply<Balance>>createTestProbe();
+    kit.spawn(new Account(id)).tell(new Account.Get(replies.ref()));
+    return replies.receiveMessage(TIMEOUT).getValue().amount();
   }
 
   @BeforeAll
@@ -139,7 +133,7 @@ class BackupOverNodesTest {
     return directory.resolve("backup-" + number);
   }
 
-  private void assertConsistent(ActorSystem<?> restored, int backup) throws Exception {
+  private void assertConsistent(ActorTestKit restored, int backup) {
     for (var client : clients) {
       var first = amount(restored, client.first);
       var second = amount(restored, client.second);
@@ -156,10 +150,11 @@ class BackupOverNodesTest {
         ConfigFactory.parseMap(
             Map.of("pekko-raft.data-dir", data.toString(), "pekko-raft.event-store.replicas", 1));
 
-    var kit = ActorTestKit.create("restored", config.withFallback(ConfigFactory.load()));
+    var kit =
+        ActorTestKit.create(
+            "restored", config.withFallback(ConfigFactory.load("pekko-raft-persistence")));
     try {
-      await(RaftSharding.get(kit.system()).init(Account.entity()));
-      assertConsistent(kit.system(), like);
+      assertConsistent(kit, like);
     } finally {
       kit.shutdownTestKit();
     }

@@ -15,7 +15,6 @@ import org.apache.pekko.actor.ExtendedActorSystem;
 import org.apache.pekko.actor.Extension;
 import org.apache.pekko.cluster.Cluster;
 import org.junit.jupiter.api.AutoClose;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -39,9 +38,9 @@ class JoiningOverNodesTest {
     }
   }
 
-  @BeforeEach
-  void startThree() throws Exception {
+  private void startThree(String settings) throws Exception {
     nodes = new ClusterNodes(directory, "pekko-raft.event-store.min-groups = 2");
+    nodes.configure(settings);
     nodes.configureSeedNodes();
     nodes.startThree();
     nodes.initAll();
@@ -71,6 +70,7 @@ class JoiningOverNodesTest {
   @DisplayName(
       "two of three nodes serve and form a cluster without the first seed node, which joins later")
   void withoutFirstSeed() throws Exception {
+    startThree("");
     killSeeds();
 
     nodes.start("n2");
@@ -84,10 +84,9 @@ class JoiningOverNodesTest {
   }
 
   @Test
-  @DisplayName(
-      "restarted seed nodes rejoin the remaining node, even if the application waits for that"
-          + " before it calls init")
+  @DisplayName("restarted seed nodes rejoin the remaining node while its lease lasts")
   void seedsRestart() throws Exception {
+    startThree(ClusterNodes.LONG_LEASE);
     nodes.start("n4");
     nodes.initAll();
     nodes.awaitUp("n4");
@@ -108,6 +107,7 @@ class JoiningOverNodesTest {
   @Test
   @DisplayName("all nodes may return with new addresses")
   void newAddresses() throws Exception {
+    startThree("");
     killSeeds();
 
     nodes.configureSeedNodes();
