@@ -36,7 +36,6 @@ import com.tngtech.archunit.library.dependencies.SliceAssignment;
 import com.tngtech.archunit.library.dependencies.SliceIdentifier;
 import io.netty.handler.codec.LengthFieldBasedFrameDecoder;
 import io.pekkoraft.javadsl.Raft;
-import io.pekkoraft.sharding.EntityContext;
 import java.io.PrintStream;
 import java.io.PrintWriter;
 import java.time.Duration;
@@ -121,15 +120,6 @@ class ArchitectureTest {
                               use.getOriginClass().getName(),
                               use.getTargetClass().getBaseComponentType().getName()))));
 
-  static final ArchRule NOTHING_DEPENDS_ON_RAFT_ENTITY =
-      noClasses()
-          .that()
-          .resideOutsideOfPackages(
-              "..internal.entity..", "io.pekkoraft.sharding..", "io.pekkoraft.tool.demo")
-          .should()
-          .dependOnClassesThat()
-          .resideInAnyPackage("io.pekkoraft.internal.entity..", "io.pekkoraft.sharding..");
-
   static final ArchRule OPTIONAL_DEPENDENCIES_STAY_IN_THEIR_PACKAGES =
       CompositeArchRule.of(
           OPTIONAL_DEPENDENCIES.entrySet().stream()
@@ -198,7 +188,7 @@ class ArchitectureTest {
   /** The public records that are complete by their meaning, and never gain a component. */
   private static final String FIXED_VALUES =
       ".*[.](LogIndex|Term|LogPosition|PeerId|GroupId|Incarnation|Effect|IndexedResult|ReadConsistency[$].*"
-          + "|Configuration|VersionedConfiguration|MembershipChange|EntityTypeKey|RestorableRange)";
+          + "|Configuration|VersionedConfiguration|MembershipChange|RestorableRange)";
 
   static final ArchRule PUBLIC_RECORDS_ARE_FIXED_OR_MARKED =
       classes()
@@ -342,12 +332,6 @@ class ArchitectureTest {
             .anyMatch(parent -> parent.equals(call.getTargetOwner()));
   }
 
-  /** The types in which entities are written. They do not access a journal. */
-  private static final DescribedPredicate<JavaClass> PARTS_OF_ENTITIES =
-      resideInAPackage("org.apache.pekko.persistence.typed..")
-          .and(not(nameMatching(".*Behavior.*")))
-          .or(nameMatching(".*\\.(Recovery|SnapshotSelectionCriteria)"));
-
   static final ArchRule ONLY_PEERS_AND_PLUGINS_USE_PERSISTENCE =
       noClasses()
           .that()
@@ -360,8 +344,7 @@ class ArchitectureTest {
           .and()
           .resideOutsideOfPackage("io.pekkoraft.tool.demo")
           .should()
-          .dependOnClassesThat(
-              resideInAPackage("org.apache.pekko.persistence..").and(not(PARTS_OF_ENTITIES)))
+          .dependOnClassesThat(resideInAPackage("org.apache.pekko.persistence.."))
           .because(
               "only PeerPersistence and the journal plugin persist; the demo is an application of"
                   + " the plugins");
@@ -528,10 +511,7 @@ class ArchitectureTest {
           // Pekko prescribes these names.
           .resideOutsideOfPackage("io.pekkoraft.internal.plugin..")
           .and()
-          .areDeclaredInClassesThat()
-          .areNotAssignableTo(EntityContext.class) // It has the names of Pekko's methods.
-          .and()
-          .haveNameNotMatching("getEntityId|getInstance")
+          .haveNameNotMatching("getInstance")
           .and()
           .areDeclaredInClassesThat()
           .areNotAssignableTo("org.apache.pekko.actor.ActorRef")
@@ -564,10 +544,9 @@ class ArchitectureTest {
   @DisplayName("the rule for layers refuses a higher layer, a sibling, and the facade of either")
   @CsvSource({
     "internal.group.A, internal.eventstore.replica.B",
-    "internal.plugin.A, internal.entity.B",
-    "store.javadsl.A, internal.entity.B",
-    "internal.plugin.A, sharding.javadsl.EntityRef",
-    "internal.admin.A, sharding.javadsl.RaftSharding$Id",
+    "internal.eventstore.A, internal.downing.B",
+    "internal.eventstore.A, persistence.javadsl.RaftReadJournal",
+    "internal.admin.A, store.javadsl.StoredEntities$RemovalStep",
     "internal.raft.A, javadsl.RaftGroup"
   })
   void refusedDependencies(String user, String used) {

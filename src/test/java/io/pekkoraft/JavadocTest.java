@@ -101,8 +101,8 @@ class JavadocTest {
     var entryPoints =
         """
         StateMachine Raft RaftGroup RaftClient RaftAdmin RaftSettings RaftEvent RaftMetrics Health
-        RaftManagement RaftStore PlacementAdmin Backups StoredEntities RaftReadJournal RaftEntity
-        RaftSharding ArteryTls Simulation Chaos SimulatedEntities RaftEntityTestKit Evolution
+        RaftManagement RaftStore PlacementAdmin Backups StoredEntities RaftReadJournal
+        ArteryTls Simulation Chaos Evolution
         Linearizability
         """;
     assertThat(entryPoints.split("\\s+"))

@@ -11,8 +11,6 @@ enum Layer {
   TEST_KIT(12, "testkit"),
   HTTP(11, "internal.http", "admin.management"),
   STORE(10, "store"),
-  /** No other part of the library depends on it: see {@code ArchitectureTest}. */
-  ENTITY(10, "internal.entity", "sharding"),
   NODE(9, "internal.node"),
   ADMIN(8, "internal.admin"),
   PLUGIN(7, "internal.plugin", "persistence"),

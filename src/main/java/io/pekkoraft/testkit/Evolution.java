@@ -11,7 +11,6 @@ import io.pekkoraft.StateMachine;
 import io.pekkoraft.Term;
 import io.pekkoraft.internal.common.util.Bytes;
 import io.pekkoraft.internal.raft.serialization.PekkoCommandCodec;
-import io.pekkoraft.sharding.RaftEntity;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -24,7 +23,6 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
 import java.util.function.Function;
-import java.util.function.Supplier;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.serialization.Serialization;
@@ -40,14 +38,12 @@ import org.apache.pekko.serialization.SerializationExtension;
  * Evolution.of(new Counter()).replay(Path.of("src/test/evolution/1.0"));
  * }</pre>
  *
- * <p>{@link #record} writes two files for each sample. One contains the input (the command of a
- * state machine, or the event of an entity) in the format of the log. The other contains the state
- * after that input in the format of a snapshot.
+ * <p>{@link #record} writes two files for each sample. One contains the command in the format of
+ * the log. The other contains the state after that command in the format of a snapshot.
  *
- * @param <Input> the commands of a state machine, or the events of an entity
- * @param <State> the state of the state machine or entity
+ * @param <State> the state of the state machine
  */
-public final class Evolution<Input, State> {
+public final class Evolution<State> {
   /**
    * The context of every command. Recording and replay must use the same context, because a handler
    * may compute the state from the log index or the term.
@@ -59,89 +55,49 @@ public final class Evolution<Input, State> {
   private static final String MESSAGE_SUFFIX = ".message";
 
   private final Config config;
-  private final Supplier<State> empty;
-  private final Inputs<Input, State> handler;
-  private final Function<Serialization, SnapshotFormat<State>> format;
+  private final StateMachine<State> machine;
 
-  /** Applies inputs, and converts them to and from the content of their files. */
-  interface Inputs<Input, State> {
-    State apply(State state, Input input);
-
-    default Bytes write(PekkoCommandCodec codec, Input input) {
-      return codec.encode(input);
-    }
-
-    @SuppressWarnings("unchecked") // The file was written from an Input.
-    default List<Input> read(PekkoCommandCodec codec, Bytes content) {
-      return List.of((Input) codec.decode(content));
-    }
-  }
-
-  private Evolution(
-      Config config,
-      Supplier<State> empty,
-      Inputs<Input, State> handler,
-      Function<Serialization, SnapshotFormat<State>> format) {
+  private Evolution(Config config, StateMachine<State> machine) {
     this.config = config;
-    this.empty = empty;
-    this.handler = handler;
-    this.format = format;
+    this.machine = machine;
   }
 
   /** Creates a check of the commands, states and snapshots of a state machine. */
-  public static <State> Evolution<Command<?>, State> of(StateMachine<State> machine) {
-    var handler = machine.commandHandler();
-    return new Evolution<>(
-        ConfigFactory.load(),
-        machine::emptyState,
-        (state, command) -> stateAfter(state, handler.handle(CONTEXT, state, command)),
-        machine::snapshotFormat);
+  public static <State> Evolution<State> of(StateMachine<State> machine) {
+    return new Evolution<>(ConfigFactory.load(), machine);
   }
 
-  private static <State> State stateAfter(State state, Effect<?, State> effect) {
+  private State stateAfter(State state, Command<?> command) {
+    Effect<?, State> effect = machine.commandHandler().handle(CONTEXT, state, command);
     return effect.newState().orElse(state);
-  }
-
-  /**
-   * Creates a check of the events and states of an entity, through its adapters. The state, or what
-   * the snapshot adapter makes of it, must be serializable.
-   */
-  public static <Event, State> Evolution<Event, State> of(RaftEntity<?, Event, State> entity) {
-    return new Evolution<>(
-        ConfigFactory.load(),
-        entity::emptyState,
-        new EntitySamples<>(entity),
-        serialization -> EntitySamples.states(entity, serialization));
   }
 
   /**
    * Returns a copy that uses the serializers of {@code config} instead of {@code application.conf}.
    */
-  public Evolution<Input, State> withConfig(Config config) {
-    return new Evolution<>(config, empty, handler, format);
+  public Evolution<State> withConfig(Config config) {
+    return new Evolution<>(config, machine);
   }
 
   /**
-   * Applies the inputs one after the other, and writes each of them and the state after it to
-   * files. Choose inputs that together cover every type and every field of the inputs and the
+   * Applies the commands one after the other, and writes each of them and the state after it to
+   * files. Choose commands that together cover every type and every field of the commands and the
    * state.
    *
    * @param directory the directory of this release; created if it does not exist
-   * @param inputs commands of a state machine or events of an entity
-   * @throws IllegalStateException if the directory has recorded inputs already
+   * @throws IllegalStateException if the directory has recorded commands already
    */
-  @SafeVarargs
-  public final void record(Path directory, Input... inputs) {
+  public void record(Path directory, Command<?>... commands) {
     requireNoRecordings(directory, INPUT_SUFFIX);
     withSerialization(
         serialization -> {
           var codec = new PekkoCommandCodec(serialization);
-          var snapshotFormat = format.apply(serialization);
-          var state = empty.get();
-          for (var i = 0; i < inputs.length; i++) {
-            state = handler.apply(state, inputs[i]);
-            var name = baseFileName(i, inputs[i]);
-            write(directory.resolve(name + INPUT_SUFFIX), handler.write(codec, inputs[i]));
+          var snapshotFormat = machine.snapshotFormat(serialization);
+          var state = machine.emptyState();
+          for (var i = 0; i < commands.length; i++) {
+            state = stateAfter(state, commands[i]);
+            var name = baseFileName(i, commands[i]);
+            write(directory.resolve(name + INPUT_SUFFIX), codec.encode(commands[i]));
             write(
                 directory.resolve(name + STATE_SUFFIX),
                 Bytes.wrap(serialize(snapshotFormat, state)));
@@ -152,7 +108,7 @@ public final class Evolution<Input, State> {
 
   /**
    * Records samples of the messages that nodes of different versions exchange during an upgrade:
-   * commands to entities, and replies. {@link #replay} checks that they can still be read.
+   * queries and results. {@link #replay} checks that they can still be read.
    *
    * @param directory the directory of this release; created if it does not exist
    * @throws IllegalStateException if the directory has recorded messages already
@@ -172,10 +128,10 @@ public final class Evolution<Input, State> {
   }
 
   /**
-   * Reads all recorded files. Applies each input to the state that was recorded before it, and
+   * Reads all recorded files. Applies each command to the state that was recorded before it, and
    * compares the result with the state that was recorded after it.
    *
-   * @throws AssertionError if nothing was recorded, a file can't be read, an input can't be
+   * @throws AssertionError if nothing was recorded, a file can't be read, a command can't be
    *     applied, or the state is not the recorded one; the message names each file and the reason
    */
   public void replay(Path directory) {
@@ -207,12 +163,12 @@ public final class Evolution<Input, State> {
 
     private Replay(Serialization serialization, List<String> problems) {
       this.codec = new PekkoCommandCodec(serialization);
-      this.snapshotFormat = format.apply(serialization);
+      this.snapshotFormat = machine.snapshotFormat(serialization);
       this.problems = problems;
     }
 
     private void run(List<Path> files) {
-      var before = new Known<>(empty.get());
+      var before = machine.emptyState();
       for (var file : files) {
         if (file.toString().endsWith(MESSAGE_SUFFIX)) {
           read(file, () -> codec.decode(Bytes.wrap(Files.readAllBytes(file))));
@@ -226,29 +182,23 @@ public final class Evolution<Input, State> {
      * Replays one input file. Returns the state that was recorded after the input, or null if that
      * state can't be read.
      */
-    private Known<State> replayInput(Path file, Known<State> before) {
+    private State replayInput(Path file, State before) {
       var stateFile =
           Path.of(file.toString().replaceFirst("\\" + INPUT_SUFFIX + "$", STATE_SUFFIX));
-      var input = read(file, () -> handler.read(codec, Bytes.wrap(Files.readAllBytes(file))));
+      var input = read(file, () -> (Command<?>) codec.decode(Bytes.wrap(Files.readAllBytes(file))));
       var recorded =
           read(
               stateFile,
-              () ->
-                  new Known<>(
-                      snapshotFormat.read(
-                          new ByteArrayInputStream(Files.readAllBytes(stateFile)))));
+              () -> snapshotFormat.read(new ByteArrayInputStream(Files.readAllBytes(stateFile))));
       if (before != null && input != null && recorded != null) {
-        compare(file, before.state(), input, recorded.state());
+        compare(file, before, input, recorded);
       }
       return recorded;
     }
 
-    private void compare(Path file, State before, List<Input> inputs, State recorded) {
+    private void compare(Path file, State before, Command<?> command, State recorded) {
       try {
-        var computed = before;
-        for (var input : inputs) {
-          computed = handler.apply(computed, input);
-        }
+        var computed = stateAfter(before, command);
         if (!Objects.equals(computed, recorded)
             && !Arrays.equals(
                 serialize(snapshotFormat, computed), serialize(snapshotFormat, recorded))) {
@@ -275,9 +225,6 @@ public final class Evolution<Input, State> {
       }
     }
   }
-
-  /** A state that could be read. The state of an entity may be null. */
-  private record Known<State>(State state) {}
 
   private interface Reading<T> {
     T read() throws IOException;

@@ -3,8 +3,7 @@
  * peers and stores on one thread, in virtual time, over a network and disks that fail, and checks
  * the safety properties of Raft (Figure 3). A run can be repeated with its seed.
  *
- * <p>{@code RaftEntityTestKit} tests one entity, and {@code Evolution} the compatibility of stored
- * data.
+ * <p>{@code Evolution} tests the compatibility of stored data.
  */
 @ApiMayChange
 package io.pekkoraft.testkit;

@@ -1,15 +1,21 @@
 package io.pekkoraft.guide;
 
 import io.pekkoraft.CborSerializable;
-import io.pekkoraft.sharding.EntityTypeKey;
-import io.pekkoraft.sharding.RaftEntity;
 import org.apache.pekko.actor.typed.ActorRef;
+import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.cluster.sharding.typed.javadsl.ClusterSharding;
+import org.apache.pekko.cluster.sharding.typed.javadsl.Entity;
+import org.apache.pekko.cluster.sharding.typed.javadsl.EntityTypeKey;
 import org.apache.pekko.pattern.StatusReply;
+import org.apache.pekko.persistence.typed.PersistenceId;
 import org.apache.pekko.persistence.typed.javadsl.CommandHandlerWithReply;
 import org.apache.pekko.persistence.typed.javadsl.EventHandler;
+import org.apache.pekko.persistence.typed.javadsl.EventSourcedBehaviorWithEnforcedReplies;
 
-/** An account as a replicated entity, with its types of commands, events and state. */
-public class Account extends RaftEntity<Account.Command, Account.Event, Account.Balance> {
+/** The entity whose events the examples in projections.md read. */
+public class Account
+    extends EventSourcedBehaviorWithEnforcedReplies<
+        Account.Command, Account.Event, Account.Balance> {
   public static final EntityTypeKey<Command> KEY = EntityTypeKey.create(Command.class, "Account");
 
   sealed interface Command extends CborSerializable {}
@@ -25,6 +31,16 @@ public class Account extends RaftEntity<Account.Command, Account.Event, Account.
   record Changed(long cents) implements Event {}
 
   record Balance(long cents) implements CborSerializable {}
+
+  public Account(PersistenceId id) {
+    super(id);
+  }
+
+  static void init(ActorSystem<?> system) {
+    var sharding = ClusterSharding.get(system);
+    sharding.init(
+        Entity.of(KEY, context -> new Account(PersistenceId.of("Account", context.getEntityId()))));
+  }
 
   @Override
   public Balance emptyState() {

@@ -2,7 +2,6 @@ package io.pekkoraft.guide;
 
 import static com.typesafe.config.ConfigValueFactory.fromAnyRef;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import ch.qos.logback.classic.LoggerContext;
 import ch.qos.logback.classic.joran.JoranConfigurator;
@@ -86,10 +85,6 @@ class GuideTest {
 
   private static String withoutWhitespace(String code) {
     return code.replaceAll("\\s+", "");
-  }
-
-  private static String sourceWithoutWhitespace(String file) throws IOException {
-    return withoutWhitespace(Files.readString(SOURCES.resolve(file)));
   }
 
   private static <T> T await(CompletionStage<T> stage) throws Exception {
@@ -234,19 +229,6 @@ class GuideTest {
   }
 
   @Test
-  @DisplayName("the first command to the entity of the guide returns its new balance")
-  void entity() throws Exception {
-    assertThat(await(EntityExamples.deposit(kit.system()))).isEqualTo(new Account.Balance(100));
-  }
-
-  @Test
-  @DisplayName("the guide's tests of an entity pass")
-  void entityTests() {
-    EntityExamples.withTestKit(kit.system());
-    EntityExamples.inSimulator();
-  }
-
-  @Test
   @DisplayName("the settings of a node in persistence.md are those that the sample runs with")
   void nodeSettings() throws IOException {
     var node = ConfigFactory.parseMap(Map.of("NODE", 1));
@@ -263,52 +245,6 @@ class GuideTest {
   private static void terminate(List<? extends ActorSystem<?>> systems) {
     systems.forEach(ActorSystem::terminate);
     systems.forEach(system -> system.getWhenTerminated().toCompletableFuture().join());
-  }
-
-  @Test
-  @DisplayName("a test can replace all entities by one actor")
-  void entityStub() {
-    var system = EntityExamples.withClosedAccounts();
-    try {
-      assertThatThrownBy(() -> await(EntityExamples.deposit(system)))
-          .hasMessageContaining("The account is closed");
-    } finally {
-      terminate(List.of(system));
-    }
-  }
-
-  @Test
-  @DisplayName("the replicated Account has the same handlers as its EventSourcedBehavior version")
-  void handlers() throws IOException {
-    assertThat(handlerSource("Account.java")).isEqualTo(handlerSource("PlainAccount.java"));
-  }
-
-  private static String handlerSource(String file) throws IOException {
-    var code = sourceWithoutWhitespace(file);
-    return code.substring(code.indexOf("@OverridepublicBalanceemptyState()"));
-  }
-
-  @Test
-  @DisplayName(
-      "each line of the diff in entities.md occurs in the EventSourcedBehavior or the replicated"
-          + " version, as marked")
-  void comparison() throws IOException {
-    var before = sourceWithoutWhitespace("PlainAccount.java").replace("PlainAccount", "Account");
-    var after =
-        sourceWithoutWhitespace("Account.java") + sourceWithoutWhitespace("EntityExamples.java");
-    var diff = codeBlocks(Path.of("docs", "guide", "entities.md"), "diff").get(0);
-    assertThat(diff.lines().filter(line -> !line.isBlank()))
-        .hasSizeGreaterThan(5)
-        .allSatisfy(
-            line -> {
-              var code = withoutWhitespace(line.substring(1));
-              if (line.charAt(0) != '+') {
-                assertThat(before).contains(code);
-              }
-              if (line.charAt(0) != '-') {
-                assertThat(after).contains(code);
-              }
-            });
   }
 
   @Test

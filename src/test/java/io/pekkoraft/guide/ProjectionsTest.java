@@ -9,8 +9,6 @@ import io.pekkoraft.FullTier;
 import io.pekkoraft.PersistenceSystems;
 import io.pekkoraft.Postgres;
 import io.pekkoraft.persistence.javadsl.RaftReadJournal;
-import io.pekkoraft.sharding.Entity;
-import io.pekkoraft.sharding.javadsl.RaftSharding;
 import java.nio.file.Path;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -19,11 +17,7 @@ import java.util.Map;
 import java.util.concurrent.CompletionStage;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.Props;
-import org.apache.pekko.actor.typed.javadsl.AskPattern;
-import org.apache.pekko.persistence.typed.PersistenceId;
-import org.apache.pekko.persistence.typed.javadsl.CommandHandlerWithReply;
-import org.apache.pekko.persistence.typed.javadsl.EventHandler;
-import org.apache.pekko.persistence.typed.javadsl.EventSourcedBehaviorWithEnforcedReplies;
+import org.apache.pekko.cluster.sharding.typed.javadsl.ClusterSharding;
 import org.apache.pekko.projection.ProjectionBehavior;
 import org.apache.pekko.projection.ProjectionId;
 import org.apache.pekko.projection.eventsourced.javadsl.EventSourcedProvider;
@@ -57,46 +51,10 @@ class ProjectionsTest {
             .formatted(port));
   }
 
-  private static CompletionStage<Account.Balance> depositToEntity(
-      ActorSystem<?> system, String id) {
-    var sharding = RaftSharding.get(system);
-    sharding.init(Entity.of(Account.KEY, context -> new Account()));
-    return sharding
+  private static CompletionStage<Account.Balance> deposit(ActorSystem<?> system, String id) {
+    return ClusterSharding.get(system)
         .entityRefFor(Account.KEY, id)
         .askWithStatus(replyTo -> new Account.Deposit(5, replyTo), TIMEOUT);
-  }
-
-  private static CompletionStage<Account.Balance> depositToActor(ActorSystem<?> system, String id) {
-    var actor = system.systemActorOf(new AccountActor(id), id, Props.empty());
-    return AskPattern.askWithStatus(
-        actor, replyTo -> new Account.Deposit(5, replyTo), TIMEOUT, system.scheduler());
-  }
-
-  /** The handlers of {@link Account} in a persistent actor. */
-  private static final class AccountActor
-      extends EventSourcedBehaviorWithEnforcedReplies<
-          Account.Command, Account.Event, Account.Balance> {
-    private final Account account = new Account();
-
-    AccountActor(String id) {
-      super(PersistenceId.of(Account.KEY.name(), id));
-    }
-
-    @Override
-    public Account.Balance emptyState() {
-      return account.emptyState();
-    }
-
-    @Override
-    public CommandHandlerWithReply<Account.Command, Account.Event, Account.Balance>
-        commandHandler() {
-      return account.commandHandler();
-    }
-
-    @Override
-    public EventHandler<Account.Balance, Account.Event> eventHandler() {
-      return account.eventHandler();
-    }
   }
 
   /** Counts events without a check of its own, under one offset for all groups. */
@@ -122,16 +80,16 @@ class ProjectionsTest {
 
   @Test
   @DisplayName(
-      "the read sides are exact, and continue from their offsets when the application restarts with"
-          + " RaftEntity instead of EventSourcedBehavior, and back")
+      "the read sides are exact, and continue from their offsets when the application restarts")
   void exact(@TempDir Path directory) throws Exception {
 
     try (var postgres = Postgres.start();
         var systems = new PersistenceSystems(directory)) {
       postgres.execute("CREATE TABLE balances (id text PRIMARY KEY, seq_nr bigint, cents bigint)");
       postgres.execute("CREATE TABLE seen AS SELECT 0 AS events");
-      for (var round : List.of(1, 2, 3)) {
+      for (var round : List.of(1, 2)) {
         var system = start(systems);
+        Account.init(system);
         await(
             JdbcProjection.createTablesIfNotExists(
                 () -> Transaction.begin(postgres.url()), system));
@@ -143,7 +101,7 @@ class ProjectionsTest {
 
         for (var account = 0; account < ACCOUNTS; account++) {
           var id = "a" + account * 7919;
-          var balance = round == 2 ? depositToEntity(system, id) : depositToActor(system, id);
+          var balance = deposit(system, id);
           assertThat(await(balance).cents()).isEqualTo(5 * round);
         }
 

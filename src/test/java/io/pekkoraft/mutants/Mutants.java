@@ -48,8 +48,7 @@ final class Mutants {
             DowningMutants.all(),
             FoundingMutants.all(),
             RepairMutants.all(),
-            QuiescenceMutants.all(),
-            EntityMutants.all())
+            QuiescenceMutants.all())
         .flatMap(Function.identity());
   }
 }

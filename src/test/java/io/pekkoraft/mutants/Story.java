@@ -1,11 +1,9 @@
 package io.pekkoraft.mutants;
 
 import io.pekkoraft.internal.admin.archive.ArchiveSimulation;
-import io.pekkoraft.internal.entity.region.EntityStories;
 import io.pekkoraft.internal.eventstore.replica.StoreStories;
 import io.pekkoraft.internal.eventstore.writer.FencingStories;
 import io.pekkoraft.testkit.DowningStories;
-import io.pekkoraft.testkit.EntityRegroupingStories;
 import io.pekkoraft.testkit.FoundingStories;
 import io.pekkoraft.testkit.OrderStories;
 import io.pekkoraft.testkit.RegroupingStories;
@@ -137,16 +135,7 @@ enum Story implements LongFunction<String> {
   QUIESCENT_LOST_DISK(10, QuiescenceStories::lostDisk),
   QUIESCENT_RETURNED_LEADERSHIP(10, QuiescenceStories::returnedLeadership),
   QUIESCENT_SLOW_REPLIES(10, QuiescenceStories::slowReplies),
-  QUIESCENT_LOST_MESSAGE(20, QuiescenceStories::lostMessage),
-  ENTITIES(20, EntityStories::transfer),
-
-  ENTITY_REGROUPING(3, EntityRegroupingStories::withoutFaults),
-
-  /** Entities under random faults. */
-  ENTITY_CHAOS(10, EntityStories::chaos),
-
-  /** A read of an entity at a deposed leader. */
-  ENTITY_AT_DEPOSED_LEADER(5, EntityStories::deposedLeader);
+  QUIESCENT_LOST_MESSAGE(20, QuiescenceStories::lostMessage);
 
   private final int seeds;
   private final LongConsumer story;

@@ -198,10 +198,8 @@ final class Load implements AutoCloseable {
     public Void call() throws Exception {
       do {
         hasStock = hasStock || post("/receive/" + DELIVERY).isOk();
-        // Unlike a RaftEntity, a persistent actor on a node that is cut off may answer from an old
-        // state.
-        if (hasStock && sell() && cluster.hasRaftEntities()) {
-          read();
+        if (hasStock) {
+          sell();
         }
       } while (!stopped.await(isAtFullSpeed ? 0 : PAUSE_MILLIS, TimeUnit.MILLISECONDS));
       return null;
@@ -211,9 +209,9 @@ final class Load implements AutoCloseable {
       return cluster.anyNode().post("/products/" + product + action, "");
     }
 
-    private boolean sell() throws Exception {
+    private void sell() throws Exception {
       if (cluster.serving().isEmpty()) {
-        return false;
+        return;
       }
       sent++;
       var response = post("/sell/1");
@@ -224,7 +222,6 @@ final class Load implements AutoCloseable {
       } else {
         unanswered++;
       }
-      return response.isOk();
     }
 
     private boolean read() throws Exception {

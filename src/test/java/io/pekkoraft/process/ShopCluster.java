@@ -26,7 +26,6 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
-import shop.RaftEntityShop;
 import shop.Shop;
 
 /**
@@ -61,8 +60,7 @@ final class ShopCluster implements AutoCloseable {
   }
 
   /**
-   * @param main {@link Shop}, or {@link RaftEntityShop}, which gets seed nodes and no downing
-   *     provider
+   * @param main {@link Shop}, or a variant of it
    * @param groups those of the new store, and the least: {@link TestMatrix#groups}, unless the test
    *     needs a certain number
    */
@@ -76,16 +74,15 @@ final class ShopCluster implements AutoCloseable {
     Runtime.getRuntime().addShutdownHook(killAtExit);
 
     set("pekko-raft.event-store.allow-ephemeral-storage = on"); // The build may run in a container.
-    var first = nodes(1, 2, 3).stream();
-    if (hasRaftEntities()) {
-      includeOnly("pekko-raft-cluster", "pekko-raft-persistence");
-      set("pekko.extensions = []");
-      set("pekko.cluster.seed-nodes = " + first.map(ShopNode::seedNode).toList());
-    } else {
-      set(
-          "pekko.discovery.config.services.shop.endpoints = "
-              + first.map(ShopNode::contactPoint).toList());
-    }
+    set(
+        "pekko.discovery.config.services.shop.endpoints = "
+            + nodes(1, 2, 3).stream().map(ShopNode::contactPoint).toList());
+  }
+
+  /** Lets the nodes find each other through seed nodes instead of Cluster Bootstrap. */
+  void useSeedNodes() {
+    set("pekko.extensions = []");
+    set("pekko.cluster.seed-nodes = " + nodes(1, 2, 3).stream().map(ShopNode::seedNode).toList());
   }
 
   Path directory() {
@@ -98,10 +95,6 @@ final class ShopCluster implements AutoCloseable {
 
   int groups() {
     return groups;
-  }
-
-  boolean hasRaftEntities() {
-    return main == RaftEntityShop.class;
   }
 
   /** Overrides settings of the sample on each node, from its next start. */

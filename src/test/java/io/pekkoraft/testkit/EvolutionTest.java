@@ -11,16 +11,11 @@ import io.pekkoraft.CborSerializable;
 import io.pekkoraft.Command;
 import io.pekkoraft.CommandHandler;
 import io.pekkoraft.StateMachine;
-import io.pekkoraft.sharding.RaftEntity;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
 import java.util.regex.Pattern;
-import org.apache.pekko.actor.typed.ActorRef;
-import org.apache.pekko.persistence.typed.javadsl.CommandHandlerWithReply;
-import org.apache.pekko.persistence.typed.javadsl.Effect;
-import org.apache.pekko.persistence.typed.javadsl.EventHandler;
 import org.apache.pekko.serialization.jackson.JacksonMigration;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
@@ -33,50 +28,45 @@ import org.junit.jupiter.api.io.TempDir;
 class EvolutionTest {
   @TempDir private Path recorded;
 
-  record Add(long amount, ActorRef<Long> replyTo) implements CborSerializable {}
-
-  record Added(long amount) implements CborSerializable {}
+  record Add(long amount) implements Command<Long>, CborSerializable {}
 
   record OrderV1(long sum) implements CborSerializable {}
 
   record Order(long sum, List<String> notes) implements CborSerializable {}
 
-  abstract static class AbstractOrders<State> extends RaftEntity<Add, Added, State> {
-    @Override
-    public CommandHandlerWithReply<Add, Added, State> commandHandler() {
-      return newCommandHandlerWithReplyBuilder()
-          .forAnyState()
-          .onCommand(
-              Add.class,
-              (order, add) ->
-                  Effect()
-                      .persist(new Added(add.amount()))
-                      .thenReply(add.replyTo(), after -> add.amount()))
-          .build();
-    }
-  }
-
-  static final class Orders extends AbstractOrders<OrderV1> {
+  static final class Orders extends StateMachine<OrderV1> {
     @Override
     public OrderV1 emptyState() {
       return new OrderV1(0);
     }
 
     @Override
-    public EventHandler<OrderV1, Added> eventHandler() {
-      return (order, added) -> new OrderV1(order.sum() + added.amount());
+    public CommandHandler<OrderV1> commandHandler() {
+      return newCommandHandlerBuilder()
+          .onCommand(
+              Add.class,
+              (order, add) ->
+                  Effect().persist(new OrderV1(order.sum() + add.amount())).thenReply(add.amount()))
+          .build();
     }
   }
 
-  static final class NewOrders extends AbstractOrders<Order> {
+  static final class NewOrders extends StateMachine<Order> {
     @Override
     public Order emptyState() {
       return new Order(0, List.of());
     }
 
     @Override
-    public EventHandler<Order, Added> eventHandler() {
-      return (order, added) -> new Order(order.sum() + added.amount(), List.copyOf(order.notes()));
+    public CommandHandler<Order> commandHandler() {
+      return newCommandHandlerBuilder()
+          .onCommand(
+              Add.class,
+              (order, add) ->
+                  Effect()
+                      .persist(new Order(order.sum() + add.amount(), List.copyOf(order.notes())))
+                      .thenReply(add.amount()))
+          .build();
     }
   }
 
@@ -137,14 +127,14 @@ class EvolutionTest {
       "a new version can use the previous version's states only if the migration adds the new"
           + " field")
   void migrates() {
-    Evolution.of(new Orders()).record(recorded, new Added(1), new Added(41));
+    Evolution.of(new Orders()).record(recorded, new Add(1), new Add(41));
     Evolution.of(new Orders()).replay(recorded);
     var next = Evolution.of(new NewOrders());
     assertThatThrownBy(
             () -> next.withConfig(configWithMigration(RenameOnlyMigration.class)).replay(recorded))
         .isInstanceOf(AssertionError.class)
         .hasMessageContaining(recorded.toString())
-        .hasMessageContaining("002-Added.input can't be applied to the recorded state")
+        .hasMessageContaining("002-Add.input can't be applied to the recorded state")
         .hasMessageContaining("NullPointerException");
     next.withConfig(configWithMigration(OrderMigration.class)).replay(recorded);
   }
@@ -170,7 +160,7 @@ class EvolutionTest {
   @Test
   @DisplayName("an old version ignores a field that the next one has added")
   void addedField() {
-    Evolution.of(new NewOrders()).record(recorded, new Added(1), new Added(41));
+    Evolution.of(new NewOrders()).record(recorded, new Add(1), new Add(41));
     Evolution.of(new Orders())
         .withConfig(configWithMigration(RollbackMigration.class))
         .replay(recorded);

@@ -182,11 +182,6 @@ public final class ClusterPlacement implements Placement {
   }
 
   @Override
-  public void reportRaftEntities() {
-    placementView.reportRaftEntities();
-  }
-
-  @Override
   public CompletionStage<Boolean> haveAllReplicasOpened(Grouping.Change change) {
     return openingCheck.passes(change);
   }

@@ -114,12 +114,6 @@ public interface Placement extends GroupingSource {
   Optional<PlacementOperations> operations();
 
   /**
-   * Tells the cluster that this node runs {@code RaftEntity}. Entities run beside the leaders, so
-   * the store then gets a group for each storing node.
-   */
-  default void reportRaftEntities() {}
-
-  /**
    * Whether all replicas of the new groups have applied their opening, except the lost ones. Call
    * it only after each of these groups has committed it.
    */

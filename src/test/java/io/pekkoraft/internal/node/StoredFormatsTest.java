@@ -7,6 +7,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.fasterxml.jackson.databind.JsonNode;
+import io.pekkoraft.Account;
 import io.pekkoraft.FreePorts;
 import io.pekkoraft.Notebook;
 import io.pekkoraft.PeerId;
@@ -15,11 +17,8 @@ import io.pekkoraft.SumMachine;
 import io.pekkoraft.admin.backup.RestoreTarget;
 import io.pekkoraft.internal.common.files.FormatMarker;
 import io.pekkoraft.internal.common.util.Sha256;
-import io.pekkoraft.internal.entity.region.Account;
 import io.pekkoraft.javadsl.RaftGroup;
 import io.pekkoraft.persistence.javadsl.RaftReadJournal;
-import io.pekkoraft.sharding.Entity;
-import io.pekkoraft.sharding.javadsl.RaftSharding;
 import io.pekkoraft.store.javadsl.Backups;
 import io.pekkoraft.store.javadsl.RaftStore;
 import io.pekkoraft.tool.cli.Shell;
@@ -47,6 +46,7 @@ import org.apache.pekko.persistence.query.PersistenceQuery;
 import org.apache.pekko.persistence.query.Sequence;
 import org.apache.pekko.persistence.state.DurableStateStoreRegistry;
 import org.apache.pekko.persistence.state.javadsl.DurableStateUpdateStore;
+import org.apache.pekko.serialization.jackson.JacksonMigration;
 import org.apache.pekko.stream.javadsl.Sink;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
@@ -69,6 +69,32 @@ class StoredFormatsTest {
 
   @TempDir Path directory;
 
+  /** In 0.1.0, the account was a {@code RaftEntity} in another package. */
+  public static final class MovedAccount extends JacksonMigration {
+    static final String SETTINGS =
+        """
+        pekko.serialization.jackson.migrations {
+          "io.pekkoraft.internal.entity.region.Account$Changed" = "%s"
+        }
+        """
+            .formatted(MovedAccount.class.getName());
+
+    @Override
+    public int currentVersion() {
+      return 2;
+    }
+
+    @Override
+    public String transformClassName(int fromVersion, String className) {
+      return Account.Changed.class.getName();
+    }
+
+    @Override
+    public JsonNode transform(int fromVersion, JsonNode event) {
+      return event;
+    }
+  }
+
   /** One node of a Pekko Cluster, with all kinds of data. */
   private static final class Application implements AutoCloseable {
     final PersistenceSystems systems;
@@ -82,11 +108,13 @@ class StoredFormatsTest {
           systems.start(
               name,
               clusterSettings()
+                  + MovedAccount.SETTINGS
                   + "pekko-raft.archive { interval = 100ms, location = \""
                   + archive
                   + "\" }");
       sum = RaftGroup.spawn(system, "sum", Set.of(PEER), SumMachine::new);
-      await(RaftSharding.get(system).init(Entity.of(Account.KEY, context -> new Account())));
+      Account.init(system);
+      await(RaftStore.get(system).ready());
     }
 
     void awaitArchived() throws Exception {
@@ -97,7 +125,7 @@ class StoredFormatsTest {
     }
 
     long deposit(String id, long amount) throws Exception {
-      var account = RaftSharding.get(system).entityRefFor(Account.KEY, id);
+      var account = Account.ref(system, id);
       return await(
               account.<Account.Balance>askWithStatus(
                   replyTo -> new Account.Deposit(amount, replyTo), TIMEOUT))

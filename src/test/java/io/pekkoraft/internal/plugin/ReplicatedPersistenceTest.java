@@ -17,10 +17,6 @@ import io.pekkoraft.internal.eventstore.EventRequest.SaveState;
 import io.pekkoraft.internal.eventstore.SizeLimit;
 import io.pekkoraft.internal.eventstore.TestEvents;
 import io.pekkoraft.internal.plugin.state.ReplicatedDurableStateStore;
-import io.pekkoraft.sharding.Entity;
-import io.pekkoraft.sharding.EntityTypeKey;
-import io.pekkoraft.sharding.RaftEntity;
-import io.pekkoraft.sharding.javadsl.RaftSharding;
 import io.pekkoraft.store.javadsl.RaftStore;
 import io.pekkoraft.store.javadsl.StoredEntities;
 import java.nio.file.Path;
@@ -31,10 +27,8 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
 import java.util.function.Consumer;
-import java.util.function.Function;
 import java.util.stream.IntStream;
 import org.apache.pekko.actor.ExtendedActorSystem;
 import org.apache.pekko.actor.testkit.typed.javadsl.TestProbe;
@@ -47,10 +41,7 @@ import org.apache.pekko.persistence.Persistence;
 import org.apache.pekko.persistence.Recovery;
 import org.apache.pekko.persistence.state.DurableStateStoreRegistry;
 import org.apache.pekko.persistence.state.exception.DeleteRevisionException;
-import org.apache.pekko.persistence.typed.EventAdapter;
 import org.apache.pekko.persistence.typed.PersistenceId;
-import org.apache.pekko.persistence.typed.javadsl.CommandHandler;
-import org.apache.pekko.persistence.typed.javadsl.EventHandler;
 import org.apache.pekko.persistence.typed.state.javadsl.DurableStateBehavior;
 import org.apache.pekko.persistence.typed.state.javadsl.EffectBuilder;
 import org.junit.jupiter.api.AutoClose;
@@ -258,62 +249,14 @@ class ReplicatedPersistenceTest {
         .isInstanceOf(ExecutionException.class);
   }
 
-  /** {@link Notebook} with another superclass. */
-  private static final class RaftNotebook extends RaftEntity<Notebook.Write, String, String> {
-    @Override
-    public String emptyState() {
-      return "";
-    }
-
-    @Override
-    public CommandHandler<Notebook.Write, String, String> commandHandler() {
-      return (state, write) ->
-          Effect().persist(write.texts()).thenReply(write.replyTo(), text -> text);
-    }
-
-    @Override
-    public EventHandler<String, String> eventHandler() {
-      return String::concat;
-    }
-
-    @Override
-    public EventAdapter<String, ?> eventAdapter() {
-      return Notebook.ADAPTER;
-    }
-
-    @Override
-    public Set<String> tagsFor(String event) {
-      return Set.of("notes");
-    }
-
-    @Override
-    public boolean shouldSnapshot(String state, String event, long sequenceNr) {
-      return event.equals(".");
-    }
-  }
-
   @Test
-  @DisplayName(
-      "a type goes from EventSourcedBehavior to RaftEntity and back, with events and snapshots")
-  void bothApis() throws Exception {
-    var key = EntityTypeKey.create(Notebook.Write.class, "Both");
-    await(RaftSharding.get(system).init(Entity.of(key, context -> new RaftNotebook())));
-    var entity = RaftSharding.get(system).entityRefFor(key, "1");
-    Function<String, CompletionStage<String>> writeToEntity =
-        text -> entity.ask(replyTo -> new Notebook.Write(List.of(text), replyTo), TIMEOUT);
-    var store = PluginStore.get(system);
+  @DisplayName("the stored events of an entity are shown with tags and times, without deleted ones")
+  void storedEvents() throws Exception {
+    await(write(system, "Shown|1", "a", "b", "c", "d", "e"));
+    await(PluginStore.get(system).ask(new DeleteEvents("Shown|1", 2)));
 
-    await(write(system, "Both|1", "a", "."));
-    await(write(system, "Both|1", "b"));
-    await(store.ask(new DeleteEvents("Both|1", 2))); // Only the snapshot has them now.
-    assertThat(await(writeToEntity.apply("."))).isEqualTo("a.b.");
-    await(writeToEntity.apply("c"));
-    await(store.ask(new DeleteEvents("Both|1", 4)));
-    assertThat(await(write(system, "Both|1", "d"))).isEqualTo("a.b.cd");
-    assertThat(await(writeToEntity.apply("e"))).isEqualTo("a.b.cde");
-
-    var events = await(stored("Both").events("1", 1, 10));
-    assertThat(events).extracting(stored("Both")::deserialize).containsExactly("C", "D", "E");
+    var events = await(stored("Shown").events("1", 1, 10));
+    assertThat(events).extracting(stored("Shown")::deserialize).containsExactly("C", "D", "E");
     assertThat(events).extracting(StoredEvent::tags).containsOnly(Set.of("notes"));
     assertThat(events).allMatch(event -> event.timestamp().toEpochMilli() >= system.startTime());
   }

@@ -13,7 +13,6 @@ import io.pekkoraft.store.javadsl.RaftStore;
 import io.pekkoraft.testkit.Chaos;
 import io.pekkoraft.testkit.Evolution;
 import io.pekkoraft.testkit.Simulation;
-import io.pekkoraft.testkit.TestEntityRef;
 import java.io.File;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -185,7 +184,7 @@ class PackagedTest {
       assertThat(jar.stream().map(JarEntry::getName))
           .contains("simulation.conf")
           .contains(
-              Stream.of(Simulation.class, Chaos.class, Evolution.class, TestEntityRef.class)
+              Stream.of(Simulation.class, Chaos.class, Evolution.class)
                   .map(type -> type.getName().replace('.', '/') + ".class")
                   .toArray(String[]::new))
           .noneMatch(name -> name.matches(".*Test(\\$.*)?\\.class|.*/Lab.*"));

@@ -33,10 +33,7 @@ public final class ClusterObserver {
   private boolean isAfterLoss;
 
   private final Stopwatches<Integer> awayTimes = new Stopwatches<>();
-  private final Stopwatches<StoringNodes> stableTimes = new Stopwatches<>();
-
-  /** What a rollout changes for a while, although the number of groups should not follow. */
-  private record StoringNodes(Set<Integer> dataDirs, boolean hasRaftEntities) {}
+  private final Stopwatches<Set<Integer>> stableTimes = new Stopwatches<>();
 
   /**
    * The uid of the process that has each data directory, by the directory's number. The entry of a
@@ -77,27 +74,25 @@ public final class ClusterObserver {
         .forEach(departed::add);
     var reports = new TreeMap<String, StoreReport>();
     nodes.forEach((id, node) -> node.store().ifPresent(report -> reports.put(id, report)));
-    var storing =
-        new StoringNodes(PlacementRules.storing(table, present), directory.hasRaftEntities());
+    var storing = PlacementRules.storing(table, present);
     return new Observation(
         dataDirs,
         away,
         departed,
         directory.leaders(table),
         reports,
-        storing.hasRaftEntities(),
-        storing.dataDirs(),
+        storing,
         stableFor(storing, table, nowNanos));
   }
 
-  private Duration stableFor(StoringNodes storing, PlacementTable table, long nowNanos) {
-    if (!storing.dataDirs().equals(lastStoring)) {
+  private Duration stableFor(Set<Integer> storing, PlacementTable table, long nowNanos) {
+    if (!storing.equals(lastStoring)) {
       isAfterLoss =
           lastStoring.stream()
-              .filter(number -> !storing.dataDirs().contains(number))
+              .filter(number -> !storing.contains(number))
               .map(table.dataDirs()::get)
               .anyMatch(gone -> gone != null && gone.state() != DataDirState.DRAINING);
-      lastStoring = storing.dataDirs();
+      lastStoring = storing;
     }
     var unchanged = stableTimes.update(List.of(storing), nowNanos).get(storing);
     var counted = isAfterLoss ? unchanged.minus(PATIENCE_AFTER_LOSS) : unchanged;

@@ -56,16 +56,6 @@ public record NodeDirectory(NodeReport self, List<NodeReport> others) {
         .anyMatch(other -> other.presentDataDirs().containsKey(dataDirId));
   }
 
-  /**
-   * Whether this node, or one that shares its table or its lack of one, runs {@code RaftEntity}.
-   */
-  public boolean hasRaftEntities() {
-    return self.runsRaftEntities()
-        || others.stream()
-            .anyMatch(
-                node -> node.runsRaftEntities() && node.table().id().equals(self.table().id()));
-  }
-
   public Optional<NodeReport> nodeAt(Address address) {
     return Stream.concat(Stream.of(self), others.stream())
         .filter(node -> node.address().equals(address))

@@ -23,7 +23,6 @@ import org.apache.pekko.actor.Address;
  *     own, by directory id
  * @param membership the node's place in a Pekko Cluster
  * @param store empty unless the node's data directory is open
- * @param runsRaftEntities whether the node's application has started {@code RaftEntity}
  */
 public record NodeReport(
     Address address,
@@ -36,8 +35,7 @@ public record NodeReport(
     SortedMap<String, Address> presentDataDirs,
     ClusterMembership membership,
     Label label,
-    Optional<StoreReport> store,
-    boolean runsRaftEntities) {
+    Optional<StoreReport> store) {
   /**
    * Identifies a placement table.
    *

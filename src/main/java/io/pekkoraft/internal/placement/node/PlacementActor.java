@@ -313,8 +313,7 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
                 membership,
                 new NodeReport.Label(
                     settings.nodeName(), Release.VERSION, setup.cluster().appVersion()),
-                isOpen ? Optional.of(storeReporter.report()) : Optional.empty(),
-                view.runsRaftEntities()),
+                isOpen ? Optional.of(storeReporter.report()) : Optional.empty()),
             gossip.reached(nanoTime()));
     directory.present().forEach((id, report) -> presentDataDirs.put(id, report.address()));
   }
@@ -388,10 +387,8 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
   private void createFirstTable(FirstTable first) {
     if (first.isDue()) {
       var id = setup.ownDataDir().orElseThrow().id() + "-" + Long.toHexString(node.uid());
-      var hasGroupPerNode = setup.groupCountRule().automatic() && directory.hasRaftEntities();
-      var groups = Math.max(setup.groupCount(), hasGroupPerNode ? first.dataDirs().size() : 1);
       adopt(
-          PlacementRules.firstTable(id, first.dataDirs(), groups, setup.replicas())
+          PlacementRules.firstTable(id, first.dataDirs(), setup.groupCount(), setup.replicas())
               .withFormatVersion(first.formatVersion()));
     } else {
       reportWaiting(first.describeWait());

@@ -45,7 +45,6 @@ public final class PlacementView implements PeerLocator {
   private final List<Consumer<Grouping>> listeners = new ArrayList<>();
   private volatile Grouping grouping;
   private volatile boolean leadsPlacement;
-  private volatile boolean runsRaftEntities;
 
   /**
    * @param guess stands for the grouping until there is a table
@@ -103,15 +102,6 @@ public final class PlacementView implements PeerLocator {
   public synchronized void onGrouping(Consumer<Grouping> listener) {
     listeners.add(listener);
     listener.accept(grouping);
-  }
-
-  /** See {@code Placement.reportRaftEntities}. Any thread may call it. */
-  public void reportRaftEntities() {
-    runsRaftEntities = true;
-  }
-
-  boolean runsRaftEntities() {
-    return runsRaftEntities;
   }
 
   void setLeadsPlacement(boolean leads) {

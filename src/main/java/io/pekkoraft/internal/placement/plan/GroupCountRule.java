@@ -28,8 +28,7 @@ public record GroupCountRule(boolean automatic, int minGroups, long splitBytes) 
    * @param capacities of the storing nodes that are neither draining nor lost
    * @param bytes the size of one copy of all data
    */
-  public record Store(
-      int groups, int replicas, List<Integer> capacities, long bytes, boolean hasRaftEntities) {}
+  public record Store(int groups, int replicas, List<Integer> capacities, long bytes) {}
 
   /** The present number, if no other is worth a regrouping. */
   public int groupsFor(Store store) {
@@ -37,11 +36,6 @@ public record GroupCountRule(boolean automatic, int minGroups, long splitBytes) 
     var present = store.groups();
     if (!automatic) {
       return present;
-    } else if (store.hasRaftEntities()) {
-      var wanted = Math.max(minGroups, Math.min(nodes, Slices.COUNT));
-      return present < minGroups || exceeds(present, wanted) || exceeds(wanted, present)
-          ? wanted
-          : present;
     } else if (nodes <= store.replicas() || isSmall(store)) {
       return minGroups;
     }

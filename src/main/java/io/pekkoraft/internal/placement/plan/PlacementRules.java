@@ -36,9 +36,8 @@ public record PlacementRules(Duration lostAfter, int movesPerNode) {
    *     drained directories whose nodes have restarted
    * @param leaders the number of the directory that leads each group, if the group has a leader
    * @param reports of the present directories, by their ids
-   * @param hasRaftEntities whether any node runs {@code RaftEntity}
    * @param storing the present directories that may have replicas, by the observer's table
-   * @param stableFor for how long neither of these two has changed
+   * @param stableFor for how long {@code storing} has not changed
    */
   public record Observation(
       Collection<DataDir> dataDirs,
@@ -46,7 +45,6 @@ public record PlacementRules(Duration lostAfter, int movesPerNode) {
       Set<Integer> departed,
       Map<String, Integer> leaders,
       Map<String, StoreReport> reports,
-      boolean hasRaftEntities,
       Set<Integer> storing,
       Duration stableFor) {
 
@@ -56,7 +54,7 @@ public record PlacementRules(Duration lostAfter, int movesPerNode) {
         Map<Integer, Duration> away,
         Set<Integer> departed,
         Map<String, Integer> leaders) {
-      this(dataDirs, away, departed, leaders, Map.of(), false, Set.of(), Duration.ZERO);
+      this(dataDirs, away, departed, leaders, Map.of(), Set.of(), Duration.ZERO);
     }
   }
 

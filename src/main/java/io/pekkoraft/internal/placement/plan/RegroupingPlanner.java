@@ -34,11 +34,6 @@ public final class RegroupingPlanner {
   /** More than the time from a measurement of a disk until a cancelled copy has stopped. */
   private static final int REACTION_SECONDS = 10;
 
-  /** A store of this size is copied in seconds. */
-  private static final long NEW_STORE_BYTES = 16 * MIB;
-
-  private static final Duration NEW_STORE_STABLE_AFTER = Duration.ofSeconds(5);
-
   private final Settings settings;
   private final PlacementTable table;
   private final Observation observation;
@@ -138,8 +133,7 @@ public final class RegroupingPlanner {
         table.eventGroupCount(),
         table.replicas(),
         upDataDirs().map(dataDir -> table.dataDirs().get(dataDir).capacity()).toList(),
-        storeBytes.orElse(0L),
-        observation.hasRaftEntities());
+        storeBytes.orElse(0L));
   }
 
   /** The numbers that the settings of the nodes lead to. They may differ during a rollout. */
@@ -157,21 +151,10 @@ public final class RegroupingPlanner {
         .findAny();
   }
 
-  /** A new cluster that has learned of its entities too late needs more groups with any nodes. */
-  private Duration stableAfter() {
-    var isNew =
-        observation.hasRaftEntities()
-            && table.eventGroupCount() < table.replicas()
-            && storeBytes.filter(bytes -> bytes < NEW_STORE_BYTES).isPresent();
-    return isNew && NEW_STORE_STABLE_AFTER.compareTo(settings.stableAfter()) < 0
-        ? NEW_STORE_STABLE_AFTER
-        : settings.stableAfter();
-  }
-
   /** The table is ahead of the observation in the round that adds a node, and after a drain. */
   private boolean isStable() {
     return observation.storing().equals(PlacementRules.storing(table, present))
-        && observation.stableFor().compareTo(stableAfter()) >= 0;
+        && observation.stableFor().compareTo(settings.stableAfter()) >= 0;
   }
 
   // Refusals.
@@ -364,7 +347,7 @@ public final class RegroupingPlanner {
         ? Optional.empty()
         : Optional.of(
             "It changes when the storing nodes have been the same for "
-                + text(stableAfter())
+                + text(settings.stableAfter())
                 + " ("
                 + SETTINGS
                 + "stable-after), and a day longer if one has gone without a drain.");
@@ -425,7 +408,7 @@ public final class RegroupingPlanner {
       return whyNotBegun().orElse("A regrouping is about to begin.");
     }
     return rules().stream()
-        .filter(rule -> !observation.hasRaftEntities() && rule.isSmall(store()))
+        .filter(rule -> rule.isSmall(store()))
         .findFirst()
         .map(
             rule ->

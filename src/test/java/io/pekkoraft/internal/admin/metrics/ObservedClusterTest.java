@@ -8,15 +8,12 @@ import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.AppenderBase;
 import com.typesafe.config.ConfigFactory;
-import io.pekkoraft.CborSerializable;
 import io.pekkoraft.FourEventLoops;
 import io.pekkoraft.FreePorts;
 import io.pekkoraft.FullTier;
+import io.pekkoraft.Notebook;
 import io.pekkoraft.internal.group.EntityTraffic;
-import io.pekkoraft.sharding.Entity;
-import io.pekkoraft.sharding.EntityTypeKey;
-import io.pekkoraft.sharding.RaftEntity;
-import io.pekkoraft.sharding.javadsl.RaftSharding;
+import io.pekkoraft.store.javadsl.RaftStore;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -26,11 +23,6 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Stream;
 import org.apache.pekko.Done;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
-import org.apache.pekko.actor.typed.ActorRef;
-import org.apache.pekko.persistence.typed.PersistenceId;
-import org.apache.pekko.persistence.typed.javadsl.CommandHandler;
-import org.apache.pekko.persistence.typed.javadsl.EventHandler;
-import org.apache.pekko.persistence.typed.javadsl.EventSourcedBehavior;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.DisplayName;
@@ -49,7 +41,6 @@ import org.slf4j.LoggerFactory;
 @FourEventLoops
 class ObservedClusterTest {
   private static final Duration TIMEOUT = Duration.ofSeconds(90);
-  private static final EntityTypeKey<Touch> KEY = EntityTypeKey.create(Touch.class, "Lamp");
 
   private final Logger library = (Logger) LoggerFactory.getLogger("io.pekkoraft");
   private final List<ILoggingEvent> lines = new CopyOnWriteArrayList<>();
@@ -62,51 +53,6 @@ class ObservedClusterTest {
           lines.add(line);
         }
       };
-
-  record Touch(boolean breaks, ActorRef<Done> replyTo) implements CborSerializable {}
-
-  static final class Lamp extends RaftEntity<Touch, String, String> {
-    @Override
-    public String emptyState() {
-      return "";
-    }
-
-    @Override
-    public CommandHandler<Touch, String, String> commandHandler() {
-      return (state, touch) -> {
-        if (touch.breaks()) {
-          throw new IllegalStateException("Expected by the test");
-        }
-        return Effect().persist("touched").thenReply(touch.replyTo(), next -> Done.done());
-      };
-    }
-
-    @Override
-    public EventHandler<String, String> eventHandler() {
-      return (state, event) -> event;
-    }
-  }
-
-  static final class Door extends EventSourcedBehavior<ActorRef<Done>, String, String> {
-    Door() {
-      super(PersistenceId.of("Door", "front"));
-    }
-
-    @Override
-    public String emptyState() {
-      return "";
-    }
-
-    @Override
-    public CommandHandler<ActorRef<Done>, String, String> commandHandler() {
-      return (state, replyTo) -> Effect().persist("opened").thenReply(replyTo, next -> Done.done());
-    }
-
-    @Override
-    public EventHandler<String, String> eventHandler() {
-      return (state, event) -> event;
-    }
-  }
 
   @BeforeAll
   void start(@TempDir Path directory) throws Exception {
@@ -145,7 +91,7 @@ class ObservedClusterTest {
                   .withFallback(ConfigFactory.defaultReferenceUnresolved())
                   .resolve());
       nodes.add(node);
-      started.add(RaftSharding.get(node.system()).init(Entity.of(KEY, context -> new Lamp())));
+      started.add(RaftStore.get(node.system()).ready());
     }
     for (var start : started) {
       await(start);
@@ -205,26 +151,23 @@ class ObservedClusterTest {
 
   @Test
   @Order(2)
-  @DisplayName("asks, tells and journal writes are counted once, by type, on the sending node")
+  @DisplayName("journal writes and their failures are counted once, by type, on the sending node")
   void traffic() throws Exception {
     var node = nodes.get(0);
-    var replies = node.<Done>createTestProbe();
+    var outdated = Notebook.spawn(node.system(), "Lamp|0");
+    await(Notebook.write(node.system(), outdated));
     for (var i = 0; i < 10; i++) {
-      var lamp = RaftSharding.get(node.system()).entityRefFor(KEY, "lamp-" + i);
-      var breaks = i < 2;
-      await(
-          lamp.<Done>ask(replyTo -> new Touch(breaks, replyTo), TIMEOUT)
-              .exceptionally(failure -> null));
-      lamp.tell(new Touch(i < 3, node.system().ignoreRef()));
+      await(Notebook.write(node.system(), "Lamp|" + i, "on"));
     }
-    node.spawn(new Door()).tell(replies.ref());
-    replies.receiveMessage(TIMEOUT);
+    Notebook.write(node.system(), outdated, "off");
+    await(Notebook.write(node.system(), "Door|front", "open"));
+
     awaitSamples(
-        "pekko_raft_entity_commands_seconds_count{type=\"Lamp\"} 20",
-        "pekko_raft_entity_failures_total{type=\"Lamp\"} 5.0",
+        "pekko_raft_entity_commands_seconds_count{type=\"Lamp\"} 11",
+        "pekko_raft_entity_failures_total{type=\"Lamp\"} 1.0",
         "pekko_raft_entity_commands_seconds_count{type=\"Door\"} 1",
         "pekko_raft_entity_failures_total{type=\"Door\"} 0.0");
-    assertThat(EntityTraffic.get(nodes.get(1).system()).snapshot().get("Lamp").commands()).isZero();
+    assertThat(EntityTraffic.get(nodes.get(1).system()).snapshot()).doesNotContainKey("Lamp");
   }
 
   @Test

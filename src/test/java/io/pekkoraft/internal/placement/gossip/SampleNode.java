@@ -114,8 +114,7 @@ public final class SampleNode {
                 Optional.of(1L << 20),
                 1L << 32,
                 false,
-                false)),
-        false);
+                false)));
   }
 
   /** The directory of this node. */

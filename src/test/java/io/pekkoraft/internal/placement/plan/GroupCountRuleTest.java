@@ -14,11 +14,7 @@ class GroupCountRuleTest {
   private static final GroupCountRule RULE = new GroupCountRule(true, 1, SPLIT);
 
   private static GroupCountRule.Store store(int groups, int nodes, long bytes) {
-    return new GroupCountRule.Store(groups, 3, Collections.nCopies(nodes, 100), bytes, false);
-  }
-
-  private static GroupCountRule.Store entities(int groups, int nodes) {
-    return new GroupCountRule.Store(groups, 3, Collections.nCopies(nodes, 100), 0, true);
+    return new GroupCountRule.Store(groups, 3, Collections.nCopies(nodes, 100), bytes);
   }
 
   @Test
@@ -33,9 +29,7 @@ class GroupCountRuleTest {
   @Test
   @DisplayName("the shares follow the capacities")
   void capacities() {
-    assertThat(
-            RULE.groupsFor(
-                new GroupCountRule.Store(1, 3, List.of(100, 100, 100, 150), SPLIT, false)))
+    assertThat(RULE.groupsFor(new GroupCountRule.Store(1, 3, List.of(100, 100, 100, 150), SPLIT)))
         .isEqualTo(3);
   }
 
@@ -75,15 +69,6 @@ class GroupCountRuleTest {
         }
       }
     }
-  }
-
-  @Test
-  @DisplayName("entities get a group for each node at any size, within the tolerance")
-  void raftEntities() {
-    assertThat(RULE.groupsFor(entities(1, 3))).isEqualTo(3);
-    assertThat(RULE.groupsFor(entities(6, 5))).isEqualTo(5);
-    assertThat(RULE.groupsFor(entities(20, 21))).isEqualTo(20);
-    assertThat(new GroupCountRule(true, 16, SPLIT).groupsFor(entities(15, 3))).isEqualTo(16);
   }
 
   @Test

@@ -35,7 +35,6 @@ class RegroupingPlannerTest {
   private PlacementTable table = onNodes(3);
   private long storeBytes = 4 * GIB;
   private Duration stableFor = STABLE_AFTER;
-  private boolean hasRaftEntities;
 
   private static PlacementTable onNodes(int count) {
     var first = Stream.of(1, 2, 3).map(SamplePlacement::dataDir).toList();
@@ -66,7 +65,6 @@ class RegroupingPlannerTest {
         Set.of(),
         SamplePlacement.leadersOf(table),
         reports,
-        hasRaftEntities,
         PlacementRules.storing(table, present.keySet()),
         stableFor);
   }
@@ -272,21 +270,6 @@ class RegroupingPlannerTest {
     assertThat(planner().next()).isEqualTo(table);
     assertThat(planner().whyNoReplica(4)).get().asString().contains(reason);
     assertThat(planner().whyNoReplica(1)).isEmpty();
-  }
-
-  @Test
-  @DisplayName(
-      "a new store with entities is split within seconds, but not for the node of a rollout")
-  void raftEntities() {
-    hasRaftEntities = true;
-    storeBytes = 0;
-    stableFor = Duration.ofSeconds(5);
-    table = planner().next();
-    finish();
-    assertThat(table.eventGroupCount()).isEqualTo(3);
-
-    table = table.withNewDataDir(SamplePlacement.dataDir(4));
-    assertThat(planner().next()).isEqualTo(table);
   }
 
   @Test

@@ -10,17 +10,17 @@ import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
-import shop.RaftEntityShop;
+import shop.Shop;
 
 /**
- * Network faults that a downing provider would answer by ending nodes. {@code RaftEntity} needs
- * none.
+ * The reference application with seed nodes, under the network faults that {@link ShopFaultsTest}
+ * leaves out.
  */
 @Processes
 @LongRun
-class RaftEntityNetworkTest {
+class ShopNetworkTest {
   @Test
-  @DisplayName("three nodes serve whenever two of them can talk, and none ends by itself")
+  @DisplayName("three nodes serve whenever two of them can talk, and no healthy node ends")
   void faults() throws Exception {
     Network.runIsolated(Story.class);
   }
@@ -31,9 +31,7 @@ class RaftEntityNetworkTest {
         Duration.ofSeconds(Long.getLong("process.fault-seconds", 1));
 
     private enum Fault {
-      KILL,
       PAUSE,
-      SILENT_HOST,
       BROKEN_LINK,
       BLOCKED_REMOTING,
       NO_OUTBOUND_CONNECTIONS
@@ -41,14 +39,14 @@ class RaftEntityNetworkTest {
 
     public static void main(String[] args) throws Exception {
       var network = new Network();
-      try (var cluster = new ShopCluster("network", RaftEntityShop.class, 4, network::addHost);
+      try (var cluster = new ShopCluster("network", Shop.class, 4, network::addHost);
           var load = new Load(cluster)) {
+        cluster.useSeedNodes();
         cluster.start(1, 2, 3);
         var story = new Story(network, cluster, load);
         story.randomFaults(Long.getLong("process.seed", 1));
         story.slowLink();
         story.firstSeedRestartsAloneWithNewcomer();
-        story.firstSeedIsDead();
       }
     }
 
@@ -59,14 +57,26 @@ class RaftEntityNetworkTest {
         Collections.shuffle(faults, random);
         for (var fault : faults) {
           var victim = 1 + random.nextInt(3);
+          // The quorum may evict either end of a broken link.
+          var suspects =
+              fault == Fault.BROKEN_LINK
+                  ? cluster.nodes(victim, 1 + victim % 3)
+                  : cluster.nodes(victim);
+          var earlier = cluster.evictionsOf(victim);
+          suspects.forEach(ShopNode::supervise);
           load.atFullSpeed(() -> inject(fault, victim));
+          suspects.forEach(ShopNode::withdraw);
           cluster.runFor(FAULT);
-          load.awaitSales();
-          network.heal();
           if (fault == Fault.PAUSE) {
+            cluster.poll(() -> cluster.evictionsOf(victim), all -> !earlier.containsAll(all));
+            load.awaitSales();
             cluster.signal("CONT", victim);
           }
+          cluster.poll(() -> suspects.stream().anyMatch(ShopNode::wasRestarted), ended -> ended);
+          load.awaitSales();
+          network.heal();
           cluster.start(1, 2, 3);
+          suspects.forEach(ShopNode::forbidExit);
         }
       }
       load.auditProducts();
@@ -77,36 +87,27 @@ class RaftEntityNetworkTest {
       var victim = cluster.node(number);
       var others = cluster.nodes(1 + number % 3, 1 + (number + 1) % 3);
       switch (fault) {
-        case KILL -> victim.kill();
         case PAUSE -> cluster.signal("STOP", number);
-        case SILENT_HOST -> network.cut(List.of(victim), others);
         case BROKEN_LINK -> network.cut(List.of(victim), others.subList(0, 1));
         case BLOCKED_REMOTING ->
             network.drop(others, List.of(victim), "tcp dport " + victim.arteryPort());
         case NO_OUTBOUND_CONNECTIONS -> network.drop(List.of(victim), others, "tcp dport < 32768");
-      }
-      if (fault == Fault.BROKEN_LINK || fault == Fault.BLOCKED_REMOTING) {
-        others.forEach(ShopNode::withdraw); // The victim itself must still reach all groups.
-      } else {
-        victim.withdraw();
       }
     }
 
     /** A follower catches up over a slow link, and is sent little more than it lacks. */
     private void slowLink() throws Exception {
       var follower = cluster.node(3);
-      follower.withdraw();
-      network.cut(List.of(follower), cluster.nodes(1, 2));
+      follower.kill();
       load.auditProducts();
       Catalog.write(cluster);
       network.limitInbound(follower, 16);
       var before = network.receivedBytes(follower);
 
-      network.heal();
+      follower.launch();
       cluster.poll(() -> network.receivedBytes(follower) - before, bytes -> bytes > Catalog.BYTES);
       cluster.start(3);
-      cluster.node(1).withdraw();
-      network.cut(cluster.nodes(1), cluster.nodes(2, 3)); // Now each quorum needs the follower.
+      cluster.kill(1); // Now each quorum needs the follower.
       load.auditProducts();
 
       var received = network.receivedBytes(follower) - before;
@@ -117,7 +118,6 @@ class RaftEntityNetworkTest {
     private void firstSeedRestartsAloneWithNewcomer() throws Exception {
       cluster.node(2).ctl("placement", "pause").exits(0); // The replicas stay on n1 to n3.
       network.cut(cluster.nodes(1, 4), cluster.nodes(2, 3));
-      cluster.kill(1);
       for (var node : cluster.nodes(1, 4)) {
         node.launch();
       }
@@ -129,13 +129,7 @@ class RaftEntityNetworkTest {
 
       network.heal();
       cluster.start(1, 4);
-      load.auditProducts();
-    }
-
-    private void firstSeedIsDead() throws Exception {
-      load.atFullSpeed(() -> cluster.kill(1, 2, 3, 4));
-      cluster.start(2, 3);
-      load.auditProducts();
+      load.audit();
     }
   }
 }
