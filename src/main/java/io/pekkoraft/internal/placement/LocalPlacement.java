@@ -12,13 +12,13 @@ import io.pekkoraft.internal.common.util.RaftDispatchers;
 import io.pekkoraft.internal.group.PeerStorage;
 import io.pekkoraft.internal.placement.driver.PlacementGroup;
 import io.pekkoraft.internal.placement.driver.PlacementStateMachine;
+import io.pekkoraft.internal.placement.node.CurrentGrouping;
 import io.pekkoraft.internal.placement.plan.Grouping;
 import io.pekkoraft.internal.placement.plan.PlacementRules;
 import io.pekkoraft.internal.placement.plan.PlacementTable;
 import io.pekkoraft.internal.transport.node.RaftNode;
 import io.pekkoraft.javadsl.RaftGroup;
 import io.pekkoraft.javadsl.RaftSettings;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -51,8 +51,7 @@ public final class LocalPlacement implements Placement {
   private final Placement.Setup setup;
   private final List<PeerId> peers;
   private final Map<Integer, RaftGroup> groups = new ConcurrentHashMap<>();
-  private final List<Consumer<Grouping>> listeners = new ArrayList<>();
-  private volatile Grouping grouping;
+  private final CurrentGrouping grouping;
   private final CompletableFuture<Done> placed = new CompletableFuture<>();
   private final CompletableFuture<Throwable> refused = new CompletableFuture<>();
   private volatile int formatVersion = FormatVersions.SUPPORTED.oldest();
@@ -62,7 +61,7 @@ public final class LocalPlacement implements Placement {
     this.system = system;
     this.setup = setup;
     var found = groupsInJournal();
-    this.grouping = Grouping.first(found > 0 ? found : setup.groups());
+    this.grouping = new CurrentGrouping(Grouping.first(found > 0 ? found : setup.groups()));
     var config = system.settings().config();
     var replicas = config.hasPath(TEST_REPLICAS) ? config.getInt(TEST_REPLICAS) : 1;
     this.peers = IntStream.rangeClosed(1, replicas).mapToObj(LocalPlacement::peer).toList();
@@ -110,21 +109,17 @@ public final class LocalPlacement implements Placement {
 
   @Override
   public Grouping grouping() {
-    return grouping;
+    return grouping.get();
   }
 
   @Override
-  public synchronized void onGrouping(Consumer<Grouping> listener) {
-    listeners.add(listener);
-    listener.accept(grouping);
+  public void onGrouping(Consumer<Grouping> listener) {
+    grouping.listen(listener);
   }
 
   /** The guess is wrong if a crash has interrupted the first start, or with another journal. */
-  private synchronized void follow(PlacementTable table) {
-    if (!table.grouping().equals(grouping)) {
-      grouping = table.grouping();
-      listeners.forEach(listener -> listener.accept(table.grouping()));
-    }
+  private void follow(PlacementTable table) {
+    grouping.set(table.grouping());
     spawnGroups(table.eventGroupCount());
     if (table.eventGroupCount() < setup.groups()) {
       LOG.warn(
@@ -143,7 +138,7 @@ public final class LocalPlacement implements Placement {
 
   private RaftSettings settings() {
     return RaftSettings.create(
-        LogSize.sharedAmong(grouping.layout().count(), setup.raft().config()));
+        LogSize.sharedAmong(grouping().layout().count(), setup.raft().config()));
   }
 
   /** Reads first: even a rejected table stays in the log, where it would prevent a rollback. */

@@ -9,7 +9,6 @@ import io.pekkoraft.internal.placement.plan.Grouping;
 import io.pekkoraft.internal.placement.plan.PlacementRules.Observation;
 import io.pekkoraft.internal.placement.plan.PlacementTable;
 import io.pekkoraft.internal.transport.PeerLocator;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -42,15 +41,14 @@ public final class PlacementView implements PeerLocator {
   private final CompletableFuture<Done> opened = new CompletableFuture<>();
   private final CompletableFuture<Throwable> refused = new CompletableFuture<>();
 
-  private final List<Consumer<Grouping>> listeners = new ArrayList<>();
-  private volatile Grouping grouping;
+  private final CurrentGrouping grouping;
   private volatile boolean leadsPlacement;
 
   /**
    * @param guess stands for the grouping until there is a table
    */
   public PlacementView(Grouping guess) {
-    this.grouping = guess;
+    this.grouping = new CurrentGrouping(guess);
   }
 
   private record State(
@@ -84,24 +82,16 @@ public final class PlacementView implements PeerLocator {
                 .flatMap(node -> withItsDataDirs(node, table))
                 .collect(Collectors.toSet()),
             contacts);
-    table.map(PlacementTable::grouping).ifPresent(this::setGrouping);
-  }
-
-  private synchronized void setGrouping(Grouping latest) {
-    if (!latest.equals(grouping)) {
-      grouping = latest;
-      listeners.forEach(listener -> listener.accept(latest));
-    }
+    table.map(PlacementTable::grouping).ifPresent(grouping::set);
   }
 
   public Grouping grouping() {
-    return grouping;
+    return grouping.get();
   }
 
   /** See {@code GroupingSource.onGrouping}. */
-  public synchronized void onGrouping(Consumer<Grouping> listener) {
-    listeners.add(listener);
-    listener.accept(grouping);
+  public void onGrouping(Consumer<Grouping> listener) {
+    grouping.listen(listener);
   }
 
   void setLeadsPlacement(boolean leads) {
@@ -245,7 +235,7 @@ public final class PlacementView implements PeerLocator {
 
   @Override
   public boolean isInactive(String group) {
-    return PlacementTable.isInactive(group, grouping);
+    return PlacementTable.isInactive(group, grouping());
   }
 
   @Override
