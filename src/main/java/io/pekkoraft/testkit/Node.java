@@ -1,9 +1,13 @@
 package io.pekkoraft.testkit;
 
 import io.pekkoraft.PeerId;
+import io.pekkoraft.internal.common.util.SystemClock;
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeoutException;
 import org.apache.pekko.actor.Cancellable;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.dispatch.Mailbox;
@@ -13,7 +17,10 @@ import scala.concurrent.ExecutionContext;
  * A simulated process with one actor system, from its start until it is killed. After that, none of
  * its code runs again; a restart creates a new {@code Node}.
  */
-final class Node {
+final class Node implements SystemClock {
+  /** The wall clocks at the start of a simulation, in microseconds since 1970: 1 January 2026. */
+  private static final long START_MICROS = 1_767_225_600_000_000L;
+
   private final World world;
   private final PeerId peer;
   private final int uid;
@@ -21,6 +28,7 @@ final class Node {
   private final Deque<Runnable> parked = new ArrayDeque<>();
   private ActorSystem<?> system;
   private double clockRate = 1;
+  private long wallClockSkewNanos;
   private long clockAtRateChange;
   private long virtualTimeAtRateChange;
   private boolean alive = true;
@@ -169,9 +177,28 @@ final class Node {
   }
 
   /** The node's own monotonic clock, in nanoseconds. */
-  long nanoTime() {
+  @Override
+  public long nanoTime() {
     return clockAtRateChange
         + (long) ((world.now() + taskNanos - virtualTimeAtRateChange) * clockRate);
+  }
+
+  /** Sets the wall clock so much ahead of the true time. */
+  void wallClockSkew(Duration skew) {
+    wallClockSkewNanos = skew.toNanos();
+  }
+
+  @Override
+  public long wallMicros() {
+    return START_MICROS + (world.now() + taskNanos + wallClockSkewNanos) / 1000;
+  }
+
+  @Override
+  public <T> CompletableFuture<T> orTimeout(CompletableFuture<T> future, Duration timeout) {
+    world.after(
+        toVirtualNanos(timeout.toNanos()),
+        () -> execute(() -> future.completeExceptionally(new TimeoutException())));
+    return future;
   }
 
   Cancellable schedule(long nanos, long periodNanos, Runnable task, ExecutionContext executor) {

@@ -1,7 +1,6 @@
 package io.pekkoraft.testkit;
 
 import io.pekkoraft.PeerId;
-import io.pekkoraft.internal.common.util.Ask;
 import io.pekkoraft.internal.group.PeerRegistry;
 import io.pekkoraft.internal.raft.protocol.PeerNetwork;
 import io.pekkoraft.internal.raft.protocol.ReadBatch;
@@ -29,7 +28,6 @@ final class PeersOnNetwork {
     this.shared = shared;
     this.node = node;
     this.registry = PeerRegistry.get(node.system());
-    Ask.in(node.system()).simulate(node::nanoTime);
   }
 
   /** Registers the peer if its actor runs, and unregisters it otherwise. */

@@ -11,6 +11,7 @@ import io.pekkoraft.admin.RaftEvent;
 import io.pekkoraft.admin.RaftMetrics;
 import io.pekkoraft.internal.common.settings.InternalLimits;
 import io.pekkoraft.internal.common.settings.PeerSettings;
+import io.pekkoraft.internal.common.util.SystemClock;
 import io.pekkoraft.internal.eventstore.replica.NodeStore;
 import io.pekkoraft.internal.group.PeerFactory;
 import io.pekkoraft.internal.raft.peer.PeerSetup.PeerEnvironment;
@@ -133,6 +134,7 @@ final class Processes {
                     ActorSystemSetup.create(
                         BootstrapSetup.create(NodeConfig.COMPLETE).withClassloader(loader),
                         MAPPERS,
+                        new SystemClock.Provided(node),
                         new NodeStore.Provided(() -> node.disk().eventStore(node))))));
     node.system(booted.get());
     return booted.get();

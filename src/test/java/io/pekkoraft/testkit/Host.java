@@ -7,8 +7,8 @@ import io.pekkoraft.admin.RaftStatus;
 import io.pekkoraft.admin.health.Health;
 import io.pekkoraft.admin.health.HealthReport;
 import io.pekkoraft.internal.common.settings.PeerSettings;
-import io.pekkoraft.internal.common.util.Ask;
 import io.pekkoraft.internal.common.util.ClusterClock;
+import io.pekkoraft.internal.common.util.SystemClock;
 import io.pekkoraft.internal.eventstore.EventRequest;
 import io.pekkoraft.internal.eventstore.TestEvents;
 import io.pekkoraft.internal.eventstore.client.EventClient;
@@ -144,12 +144,14 @@ final class Host {
         ActorSystemSetup.create(
             BootstrapSetup.create(config).withClassloader(new NodeClassLoader()),
             MAPPERS,
+            new SystemClock.Provided(process),
             new RaftNode.TransportSetup(unused -> hosts.network().bind(process, address)),
             new NodeStore.Provided(() -> volume.disk.eventStore(process)),
             new SimulatedRuntime(
                 hosts.world().random(),
                 volume.snapshots,
-                () -> new SimulatedSnapshots(() -> false)));
+                () -> new SimulatedSnapshots(() -> false),
+                volume.disk::detectedLosses));
     hosts
         .world()
         .boot(process, () -> startPlacement(ActorSystem.create(Behaviors.empty(), "sim", setup)));
@@ -157,7 +159,7 @@ final class Host {
 
   private void startPlacement(ActorSystem<?> system) {
     process.system(system);
-    Ask.in(system).simulate(process::nanoTime);
+
     system
         .eventStream()
         .tell(

@@ -7,7 +7,6 @@ import io.pekkoraft.internal.downing.rules.LeaseMessage;
 import io.pekkoraft.internal.downing.rules.LeaseMessage.Grant;
 import io.pekkoraft.internal.downing.rules.LeaseMessage.Renewal;
 import io.pekkoraft.internal.downing.rules.MemberState;
-import io.pekkoraft.internal.downing.rules.MemberState.Status;
 import io.pekkoraft.internal.placement.ClusterPlacement;
 import io.pekkoraft.internal.placement.plan.Eviction;
 import io.pekkoraft.internal.placement.plan.Eviction.Reason;
@@ -20,13 +19,8 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
-import java.util.stream.StreamSupport;
 import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.typed.ActorSystem;
-import org.apache.pekko.cluster.Cluster;
-import org.apache.pekko.cluster.Member;
-import org.apache.pekko.cluster.MemberStatus;
-import org.apache.pekko.cluster.UniqueAddress;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -34,14 +28,8 @@ import org.slf4j.LoggerFactory;
 final class ClusterEnvironment implements Environment {
   private static final Logger LOG = LoggerFactory.getLogger(Downing.class);
   private static final String SERVICE = "raft-leases";
-  private static final Map<MemberStatus, Status> STATUSES =
-      Map.of(
-          MemberStatus.joining(), Status.JOINING,
-          MemberStatus.weaklyUp(), Status.JOINING,
-          MemberStatus.exiting(), Status.EXITING,
-          MemberStatus.down(), Status.DOWN);
 
-  private final Cluster cluster;
+  private final Members cluster;
   private final Downing downing;
   private final ClusterClock clock;
   private final Consumer<byte[]> inbox;
@@ -49,20 +37,12 @@ final class ClusterEnvironment implements Environment {
   /**
    * @param inbox receives the messages for this node, on any thread
    */
-  ClusterEnvironment(ActorSystem<?> system, Consumer<byte[]> inbox) {
-    this.cluster = Cluster.get(system);
+  ClusterEnvironment(ActorSystem<?> system, Members cluster, Consumer<byte[]> inbox) {
+    this.cluster = cluster;
     this.downing = Downing.get(system);
     this.clock = ClusterClock.get(system);
     this.inbox = inbox;
     downing.whenConnected(placement -> placement.node().orElseThrow().listen(SERVICE, inbox));
-  }
-
-  NodeIncarnation self() {
-    return incarnation(cluster.selfUniqueAddress());
-  }
-
-  private static NodeIncarnation incarnation(UniqueAddress node) {
-    return NodeIncarnation.of(node.address(), node.longUid());
   }
 
   private ClusterPlacement placement() {
@@ -75,24 +55,12 @@ final class ClusterEnvironment implements Environment {
 
   @Override
   public List<MemberState> members() {
-    var state = cluster.state();
-    // Pekko can't compare the ages of members in different data centers.
-    return StreamSupport.stream(state.getMembers().spliterator(), false)
-        .filter(member -> member.dataCenter().equals(cluster.selfDataCenter()))
-        .sorted(Member.ageOrdering())
-        .map(
-            member ->
-                new MemberState(
-                    incarnation(member.uniqueAddress()),
-                    STATUSES.getOrDefault(member.status(), Status.UP),
-                    !state.getUnreachable().contains(member),
-                    cluster.failureDetector().isAvailable(member.address())))
-        .toList();
+    return cluster.states();
   }
 
   @Override
   public void down(NodeIncarnation member) {
-    cluster.down(member.parsedAddress());
+    cluster.down(member);
     table()
         .flatMap(table -> table.evictionOf(member))
         .ifPresent(
@@ -105,18 +73,16 @@ final class ClusterEnvironment implements Environment {
 
   @Override
   public void downSelf(String reason) {
-    cluster.down(cluster.selfAddress());
+    cluster.down(cluster.self());
     LOG.error(
         "Node {} downs itself and shuts down, because {}. Restart it with the same data directory.",
-        self(),
+        cluster.self(),
         reason);
   }
 
   @Override
   public void overrideDetector(Map<NodeIncarnation, Boolean> availability) {
-    var byAddress = new HashMap<String, Boolean>();
-    availability.forEach((member, isAvailable) -> byAddress.put(member.address(), isAvailable));
-    QuorumFailureDetector.override(cluster.system().eventStream(), byAddress);
+    cluster.overrideDetector(availability);
   }
 
   @Override
@@ -183,7 +149,7 @@ final class ClusterEnvironment implements Environment {
   }
 
   private void send(Address node, LeaseMessage message) {
-    if (node.equals(cluster.selfAddress())) {
+    if (node.equals(transport().address())) {
       inbox.accept(LeaseFormat.write(message));
     } else {
       transport().tell(node, SERVICE, LeaseFormat.write(message));

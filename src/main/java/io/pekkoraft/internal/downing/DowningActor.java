@@ -1,9 +1,12 @@
 package io.pekkoraft.internal.downing;
 
+import io.pekkoraft.internal.common.util.SystemClock;
 import io.pekkoraft.internal.downing.rules.DowningNode;
 import io.pekkoraft.internal.placement.cluster.DowningSettings;
+import java.util.function.Supplier;
 import org.apache.pekko.actor.AbstractActorWithTimers;
 import org.apache.pekko.actor.DeadLetterSuppression;
+import org.apache.pekko.actor.Props;
 import org.apache.pekko.actor.typed.javadsl.Adapter;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -12,7 +15,7 @@ import org.slf4j.LoggerFactory;
  * Runs the {@link DowningNode} for as long as Pekko Cluster runs, on Pekko's internal dispatcher.
  * It is a classic actor, because a downing provider supplies {@code Props}.
  */
-final class DowningActor extends AbstractActorWithTimers {
+public final class DowningActor extends AbstractActorWithTimers {
   private static final Logger LOG = LoggerFactory.getLogger(Downing.class);
 
   private final Downing downing;
@@ -22,18 +25,25 @@ final class DowningActor extends AbstractActorWithTimers {
 
   private record Received(byte[] content) implements DeadLetterSuppression {}
 
-  DowningActor() {
+  /**
+   * @param cluster is called inside the actor, because Pekko Cluster creates it while it starts
+   */
+  public static Props props(Supplier<Members> cluster) {
+    return Props.create(DowningActor.class, () -> new DowningActor(cluster.get()));
+  }
+
+  private DowningActor(Members cluster) {
     var system = Adapter.toTyped(getContext().getSystem());
     var self = getSelf();
     var environment =
-        new ClusterEnvironment(system, content -> self.tell(new Received(content), self));
+        new ClusterEnvironment(system, cluster, content -> self.tell(new Received(content), self));
     this.downing = Downing.get(system);
     this.node =
         new DowningNode(
-            environment.self(),
+            cluster.self(),
             DowningSettings.of(system.settings().config()),
             environment,
-            System::nanoTime);
+            SystemClock.of(system)::nanoTime);
     getTimers().startTimerWithFixedDelay(Tick.class, new Tick(), DowningSettings.TICK_INTERVAL);
   }
 

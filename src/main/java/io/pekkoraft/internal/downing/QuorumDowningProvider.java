@@ -23,6 +23,6 @@ public final class QuorumDowningProvider extends DowningProvider {
 
   @Override
   public Option<Props> downingActorProps() {
-    return Option.apply(Props.create(DowningActor.class, DowningActor::new));
+    return Option.apply(DowningActor.props(() -> new PekkoMembers(Cluster.get(system))));
   }
 }

@@ -1,6 +1,7 @@
 package io.pekkoraft.internal.group;
 
 import io.pekkoraft.internal.common.util.ExtensionKey;
+import io.pekkoraft.internal.common.util.SystemClock;
 import io.pekkoraft.internal.transport.PeerKey;
 import java.time.Duration;
 import java.util.Optional;
@@ -14,20 +15,22 @@ import org.apache.pekko.actor.typed.Extension;
  * The peers that should run in this actor system, including those that have failed. Thread-safe.
  */
 final class ExpectedPeers implements Extension {
-  private static final ExtensionKey<ExpectedPeers> ID =
-      new ExtensionKey<>(system -> new ExpectedPeers());
+  private static final ExtensionKey<ExpectedPeers> ID = new ExtensionKey<>(ExpectedPeers::new);
 
+  private final SystemClock clock;
   private final ConcurrentMap<PeerKey, Optional<Failure>> peers = new ConcurrentHashMap<>();
 
   /**
    * The reason for a peer's failure.
    *
-   * @param reportUntilNanos the {@link System#nanoTime} until which the failure is reported even if
-   *     the peer is running again
+   * @param reportUntilNanos the {@link SystemClock#nanoTime} until which the failure is reported
+   *     even if the peer is running again
    */
   private record Failure(String reason, long reportUntilNanos) {}
 
-  private ExpectedPeers() {}
+  private ExpectedPeers(ActorSystem<?> system) {
+    this.clock = SystemClock.of(system);
+  }
 
   static ExpectedPeers get(ActorSystem<?> system) {
     return ID.apply(system);
@@ -52,7 +55,7 @@ final class ExpectedPeers implements Extension {
    * @param retention how long from now the failure is reported even if the peer runs again
    */
   void recordFailure(PeerKey peer, String reason, Duration retention) {
-    var failure = new Failure(reason, System.nanoTime() + retention.toNanos());
+    var failure = new Failure(reason, clock.nanoTime() + retention.toNanos());
     peers.replace(peer, Optional.of(failure));
   }
 
@@ -63,7 +66,7 @@ final class ExpectedPeers implements Extension {
   Optional<String> failureOf(PeerKey peer, boolean isRunning) {
     return peers
         .getOrDefault(peer, Optional.empty())
-        .filter(failure -> !isRunning || System.nanoTime() - failure.reportUntilNanos() < 0)
+        .filter(failure -> !isRunning || clock.nanoTime() - failure.reportUntilNanos() < 0)
         .map(Failure::reason);
   }
 }

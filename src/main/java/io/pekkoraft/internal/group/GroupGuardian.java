@@ -9,6 +9,7 @@ import io.pekkoraft.internal.common.util.Causes;
 import io.pekkoraft.internal.common.util.PrintableText;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
 import io.pekkoraft.internal.common.util.SafetyViolation;
+import io.pekkoraft.internal.common.util.SystemClock;
 import io.pekkoraft.internal.transport.PeerKey;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -66,7 +67,7 @@ public final class GroupGuardian extends AbstractBehavior<GroupGuardian.Message>
   private record RestartPeer(PeerId peer) implements Message {}
 
   /**
-   * The number of consecutive failures of a peer, and the {@link System#nanoTime} of its last
+   * The number of consecutive failures of a peer, and the {@link SystemClock#nanoTime} of its last
    * start.
    */
   private record RestartState(int consecutiveFailures, long startedNanos) {}
@@ -188,7 +189,9 @@ public final class GroupGuardian extends AbstractBehavior<GroupGuardian.Message>
 
     var consecutiveFailures =
         restarts.containsKey(peer) ? restarts.get(peer).consecutiveFailures() : 0;
-    restarts.put(peer, new RestartState(consecutiveFailures, System.nanoTime()));
+    restarts.put(
+        peer,
+        new RestartState(consecutiveFailures, SystemClock.of(getContext().getSystem()).nanoTime()));
     return this;
   }
 
@@ -253,7 +256,9 @@ public final class GroupGuardian extends AbstractBehavior<GroupGuardian.Message>
   private Duration countFailureAndComputeBackoff(PeerId peer) {
     var backoff = settings.limits().restartBackoff();
     var before = restarts.get(peer);
-    var isStable = System.nanoTime() - before.startedNanos() > backoff.max().toNanos();
+    var isStable =
+        SystemClock.of(getContext().getSystem()).nanoTime() - before.startedNanos()
+            > backoff.max().toNanos();
     var consecutiveFailures = isStable ? 0 : before.consecutiveFailures();
     restarts.put(peer, new RestartState(consecutiveFailures + 1, before.startedNanos()));
     return backoff.delayAfterFailure(consecutiveFailures);

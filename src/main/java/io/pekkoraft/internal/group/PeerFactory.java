@@ -122,7 +122,9 @@ public final class PeerFactory {
         machine,
         settings,
         environment,
-        PeerStorage.journalLoss(system, settings));
+        simulated
+            .map(SimulatedRuntime::journalLoss)
+            .orElseGet(() -> PeerStorage.journalLoss(system, settings)));
   }
 
   /**

@@ -20,6 +20,7 @@ import io.pekkoraft.internal.common.util.ClusterClock;
 import io.pekkoraft.internal.common.util.ExtensionKey;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
 import io.pekkoraft.internal.common.util.SettingsReader;
+import io.pekkoraft.internal.common.util.SystemClock;
 import io.pekkoraft.internal.downing.Downing;
 import io.pekkoraft.internal.downing.DowningConfigCheck;
 import io.pekkoraft.internal.eventstore.client.EventClient;
@@ -28,7 +29,6 @@ import io.pekkoraft.internal.eventstore.client.EventServer;
 import io.pekkoraft.internal.eventstore.reader.ActorHost;
 import io.pekkoraft.internal.eventstore.regroup.Regrouper;
 import io.pekkoraft.internal.eventstore.replica.NodeStore;
-import io.pekkoraft.internal.eventstore.replica.ReplicaStateMachine;
 import io.pekkoraft.internal.eventstore.schema.WriteTime;
 import io.pekkoraft.internal.eventstore.scrub.Scrub;
 import io.pekkoraft.internal.eventstore.scrub.ScrubStatus;
@@ -87,6 +87,8 @@ public final class Node implements Extension {
   private Node(ActorSystem<?> system) {
     this.system = system;
     reportStarting(system);
+    var environment = NodeEnvironment.of(system);
+    var clock = SystemClock.of(system);
 
     // 1. The checks that need no open file.
     var raft = raftSettings(system);
@@ -113,13 +115,13 @@ public final class Node implements Extension {
         new Placement.Setup(
             settings.minGroups(),
             settings.replicas(),
-            ReplicaStateMachine::new,
+            environment.replica,
             WriteTime::of,
             raft,
             store);
     this.placement =
         Placement.isClusterNode(system)
-            ? new ClusterPlacement(system, setup)
+            ? environment.clusterPlacement.apply(system, setup)
             : new LocalPlacement(system, setup);
     if (!Placement.isClusterNode(system) && NodeStore.get(system).hasFiles()) {
       FormatMarker.claim(DataDirectory.of(system), FormatMarker.Mode.ONE_JVM);
@@ -131,7 +133,7 @@ public final class Node implements Extension {
     }
 
     this.scrub =
-        Placement.hasDataDir(system)
+        Placement.hasDataDir(system) && environment.hasThreads
             ? Optional.of(new Scrub(system, scrubSettings, placement))
             : Optional.empty();
 
@@ -145,7 +147,7 @@ public final class Node implements Extension {
             Placement.GROUP_PREFIX,
             raft,
             ClusterClock.get(system),
-            Runtime.getRuntime().availableProcessors(),
+            environment.cores,
             placement::formatVersion,
             placement::evictions);
     this.client = new EventRouter(system, placement, raft, writers);
@@ -182,7 +184,7 @@ public final class Node implements Extension {
         Regrouper.start(
             placement,
             client,
-            new ActorHost(system, "raft-regrouper", () -> System.nanoTime() / 1_000_000),
+            new ActorHost(system, "raft-regrouper", () -> clock.nanoTime() / 1_000_000),
             settings.regroupingRate(),
             List.of(
                 placement::haveAllReplicasOpened,

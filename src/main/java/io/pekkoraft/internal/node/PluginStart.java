@@ -19,7 +19,7 @@ final class PluginStart {
     OptionalDependency.PERSISTENCE_QUERY.requireFor("The plugins of pekko-raft-persistence");
     var plugins = Plugins.get(system); // Checks their settings before a file is created.
     var node = Node.get(system);
-    plugins.connect(node.client());
+    plugins.connect(node.client(), NodeEnvironment.of(system).maxReaderBytes);
     if (system.settings().config().getBoolean(DataDirectory.TEMPORARY)) {
       awaitIfAlone(system, node);
     }

@@ -6,6 +6,7 @@ import io.pekkoraft.internal.common.util.ClusterClock;
 import io.pekkoraft.internal.common.util.Namespace;
 import io.pekkoraft.internal.common.util.PersistenceIds;
 import io.pekkoraft.internal.common.util.Stages;
+import io.pekkoraft.internal.common.util.SystemClock;
 import io.pekkoraft.internal.eventstore.EventRequest.IdRequest;
 import io.pekkoraft.internal.eventstore.Payload;
 import io.pekkoraft.internal.eventstore.client.EventClient;
@@ -17,7 +18,6 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
-import java.util.concurrent.TimeUnit;
 import org.apache.pekko.actor.ClassicActorSystemProvider;
 import org.apache.pekko.actor.typed.DispatcherSelector;
 import scala.util.Try;
@@ -112,8 +112,8 @@ public final class PluginStore {
   private <R> CompletableFuture<R> bounded(CompletableFuture<R> result) {
     return result.isDone()
         ? result
-        : result
-            .orTimeout(shared.timeout.toMillis(), TimeUnit.MILLISECONDS)
+        : SystemClock.of(shared.system)
+            .orTimeout(result, shared.timeout)
             .whenCompleteAsync((value, failure) -> {}, executor);
   }
 

@@ -70,10 +70,10 @@ public final class Plugins implements Extension {
   }
 
   /** Called once, while the actor system starts. */
-  public void connect(EventClient client) {
+  public void connect(EventClient client, long maxReaderBytes) {
     var clock = clock();
     var host = new ActorHost(system, "raft-readers", () -> clock.read().millis());
-    this.readers = new Readers(client, host, timeout, readerBytes);
+    this.readers = new Readers(client, host, timeout, Math.min(readerBytes, maxReaderBytes));
     this.client = client;
   }
 

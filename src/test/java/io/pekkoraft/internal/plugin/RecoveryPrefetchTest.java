@@ -64,7 +64,7 @@ class RecoveryPrefetchTest implements EventClient {
             pekko.actor.typed.library-extensions = []
             """);
     system = ActorSystem.create(Behaviors.empty(), "app", ConfigFactory.load(config));
-    Plugins.get(system).connect(this);
+    Plugins.get(system).connect(this, Long.MAX_VALUE);
   }
 
   @AfterAll

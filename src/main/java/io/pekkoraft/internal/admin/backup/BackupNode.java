@@ -5,6 +5,7 @@ import io.pekkoraft.internal.common.files.DataDirectory;
 import io.pekkoraft.internal.common.util.ClusterClock;
 import io.pekkoraft.internal.common.util.ExtensionKey;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
+import io.pekkoraft.internal.common.util.SystemClock;
 import io.pekkoraft.internal.group.SnapshotExports;
 import io.pekkoraft.internal.transport.node.RaftNode;
 import io.pekkoraft.internal.transport.node.TypedService;
@@ -35,7 +36,7 @@ public final class BackupNode implements Extension {
   private final ActorSystem<?> system;
   private final LastBackup last;
 
-  private final AtomicLong nextExchangeNanos = new AtomicLong(System.nanoTime());
+  private final AtomicLong nextExchangeNanos;
   private Optional<TypedService<Known, Known>> service = Optional.empty();
   private volatile Optional<EventGroups> eventGroups = Optional.empty();
 
@@ -44,6 +45,7 @@ public final class BackupNode implements Extension {
 
   private BackupNode(ActorSystem<?> system) {
     this.system = system;
+    this.nextExchangeNanos = new AtomicLong(SystemClock.of(system).nanoTime());
     this.last = new LastBackup(Path.of(DataDirectory.of(system)), ClusterClock.get(system));
     service();
   }
@@ -76,7 +78,7 @@ public final class BackupNode implements Extension {
   }
 
   public Optional<BackupInfo> last() {
-    var now = System.nanoTime();
+    var now = SystemClock.of(system).nanoTime();
     var due = nextExchangeNanos.get();
     if (now - due >= 0 && nextExchangeNanos.compareAndSet(due, now + EXCHANGE_INTERVAL.toNanos())) {
       exchange();

@@ -7,6 +7,7 @@ import io.pekkoraft.admin.Problem;
 import io.pekkoraft.internal.common.util.ClusterClock;
 import io.pekkoraft.internal.common.util.ExtensionKey;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
+import io.pekkoraft.internal.common.util.SystemClock;
 import io.pekkoraft.internal.group.EntityTraffic;
 import io.pekkoraft.internal.group.Explanations;
 import io.pekkoraft.internal.placement.cluster.NodeRoster;
@@ -53,9 +54,10 @@ public final class ClusterMonitor implements Extension {
 
   private ClusterMonitor(ActorSystem<?> system) {
     this.system = system;
-    this.status = new Cached<>(MAX_STATUS_AGE, this::freshStatus);
+    this.status = new Cached<>(SystemClock.of(system), MAX_STATUS_AGE, this::freshStatus);
     this.disk =
         new Cached<>(
+            SystemClock.of(system),
             MAX_DISK_AGE,
             () ->
                 CompletableFuture.supplyAsync(
@@ -148,7 +150,8 @@ public final class ClusterMonitor implements Extension {
   }
 
   private CompletionStage<NodeUsage> usage() {
-    var recent = traffic.recent(System.nanoTime(), EntityTraffic.get(system).snapshot());
+    var recent =
+        traffic.recent(SystemClock.of(system).nanoTime(), EntityTraffic.get(system).snapshot());
     var isOpen = RaftNode.find(system).filter(RaftNode::isOpenToAnyone).isPresent();
     return disk.get()
         .thenApply(
@@ -163,6 +166,6 @@ public final class ClusterMonitor implements Extension {
   }
 
   private void sampleTraffic() {
-    traffic.sample(System.nanoTime(), EntityTraffic.get(system).snapshot());
+    traffic.sample(SystemClock.of(system).nanoTime(), EntityTraffic.get(system).snapshot());
   }
 }

@@ -19,6 +19,7 @@ import io.pekkoraft.internal.admin.backup.BackupNode;
 import io.pekkoraft.internal.admin.status.ClusterMonitor.Placed;
 import io.pekkoraft.internal.common.util.ClusterClock;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
+import io.pekkoraft.internal.common.util.SystemClock;
 import io.pekkoraft.internal.group.Explanations;
 import io.pekkoraft.internal.group.GroupPeers;
 import io.pekkoraft.internal.group.PeerRegistry;
@@ -39,7 +40,6 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -102,9 +102,10 @@ final class StatusCollector {
             .map(it -> it.thenApply(Optional::of).toCompletableFuture())
             .orElse(completedFuture(Optional.empty()));
     var usagesKnown =
-        CompletableFuture.allOf(requests.toArray(CompletableFuture<?>[]::new))
-            .exceptionally(noAnswer -> null)
-            .completeOnTimeout(null, TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
+        SystemClock.of(system)
+            .orTimeout(
+                CompletableFuture.allOf(requests.toArray(CompletableFuture<?>[]::new)), TIMEOUT)
+            .exceptionally(noAnswer -> null);
     return CompletableFuture.allOf(
             asked.stream().map(Asked::answers).toArray(CompletableFuture<?>[]::new))
         .thenCompose(done -> usagesKnown)

@@ -12,7 +12,6 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Function;
-import java.util.function.LongSupplier;
 import org.apache.pekko.actor.ActorPath;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.ActorSystem;
@@ -34,7 +33,7 @@ public final class Ask implements Extension {
   private final Map<Long, Pending<?>> pending = new ConcurrentHashMap<>();
 
   private final AtomicReference<@Nullable TimeoutCheck> nextCheck = new AtomicReference<>();
-  private volatile LongSupplier clock = System::nanoTime;
+  private final SystemClock clock;
   private volatile boolean hasTerminated;
 
   /** A scheduled check for timeouts; {@code dueAtNanos} is its due time, see {@link #nanoTime}. */
@@ -50,6 +49,7 @@ public final class Ask implements Extension {
 
   private Ask(ActorSystem<?> system) {
     this.system = system;
+    this.clock = SystemClock.of(system);
     system.getWhenTerminated().thenRun(this::terminated);
   }
 
@@ -60,21 +60,12 @@ public final class Ask implements Extension {
 
   /** The clock for timeouts of requests, in nanoseconds. */
   public long nanoTime() {
-    return clock.getAsLong();
+    return clock.nanoTime();
   }
 
   /** The deadline of a request that begins now. */
   public Deadline deadlineAfter(Duration timeout) {
     return new Deadline(nanoTime() + timeout.toNanos(), timeout);
-  }
-
-  /**
-   * For simulations: measures timeouts with the given clock, and never runs callbacks on a thread
-   * outside the actor system.
-   */
-  public void simulate(LongSupplier nanoTime) {
-    clock = nanoTime;
-    CallbackExecutor.get(system).useAfterTermination(Runnable::run);
   }
 
   /**

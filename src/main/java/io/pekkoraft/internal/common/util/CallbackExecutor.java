@@ -36,7 +36,7 @@ final class CallbackExecutor implements ExecutionContextExecutor, Extension {
 
   private final AtomicBoolean isCheckScheduled = new AtomicBoolean();
 
-  private volatile Executor afterTermination = ForkJoinPool.commonPool();
+  private final Executor afterTermination;
   private volatile boolean hasTerminated;
 
   /**
@@ -48,6 +48,9 @@ final class CallbackExecutor implements ExecutionContextExecutor, Extension {
   CallbackExecutor(ActorSystem<?> system, String dispatcherId) {
     this.selector = DispatcherSelector.fromConfig(dispatcherId);
     this.system = system;
+    // A simulation has only one thread.
+    this.afterTermination =
+        SystemClock.of(system) == SystemClock.JDK ? ForkJoinPool.commonPool() : Runnable::run;
     system.getWhenTerminated().thenRun(this::terminated);
   }
 
@@ -58,14 +61,6 @@ final class CallbackExecutor implements ExecutionContextExecutor, Extension {
 
   private ExecutionContextExecutor dispatcher() {
     return system.dispatchers().lookup(selector);
-  }
-
-  /**
-   * Sets the executor that runs callbacks after the actor system has terminated. Simulations use
-   * this method, because they have only one thread.
-   */
-  void useAfterTermination(Executor executor) {
-    afterTermination = executor;
   }
 
   private void terminated() {

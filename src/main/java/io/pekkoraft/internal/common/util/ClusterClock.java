@@ -147,7 +147,8 @@ public final class ClusterClock implements Extension {
   }
 
   private static ClusterClock create(ActorSystem<?> system) {
-    var clock = ofClusterNode(EpochMicros::now, System::nanoTime);
+    var machine = SystemClock.of(system);
+    var clock = ofClusterNode(machine::wallMicros, machine::nanoTime);
     var config = system.settings().config();
     clock.shiftWallClock(config.hasPath(SHIFT) ? config.getDuration(SHIFT) : Duration.ZERO);
     return clock;

@@ -8,6 +8,7 @@ import io.pekkoraft.internal.common.util.ExtensionKey;
 import io.pekkoraft.internal.common.util.LogicalClock;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
 import io.pekkoraft.internal.common.util.ShutdownPhases;
+import io.pekkoraft.internal.common.util.SystemClock;
 import io.pekkoraft.internal.raft.persistence.DiskState;
 import io.pekkoraft.internal.raft.protocol.Envelope;
 import io.pekkoraft.internal.transport.LocalPeers;
@@ -81,6 +82,7 @@ public final class RaftNode implements Extension {
   private final ExecutionContextExecutor dispatcher;
   private final Address address;
   private final LogicalClock clock;
+  private final SystemClock systemClock;
   private final NodeSettings settings;
   private final NodeTransport directTransport;
   private final NodeTransport nodeTransport;
@@ -97,6 +99,7 @@ public final class RaftNode implements Extension {
   private RaftNode(ActorSystem<?> system) {
     this.scheduler = system.scheduler();
     this.clock = LogicalClock.get(system);
+    this.systemClock = SystemClock.of(system);
     this.dispatcher = system.dispatchers().lookup(RaftDispatchers.PEERS);
     this.settings = NodeSettings.of(system.settings().config());
     var classic = (ExtendedActorSystem) system.classicSystem();
@@ -248,7 +251,7 @@ public final class RaftNode implements Extension {
   private CompletionStage<Done> leave() {
     nodeFailureDetector.announceLeaving();
     var done = new CompletableFuture<Done>();
-    completeWhenRequestsAnswered(done, System.nanoTime());
+    completeWhenRequestsAnswered(done, systemClock.nanoTime());
     return done;
   }
 
@@ -258,7 +261,7 @@ public final class RaftNode implements Extension {
           SHUTDOWN_CHECK_INTERVAL,
           () -> {
             if (inboundRequests.hasRequestsInFlight()
-                && System.nanoTime() - startNanos < settings.shutdownTimeout().toNanos()) {
+                && systemClock.nanoTime() - startNanos < settings.shutdownTimeout().toNanos()) {
               completeWhenRequestsAnswered(done, startNanos);
             } else {
               done.complete(Done.done());
@@ -319,6 +322,10 @@ public final class RaftNode implements Extension {
 
   LogicalClock clock() {
     return clock;
+  }
+
+  SystemClock systemClock() {
+    return systemClock;
   }
 
   /** Sets the receiver of messages from other nodes. */

@@ -3,12 +3,12 @@ package io.pekkoraft.internal.transport.node;
 import io.pekkoraft.RaftException.ChangeRefused;
 import io.pekkoraft.internal.common.util.Bytes;
 import io.pekkoraft.internal.common.util.Causes;
+import io.pekkoraft.internal.common.util.SystemClock;
 import io.pekkoraft.internal.raft.serialization.RaftCbor;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import org.apache.pekko.actor.Address;
 import org.apache.pekko.pattern.StatusReply;
@@ -23,6 +23,7 @@ import org.apache.pekko.pattern.StatusReply;
  */
 public final class TypedService<Q, R> {
   private final Optional<ClockedCalls> calls;
+  private final SystemClock clock;
   private final Class<R> replyType;
   private final Function<Q, CompletionStage<R>> handler;
 
@@ -43,6 +44,7 @@ public final class TypedService<Q, R> {
       Class<R> replyType,
       Function<Q, CompletionStage<R>> handler) {
     this.calls = node.map(own -> new ClockedCalls(own, name));
+    this.clock = node.map(RaftNode::systemClock).orElse(SystemClock.JDK);
     this.replyType = replyType;
     this.handler = handler;
     calls.ifPresent(it -> it.serve((content, timeout) -> serve(content, requestType)));
@@ -74,6 +76,6 @@ public final class TypedService<Q, R> {
                 .orElseThrow()
                 .call(node.get(), RaftCbor.write(request), timeout)
                 .thenApply(status -> RaftCbor.read(Bytes.wrap(status.getValue()), replyType));
-    return reply.orTimeout(timeout.toMillis(), TimeUnit.MILLISECONDS);
+    return clock.orTimeout(reply, timeout);
   }
 }

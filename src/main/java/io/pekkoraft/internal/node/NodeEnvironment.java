@@ -1,0 +1,51 @@
+package io.pekkoraft.internal.node;
+
+import io.pekkoraft.internal.eventstore.replica.ReplicaStateMachine;
+import io.pekkoraft.internal.group.MovableStateMachine;
+import io.pekkoraft.internal.placement.ClusterPlacement;
+import io.pekkoraft.internal.placement.Placement;
+import java.util.function.BiFunction;
+import java.util.function.Supplier;
+import org.apache.pekko.actor.setup.Setup;
+import org.apache.pekko.actor.typed.ActorSystem;
+
+/**
+ * What a {@link Node} takes from its machine. The simulator passes its own to the actor system,
+ * beside the setups of the lower layers for clock, connections and storage.
+ */
+public final class NodeEnvironment extends Setup {
+  final BiFunction<ActorSystem<?>, Placement.Setup, ClusterPlacement> clusterPlacement;
+  final Supplier<MovableStateMachine<?>> replica;
+  final int cores;
+  final long maxReaderBytes;
+  final boolean hasThreads;
+
+  /**
+   * @param clusterPlacement connects the placement to Pekko Cluster and to the disk
+   * @param replica creates the state machine of an event group
+   * @param maxReaderBytes limits what queries read ahead, below their share of the memory budget
+   * @param hasThreads false leaves out the scrub, which blocks on threads of its own
+   */
+  public NodeEnvironment(
+      BiFunction<ActorSystem<?>, Placement.Setup, ClusterPlacement> clusterPlacement,
+      Supplier<MovableStateMachine<?>> replica,
+      int cores,
+      long maxReaderBytes,
+      boolean hasThreads) {
+    this.clusterPlacement = clusterPlacement;
+    this.replica = replica;
+    this.cores = cores;
+    this.maxReaderBytes = maxReaderBytes;
+    this.hasThreads = hasThreads;
+  }
+
+  static NodeEnvironment of(ActorSystem<?> system) {
+    return system.settings().setup().get(NodeEnvironment.class).orElseGet(NodeEnvironment::real);
+  }
+
+  private static NodeEnvironment real() {
+    var cores = Runtime.getRuntime().availableProcessors();
+    return new NodeEnvironment(
+        ClusterPlacement::new, ReplicaStateMachine::new, cores, Long.MAX_VALUE, true);
+  }
+}
