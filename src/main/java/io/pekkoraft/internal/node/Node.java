@@ -1,6 +1,5 @@
 package io.pekkoraft.internal.node;
 
-import com.typesafe.config.ConfigValueFactory;
 import io.pekkoraft.admin.Problem;
 import io.pekkoraft.admin.health.Health;
 import io.pekkoraft.internal.admin.archive.ArchiveNode;
@@ -19,7 +18,6 @@ import io.pekkoraft.internal.common.util.Ask;
 import io.pekkoraft.internal.common.util.ClusterClock;
 import io.pekkoraft.internal.common.util.ExtensionKey;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
-import io.pekkoraft.internal.common.util.SettingsReader;
 import io.pekkoraft.internal.common.util.SystemClock;
 import io.pekkoraft.internal.downing.Downing;
 import io.pekkoraft.internal.downing.DowningConfigCheck;
@@ -66,9 +64,6 @@ public final class Node implements Extension {
   private static final Logger LOG = LoggerFactory.getLogger(Node.class);
   private static final ExtensionKey<Node> ID = new ExtensionKey<>(Node::new);
 
-  /** The idle time before quiescence, unless {@code quiescence.after} sets one. */
-  private static final Duration QUIESCENT_AFTER = Duration.ofMillis(250);
-
   /** How long the start waits for the next group to answer. */
   private static final Duration START_PATIENCE = Duration.ofSeconds(10);
 
@@ -91,7 +86,7 @@ public final class Node implements Extension {
     var clock = SystemClock.of(system);
 
     // 1. The checks that need no open file.
-    var raft = raftSettings(system);
+    var raft = PeerSettings.forEventGroups(DataDirectory.settingsOf(system));
     var settings = StoreSettings.of(system);
     var scrubSettings = Scrub.Settings.of(system);
     var archive = ArchiveSettings.of(system);
@@ -237,14 +232,6 @@ public final class Node implements Extension {
               + " its members alone. Remove the setting. To spread the replicas over sites, set"
               + " pekko-raft.event-store.zone.");
     }
-  }
-
-  private static PeerSettings raftSettings(ActorSystem<?> system) {
-    var config = DataDirectory.settingsOf(system);
-    var after = SettingsReader.durationOrOff(config, "quiescence.after").orElse(QUIESCENT_AFTER);
-    return PeerSettings.create(
-        config.withValue(
-            "quiescence.after", ConfigValueFactory.fromAnyRef(SettingsReader.text(after))));
   }
 
   private boolean hasOtherReplicas() {

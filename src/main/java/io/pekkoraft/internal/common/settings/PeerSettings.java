@@ -5,6 +5,7 @@ import static io.pekkoraft.internal.common.util.SettingsReader.read;
 
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigUtil;
+import com.typesafe.config.ConfigValueFactory;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.internal.common.files.DataDirectory;
 import io.pekkoraft.internal.common.util.LogSize;
@@ -132,9 +133,20 @@ public record PeerSettings(
                 ? Optional.empty()
                 : Optional.of(config.getBoolean("leadership.quorum-first"))),
         read(Monitoring.class, config, "monitoring"),
-        read(Quiescence.class, config, "quiescence"),
+        read(Quiescence.class, withAutoQuiescence(config, "off"), "quiescence"),
         limits,
         config);
+  }
+
+  /** Reads the settings for the groups of the event store, which become quiescent by default. */
+  public static PeerSettings forEventGroups(Config config) {
+    return create(withAutoQuiescence(config, "250ms"));
+  }
+
+  private static Config withAutoQuiescence(Config config, String after) {
+    return config.getString("quiescence.after").equals("auto")
+        ? config.withValue("quiescence.after", ConfigValueFactory.fromAnyRef(after))
+        : config;
   }
 
   private static LeaderPriorities priorities(Config config) {
