@@ -72,7 +72,7 @@ public final class PersistenceSystems implements AutoCloseable {
     return start(
         name,
         """
-        include "pekko-raft-cluster"
+        include "pekko-raft"
         pekko.remote.artery.canonical { hostname = 127.0.0.1, port = %s }
         pekko.cluster { roles = [%s], seed-nodes = %s, jmx.enabled = off }
         pekko.coordinated-shutdown.run-by-actor-system-terminate = off

@@ -35,7 +35,7 @@ public interface NodeInfo {
     UNREACHABLE,
     /** It runs, and its application can't serve until it has joined. */
     JOINING,
-    /** It is no member: it is down, or its application needs no membership. */
+    /** It is down, and no member. */
     NONE,
     /** The library's downing provider has evicted its last known process. */
     EVICTED,

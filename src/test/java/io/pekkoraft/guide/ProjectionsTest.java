@@ -40,7 +40,7 @@ class ProjectionsTest {
     return systems.start(
         "node",
         """
-        include "pekko-raft-cluster"
+        include "pekko-raft"
         pekko-raft.event-store { replicas = 1 }
         pekko.remote.artery.canonical { hostname = 127.0.0.1, port = %1$s }
         pekko.cluster { seed-nodes = ["pekko://app@127.0.0.1:%1$s"], jmx.enabled = off }

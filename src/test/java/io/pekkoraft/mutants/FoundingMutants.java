@@ -18,7 +18,7 @@ final class FoundingMutants {
             "a cluster's founder does not wait for the leases of the former members",
             ONE_CLUSTER,
             Story.RESTARTED_MAJORITY,
-            edit(FOUNDER, "cluster.leaseTimeout().orElse(REPORT_TIME)", "Duration.ZERO")),
+            edit(FOUNDER, "cluster.leaseTimeout().orElseThrow()", "Duration.ZERO")),
         mutant(
             "a cluster's founder counts voters that still renew former leases",
             ONE_CLUSTER,

@@ -155,9 +155,7 @@ final class ShopPods implements AutoCloseable {
     return files
         .get(name)
         .textValue()
-        .replace(
-            "required(classpath(\"application.conf\"))",
-            "\"pekko-raft-cluster\"\ninclude \"pekko-raft-persistence\"")
+        .replace("required(classpath(\"application.conf\"))", "\"pekko-raft\"")
         .replace("\"127.0.0.1\"", "${HOST}")
         .replace("/secrets/tls/", directory + "/")
         .replace("0.0.0.0", host(pod))

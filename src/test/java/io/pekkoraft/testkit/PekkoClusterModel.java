@@ -180,7 +180,7 @@ final class PekkoClusterModel implements PekkoCluster {
 
   @Override
   public Provider provider() {
-    return hosts.downsByQuorum() ? Provider.QUORUM : Provider.NONE;
+    return hosts.downsByQuorum() ? Provider.QUORUM : Provider.OTHER;
   }
 
   @Override
@@ -212,7 +212,6 @@ final class PekkoClusterModel implements PekkoCluster {
     joiningSince = hosts.world().now();
   }
 
-  @Override
   public void down(Address target) {
     for (var member : members) {
       if (member.address.equals(target)) {

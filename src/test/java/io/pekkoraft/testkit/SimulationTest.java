@@ -202,8 +202,7 @@ class SimulationTest {
     var application =
         ConfigFactory.parseString(
             """
-            include "pekko-raft-cluster"
-            include "pekko-raft-persistence"
+            include "pekko-raft"
             pekko-raft.data-dir = ${NO_SUCH_VARIABLE}
             database.password = ${NO_SUCH_VARIABLE}
             own-serializer.buffer = 64

@@ -9,10 +9,12 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
+import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Finds the settings of an application that defeat the {@link QuorumDowningProvider}. */
 public final class DowningConfigCheck {
+  private static final Logger LOG = LoggerFactory.getLogger(Downing.class);
   private static final String CLUSTER = "pekko.cluster.";
   private static final String JOIN_DECIDER =
       "pekko.management.cluster.bootstrap.join-decider.class";
@@ -25,31 +27,34 @@ public final class DowningConfigCheck {
   /**
    * Logs a warning for each setting that delays or prevents a failover.
    *
-   * @throws IllegalArgumentException if a setting is invalid or unsafe
+   * @throws IllegalArgumentException if a setting is invalid or unsafe, or there is no provider
    */
   public static void run(Config config) {
-    warnings(config).forEach(LoggerFactory.getLogger(Downing.class)::warn);
+    warnings(config).forEach(LOG::warn);
   }
 
   static List<String> warnings(Config config) {
     var cluster = config.getConfig("pekko.cluster");
-    var hasDetector =
-        cluster
-            .getString("failure-detector.implementation-class")
-            .equals(QuorumFailureDetector.class.getName());
-    if (!cluster
-        .getString("downing-provider-class")
-        .equals(QuorumDowningProvider.class.getName())) {
-      return hasDetector
-          ? List.of(
-              CLUSTER
-                  + "downing-provider-class overrides include \"pekko-raft-downing\", so no Raft"
-                  + " quorum decides which members stay. Remove one of the two.")
-          : List.of();
+    var provider = cluster.getString("downing-provider-class");
+    if (provider.isEmpty()) {
+      throw new IllegalArgumentException(
+          "The event store needs a downing provider on a Pekko Cluster, or the shards of a failed"
+              + " node would never move. Begin the settings with include classpath(\"pekko-raft\"),"
+              + " and remove pekko.cluster.downing-provider-class or name another provider there.");
+    }
+    if (!provider.equals(QuorumDowningProvider.class.getName())) {
+      LOG.info(
+          "{} decides which members stay. To let a Raft quorum decide, which is faster, remove"
+              + " {}downing-provider-class.",
+          provider,
+          CLUSTER);
+      return List.of();
     }
     DowningSettings.of(config);
     require(
-        hasDetector,
+        cluster
+            .getString("failure-detector.implementation-class")
+            .equals(QuorumFailureDetector.class.getName()),
         "failure-detector.implementation-class",
         "Pekko could remove an exiting member that still runs");
     require(
@@ -102,7 +107,7 @@ public final class DowningConfigCheck {
       warnings.add(
           JOIN_DECIDER
               + " lets Cluster Bootstrap found a cluster without a quorum, and hides the discovered"
-              + " nodes from the replicas. Use include classpath(\"pekko-raft-cluster\"), and do"
+              + " nodes from the replicas. Use include classpath(\"pekko-raft\"), and do"
               + " not set the key.");
     }
     if (config.getInt("pekko-raft.event-store.replicas") < 3) {
@@ -127,7 +132,7 @@ public final class DowningConfigCheck {
               + key
               + ": "
               + harm
-              + ". Use include classpath(\"pekko-raft-downing\"), and do not set the key.");
+              + ". Use include classpath(\"pekko-raft\"), and do not set the key.");
     }
   }
 }

@@ -7,7 +7,7 @@ import org.apache.pekko.cluster.DowningProvider;
 import scala.Option;
 import scala.concurrent.duration.FiniteDuration;
 
-/** The downing provider of {@code include "pekko-raft-downing"}. */
+/** The downing provider of {@code include "pekko-raft"}. */
 public final class QuorumDowningProvider extends DowningProvider {
   private final ActorSystem system;
 

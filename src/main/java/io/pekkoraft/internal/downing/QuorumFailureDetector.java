@@ -9,7 +9,8 @@ import org.apache.pekko.event.EventStream;
 
 /**
  * Pekko's failure detector for one member, unless a quorum knows better. Pekko removes a downed
- * member only when it is also unreachable, which heartbeats alone show after about 5 s.
+ * member only when it is also unreachable, which heartbeats alone show after about 5 s. With
+ * another downing provider, nothing overrides Pekko's verdict.
  */
 public final class QuorumFailureDetector extends AddressedFailureDetector {
   /** A detector gets only the event stream of its actor system, so it can't use an extension. */

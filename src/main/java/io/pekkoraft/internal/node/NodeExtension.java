@@ -28,8 +28,6 @@ public final class NodeExtension extends ExtensionId<Extension> {
     var config = system.settings().config();
     if (Includes.hasPersistence(config) && !TestPlugins.areUsedBy(system)) {
       PluginStart.run(system);
-    } else if (Includes.hasDowning(config) && !TestPlugins.areUsedBy(system)) {
-      Node.get(system);
     }
     return new Extension() {};
   }

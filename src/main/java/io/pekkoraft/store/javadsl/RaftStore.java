@@ -88,7 +88,7 @@ public final class RaftStore implements Extension {
             () ->
                 new IllegalStateException(
                     "The event store runs in one JVM, so it has no placement. Include"
-                        + " pekko-raft-cluster in the configuration to run it on a Pekko"
+                        + " pekko-raft in the configuration to run it on a Pekko"
                         + " Cluster."));
   }
 

@@ -43,7 +43,7 @@ import picocli.CommandLine.Option;
 final class MigrateCommand {
   private static final String DATA_DIRECTORY = "pekko-raft.data-dir";
   private static final String NO_CLUSTER =
-      "The configuration is not that of a cluster node: it does not include pekko-raft-cluster.";
+      "The configuration is not that of a cluster node: it does not include pekko-raft.";
   private static final String CHECKED = "Everything can be copied. Nothing was changed.";
   private static final String EQUAL = "Both sides are equal. ";
 

@@ -70,10 +70,9 @@ public record MigrationNode(ActorSystem<Void> system) implements AutoCloseable {
         application
             .withFallback(ConfigFactory.defaultReferenceUnresolved())
             .resolve(ConfigResolveOptions.defaults().setAllowUnresolved(true));
-    var config = ConfigFactory.parseResources("pekko-raft-persistence.conf");
-    if (isCluster(given)) {
-      config = config.withFallback(ConfigFactory.parseResources("pekko-raft-cluster.conf"));
-    }
+    var config =
+        ConfigFactory.parseResources(
+            isCluster(given) ? "pekko-raft.conf" : "pekko-raft-persistence.conf");
     for (var path : ADOPTED_SETTINGS) {
       config =
           given

@@ -13,16 +13,14 @@ import org.junit.jupiter.params.provider.CsvSource;
 class DowningConfigCheckTest {
   private static List<String> warnings(String setting) {
     return DowningConfigCheck.warnings(
-        ConfigFactory.load(
-            ConfigFactory.parseString(
-                "include \"pekko-raft-cluster\"\ninclude \"pekko-raft-downing\"\n" + setting)));
+        ConfigFactory.load(ConfigFactory.parseString("include \"pekko-raft\"\n" + setting)));
   }
 
   @Test
-  @DisplayName("neither the include nor its absence causes a warning")
+  @DisplayName("neither the include nor another provider causes a warning")
   void defaults() {
     assertThat(warnings("")).isEmpty();
-    assertThat(DowningConfigCheck.warnings(ConfigFactory.defaultReference())).isEmpty();
+    assertThat(warnings("pekko.cluster.downing-provider-class = other")).isEmpty();
   }
 
   @ParameterizedTest
@@ -33,7 +31,6 @@ class DowningConfigCheckTest {
     "pekko.cluster.down-removal-margin, 20s",
     "pekko.cluster.gossip-interval, 1s",
     "pekko.cluster.sharding.use-lease, other",
-    "pekko.cluster.downing-provider-class, other",
     "pekko.management.cluster.bootstrap.join-decider.class, other",
     "pekko-raft.event-store.replicas, 2"
   })
@@ -46,6 +43,7 @@ class DowningConfigCheckTest {
   @CsvSource({
     "pekko.cluster.run-coordinated-shutdown-when-down, off",
     "pekko.cluster.failure-detector.implementation-class, other",
+    "pekko.cluster.downing-provider-class, \"\"",
     "pekko-raft.downing.lease, 1s",
     "pekko-raft.downing.stop-margin, -1s"
   })

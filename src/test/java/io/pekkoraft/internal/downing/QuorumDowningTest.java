@@ -54,7 +54,7 @@ import scala.collection.immutable.IndexedSeq;
 import scala.concurrent.Future;
 import scala.jdk.javaapi.CollectionConverters;
 
-/** Pekko's Cluster Sharding and a singleton with {@code include "pekko-raft-downing"}. */
+/** Pekko's Cluster Sharding and a singleton with {@code include "pekko-raft"}. */
 @FullTier
 class QuorumDowningTest {
   private static final EntityTypeKey<Notebook.Write> KEY =
@@ -100,7 +100,6 @@ class QuorumDowningTest {
             name,
             role,
             """
-            include "pekko-raft-downing"
             pekko.remote.artery.advanced.test-mode = on
             pekko.cluster.sharding.rebalance-interval = 500ms
             pekko.coordinated-shutdown.phases.before-service-unbind.timeout = 3m

@@ -33,8 +33,7 @@ import org.junit.jupiter.api.io.TempDir;
 class ApplicationTestsTest {
   private static final String TEST = "include \"pekko-raft-test\"\n";
 
-  private final String production =
-      "include \"pekko-raft-downing\"\npekko-raft.http.port = " + FreePorts.next() + "\n";
+  private final String production = "pekko-raft.http.port = " + FreePorts.next() + "\n";
 
   @TempDir Path directory;
   private PersistenceSystems systems;

@@ -111,10 +111,10 @@ class ConfigLayoutsTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"cluster", "downing", "many-groups", "node", "persistence", "tls"})
+  @ValueSource(strings = {"pekko-raft", "pekko-raft-tls"})
   @DisplayName("an include sets no list, which could replace one of Pekko's")
   void noLists(String name) {
-    var settings = ConfigFactory.parseResources("pekko-raft-" + name + ".conf").resolve();
+    var settings = ConfigFactory.parseResources(name + ".conf").resolve();
 
     assertThat(settings.entrySet())
         .isNotEmpty()

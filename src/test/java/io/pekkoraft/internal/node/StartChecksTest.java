@@ -109,7 +109,7 @@ class StartChecksTest {
     assertThat(directory.resolve("one")).isDirectoryNotContaining("glob:**to-cluster*");
     assertThat(journal("to-cluster", "n1", "n4").exits(1).err()).contains("has no event store");
     assertThatThrownBy(() -> systems.start("n1", ""))
-        .hasMessageContaining("Include pekko-raft-cluster");
+        .hasMessageContaining("include classpath(\"pekko-raft\")");
     var cluster =
         NODES.stream()
             .map(name -> systems.startNode(name, "store", "pekko-raft.event-store.min-groups = 1"))
@@ -206,7 +206,7 @@ class StartChecksTest {
             .start();
     try {
       assertThat(await(process.onExit()).exitValue()).isEqualTo(1);
-      assertThat(log).content().contains("Include pekko-raft-cluster");
+      assertThat(log).content().contains("include classpath(\"pekko-raft\")");
     } finally {
       process.destroyForcibly();
     }

@@ -268,7 +268,7 @@ class StoredFormatsTest {
   private static String clusterSettings() {
     var port = FreePorts.next();
     return """
-    include "pekko-raft-cluster"
+    include "pekko-raft"
     pekko.remote.artery.canonical { hostname = 127.0.0.1, port = %d }
     pekko.cluster { seed-nodes = ["pekko://app@127.0.0.1:%d"], jmx.enabled = off }
     pekko.coordinated-shutdown.run-by-actor-system-terminate = off

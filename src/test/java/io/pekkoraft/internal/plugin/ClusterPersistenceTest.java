@@ -48,6 +48,10 @@ import org.junit.jupiter.api.io.TempDir;
 @FourEventLoops
 @FullTier
 class ClusterPersistenceTest {
+  /** Lets an evicted node run on, so that only the fence stops its requests. */
+  private static final String MANUAL_DOWNING =
+      "pekko.cluster.downing-provider-class = org.apache.pekko.cluster.NoDowning";
+
   private static final int ENTITIES = 12;
 
   private final AtomicLongArray acknowledged = new AtomicLongArray(ENTITIES);
@@ -100,8 +104,10 @@ class ClusterPersistenceTest {
   void survives(@TempDir Path directory) throws Exception {
     try (var systems = new PersistenceSystems(directory)) {
       var stores =
-          Stream.of("n1", "n2", "n3").map(name -> systems.startNode(name, "store", "")).toList();
-      var app = systems.startNode("app", "app", "");
+          Stream.of("n1", "n2", "n3")
+              .map(name -> systems.startNode(name, "store", MANUAL_DOWNING))
+              .toList();
+      var app = systems.startNode("app", "app", MANUAL_DOWNING);
       followEvents(app);
       var writers =
           IntStream.range(0, ENTITIES)
@@ -109,7 +115,7 @@ class ClusterPersistenceTest {
               .toList();
       awaitProgress();
 
-      var added = systems.startNode("n4", "store", "");
+      var added = systems.startNode("n4", "store", MANUAL_DOWNING);
       var placement = RaftStore.get(stores.get(0)).placement();
       await(placement.drain("n3"));
       awaitValue(

@@ -80,7 +80,7 @@ public final class EvictedNode {
     }
   }
 
-  /** Commits the eviction, for a cluster without a downing provider. */
+  /** Commits the eviction, for a cluster with another downing provider. */
   public static void assertFenced(ActorSystem<?> evicted, ActorSystem<?> successor, String id)
       throws Exception {
     var entity = startEntity(evicted, id);

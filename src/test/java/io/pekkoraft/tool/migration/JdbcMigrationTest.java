@@ -164,7 +164,7 @@ class JdbcMigrationTest {
             Shell.run("migrate", "from-jdbc", configOf("data"), "--url=" + postgres.url())
                 .exits(2)
                 .err())
-        .contains("does not include pekko-raft-cluster", "--no-cluster");
+        .contains("does not include pekko-raft", "--no-cluster");
     nodes.put("data", "pekko-raft.temporary-data-dir = on");
     assertThat(migrate("from-jdbc").err()).contains("would be deleted");
   }
@@ -247,7 +247,7 @@ class JdbcMigrationTest {
             .toList();
     var settings =
         """
-        include "pekko-raft-cluster"
+        include "pekko-raft"
         pekko.remote.artery.canonical { hostname = 127.0.0.1, port = %s }
         pekko.cluster.seed-nodes = %s
         """;

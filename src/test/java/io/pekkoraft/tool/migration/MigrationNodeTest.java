@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class MigrationNodeTest {
-  private static final String CLUSTER = "include \"pekko-raft-cluster\"\n";
+  private static final String CLUSTER = "include \"pekko-raft\"\n";
 
   @Test
   @DisplayName("the node of a cluster with certificates uses TLS, as the application's does")

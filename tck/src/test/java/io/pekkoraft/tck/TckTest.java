@@ -109,7 +109,7 @@ class TckTest {
     return config(
         "node-" + port,
         """
-        include "pekko-raft-cluster"
+        include "pekko-raft"
         pekko.remote.artery.canonical { hostname = 127.0.0.1, port = %s }
         pekko.cluster { seed-nodes = %s, jmx.enabled = off }
         pekko.coordinated-shutdown.run-by-actor-system-terminate = off

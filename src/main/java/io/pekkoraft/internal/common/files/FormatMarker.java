@@ -36,8 +36,8 @@ public record FormatMarker(int version, @Nullable Mode mode) {
             + " its data along with `pekko-raft journal to-cluster`, or use an empty directory."),
     CLUSTER(
         "belongs to a node of a Pekko Cluster, but this node runs without one. Nothing was changed."
-            + " Include pekko-raft-cluster in its configuration, or restore a backup with"
-            + " `pekko-raft backup restore --no-cluster`.");
+            + " Write include classpath(\"pekko-raft\") in its configuration, or restore a backup"
+            + " with `pekko-raft backup restore --no-cluster`.");
 
     private final String refusal;
 

@@ -83,7 +83,7 @@ public final class IgnoredIncludes {
   }
 
   private boolean leadsToMissingFile(String name, Set<String> visited) {
-    if (name.startsWith("pekko-raft-")) {
+    if (name.equals("pekko-raft") || name.startsWith("pekko-raft-")) {
       return !loadedResources.contains(name + ".conf");
     }
     return visited.add(name)

@@ -8,22 +8,20 @@ import java.util.Set;
 import java.util.stream.StreamSupport;
 import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.CoordinatedShutdown;
-import org.apache.pekko.actor.ExtensionId;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.cluster.Cluster;
 import org.apache.pekko.cluster.Member;
 import org.apache.pekko.cluster.MemberStatus;
 import org.apache.pekko.util.Version;
 import scala.jdk.javaapi.CollectionConverters;
-import scala.reflect.ClassTag;
 
 /** Implements {@link PekkoCluster} with Pekko's cluster extension. */
 record ClusterAdapter(ActorSystem<?> system, String role) implements PekkoCluster {
   private static final String BOOTSTRAP = "pekko.management.cluster.bootstrap.";
 
-  // Names, because these classes need optional dependencies.
+  // Names, because one class needs optional dependencies, and the other is in a higher layer.
   private static final String DECIDER = "io.pekkoraft.internal.placement.cluster.BootstrapDecider";
-  private static final String SHARDING = "org.apache.pekko.cluster.sharding.ClusterSharding";
+  private static final String PROVIDER = "io.pekkoraft.internal.downing.QuorumDowningProvider";
 
   private Cluster cluster() {
     return Cluster.get(system);
@@ -68,11 +66,8 @@ record ClusterAdapter(ActorSystem<?> system, String role) implements PekkoCluste
 
   @Override
   public Provider provider() {
-    return switch (system.settings().config().getString("pekko.cluster.downing-provider-class")) {
-      case "" -> Provider.NONE;
-      case "io.pekkoraft.internal.downing.QuorumDowningProvider" -> Provider.QUORUM;
-      default -> Provider.OTHER;
-    };
+    var name = system.settings().config().getString("pekko.cluster.downing-provider-class");
+    return name.equals(PROVIDER) ? Provider.QUORUM : Provider.OTHER;
   }
 
   @Override
@@ -87,18 +82,19 @@ record ClusterAdapter(ActorSystem<?> system, String role) implements PekkoCluste
   @Override
   public boolean mayFound() {
     var config = system.settings().config();
-    var enabled = BOOTSTRAP + "new-cluster-enabled";
-    // The settings exist only with Bootstrap and Discovery on the class path. Seed nodes switch
-    // Bootstrap off.
-    var usesBootstrap =
-        seedNodes().isEmpty() && config.hasPath(enabled) && config.hasPath("pekko.discovery");
-    if (usesBootstrap && provider() == Provider.NONE && discovered().nodes().isEmpty()) {
-      return false; // Bootstrap has not yet looked for members that the table does not record.
-    }
-    return provider() != Provider.OTHER
-        && (!usesBootstrap
-            || config.getBoolean(enabled)
+    return provider() == Provider.QUORUM
+        && (!usesBootstrap()
+            || config.getBoolean(BOOTSTRAP + "new-cluster-enabled")
                 && config.getString(BOOTSTRAP + "join-decider.class").equals(DECIDER));
+  }
+
+  @Override
+  public boolean usesBootstrap() {
+    // The settings exist only with Bootstrap and Discovery on the class path.
+    var config = system.settings().config();
+    return seedNodes().isEmpty()
+        && config.hasPath(BOOTSTRAP + "new-cluster-enabled")
+        && config.hasPath("pekko.discovery");
   }
 
   @Override
@@ -112,16 +108,6 @@ record ClusterAdapter(ActorSystem<?> system, String role) implements PekkoCluste
   }
 
   @Override
-  public boolean needsMembership() {
-    if (provider() != Provider.NONE) {
-      return true;
-    }
-    var sharding = system.dynamicAccess().getObjectFor(SHARDING, ClassTag.Object());
-    return sharding.isSuccess()
-        && system.classicSystem().hasExtension((ExtensionId<?>) sharding.get());
-  }
-
-  @Override
   public boolean isStopping() {
     return cluster().isTerminated()
         || CoordinatedShutdown.get(system).getShutdownReason().isPresent();
@@ -130,11 +116,6 @@ record ClusterAdapter(ActorSystem<?> system, String role) implements PekkoCluste
   @Override
   public void join(List<Address> nodes) {
     cluster().joinSeedNodes(nodes);
-  }
-
-  @Override
-  public void down(Address member) {
-    cluster().down(member);
   }
 
   @Override

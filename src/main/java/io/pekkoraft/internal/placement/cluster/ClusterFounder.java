@@ -1,7 +1,6 @@
 package io.pekkoraft.internal.placement.cluster;
 
 import io.pekkoraft.internal.common.util.Stopwatches;
-import io.pekkoraft.internal.placement.cluster.PekkoCluster.Provider;
 import io.pekkoraft.internal.placement.plan.NodeIncarnation;
 import io.pekkoraft.internal.placement.plan.PlacementTable;
 import java.time.Duration;
@@ -48,13 +47,7 @@ final class ClusterFounder {
     var table = view.table();
     var isCurrent = nowNanos - lastTickNanos <= MAX_TICK_GAP.toNanos() && table.version() > 0;
     lastTickNanos = nowNanos;
-    // Only the downing provider makes each member report. Without it, members that have never used
-    // the event store may survive unrecorded, and only Bootstrap or a seed node can find them.
-    var areAllRecorded = cluster.provider() == Provider.QUORUM;
-    var mayHaveSurvivors = !areAllRecorded && !cluster.discovered().members().isEmpty();
-    var isSearchOver = areAllRecorded || !view.mainCluster().isEmpty();
-    var searchTime =
-        isSearchOver && rules.haveRestarted(table.members()) ? Duration.ZERO : SEARCH_TIME;
+    var searchTime = rules.haveRestarted(table.members()) ? Duration.ZERO : SEARCH_TIME;
     var isLost =
         missing.hasHeld(
             searchTime, table.members(), isCurrent && rules.isClusterMissing(), nowNanos);
@@ -63,20 +56,17 @@ final class ClusterFounder {
         && view.directory().self().ledGroups().contains(PlacementTable.GROUP)) {
       var time = System.currentTimeMillis();
       var next =
-          isLost
-              ? rules.withNewCluster(cluster.mayFound() && !mayHaveSurvivors, time)
-              : rules.withCurrentMembers(time);
+          isLost ? rules.withNewCluster(cluster.mayFound(), time) : rules.withCurrentMembers(time);
       if (!next.equals(table)) {
         replaced = table.members();
         storing = store.apply(next.withVersion(table.version() + 1)).toCompletableFuture();
       }
     }
-    var isFounder = isCurrent && rules.isFounder() && !mayHaveSurvivors;
+    var isFounder = isCurrent && rules.isFounder();
     if (isFounder) {
       foundingVersion = Math.min(foundingVersion, table.version());
     }
-    var wait =
-        rules.areLeasesVoid(replaced) ? REPORT_TIME : cluster.leaseTimeout().orElse(REPORT_TIME);
+    var wait = rules.areLeasesVoid(replaced) ? REPORT_TIME : cluster.leaseTimeout().orElseThrow();
     return leasesRefused.hasHeld(
         wait, foundingVersion, isFounder && rules.hasQuorumWith(foundingVersion), nowNanos);
   }

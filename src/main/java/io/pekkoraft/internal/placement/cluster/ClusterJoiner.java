@@ -1,7 +1,5 @@
 package io.pekkoraft.internal.placement.cluster;
 
-import io.pekkoraft.internal.common.util.Stopwatches;
-import io.pekkoraft.internal.placement.cluster.PekkoCluster.ClusterMember;
 import io.pekkoraft.internal.placement.cluster.PekkoCluster.Provider;
 import io.pekkoraft.internal.placement.gossip.NodeDirectory;
 import io.pekkoraft.internal.placement.gossip.NodeReport;
@@ -33,26 +31,19 @@ public final class ClusterJoiner {
   private static final Duration MAX_PAUSE = Duration.ofSeconds(8);
 
   private final PekkoCluster cluster;
-  private final Duration downAfter;
   private final ClusterFounder founder;
 
-  private final Stopwatches<Address> unreachable = new Stopwatches<>();
   private List<Address> joinTargets = List.of();
   private boolean areTargetsMembers;
   private Duration pause = FIRST_PAUSE;
   private long lastAttemptNanos;
 
   /**
-   * @param downAfter how long a member without replicas may be unreachable
    * @param store stores the next version of the table in the placement group
    */
-  public ClusterJoiner(
-      PekkoCluster cluster,
-      Duration downAfter,
-      Function<PlacementTable, CompletionStage<?>> store) {
+  public ClusterJoiner(PekkoCluster cluster, Function<PlacementTable, CompletionStage<?>> store) {
     this.founder = new ClusterFounder(cluster, store);
     this.cluster = cluster;
-    this.downAfter = downAfter;
   }
 
   /**
@@ -85,9 +76,6 @@ public final class ClusterJoiner {
     } else {
       followPlacementGroup(rules, nowNanos);
     }
-    if (cluster.provider() == Provider.NONE && self.hasJoined()) {
-      downMembersWithoutReplicas(rules, nowNanos);
-    }
     return new MembershipView(cluster, directory, table.get()).warning();
   }
 
@@ -119,8 +107,8 @@ public final class ClusterJoiner {
     var eviction = rules.table().evictionOf(self.incarnation());
     if (eviction.isEmpty()) {
       joinOrFound(rules, founder.tick(rules, nowNanos), nowNanos);
-    } else if (!self.hasJoined() || cluster.provider() == Provider.NONE) {
-      // The downing provider would end a member.
+    } else if (!self.hasJoined()) {
+      // The downing provider ends only members.
       LOG.error(
           "Node {} shuts down. It was evicted because {}. Restart it with the same data directory.",
           self.address(),
@@ -193,27 +181,5 @@ public final class ClusterJoiner {
     areTargetsMembers = false;
     lastAttemptNanos = nowNanos;
     cluster.join(nodes);
-  }
-
-  /** An unreachable member would keep restarted nodes from rejoining forever. */
-  private void downMembersWithoutReplicas(ClusterRules rules, long nowNanos) {
-    var overdue =
-        unreachable.heldFor(
-            downAfter,
-            cluster.members().stream()
-                .filter(member -> !member.isReachable())
-                .map(ClusterMember::address)
-                .toList(),
-            nowNanos);
-    for (var member : overdue) {
-      if (rules.holdsNoReplicas(member)) {
-        LOG.warn(
-            "Member {} is downed: it holds no replicas, and has been unreachable for {} s"
-                + " (pekko-raft.event-store.lost-after). If it is still running, restart it.",
-            member,
-            downAfter.toSeconds());
-        cluster.down(member);
-      }
-    }
   }
 }

@@ -89,24 +89,4 @@ record ClusterRules(NodeDirectory directory, PlacementTable table, List<Address>
         .sorted(BY_ADDRESS)
         .toList();
   }
-
-  /**
-   * Whether the node at an address certainly holds no replica: this node does not reach it, and
-   * each data directory with replicas is present elsewhere, according to the table of the placement
-   * group's leader.
-   */
-  boolean holdsNoReplicas(Address address) {
-    var present = directory.present();
-    return directory.nodeAt(address).isEmpty()
-        && present.values().stream()
-            .anyMatch(
-                node ->
-                    node.ledGroups().contains(PlacementTable.GROUP)
-                        && node.table().version() == table.version())
-        && table.dataDirs().entrySet().stream()
-            .allMatch(
-                dataDir ->
-                    present.containsKey(dataDir.getValue().id())
-                        || table.groupsOn(dataDir.getKey()).isEmpty());
-  }
 }

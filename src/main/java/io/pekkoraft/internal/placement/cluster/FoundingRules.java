@@ -14,9 +14,7 @@ import java.util.stream.Stream;
  *
  * <p>The table records the members. If none of them is reachable, one entry evicts them all and
  * records a founder. Once a quorum of the voters has that entry, no former member can renew its
- * lease, so the founder only has to wait until the last lease has expired. Without leases, a former
- * member may still run: the event store fences it, and it shuts down when it learns of its
- * eviction.
+ * lease, so the founder only has to wait until the last lease has expired.
  */
 record FoundingRules(ClusterRules rules) {
   private PlacementTable table() {

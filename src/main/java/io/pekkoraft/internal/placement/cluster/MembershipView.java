@@ -14,15 +14,9 @@ public record MembershipView(PekkoCluster cluster, NodeDirectory directory, Plac
     return new ClusterRules(directory, table, cluster.seedNodes());
   }
 
-  /**
-   * Why the application can't serve on this node, if it {@linkplain PekkoCluster#needsMembership
-   * needs a member}.
-   */
+  /** Why the application can't serve on this node, which needs a member that is up. */
   public Optional<String> readinessProblem() {
     var self = directory.self();
-    if (!cluster.needsMembership()) {
-      return Optional.empty();
-    }
     var eviction = table.evictionOf(self.incarnation());
     if (eviction.isPresent()) {
       return Optional.of(
@@ -72,9 +66,12 @@ public record MembershipView(PekkoCluster cluster, NodeDirectory directory, Plac
   }
 
   static String seedAdvice(PekkoCluster cluster) {
+    if (cluster.usesBootstrap()) {
+      return "Check that Cluster Bootstrap is started, and its new-cluster-enabled and"
+                 + " required-contact-point-nr.";
+    }
     return cluster.seedNodes().isEmpty()
-        ? "Without pekko.cluster.seed-nodes, a new cluster needs Cluster Bootstrap: check its"
-            + " new-cluster-enabled and required-contact-point-nr."
+        ? "Set pekko.cluster.seed-nodes, use Cluster Bootstrap, or join in the application's code."
         : "Check pekko.cluster.seed-nodes; a new cluster needs "
             + (cluster.provider() == Provider.QUORUM ? "all seed nodes." : "the first seed node.");
   }

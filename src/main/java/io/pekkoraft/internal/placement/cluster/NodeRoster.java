@@ -144,7 +144,7 @@ public final class NodeRoster {
     if (node.isUp() && ClusterRules.hasMember(second, uid)) {
       return Membership.SECOND_CLUSTER;
     }
-    return node.isUp() && cluster.needsMembership() ? Membership.JOINING : Membership.NONE;
+    return node.isUp() ? Membership.JOINING : Membership.NONE;
   }
 
   private NodeInfo describe(

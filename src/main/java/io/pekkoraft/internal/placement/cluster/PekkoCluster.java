@@ -30,9 +30,7 @@ public interface PekkoCluster {
 
   /** The application's downing provider. */
   enum Provider {
-    /** The placement group decides which cluster stays, but its members need no leases. */
-    NONE,
-    /** The provider of {@code include "pekko-raft-downing"}. */
+    /** The provider of {@code include "pekko-raft"}. */
     QUORUM,
     /** It decides which members stay, so the library founds no cluster, and ends no node. */
     OTHER
@@ -72,6 +70,11 @@ public interface PekkoCluster {
     return provider() != Provider.OTHER;
   }
 
+  /** Whether the application has Cluster Bootstrap, and no seed nodes, which switch it off. */
+  default boolean usesBootstrap() {
+    return false;
+  }
+
   /** Sets whether Cluster Bootstrap only joins clusters, even if its settings let it found one. */
   default void restrictBootstrap(boolean onlyJoins) {}
 
@@ -79,21 +82,11 @@ public interface PekkoCluster {
     return Discovered.NONE;
   }
 
-  /**
-   * Whether the application serves only on members: it uses Cluster Sharding, or a downing
-   * provider.
-   */
-  default boolean needsMembership() {
-    return provider() != Provider.NONE;
-  }
-
   /** Whether this node is shutting down, or has left the cluster. */
   boolean isStopping();
 
   /** Replaces the current attempt to join. With only its own address, a node forms a cluster. */
   void join(List<Address> nodes);
-
-  void down(Address member);
 
   /** Shuts this node down gracefully, with the reason of a downed node, so that it is restarted. */
   void shutDown();

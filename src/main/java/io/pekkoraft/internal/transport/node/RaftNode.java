@@ -164,7 +164,7 @@ public final class RaftNode implements Extension {
     if (!config.getBoolean("pekko-raft.node.enabled")) {
       throw new IllegalArgumentException(
           "The settings for peers on several nodes are missing. Add include"
-              + " classpath(\"pekko-raft-node\") (or \"pekko-raft-cluster\", for a Pekko Cluster)"
+              + " classpath(\"pekko-raft-node\") (or \"pekko-raft\", for a Pekko Cluster)"
               + " to the application's configuration.");
     }
     var tcp = TcpSettings.of(config); // Reports a missing Netty before its classes are loaded.

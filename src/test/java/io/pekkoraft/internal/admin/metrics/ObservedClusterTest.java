@@ -66,8 +66,7 @@ class ObservedClusterTest {
     for (var port : ports) {
       var config =
           """
-          include "pekko-raft-cluster"
-          include "pekko-raft-persistence"
+          include "pekko-raft"
           pekko.remote.artery.canonical { hostname = "127.0.0.1", port = %d }
           pekko.cluster { seed-nodes = %s, jmx.enabled = off }
           pekko.coordinated-shutdown.run-by-actor-system-terminate = off

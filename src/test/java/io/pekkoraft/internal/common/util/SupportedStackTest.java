@@ -62,7 +62,7 @@ class SupportedStackTest {
   public record ClusterNode() implements Callable<String> {
     @Override
     public String call() throws Exception {
-      return store("include \"pekko-raft-cluster\"\n");
+      return store("include \"pekko-raft\"\n");
     }
   }
 

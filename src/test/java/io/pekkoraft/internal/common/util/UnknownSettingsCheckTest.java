@@ -57,8 +57,7 @@ class UnknownSettingsCheckTest {
 
   @ParameterizedTest
   @DisplayName("the configurations of the library and of the demos have no unknown keys")
-  @ValueSource(
-      strings = {"pekko-raft-many-groups", "pekko-raft-test", "ticket-office-demo", "simulation"})
+  @ValueSource(strings = {"pekko-raft", "pekko-raft-test", "ticket-office-demo", "simulation"})
   void acceptsOwnConfigurations(String resource) {
     assertThatCode(() -> UnknownSettingsCheck.refuse(ConfigFactory.load(resource)))
         .doesNotThrowAnyException();
@@ -66,8 +65,7 @@ class UnknownSettingsCheckTest {
 
   @ParameterizedTest
   @DisplayName("an actor system with an unknown setting does not start, and creates no file")
-  @ValueSource(
-      strings = {"in-memory.conf", "pekko-raft-persistence.conf", "pekko-raft-cluster.conf"})
+  @ValueSource(strings = {"in-memory.conf", "pekko-raft-persistence.conf", "pekko-raft.conf"})
   void refusesTheStart(String resource, @TempDir Path directory) {
     var settings =
         Map.of(
@@ -93,5 +91,15 @@ class UnknownSettingsCheckTest {
     var section = section("client.resend-after = 1s, journal.dir = data");
     assertThatThrownBy(() -> PeerSettings.create(InternalLimits.allowedIn(section)))
         .hasMessageContaining("[pekko-raft.journal.dir]");
+  }
+
+  @ParameterizedTest
+  @DisplayName("an include that was removed is refused instead of ignored")
+  @ValueSource(strings = {"pekko-raft-cluster", "pekko-raft-downing", "pekko-raft-many-groups"})
+  void refusesRemovedIncludes(String name) {
+    var config = ConfigFactory.load(ConfigFactory.parseString("include \"" + name + "\""));
+
+    assertThatThrownBy(() -> UnknownSettingsCheck.refuse(config))
+        .hasMessageContaining(name + " no longer exists");
   }
 }

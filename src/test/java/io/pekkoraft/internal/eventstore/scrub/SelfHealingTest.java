@@ -60,7 +60,10 @@ import org.junit.jupiter.api.io.TempDir;
 class SelfHealingTest {
   private static final int ENTITIES = 6;
   private static final String SETTINGS =
-      "pekko-raft { event-store.scrub.interval = 500ms, wal.segment-size = 64 KiB }";
+      """
+      pekko-raft { event-store.scrub.interval = 500ms, wal.segment-size = 64 KiB }
+      pekko-raft.downing.lease = 1h # One node stays while the two others are down.
+      """;
 
   private final Random random = new Random(Long.getLong("sim.seed", 1));
   private final Map<String, ActorSystem<Void>> nodes = new TreeMap<>();

@@ -64,8 +64,7 @@ class ConsoleBrowserTest {
   /** With another provider, the library ends neither a second cluster nor the last node. */
   private static final String WITHOUT_DOWNING =
       """
-      include "pekko-raft-cluster"
-      include "pekko-raft-persistence"
+      include "pekko-raft"
       pekko.cluster.downing-provider-class = org.apache.pekko.cluster.NoDowning
       pekko.cluster.jmx.multi-mbeans-in-same-jvm = on
       pekko.coordinated-shutdown.run-by-actor-system-terminate = off

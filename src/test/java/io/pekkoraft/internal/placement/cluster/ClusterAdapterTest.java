@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.typesafe.config.ConfigFactory;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
-import org.apache.pekko.cluster.sharding.typed.javadsl.ClusterSharding;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
@@ -16,6 +15,7 @@ class ClusterAdapterTest {
           ConfigFactory.parseString(
               """
               pekko.actor.provider = cluster
+              pekko.cluster.downing-provider-class = io.pekkoraft.internal.downing.QuorumDowningProvider
               pekko.remote.artery.canonical { hostname = 127.0.0.1, port = 0 }
               pekko.discovery.method = config
               pekko.management.cluster.bootstrap.new-cluster-enabled = off
@@ -27,13 +27,5 @@ class ClusterAdapterTest {
   @DisplayName("the library founds no cluster where Cluster Bootstrap forbids it")
   void forbidden() {
     assertThat(cluster.mayFound()).isFalse();
-  }
-
-  @Test
-  @DisplayName("an application needs membership once it has started Cluster Sharding")
-  void sharding() {
-    assertThat(cluster.needsMembership()).isFalse();
-    ClusterSharding.get(KIT.system());
-    assertThat(cluster.needsMembership()).isTrue();
   }
 }

@@ -18,7 +18,6 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
@@ -30,8 +29,7 @@ class ClusterFounderTest {
   private static final NodeIncarnation SURVIVOR = incarnation(4);
 
   private final RecordingCluster cluster = new RecordingCluster();
-  private final ClusterJoiner joiner =
-      new ClusterJoiner(cluster, Duration.ofSeconds(20), this::store);
+  private final ClusterJoiner joiner = new ClusterJoiner(cluster, this::store);
   private final SampleNode leader = node(1).leading(PlacementTable.GROUP).withTableVersion(2);
   private final SampleNode voter = node(2).withTableVersion(2);
   private PlacementTable table =
@@ -49,11 +47,6 @@ class ClusterFounderTest {
   private CompletionStage<?> store(PlacementTable next) {
     table = commits ? next : table;
     return CompletableFuture.completedStage(table);
-  }
-
-  @BeforeEach
-  void useLeases() {
-    cluster.provider = Provider.QUORUM;
   }
 
   private void run(int seconds, NodeDirectory directory) {
@@ -85,38 +78,7 @@ class ClusterFounderTest {
   }
 
   @Test
-  @DisplayName("without a downing provider, a founder waits for the commit, but for no lease")
-  void withoutLeases() {
-    cluster.provider = Provider.NONE;
-    commits = false;
-    run(60, leader.seeing(voter));
-    assertThat(hasFounded()).isFalse();
-
-    commits = true;
-    run(3, leader.seeing(voter));
-    assertThat(hasFounded()).isTrue();
-    assertThat(table.evictionOf(SURVIVOR)).isPresent();
-  }
-
-  @Test
-  @DisplayName(
-      "without a downing provider, no cluster is founded beside one that Bootstrap has found")
-  void unrecordedSurvivor() {
-    cluster.provider = Provider.NONE;
-    table =
-        table.withMembers(
-            List.of(NodeIncarnation.of(address(1), 11), NodeIncarnation.of(address(2), 12)));
-
-    run(4, leader.seeing(voter, node(3)));
-    assertThat(table.version()).as("while Bootstrap searches").isEqualTo(1);
-    cluster.discovered = new PekkoCluster.Discovered(List.of(address(5)), List.of(address(5)));
-    run(60, leader.seeing(voter, node(3)));
-
-    assertThat(hasFounded()).isFalse();
-  }
-
-  @Test
-  @DisplayName("an evicted member shuts down, unless a downing provider decides that")
+  @DisplayName("the end of an evicted member is left to the downing provider")
   void evictedMember() {
     table = table.withEviction(incarnation(1), Eviction.Reason.SECOND_CLUSTER, 0);
     var member = node(1).inCluster(1).seeing(voter);
@@ -124,10 +86,6 @@ class ClusterFounderTest {
     cluster.provider = Provider.OTHER;
     run(1, member);
     assertThat(cluster.isStopping).isFalse();
-
-    cluster.provider = Provider.NONE;
-    run(1, member);
-    assertThat(cluster.isStopping).isTrue();
   }
 
   @Test

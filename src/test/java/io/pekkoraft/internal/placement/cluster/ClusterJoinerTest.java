@@ -1,7 +1,6 @@
 package io.pekkoraft.internal.placement.cluster;
 
 import static io.pekkoraft.internal.placement.gossip.SampleNode.node;
-import static io.pekkoraft.internal.placement.plan.SamplePlacement.address;
 import static io.pekkoraft.internal.placement.plan.SamplePlacement.tableWithDataDirs;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -24,7 +23,7 @@ import org.junit.jupiter.api.Test;
 class ClusterJoinerTest {
   private final RecordingCluster cluster = new RecordingCluster();
   private final ClusterJoiner joiner =
-      new ClusterJoiner(cluster, Duration.ofSeconds(20), next -> new CompletableFuture<>());
+      new ClusterJoiner(cluster, next -> new CompletableFuture<>());
   private Optional<PlacementTable> table =
       Optional.of(
           tableWithDataDirs(3)
@@ -78,8 +77,10 @@ class ClusterJoinerTest {
   }
 
   @Test
-  @DisplayName("a new node contacts the seed nodes repeatedly, unless it is the first of them")
+  @DisplayName(
+      "with another provider, a new node keeps contacting the seed nodes, unless it is the first")
   void newNode() {
+    cluster.provider = Provider.OTHER;
     table = Optional.empty();
 
     runForAMinute(node(1).seeing());
@@ -91,7 +92,6 @@ class ClusterJoinerTest {
   @Test
   @DisplayName("with downing by a quorum, the first cluster needs all seed nodes to be new")
   void firstCluster() {
-    cluster.provider = Provider.QUORUM;
     table = Optional.empty();
     var n1 = node(1).withoutTable();
     var n2 = node(2).withoutTable();
@@ -105,56 +105,6 @@ class ClusterJoinerTest {
 
     runForAMinute(n1.seeing(n2, n3));
     assertThat(cluster.joins).contains(nodes(1));
-  }
-
-  @Test
-  @DisplayName("a broken link between two nodes downs neither")
-  void brokenLink() {
-    cluster.unreachable = nodes(2, 3);
-
-    runForAMinute(
-        node(1)
-            .inCluster(1, 2, 3)
-            .leading(PlacementTable.GROUP)
-            .seeing(node(2).inCluster(1, 2, 3), node(3).inCluster(1, 2, 3)));
-
-    assertThat(cluster.downed).isEmpty();
-    assertThat(cluster.isStopping).isFalse();
-  }
-
-  @Test
-  @DisplayName(
-      "a node with two newcomers does not down the nodes with the quorum, even if it still believes"
-          + " that it leads")
-  void minority() {
-    cluster.unreachable = nodes(1, 2);
-
-    runForAMinute(
-        node(3)
-            .inCluster(1, 2, 3, 4, 5)
-            .leading(PlacementTable.GROUP)
-            .seeing(node(4).inCluster(1, 2, 3, 4, 5), node(5).inCluster(1, 2, 3, 4, 5)));
-
-    assertThat(cluster.downed).isEmpty();
-  }
-
-  @Test
-  @DisplayName(
-      "the former address of a data directory is downed, unless the application has a downing"
-          + " provider")
-  void formerAddress() {
-    cluster.unreachable = nodes(3);
-    var directory =
-        node(1)
-            .inCluster(1, 2, 3)
-            .seeing(node(2).leading(PlacementTable.GROUP), node(9).withDataDir(3));
-
-    cluster.provider = Provider.OTHER;
-    runForAMinute(directory);
-    assertThat(cluster.downed).isEmpty();
-    cluster.provider = Provider.NONE;
-    runForAMinute(directory);
-    assertThat(cluster.downed).containsOnly(address(3));
   }
 
   @Test
@@ -182,12 +132,10 @@ class ClusterJoinerTest {
   }
 
   @Test
-  @DisplayName("a node that is no member is ready only if its application needs no membership")
+  @DisplayName("a node that is no member is not ready")
   void readiness() {
     var view = new MembershipView(cluster, node(1).seeing(), table.get());
 
-    assertThat(view.readinessProblem()).isEmpty();
-    cluster.provider = Provider.OTHER;
     assertThat(view.readinessProblem().orElseThrow()).contains("has not joined");
   }
 }

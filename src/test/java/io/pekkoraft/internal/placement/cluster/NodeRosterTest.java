@@ -55,8 +55,6 @@ class NodeRosterTest {
       "a second cluster differs from a node that has yet to join, and from one that was just"
           + " downed")
   void split() {
-    cluster.provider = PekkoCluster.Provider.OTHER;
-
     var nodes =
         at(
             0,

@@ -12,12 +12,10 @@ import org.apache.pekko.actor.Address;
 /** Records what a node asks of Pekko Cluster. Nodes 1 to 3 are the seed nodes. */
 final class RecordingCluster implements PekkoCluster {
   final List<List<Address>> joins = new ArrayList<>();
-  final List<Address> downed = new ArrayList<>();
   List<Address> unreachable = List.of();
-  Provider provider = Provider.NONE;
+  Provider provider = Provider.QUORUM;
   boolean mayFound = true;
   boolean isStopping;
-  Discovered discovered = Discovered.NONE;
 
   @Override
   public long selfUid() {
@@ -52,11 +50,6 @@ final class RecordingCluster implements PekkoCluster {
   }
 
   @Override
-  public Discovered discovered() {
-    return discovered;
-  }
-
-  @Override
   public boolean isStopping() {
     return isStopping;
   }
@@ -64,11 +57,6 @@ final class RecordingCluster implements PekkoCluster {
   @Override
   public void join(List<Address> nodes) {
     joins.add(nodes);
-  }
-
-  @Override
-  public void down(Address member) {
-    downed.add(member);
   }
 
   @Override

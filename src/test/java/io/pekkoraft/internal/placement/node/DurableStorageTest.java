@@ -79,8 +79,7 @@ class DurableStorageTest {
     var config =
         ConfigFactory.parseString(
                 """
-                include "pekko-raft-cluster"
-                include "pekko-raft-persistence"
+                include "pekko-raft"
                 pekko.remote.artery.canonical { hostname = "127.0.0.1", port = %d }
                 """
                     .formatted(FreePorts.next()))

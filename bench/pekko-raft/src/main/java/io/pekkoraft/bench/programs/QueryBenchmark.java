@@ -211,8 +211,7 @@ public final class QueryBenchmark {
     var config =
         ConfigFactory.parseString(
             """
-            include "pekko-raft-cluster"
-            include "pekko-raft-persistence"
+            include "pekko-raft"
             pekko.remote.artery.canonical { hostname = 127.0.0.1, port = %d }
             pekko.cluster.seed-nodes = ["pekko://raft@127.0.0.1:%d", "pekko://raft@127.0.0.1:%d"]
             pekko.coordinated-shutdown.run-by-actor-system-terminate = off
