@@ -1,0 +1,123 @@
+package io.pekkoraft.model;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.pekkoraft.model.Entity.Event;
+import io.pekkoraft.model.Entity.Reply;
+import io.pekkoraft.model.Entity.State;
+import io.pekkoraft.model.Entity.Type;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * The model of one entity: all versions that it has had. One thread uses it at a time.
+ *
+ * <p>A write that has failed may have been stored, and may still be stored later. It therefore
+ * stays pending until a reply shows which write has got its sequence number. If the writes A and B
+ * of number 8 both fail, a recovery may find number 7, A or B. Once it has found A, both 7 and B
+ * are errors.
+ */
+final class History {
+  /** The result of one atomic write. Deletions and the first version have no events. */
+  record Version(Reply reply, List<Event> events, Interval time) {}
+
+  /** An event as queries deliver it. */
+  record Stored(String persistenceId, long sequenceNr, Object event) {}
+
+  private record Pending(List<Event> events, Instant begin) {}
+
+  private final Entity entity;
+  private final List<Version> versions;
+  private final Map<Reply, Pending> pending = new HashMap<>();
+
+  History(Entity entity) {
+    this(
+        entity,
+        List.of(
+            new Version(
+                new Reply(0, State.EMPTY), List.of(), new Interval(Instant.MIN, Instant.MIN))));
+  }
+
+  private History(Entity entity, List<Version> versions) {
+    this.entity = entity;
+    this.versions = new ArrayList<>(versions);
+  }
+
+  Entity entity() {
+    return entity;
+  }
+
+  List<Version> versions() {
+    return List.copyOf(versions);
+  }
+
+  Reply current() {
+    return versions.get(versions.size() - 1).reply();
+  }
+
+  boolean exists() {
+    return !current().state().equals(State.EMPTY);
+  }
+
+  /** Records a write before it is sent, and returns the reply that acknowledges it. */
+  Reply begin(List<Event> events) {
+    var numbers = entity.type() == Type.PROFILE ? 1 : events.size();
+    var result = new Reply(current().number() + numbers, current().state().after(events));
+    pending.put(result, new Pending(events, Interval.now()));
+    return result;
+  }
+
+  /** Requires that a reply shows the current version or a pending write, which then is current. */
+  void observe(Reply reply) {
+    var write = pending.get(reply);
+    if (write != null) {
+      versions.add(new Version(reply, write.events(), Interval.since(write.begin())));
+      pending.clear();
+    }
+    assertThat(reply)
+        .as("%s, with the pending writes %s", entity, pending.keySet())
+        .isEqualTo(current());
+  }
+
+  /** Records the deletion of the whole entity, which uses up one number. */
+  void deleted(Interval time) {
+    if (exists()) {
+      versions.add(new Version(new Reply(current().number() + 1, State.EMPTY), List.of(), time));
+    }
+  }
+
+  /** A copy that ends with the version that a restored cluster has. */
+  History upTo(Reply restored) {
+    var replies = versions.stream().map(Version::reply).toList();
+    assertThat(restored).as("the restored version of %s", entity).isIn(replies);
+    return new History(entity, versions.subList(0, replies.indexOf(restored) + 1));
+  }
+
+  /** The events since the last deletion of the entity in their order, each with its time. */
+  Map<Stored, Interval> events() {
+    var events = new LinkedHashMap<Stored, Interval>();
+    for (var version : versions) {
+      if (version.events().isEmpty()) {
+        events.clear();
+      }
+      var sequenceNr = version.reply().number() - version.events().size();
+      for (var event : version.events()) {
+        events.put(new Stored(entity.persistenceId(), ++sequenceNr, event), version.time());
+      }
+    }
+    return events;
+  }
+
+  /** The secrets that only deleted or replaced versions have had. */
+  List<String> deletedSecrets() {
+    return versions.stream()
+        .map(version -> version.reply().state().secret())
+        .filter(secret -> !secret.isEmpty() && !secret.equals(current().state().secret()))
+        .distinct()
+        .toList();
+  }
+}

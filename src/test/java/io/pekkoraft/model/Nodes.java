@@ -1,0 +1,228 @@
+package io.pekkoraft.model;
+
+import static io.pekkoraft.Futures.await;
+
+import com.typesafe.config.ConfigFactory;
+import io.pekkoraft.FreePorts;
+import io.pekkoraft.PersistenceSystems;
+import io.pekkoraft.admin.ClusterStatus;
+import io.pekkoraft.admin.health.Health;
+import io.pekkoraft.store.javadsl.RaftStore;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.IntSupplier;
+import java.util.function.Predicate;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.apache.pekko.actor.CoordinatedShutdown;
+import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.actor.typed.javadsl.Behaviors;
+import org.apache.pekko.cluster.MemberStatus;
+import org.apache.pekko.cluster.typed.Cluster;
+
+/** One cluster in this JVM, configured as the guide says. A restore founds another one. */
+final class Nodes implements AutoCloseable {
+  static final int COUNT = Integer.getInteger("model.nodes", 3);
+
+  /** How long a request may keep failing before the cluster counts as stuck. */
+  private static final Duration PATIENCE = Duration.ofMinutes(3);
+
+  private static final Executor RETRY_DELAY =
+      CompletableFuture.delayedExecutor(150, TimeUnit.MILLISECONDS);
+
+  private static final String SETTINGS =
+      """
+      include "pekko-raft"
+      include "long-timeouts"
+      pekko {
+        remote.artery.canonical.hostname = "127.0.0.1"
+        cluster.jmx.enabled = off
+        # So that a killed node does not leave the cluster in order.
+        coordinated-shutdown { run-by-actor-system-terminate = off, run-by-jvm-shutdown-hook = off }
+      }
+      pekko-raft {
+        monitoring.metrics = micrometer
+        wal.segment-size = 256 KiB
+        archive.interval = 500ms
+        event-store {
+          min-groups = 1
+          min-free-space = 16 MiB
+          scrub { interval = 2s, rate = 64 MiB }
+        }
+      }
+      """;
+
+  /** Something that an application or an operator asks of a node, and may repeat. */
+  interface Request<T> {
+    T sendTo(ActorSystem<?> node) throws Exception;
+  }
+
+  private final Path directory;
+  private final List<Integer> ports = Stream.generate(FreePorts::next).limit(COUNT).toList();
+  private final Map<Integer, ActorSystem<?>> running = new ConcurrentHashMap<>();
+  private final AtomicInteger turn = new AtomicInteger();
+
+  Nodes(Path directory) {
+    this.directory = directory;
+  }
+
+  private static List<Integer> all() {
+    return IntStream.range(0, COUNT).boxed().toList();
+  }
+
+  List<Path> dataDirs() {
+    return all().stream().map(node -> directory.resolve("n" + node)).toList();
+  }
+
+  String archive() {
+    return directory.resolve("archive").toString();
+  }
+
+  synchronized void start(int node) {
+    var own =
+        Map.of(
+            "pekko.remote.artery.canonical.port", ports.get(node),
+            "pekko.cluster.seed-nodes",
+                ports.stream().map(port -> "pekko://model@127.0.0.1:" + port).toList(),
+            "pekko-raft.event-store.node-name", "n" + node,
+            "pekko-raft.data-dir", dataDirs().get(node).toString(),
+            "pekko-raft.archive.location", archive());
+    var config =
+        ConfigFactory.parseMap(own)
+            .withFallback(ConfigFactory.parseString(SETTINGS))
+            .withFallback(ConfigFactory.systemProperties())
+            .withFallback(ConfigFactory.defaultReferenceUnresolved())
+            .resolve();
+    running.put(node, ActorSystem.create(Behaviors.empty(), "model", config));
+  }
+
+  void startAll() {
+    all().forEach(this::start);
+  }
+
+  /** Stops a node without a handover, and without leaving the cluster. */
+  void kill(int node) {
+    PersistenceSystems.stop(remove(node));
+  }
+
+  void killAll() {
+    var systems = List.copyOf(running.keySet()).stream().map(this::remove).toList();
+    systems.forEach(ActorSystem::terminate);
+    systems.forEach(PersistenceSystems::stop);
+  }
+
+  /** Stops a node as SIGTERM does. */
+  void stop(int node) throws Exception {
+    var system = remove(node);
+    CoordinatedShutdown.get(system).runAll(CoordinatedShutdown.unknownReason());
+    await(system.getWhenTerminated());
+  }
+
+  private synchronized ActorSystem<?> remove(int node) {
+    return running.remove(node);
+  }
+
+  void deleteDisk(int node) throws IOException {
+    try (var files = Files.walk(dataDirs().get(node))) {
+      for (var file : files.sorted(Comparator.reverseOrder()).toList()) {
+        Files.delete(file);
+      }
+    }
+  }
+
+  /** On a starved machine, a node may lose its lease. It is then restarted, as in production. */
+  private synchronized void restartDownedNodes() {
+    running.forEach(
+        (node, system) -> {
+          if (system.whenTerminated().isCompleted()) {
+            System.out.println("n" + node + " has stopped by itself, and is restarted.");
+            start(node);
+          }
+        });
+  }
+
+  /** Sends a request through the nodes in turn until it succeeds. A failed assertion ends it. */
+  <T> T ask(Request<T> request) throws Exception {
+    return ask(() -> turn.getAndIncrement() % COUNT, request);
+  }
+
+  /** Asks each node until its answer satisfies a condition. */
+  <T> void awaitOnEach(Request<T> request, Predicate<T> condition) throws Exception {
+    for (var number : all()) {
+      ask(
+          () -> number,
+          node -> {
+            var answer = request.sendTo(node);
+            retryUnless(condition.test(answer), "n" + number + " answers " + answer);
+            return answer;
+          });
+    }
+  }
+
+  private <T> T ask(IntSupplier node, Request<T> request) throws Exception {
+    var deadline = Interval.now().plus(PATIENCE);
+    while (true) {
+      try {
+        var system = running.get(node.getAsInt());
+        retryUnless(system != null, "the node is down");
+        return request.sendTo(system);
+      } catch (ExecutionException | TimeoutException | RuntimeException e) {
+        if (Interval.now().isAfter(deadline)) {
+          throw new AssertionError("A request has kept failing for " + PATIENCE, e);
+        }
+        restartDownedNodes();
+        await(CompletableFuture.runAsync(() -> {}, RETRY_DELAY));
+      }
+    }
+  }
+
+  /** Lets {@link #ask} repeat the request unless a condition holds. */
+  static void retryUnless(boolean condition, Object found) {
+    if (!condition) {
+      throw new IllegalStateException("Still waiting: " + found);
+    }
+  }
+
+  /** Waits for what an operator checks before the next node may stop or lose its disk. */
+  void awaitHealthy() throws Exception {
+    awaitOnEach(node -> Cluster.get(node).selfMember().status(), MemberStatus.up()::equals);
+    awaitOnEach(node -> await(Health.get(node).ready()).problems(), List::isEmpty);
+    awaitOnEach(node -> await(RaftStore.get(node).placement().status()).moves(), List::isEmpty);
+    awaitOnEach(
+        node -> await(RaftStore.get(node).status()),
+        status -> status.condition() == ClusterStatus.Condition.HEALTHY);
+  }
+
+  /** The node that leads the first event group. */
+  int leader() throws Exception {
+    return ask(
+        node -> {
+          var status = await(RaftStore.get(node).status());
+          var first = status.layout().orElseThrow().groups().get(0);
+          return status.groups().stream()
+              .filter(group -> group.name().equals(first))
+              .flatMap(group -> group.replicas().stream())
+              .filter(ClusterStatus.Replica::leader)
+              .map(replica -> Integer.valueOf(replica.node().substring("n".length())))
+              .findFirst()
+              .orElseThrow();
+        });
+  }
+
+  @Override
+  public void close() {
+    killAll();
+  }
+}

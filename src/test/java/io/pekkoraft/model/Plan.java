@@ -1,0 +1,61 @@
+package io.pekkoraft.model;
+
+import io.pekkoraft.model.Run.Medium;
+import io.pekkoraft.model.Step.Fault;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Optional;
+import java.util.Random;
+import java.util.SplittableRandom;
+
+/** Derives the steps of a run from its seed. More rounds only add steps at the end. */
+final class Plan {
+  private final SplittableRandom random;
+
+  private Plan(long seed) {
+    this.random = new SplittableRandom(seed);
+  }
+
+  static List<Step> of(long seed, int rounds) {
+    var plan = new Plan(seed);
+    var steps = new ArrayList<Step>(List.of(new Step.FoundCluster()));
+    for (var round = 0; round < rounds; round++) {
+      steps.addAll(plan.round());
+    }
+    return steps;
+  }
+
+  /** A round has each kind of step. The steps of one line keep their order. */
+  private List<Step> round() {
+    return interleave(
+        List.of(
+            List.of(restart(Fault.STOP)),
+            List.of(restart(Fault.LOSE_DISK)),
+            List.of(new Step.RestartAll()),
+            List.of(regroup(Optional.empty())),
+            List.of(
+                regroup(
+                    Optional.of(restart(random.nextInt(3) == 0 ? Fault.LOSE_DISK : Fault.KILL)))),
+            List.of(new Step.Scrub()),
+            List.of(new Step.Delete(random.nextInt(Model.ENTITIES_PER_TYPE)), new Step.Erase()),
+            List.of(new Step.BackUp(), new Step.Restore(Medium.BACKUP)),
+            List.of(new Step.ChooseInstant(), new Step.Restore(Medium.ARCHIVE))));
+  }
+
+  private Step.Restart restart(Fault fault) {
+    return new Step.Restart(fault, random.nextBoolean() ? 0 : random.nextInt(1, Nodes.COUNT));
+  }
+
+  private Step regroup(Optional<Step.Restart> meanwhile) {
+    return new Step.Regroup(random.nextInt(1, Step.Regroup.MAX_GROUPS), meanwhile);
+  }
+
+  private List<Step> interleave(List<List<Step>> sequences) {
+    var turns = new ArrayList<Iterator<Step>>();
+    sequences.forEach(steps -> turns.addAll(Collections.nCopies(steps.size(), steps.iterator())));
+    Collections.shuffle(turns, new Random(random.nextLong()));
+    return turns.stream().map(Iterator::next).toList();
+  }
+}

@@ -1,0 +1,105 @@
+package io.pekkoraft.model;
+
+import io.pekkoraft.admin.backup.RestoreTarget;
+import java.nio.file.Path;
+import java.util.EnumMap;
+import java.util.Map;
+import java.util.SplittableRandom;
+import java.util.function.Consumer;
+
+/** Executes steps on a cluster, and checks it after each. A restore replaces cluster and model. */
+final class Run implements AutoCloseable {
+  /** What happens while clients write. */
+  interface Action {
+    void run(Clients clients) throws Exception;
+  }
+
+  enum Medium {
+    BACKUP,
+    ARCHIVE
+  }
+
+  /**
+   * @param time contains the instant that is restored
+   * @param restore writes the data directories
+   */
+  record RestorePoint(Interval time, Consumer<RestoreTarget> restore) {}
+
+  /** A point may lie in a history that another restore has left, so it keeps its own model. */
+  private record Saved(RestorePoint point, Model model) {}
+
+  private final Path directory;
+  private final SplittableRandom random;
+  private final Map<Medium, Saved> saved = new EnumMap<>(Medium.class);
+  private LiveQuery liveQuery = new LiveQuery();
+  private Model model = Model.empty();
+  private Nodes nodes;
+  private int directories;
+
+  Run(Path directory, long seed) {
+    this.directory = directory;
+    this.random = new SplittableRandom(seed);
+    this.nodes = new Nodes(newDirectory("cluster"));
+  }
+
+  Nodes nodes() {
+    return nodes;
+  }
+
+  Model model() {
+    return model;
+  }
+
+  Checks checks() {
+    return new Checks(nodes, model);
+  }
+
+  Path newDirectory(String purpose) {
+    return directory.resolve(++directories + "-" + purpose);
+  }
+
+  void execute(Step step) throws Exception {
+    step.apply(this);
+    nodes.awaitHealthy();
+    checks().all();
+    liveQuery.check(nodes, model);
+  }
+
+  void writeEachEntity() throws Exception {
+    for (var history : model.histories()) {
+      Clients.write(nodes, history, random);
+    }
+  }
+
+  /** Clients write before and during the action, and until the cluster is healthy again. */
+  void underLoad(Action action) throws Exception {
+    try (var clients = new Clients(nodes, model, random)) {
+      clients.awaitProgress();
+      action.run(clients);
+      nodes.awaitHealthy();
+      clients.finish();
+    }
+  }
+
+  void save(Medium medium, RestorePoint point) {
+    saved.put(medium, new Saved(point, model));
+  }
+
+  /** Ends the cluster, and founds a new one from the last point that was saved on a medium. */
+  void restore(Medium medium) throws Exception {
+    var source = saved.get(medium);
+    nodes.close();
+    nodes = new Nodes(newDirectory("cluster"));
+    source.point().restore().accept(RestoreTarget.of(nodes.dataDirs()));
+    nodes.startAll();
+    var isOwnPast = source.model() == model;
+    model = source.model().restored(source.point().time(), checks().recoverEntities());
+    liveQuery = isOwnPast ? liveQuery : new LiveQuery();
+    liveQuery.rewind(model);
+  }
+
+  @Override
+  public void close() {
+    nodes.close();
+  }
+}

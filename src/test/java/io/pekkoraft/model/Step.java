@@ -1,0 +1,257 @@
+package io.pekkoraft.model;
+
+import static io.pekkoraft.Futures.await;
+import static io.pekkoraft.Futures.awaitValue;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.pekkoraft.HttpTestClient;
+import io.pekkoraft.admin.LayoutStatus;
+import io.pekkoraft.admin.management.RaftManagement;
+import io.pekkoraft.model.Entity.Type;
+import io.pekkoraft.model.Run.Medium;
+import io.pekkoraft.model.Run.RestorePoint;
+import io.pekkoraft.store.javadsl.Backups;
+import io.pekkoraft.store.javadsl.RaftStore;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.Optional;
+import org.apache.pekko.actor.typed.ActorSystem;
+
+/**
+ * A fault, or an operator's action. It begins on a healthy cluster, and ends with all nodes
+ * running.
+ */
+sealed interface Step {
+  void apply(Run run) throws Exception;
+
+  /** What happens to a node before it starts again. */
+  enum Fault {
+    STOP,
+    KILL,
+    LOSE_DISK
+  }
+
+  record FoundCluster() implements Step {
+    @Override
+    public void apply(Run run) throws Exception {
+      run.nodes().startAll();
+      run.writeEachEntity();
+    }
+  }
+
+  /**
+   * One node is down while the others write.
+   *
+   * @param afterLeader 0 for the leader of the first group, 1 for the next node, and so on
+   */
+  record Restart(Fault fault, int afterLeader) implements Step {
+    @Override
+    public void apply(Run run) throws Exception {
+      run.underLoad(clients -> inject(run.nodes(), clients));
+    }
+
+    private void inject(Nodes nodes, Clients clients) throws Exception {
+      var node = (nodes.leader() + afterLeader) % Nodes.COUNT;
+      if (fault == Fault.STOP) {
+        nodes.stop(node);
+      } else {
+        nodes.kill(node);
+      }
+      if (fault == Fault.LOSE_DISK) {
+        nodes.deleteDisk(node);
+      }
+      clients.awaitProgress();
+      nodes.start(node);
+    }
+  }
+
+  record RestartAll() implements Step {
+    @Override
+    public void apply(Run run) throws Exception {
+      run.underLoad(
+          clients -> {
+            run.nodes().killAll();
+            run.nodes().startAll();
+          });
+    }
+  }
+
+  /**
+   * @param shift is added to the number of groups, which wraps around after {@link #MAX_GROUPS}
+   * @param meanwhile happens as soon as the regrouping has begun
+   */
+  record Regroup(int shift, Optional<Restart> meanwhile) implements Step {
+    static final int MAX_GROUPS = 4;
+
+    @Override
+    public void apply(Run run) throws Exception {
+      var nodes = run.nodes();
+      var groups = (nodes.ask(Regroup::layout).groups().size() - 1 + shift) % MAX_GROUPS + 1;
+      run.underLoad(
+          clients -> {
+            nodes.ask(node -> await(RaftStore.get(node).placement().setGroups(groups)));
+            if (meanwhile.isPresent()) {
+              meanwhile.get().inject(nodes, clients);
+            }
+            nodes.awaitOnEach(
+                Regroup::layout,
+                layout -> layout.groups().size() == groups && layout.regrouping().isEmpty());
+          });
+    }
+
+    private static LayoutStatus layout(ActorSystem<?> node) throws Exception {
+      return await(RaftStore.get(node).placement().status()).layout();
+    }
+  }
+
+  /** The scrub runs all the time. This step waits for a whole pass, which must find nothing. */
+  record Scrub() implements Step {
+    @Override
+    public void apply(Run run) throws Exception {
+      var servers = new HashMap<ActorSystem<?>, HttpTestClient>();
+      var passesBefore = new HashMap<ActorSystem<?>, Double>();
+      Nodes.Request<Double> newPasses =
+          node -> {
+            var server =
+                servers.computeIfAbsent(
+                    node, it -> HttpTestClient.serve(it, RaftManagement.route(it)));
+            var metrics = server.get("/metrics").text();
+            assertThat(counter(metrics, "findings"))
+                .as("the findings of %s", node.address())
+                .isZero();
+            passesBefore.putIfAbsent(node, counter(metrics, "passes"));
+            return counter(metrics, "passes") - passesBefore.get(node);
+          };
+      run.underLoad(
+          clients -> {
+            run.nodes().awaitOnEach(newPasses, passes -> passes >= 0);
+            // The first pass to end may have begun earlier.
+            run.nodes().awaitOnEach(newPasses, passes -> passes >= 2);
+          });
+    }
+
+    private static double counter(String metrics, String name) {
+      return metrics
+          .lines()
+          .filter(line -> line.startsWith("pekko_raft_scrub_" + name + "_total"))
+          .map(line -> Double.valueOf(line.substring(line.lastIndexOf(' '))))
+          .findFirst()
+          .orElseThrow(() -> new IllegalStateException("The metrics lack the scrub: " + metrics));
+    }
+  }
+
+  /** Deletes one entity of each type. Later writes create it anew. */
+  record Delete(int index) implements Step {
+    @Override
+    public void apply(Run run) throws Exception {
+      for (var type : Type.values()) {
+        var history = run.model().histories(type).get(index);
+        var begin = Interval.now();
+        run.nodes()
+            .ask(
+                node ->
+                    await(
+                        RaftStore.get(node)
+                            .storedEntities(type.name())
+                            .delete(history.entity().name())));
+        history.deleted(Interval.since(begin));
+      }
+    }
+  }
+
+  /** Erases, and then searches all files for the payloads that were deleted or replaced before. */
+  record Erase() implements Step {
+    @Override
+    public void apply(Run run) throws Exception {
+      var deleted = new LinkedHashMap<String, Entity>();
+      for (var history : run.model().histories()) {
+        history.deletedSecrets().forEach(secret -> deleted.put(secret, history.entity()));
+      }
+      run.underLoad(clients -> run.nodes().ask(node -> await(RaftStore.get(node).erase())));
+      for (var secret : deleted.keySet()) {
+        assertThat(run.checks().filesWith(secret))
+            .as("files with the erased %s of %s", secret, deleted.get(secret))
+            .isEmpty();
+      }
+      var control =
+          run.model().histories().stream().filter(History::exists).findFirst().orElseThrow();
+      assertThat(run.checks().filesWith(control.current().state().secret()))
+          .as("files with a payload that is not deleted")
+          .isNotEmpty();
+    }
+  }
+
+  record BackUp() implements Step {
+    @Override
+    public void apply(Run run) throws Exception {
+      run.underLoad(
+          clients -> {
+            run.save(
+                Medium.BACKUP, run.nodes().ask(node -> backUp(node, run.newDirectory("backup"))));
+            clients.awaitProgress();
+          });
+    }
+
+    private static RestorePoint backUp(ActorSystem<?> node, Path backup) throws Exception {
+      var begin = Interval.now();
+      await(RaftStore.get(node).backups().create(backup));
+      return new RestorePoint(Interval.since(begin), target -> Backups.restore(backup, target));
+    }
+  }
+
+  /** Chooses an instant amid writes, and waits until the archive has gone past it. */
+  record ChooseInstant() implements Step {
+    /** The precision that {@link Backups#restoreArchive} promises. */
+    private static final Duration SKEW = Duration.ofSeconds(1);
+
+    @Override
+    public void apply(Run run) throws Exception {
+      var archive = run.nodes().archive();
+      run.underLoad(
+          clients -> {
+            // An instant before the first base, or one that is uncertain, is not offered.
+            var instant =
+                awaitValue(
+                    () -> archivedInstant(run.nodes(), clients),
+                    time ->
+                        Backups.listArchive(archive).stream()
+                            .anyMatch(range -> range.contains(time)));
+            run.save(
+                Medium.ARCHIVE,
+                new RestorePoint(
+                    new Interval(instant.minus(SKEW), instant.plus(SKEW)),
+                    target ->
+                        Backups.restoreArchive(
+                            archive, Optional.of(instant), target, progress -> {})));
+          });
+    }
+
+    /** The archive then also has writes that a restore must leave out. */
+    private static Instant archivedInstant(Nodes nodes, Clients clients) throws Exception {
+      var instant = Interval.now();
+      awaitArchived(nodes, instant.plus(SKEW));
+      clients.awaitProgress();
+      awaitArchived(nodes, Interval.now());
+      return instant;
+    }
+
+    private static void awaitArchived(Nodes nodes, Instant time) throws Exception {
+      nodes.awaitOnEach(
+          node -> RaftStore.get(node).backups().archive().orElseThrow(),
+          status -> status.newest().filter(time::isBefore).isPresent());
+    }
+  }
+
+  /** Goes on with a new cluster from the last {@link BackUp} or {@link ChooseInstant}. */
+  record Restore(Medium medium) implements Step {
+    @Override
+    public void apply(Run run) throws Exception {
+      run.restore(medium);
+      run.checks().all();
+      run.writeEachEntity();
+    }
+  }
+}
