@@ -29,23 +29,28 @@ final class Plan {
 
   /** A round has each kind of step. The steps of one line keep their order. */
   private List<Step> round() {
+    var losesDiskInRegrouping = random.nextBoolean();
     return interleave(
         List.of(
             List.of(restart(Fault.STOP)),
-            List.of(restart(Fault.LOSE_DISK)),
+            List.of(restart(losesDiskInRegrouping ? Fault.KILL : Fault.LOSE_DISK)),
             List.of(new Step.RestartAll()),
             List.of(regroup(Optional.empty())),
             List.of(
                 regroup(
-                    Optional.of(restart(random.nextInt(3) == 0 ? Fault.LOSE_DISK : Fault.KILL)))),
+                    Optional.of(restart(losesDiskInRegrouping ? Fault.LOSE_DISK : Fault.KILL)))),
             List.of(new Step.Scrub()),
-            List.of(new Step.Delete(random.nextInt(Model.ENTITIES_PER_TYPE)), new Step.Erase()),
+            List.of(delete(), new Step.Erase(delete())),
             List.of(new Step.BackUp(), new Step.Restore(Medium.BACKUP)),
             List.of(new Step.ChooseInstant(), new Step.Restore(Medium.ARCHIVE))));
   }
 
   private Step.Restart restart(Fault fault) {
     return new Step.Restart(fault, random.nextBoolean() ? 0 : random.nextInt(1, Nodes.COUNT));
+  }
+
+  private Step.Delete delete() {
+    return new Step.Delete(random.nextInt(Model.ENTITIES_PER_TYPE));
   }
 
   private Step regroup(Optional<Step.Restart> meanwhile) {

@@ -162,10 +162,15 @@ sealed interface Step {
     }
   }
 
-  /** Erases, and then searches all files for the payloads that were deleted or replaced before. */
-  record Erase() implements Step {
+  /**
+   * Erases, and then searches all files for the payloads that were deleted or replaced before.
+   *
+   * @param first gives it work even if a restore has undone the earlier deletions
+   */
+  record Erase(Delete first) implements Step {
     @Override
     public void apply(Run run) throws Exception {
+      first.apply(run);
       var deleted = new LinkedHashMap<String, Entity>();
       for (var history : run.model().histories()) {
         history.deletedSecrets().forEach(secret -> deleted.put(secret, history.entity()));
