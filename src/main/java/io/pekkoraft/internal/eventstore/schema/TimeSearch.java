@@ -6,12 +6,20 @@ import io.pekkoraft.internal.eventstore.Offsets;
 import io.pekkoraft.internal.eventstore.TimeRanges;
 import io.pekkoraft.internal.eventstore.TimeRanges.Range;
 import io.pekkoraft.internal.eventstore.replica.StoreView;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
+import java.util.PriorityQueue;
 
 /**
  * Finds the offsets that were assigned at or after a time, by the {@link TimeMark}s. In doubt, a
  * write counts as late, so that a query does not hide it.
+ *
+ * <p>After a regrouping, a group has the marks of several old groups, which overlap. If one was
+ * written from 10:00 to 12:00 and another from 10:01 to 11:00, the second mark begins later and
+ * ends earlier, although no clock was set back. So a mark is compared only with those that have
+ * ended before it begins.
  */
 final class TimeSearch {
   /** A time is impossible if it is further beyond the present than a request can be delayed. */
@@ -19,7 +27,15 @@ final class TimeSearch {
 
   private final FindTime request;
   private final List<Range> ranges = new ArrayList<>();
-  private boolean isRangeOpen;
+
+  /** The highest offset of the visited marks. */
+  private long visitedTo;
+
+  /** The highest offset of the ranges. */
+  private long foundTo = -1;
+
+  /** The last write of a mark, and its time. */
+  private record End(long offset, long micros) {}
 
   private TimeSearch(FindTime request) {
     this.request = request;
@@ -28,14 +44,18 @@ final class TimeSearch {
   static TimeRanges read(FindTime request, StoreView view) {
     var search = new TimeSearch(request);
     search.visit(TimeMark.readAll(view));
-    return new TimeRanges(search.ranges, WriterHandover.lastOffset(view));
+    return new TimeRanges(search.joinedRanges(), WriterHandover.lastOffset(view));
   }
 
   private void visit(List<TimeMark> marks) {
     var nextLineStarts = nextLineStarts(marks);
     var reached = Long.MIN_VALUE; // The latest possible time of the earlier writes.
+    var overlapping = new PriorityQueue<>(Comparator.comparingLong(End::offset));
     for (var i = 0; i < marks.size(); i++) {
       var mark = marks.get(i);
+      while (!overlapping.isEmpty() && overlapping.peek().offset() < mark.first()) {
+        reached = Math.max(reached, overlapping.remove().micros());
+      }
       var lead = leadOf(mark);
       var end = Offsets.microsOf(mark.last()) - lead;
       var nextLine = nextLineStarts[i];
@@ -49,7 +69,9 @@ final class TimeSearch {
       } else {
         add(mark, Offsets.at(request.micros() + lead - 1));
       }
-      reached = wasAhead ? reached : Math.max(reached, end);
+      if (!wasAhead) {
+        overlapping.add(new End(mark.last(), end));
+      }
     }
   }
 
@@ -81,20 +103,24 @@ final class TimeSearch {
 
   /** Adds the offsets of the mark that are above {@code after}. */
   private void add(TimeMark mark, long after) {
-    var range = new Range(Math.max(after, mark.first() - 1), mark.last());
-    var isEmpty = range.after() >= range.to();
-    if (!isEmpty && !ranges.isEmpty()) {
-      var previous = ranges.get(ranges.size() - 1);
-      if (range.after() <= previous.to() || isRangeOpen && after < mark.first()) {
-        ranges.remove(ranges.size() - 1);
-        range =
-            new Range(
-                Math.min(previous.after(), range.after()), Math.max(previous.to(), range.to()));
-      }
+    var start = Math.max(after, mark.first() - 1);
+    if (start < mark.last()) {
+      // No write lies between two marks, so one range may span both. That keeps the reply small.
+      var continues = after < mark.first() && foundTo == visitedTo;
+      ranges.add(new Range(continues ? Math.min(start, foundTo) : start, mark.last()));
+      foundTo = Math.max(foundTo, mark.last());
     }
-    if (!isEmpty) {
-      ranges.add(range);
+    visitedTo = Math.max(visitedTo, mark.last());
+  }
+
+  private List<Range> joinedRanges() {
+    ranges.sort(Comparator.comparingLong(Range::after));
+    var joined = new ArrayDeque<Range>();
+    for (var range : ranges) {
+      var touches = !joined.isEmpty() && range.after() <= joined.getLast().to();
+      var first = touches ? joined.removeLast() : range;
+      joined.add(new Range(first.after(), Math.max(first.to(), range.to())));
     }
-    isRangeOpen = !isEmpty;
+    return List.copyOf(joined);
   }
 }

@@ -57,6 +57,10 @@ class TimeTest {
 
   /** One write in each of so many periods of 10 s. */
   private Written write(int count) {
+    return write(group, count);
+  }
+
+  private Written write(LoggedGroup group, int count) {
     for (var i = 0; i < count; i++) {
       run(ofSeconds(5));
       var reply = group.submit(append("A|" + written.size(), 1, 1));
@@ -196,6 +200,54 @@ class TimeTest {
       assertFoundSince(written.get(i).trueTime(), i);
     }
     assertFoundSince(world.now(), 9);
+  }
+
+  private InMemoryEventGroup mergedWith(LoggedGroup other) {
+    var merged = new InMemoryEventGroup(TestEvents.MAX_BATCH_BYTES, () -> 1);
+    OfflineRegrouping.copy(List.of(group.data(), other.data()), List.of(merged));
+    return merged;
+  }
+
+  @Test
+  @DisplayName("after a merge, a group that was idle does not pass for one whose clock was behind")
+  void mergeOfIdleGroup() {
+    var idle = new LoggedGroup(clock);
+    write(1);
+    write(idle, 2);
+    var last = write(8);
+    restart(ZERO);
+
+    assertThat(foundSince(last.trueTime(), mergedWith(idle), written)).containsExactly(last);
+  }
+
+  @Test
+  @DisplayName("after a merge, a jump in one group does not date the later writes of another")
+  void mergeAfterJump() {
+    var other = new LoggedGroup(clock);
+    write(1);
+    machine.skew = Duration.ofHours(1);
+    var misdated = write(other, 1);
+    machine.skew = ZERO;
+    var last = write(3);
+    run(Duration.ofHours(1));
+
+    assertThat(foundSince(last.trueTime(), mergedWith(other), written))
+        .containsExactly(misdated, last);
+  }
+
+  @Test
+  @DisplayName("after a merge, a start with a clock that was behind still hides no event")
+  void mergeAfterStartBehind() {
+    var other = new LoggedGroup(clock);
+    write(1);
+    write(other, 1);
+    write(8);
+    restart(YEAR.negated());
+    other.elect(clock, 0);
+    var behind = List.of(write(1), write(other, 1), write(1));
+    restart(ZERO);
+
+    assertThat(foundSince(behind.get(0).trueTime(), mergedWith(other), written)).isEqualTo(behind);
   }
 
   @Test
