@@ -36,7 +36,8 @@ public final class PluginSections {
   private final Map<Statement, String> statedBy = new ConcurrentHashMap<>();
 
   /**
-   * @throws IllegalArgumentException if {@link #namespaceOf} refuses a section of {@code config}
+   * @throws IllegalArgumentException if {@link #namespaceOf} or {@link SkipList} refuses a section
+   *     of {@code config}
    */
   PluginSections(Config config) {
     this.config = config;
@@ -51,6 +52,7 @@ public final class PluginSections {
         var path = prefix + ConfigUtil.joinPath(key);
         if (definesPlugin(child, "") && !isLifted(path, child)) {
           namespaceOf(path, child.toConfig());
+          SkipList.of(path, child.toConfig());
         }
         checkAll(child, path + ".");
       }

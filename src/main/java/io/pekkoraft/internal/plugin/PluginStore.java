@@ -28,11 +28,13 @@ public final class PluginStore {
 
   private final Plugins shared;
   private final Try<Namespace> namespace;
+  private final SkipList skipList;
   private final Executor executor;
 
   private PluginStore(Plugins shared, Config section, String path) {
     this.shared = shared;
     this.namespace = Try.apply(() -> shared.sections.namespaceOf(path, section));
+    this.skipList = SkipList.of(path, section);
     var defaults =
         shared.system.settings().config().getConfig("pekko.persistence.journal-plugin-fallback");
     var dispatcher = section.withFallback(defaults).getString(DISPATCHER);
@@ -58,6 +60,10 @@ public final class PluginStore {
    */
   public Namespace namespace() {
     return namespace.get();
+  }
+
+  public SkipList skipList() {
+    return skipList;
   }
 
   public EventClient client() {

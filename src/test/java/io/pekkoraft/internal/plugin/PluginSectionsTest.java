@@ -56,4 +56,13 @@ class PluginSectionsTest {
                 .map(path -> sections.namespaceOf(path, config.getConfig(path)).name()))
         .containsExactly("b", "b", "");
   }
+
+  @Test
+  @DisplayName("an entry to skip is refused at the start unless it has an id and a number")
+  void malformedSkip() {
+    var config = config("pekko-raft.persistence.query.skip-unreadable = [\"Cart|1\"]");
+
+    assertThatThrownBy(() -> new PluginSections(config))
+        .hasMessageContainingAll("query.skip-unreadable", "Cart|1#10");
+  }
 }

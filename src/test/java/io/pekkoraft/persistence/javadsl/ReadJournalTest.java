@@ -15,6 +15,7 @@ import io.pekkoraft.admin.ReaderLag;
 import io.pekkoraft.internal.admin.status.ClusterMonitor;
 import io.pekkoraft.internal.common.util.Slices;
 import io.pekkoraft.internal.eventstore.EventRequest.DeleteEvents;
+import io.pekkoraft.internal.eventstore.EventRequest.SaveState;
 import io.pekkoraft.internal.eventstore.TestEvents;
 import io.pekkoraft.internal.placement.LocalPlacement;
 import io.pekkoraft.internal.plugin.PluginStore;
@@ -51,16 +52,31 @@ class ReadJournalTest {
   @AutoClose private static PersistenceSystems systems;
   private static ActorSystem<Void> system;
   private static RaftReadJournal journal;
+  private static RaftReadJournal skipping;
 
   @BeforeAll
   static void start(@TempDir Path directory) {
     systems = new PersistenceSystems(directory, 3);
     system =
         systems.start(
-            "node", "pekko-raft.quiescence.after = 3s, " + LocalPlacement.TEST_REPLICAS + " = 3");
+            "node",
+            """
+            skipping = ${pekko-raft.persistence.query} {
+              write-plugin = pekko-raft.persistence.journal
+              skip-unreadable = ["Broken|1#1", "Sound|1#2", "Sound|1#3"]
+            }
+            skipping-state = ${pekko-raft.persistence.state} {
+              namespace = b
+              skip-unreadable = ["@b:Cart|1#1"]
+            }
+            pekko-raft.quiescence.after = 3s
+            """
+                + LocalPlacement.TEST_REPLICAS
+                + " = 3");
     journal =
         PersistenceQuery.get(system)
             .getReadJournalFor(RaftReadJournal.class, RaftReadJournal.Identifier());
+    skipping = PersistenceQuery.get(system).getReadJournalFor(RaftReadJournal.class, "skipping");
   }
 
   private static <T> List<T> all(Source<T, NotUsed> source) throws Exception {
@@ -179,20 +195,44 @@ class ReadJournalTest {
   }
 
   @Test
-  @DisplayName("an event that can't be read fails the query, whose error has the offset behind it")
+  @DisplayName("an event that can't be read fails the query, whose error says how to skip it")
   void unreadable() throws Exception {
     var before = await(journal.currentOffset());
-    await(PluginStore.get(system).ask(TestEvents.append("Broken|1", 1, 1)));
-    await(write(system, "Sound|1", "a"));
+    await(PluginStore.get(system).ask(TestEvents.append("Broken|1", 1, 2)));
 
     var failure = catchThrowable(() -> all(journal.currentAllEvents(before)));
 
-    assertThat(failure).hasMessageContaining("1 of Broken|1 can't be deserialized");
-    var behind =
-        Offset.sequence(
-            Long.parseLong(failure.getMessage().replaceAll("(?s).*sequence\\((\\d+).*", "$1")));
-    assertThat(all(journal.currentAllEvents(behind).map(EventEnvelope::persistenceId)))
-        .containsExactly("Sound|1");
+    assertThat(failure)
+        .hasMessageContainingAll(
+            "1 of Broken|1 can't be deserialized",
+            "\"Broken|1#1\" to pekko-raft.persistence.query.skip-unreadable");
+    assertThatThrownBy(() -> all(skipping.currentAllEvents(before)))
+        .hasMessageContaining("\"Broken|1#2\" to skipping.skip-unreadable");
+  }
+
+  @Test
+  @DisplayName("a reader that groups events gets all but the named one that can't be read")
+  void skipsEvent() throws Exception {
+    var before = await(journal.currentOffset());
+    await(write(system, "Sound|1", "a", "b"));
+    await(PluginStore.get(system).ask(TestEvents.append("Sound|1", 3, 3)));
+    await(write(system, "Sound|2", "c"));
+
+    assertThat(all(skipping.currentAllEvents(before).map(EventEnvelope::event).grouped(20)))
+        .containsExactly(List.of("A", "B", "C"));
+    assertThat(all(skipping.currentEventsByPersistenceId("Sound|1", 0, 9))).hasSize(2);
+  }
+
+  @Test
+  @DisplayName("a query for durable states skips the named revision that can't be read")
+  void skipsState() throws Exception {
+    ScalaDurableStateStore states =
+        DurableStateStoreRegistry.get(system).durableStateStoreFor("skipping-state");
+    await(PluginStore.get(system).ask(new SaveState("@b:Cart|1", TestEvents.state(1, 1, 1))));
+    await(states.store().upsertObject("Cart|2", 1, "a", "t"));
+
+    assertThat(all(states.store().currentChanges("t", noOffset()).map(it -> it.persistenceId())))
+        .containsExactly("Cart|2");
   }
 
   @Test

@@ -32,6 +32,7 @@ public final class UnknownSettingsCheck {
               "local-journal\\.event-adapter(s|-bindings)\\..+",
               "persistence\\.(journal|snapshot-store|state)\\..+",
               "persistence\\.(timeout|query\\.(class|namespace|write-plugin|replay-dispatcher))",
+              "persistence\\.query\\.skip-unreadable",
               "version")); // Maven passes -Dpekko-raft.version on to the tests of an application.
 
   private UnknownSettingsCheck() {}

@@ -1,5 +1,6 @@
 package io.pekkoraft.internal.plugin.query;
 
+import com.typesafe.config.ConfigUtil;
 import io.pekkoraft.internal.common.util.Causes;
 import io.pekkoraft.internal.common.util.Namespace;
 import io.pekkoraft.internal.common.util.Slices;
@@ -12,6 +13,7 @@ import io.pekkoraft.internal.eventstore.SequenceRange;
 import io.pekkoraft.internal.eventstore.client.IdListing;
 import io.pekkoraft.internal.eventstore.reader.FeedQuery;
 import io.pekkoraft.internal.plugin.PluginStore;
+import io.pekkoraft.internal.plugin.SkipList;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -24,9 +26,12 @@ import org.apache.pekko.persistence.query.Offset;
 import org.apache.pekko.persistence.query.Sequence;
 import org.apache.pekko.persistence.query.TimestampOffset;
 import org.apache.pekko.stream.javadsl.Source;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Turns the feeds of a plugin's namespace into streams. The caller uses local names. */
 public record Feeds(PluginStore store) {
+  private static final Logger LOG = LoggerFactory.getLogger(Feeds.class);
   private static final int IDS_PER_PAGE = 1000;
   private static final int ASYNC_DESERIALIZATIONS = 4;
 
@@ -76,7 +81,8 @@ public record Feeds(PluginStore store) {
                     .handle(
                         (values, failure) -> {
                           if (failure != null) {
-                            throw unreadable(entry, Causes.unwrapped(failure));
+                            skipOrThrow(entry, Causes.unwrapped(failure));
+                            return List.<Element<T>>of();
                           }
                           return elements(entry, values, start);
                         }));
@@ -93,18 +99,27 @@ public record Feeds(PluginStore store) {
   /**
    * For the failure of a serializer or an adapter. A query reads many ids, so it names the entry.
    */
-  private static IllegalStateException unreadable(Entry entry, Throwable cause) {
-    return new IllegalStateException(
-        "Event or revision "
-            + entry.number()
-            + " of "
-            + entry.persistenceId()
-            + " can't be deserialized on this node: "
-            + cause
-            + ". To step over it, continue from Offset.sequence("
-            + entry.offset()
-            + ").",
-        cause);
+  private void skipOrThrow(Entry entry, Throwable cause) {
+    var skipList = store.skipList();
+    var name = SkipList.nameOf(entry.persistenceId(), entry.number());
+    if (!skipList.names().contains(name)) {
+      throw new IllegalStateException(
+          "Event or revision "
+              + entry.number()
+              + " of "
+              + entry.persistenceId()
+              + " can't be deserialized on this node: "
+              + cause
+              + ". Deploy a serializer or adapter that reads it. To skip it instead, add "
+              + ConfigUtil.quoteString(name)
+              + " to "
+              + skipList.setting()
+              + ", and restart the node. Do not advance the stored offset: the reader may not have"
+              + " processed the entries before this one.",
+          cause);
+    }
+    LOG.warn(
+        "A query skips {}, which can't be deserialized and is in {}.", name, skipList.setting());
   }
 
   /** The events of one persistence id. Both bounds are inclusive. */
