@@ -24,6 +24,9 @@ public final class ManualHost implements ReaderHost {
   private final List<Actor<?>> actors = new ArrayList<>();
   private long millis = 1;
 
+  /** The only exception that an actor may log. */
+  public static final class InjectedBug extends RuntimeException {}
+
   /** An actor with single timers. */
   private final class Actor<M> {
     private final BehaviorTestKit<M> kit;
@@ -38,7 +41,9 @@ public final class ManualHost implements ReaderHost {
         return false;
       }
       kit.runOne();
-      assertThat(kit.getAllLogEntries()).as("failures of the actor").isEmpty();
+      assertThat(kit.getAllLogEntries())
+          .as("failures of the actor")
+          .allMatch(entry -> entry.getErrorCause().orElse(null) instanceof InjectedBug);
       for (var effect : kit.getAllEffects()) {
         if (effect instanceof Effect.TimerScheduled<?> timer) {
           Runnable send = () -> timer.send().apply();

@@ -1,5 +1,6 @@
 package io.pekkoraft.internal.common.pekko;
 
+import java.util.function.Function;
 import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.BehaviorInterceptor;
 import org.apache.pekko.actor.typed.TypedActorContext;
@@ -11,12 +12,24 @@ import org.apache.pekko.actor.typed.javadsl.Behaviors;
  * 1.0.
  */
 public final class ResumeOnFailure<M> extends BehaviorInterceptor<M, M> {
-  private ResumeOnFailure(Class<M> messages) {
+  private final Function<RuntimeException, Behavior<M>> recovery;
+
+  private ResumeOnFailure(Class<M> messages, Function<RuntimeException, Behavior<M>> recovery) {
     super(messages);
+    this.recovery = recovery;
   }
 
+  /** Keeps the state, which may be half-changed. So no stored data may depend on that state. */
   public static <M> Behavior<M> around(Class<M> messages, Behavior<M> behavior) {
-    return Behaviors.intercept(() -> new ResumeOnFailure<>(messages), behavior);
+    return around(messages, behavior, failure -> Behaviors.same());
+  }
+
+  /**
+   * @param recovery discards the state that may be half-changed, and returns the next behavior
+   */
+  public static <M> Behavior<M> around(
+      Class<M> messages, Behavior<M> behavior, Function<RuntimeException, Behavior<M>> recovery) {
+    return Behaviors.intercept(() -> new ResumeOnFailure<>(messages, recovery), behavior);
   }
 
   @Override
@@ -27,7 +40,7 @@ public final class ResumeOnFailure<M> extends BehaviorInterceptor<M, M> {
     } catch (RuntimeException e) {
       var actor = context.asJava();
       actor.getLog().error("{} has failed. Please report this error.", actor.getSelf(), e);
-      return Behaviors.same();
+      return recovery.apply(e);
     }
   }
 }

@@ -96,6 +96,7 @@ public final class WriterClient extends AbstractBehavior<WriterClient.Message> {
             context ->
                 Behaviors.withTimers(
                     timers -> new WriterClient(context, timers, setup, transport, groups)));
+    // A call that an exception drops still ends, by the timeout of the EventRouter.
     return ResumeOnFailure.around(Message.class, started);
   }
 

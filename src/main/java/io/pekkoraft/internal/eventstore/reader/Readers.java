@@ -53,7 +53,7 @@ public final class Readers {
    */
   public Readers(EventClient client, ReaderHost host, Duration timeout, long maxBytes) {
     this.client = client;
-    this.host = host;
+    this.host = new GuardedHost(host);
     this.timeout = timeout;
     this.budget = new ReadBudget(maxBytes);
     watch(client.layout());
@@ -89,8 +89,10 @@ public final class Readers {
     host.execute(
         () -> {
           followLayout();
-          started.add(reader);
-          reader.join(groupsOf(query.feed()));
+          if (!reader.hasEnded()) {
+            started.add(reader);
+            reader.join(groupsOf(query.feed()));
+          }
         });
     return reader;
   }
@@ -150,18 +152,16 @@ public final class Readers {
     started.remove(reader);
   }
 
-  /**
-   * The callback runs as a task. It is dropped if the layout has ended, like all that it concerns.
-   */
+  /** The callback runs as a task. It is dropped if the readers have left these groups meanwhile. */
   <R> void ask(EventRequest<R> request, BiConsumer<@Nullable R, @Nullable Throwable> callback) {
-    var in = layout;
+    var watched = groups;
     client
-        .ask(in, request, timeout)
+        .ask(layout, request, timeout)
         .whenComplete(
             host.asTask(
                 (result, failure) -> {
                   followLayout();
-                  if (in == layout) {
+                  if (watched == groups) {
                     callback.accept(result, failure);
                   }
                 }));
@@ -169,5 +169,49 @@ public final class Readers {
 
   static void warnOfOutage(Throwable failure) {
     LOG.warn("Live queries keep waiting. {}", failure.getMessage());
+  }
+
+  /**
+   * After an exception, a reader may have taken entries that it has not delivered, and the watches
+   * that all readers share may have missed a write. To go on could hide events.
+   */
+  private void failAll(RuntimeException cause) {
+    LOG.error("The queries of this node have failed. Please report this error.", cause);
+    watch(layout);
+    var failure =
+        new IllegalStateException("An internal error has ended the query. Run it again.", cause);
+    running().forEach(reader -> reader.failed(failure));
+  }
+
+  /** Passes the exception of any task to {@link #failAll}. */
+  private final class GuardedHost implements ReaderHost {
+    private final ReaderHost delegate;
+
+    GuardedHost(ReaderHost delegate) {
+      this.delegate = delegate;
+    }
+
+    @Override
+    public void execute(Runnable task) {
+      delegate.execute(() -> run(task));
+    }
+
+    @Override
+    public void schedule(Duration delay, Runnable task) {
+      delegate.schedule(delay, () -> run(task));
+    }
+
+    @Override
+    public long currentTimeMillis() {
+      return delegate.currentTimeMillis();
+    }
+
+    private void run(Runnable task) {
+      try {
+        task.run();
+      } catch (RuntimeException e) {
+        failAll(e);
+      }
+    }
   }
 }

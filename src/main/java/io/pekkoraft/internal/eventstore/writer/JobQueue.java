@@ -10,6 +10,7 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -29,6 +30,7 @@ final class JobQueue {
 
   private static final Logger LOG = LoggerFactory.getLogger(JobQueue.class);
 
+  private final Set<WriterRequest> unanswered = new LinkedHashSet<>();
   private final Deque<WriterRequest> ready = new ArrayDeque<>();
 
   /**
@@ -83,6 +85,7 @@ final class JobQueue {
   }
 
   private void add(WriterRequest job) {
+    unanswered.add(job);
     accounts.get(job.workload).add(job.bytes);
     var previous =
         job.request instanceof IdRequest<?> ofId ? lastById.put(ofId.persistenceId(), job) : null;
@@ -125,8 +128,17 @@ final class JobQueue {
     }
   }
 
-  /** Call it exactly once for each job: it releases the memory, and the next request of the id. */
+  /** Fails all jobs, wherever they are. The queue can't be used afterwards. */
+  void abandon(RaftException reason) {
+    unswept.clear();
+    List.copyOf(unanswered).forEach(job -> end(job, null, reason));
+  }
+
+  /** Answers a job, and releases its memory and the next request of its id. */
   void end(WriterRequest job, @Nullable Object result, @Nullable Throwable failure) {
+    if (!unanswered.remove(job)) {
+      return; // It was abandoned.
+    }
     accounts.get(job.workload).add(-job.bytes);
     if (job.next != null) {
       ready.add(job.next);

@@ -1,6 +1,7 @@
 package io.pekkoraft.internal.eventstore.writer;
 
 import io.pekkoraft.RaftException.NotLeader;
+import io.pekkoraft.RaftException.OutcomeUnknown;
 import io.pekkoraft.internal.common.pekko.ResumeOnFailure;
 import io.pekkoraft.internal.eventstore.Workload;
 import io.pekkoraft.internal.eventstore.replica.Fence;
@@ -65,10 +66,14 @@ final class WriterActor {
 
   private static final Duration POLL_INTERVAL = Duration.ofMillis(50);
 
+  /** Keeps a lasting error from filling the log with claims. A request causes a claim at once. */
+  private static final Duration CLAIM_DELAY_AFTER_EXCEPTION = Duration.ofSeconds(1);
+
   private final int number;
+  private final int groups;
   private final WriterSetup setup;
   private final WriterMailbox mailbox;
-  private final JobQueue jobs;
+  private JobQueue jobs;
   private final Set<Pause> pauses = new LinkedHashSet<>();
 
   /** The pauses that wait for the batches in flight. */
@@ -77,8 +82,8 @@ final class WriterActor {
   /** The local peer that was last seen leading. If it is deposed, its refusals name the leader. */
   private Optional<LocalReplica> replica = Optional.empty();
 
-  /** The session that has ended last. Its batches may be in doubt. */
-  private Optional<WriterSession> ended = Optional.empty();
+  /** The session that has begun last. Once it has ended, its batches may be in doubt. */
+  private Optional<WriterSession> lastSession = Optional.empty();
 
   /** Numbers this actor's claims, so that the late replies of an abandoned one are recognized. */
   private long lastClaim;
@@ -89,22 +94,45 @@ final class WriterActor {
     this.number = number;
     this.setup = setup;
     this.mailbox = mailbox;
-    this.jobs = new JobQueue(setup.budget(), setup.shares(number));
+    this.groups = setup.shares(number);
+    this.jobs = new JobQueue(setup.budget(), groups);
   }
 
   /**
    * @param number of the group
    */
   static Behavior<WriterMessage> create(int number, WriterSetup setup) {
-    Behavior<WriterMessage> started =
-        Behaviors.setup(
-            context ->
-                Behaviors.withTimers(
-                    timers ->
-                        new WriterActor(number, setup, new WriterMailbox(context.getSelf(), timers))
-                            .idle()));
-    // A restart would forget the requests, which would then wait for their timeouts.
-    return ResumeOnFailure.around(WriterMessage.class, started);
+    return Behaviors.setup(
+        context ->
+            Behaviors.withTimers(
+                timers -> {
+                  var writer =
+                      new WriterActor(number, setup, new WriterMailbox(context.getSelf(), timers));
+                  return ResumeOnFailure.around(
+                      WriterMessage.class, writer.idle(), writer::onException);
+                }));
+  }
+
+  /**
+   * An exception may leave offsets, heads and batches half-changed, and a request in no place at
+   * all. So the writer discards the session and the queue, and its next claim reads the truth from
+   * the store. Clients repeat their requests, as after the crash of a leader. A restart of the
+   * actor would also forget the pauses, and that its peer leads.
+   */
+  private Behavior<WriterMessage> onException(RuntimeException cause) {
+    jobs.abandon(
+        new OutcomeUnknown(
+            "The request may or may not have taken effect: its group's writer has failed with "
+                + cause));
+    jobs = new JobQueue(setup.budget(), groups);
+    lastSession.ifPresent(
+        session -> {
+          session.end(cause);
+          mailbox.schedule(setup.doubtTimeout(), new GiveUp(session));
+          pollLater(session);
+        });
+    mailbox.schedule(CLAIM_DELAY_AFTER_EXCEPTION, new GroupingChanged());
+    return idle();
   }
 
   // The states.
@@ -243,7 +271,7 @@ final class WriterActor {
   /** No earlier writer can add a batch now, so the handover that is read next stays true. */
   private Behavior<WriterMessage> onClaimed(Claimed claimed) {
     var fence = claimed.fence();
-    ended.ifPresent(session -> session.learn(fence));
+    lastSession.ifPresent(session -> session.learn(fence));
     requestFlush();
     replica()
         .read(
@@ -323,7 +351,9 @@ final class WriterActor {
 
   private Behavior<WriterMessage> beginSession(Fence fence, WriterHandover handover) {
     requestFlush();
-    return writing(new WriterSession(number, setup, fence, handover, replica(), mailbox, jobs));
+    var session = new WriterSession(number, setup, fence, handover, replica(), mailbox, jobs);
+    lastSession = Optional.of(session);
+    return writing(session);
   }
 
   private Behavior<WriterMessage> advance(WriterSession session) {
@@ -350,7 +380,6 @@ final class WriterActor {
   // Settling the batches of an ended session.
 
   private Behavior<WriterMessage> retire(WriterSession session) {
-    ended = Optional.of(session);
     if (session.isInDoubt()) {
       mailbox.schedule(setup.doubtTimeout(), new GiveUp(session));
       mailbox.self().tell(new Poll(session));
@@ -400,7 +429,7 @@ final class WriterActor {
   private Behavior<WriterMessage> flushWithoutSession() {
     isFlushQueued = false;
     // A batch in doubt may still be committed, so the group is not at rest yet.
-    if (ended.filter(WriterSession::isInDoubt).isEmpty()) {
+    if (lastSession.filter(WriterSession::isInDoubt).isEmpty()) {
       reportDrained();
     }
     return Behaviors.same();

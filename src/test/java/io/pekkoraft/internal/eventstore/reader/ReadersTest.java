@@ -20,6 +20,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.DisplayName;
@@ -253,5 +254,40 @@ class ReadersTest {
     store.write(append("A|1", 2, 2));
 
     assertThat(rest(current)).map(Entry::number).containsExactly(1L, 2L);
+  }
+
+  @Test
+  @DisplayName("an exception fails a reader instead of dropping its chunk, and later readers work")
+  void exception() {
+    var hasBug = new AtomicBoolean(true);
+    var faulty =
+        new ReaderHost() {
+          @Override
+          public void execute(Runnable task) {
+            host.execute(task);
+          }
+
+          @Override
+          public void schedule(Duration delay, Runnable task) {
+            host.schedule(delay, task);
+          }
+
+          @Override
+          public long currentTimeMillis() {
+            if (store.fetchedBytes() > 0 && hasBug.getAndSet(false)) {
+              throw new ManualHost.InjectedBug();
+            }
+            return host.currentTimeMillis();
+          }
+        };
+    useGroups(1);
+    readers = new Readers(store, faulty, Duration.ZERO, BUDGET);
+    writeToRandomGroups(3);
+    var ids = new Feed(Kind.IDS, "");
+
+    assertThat(next(open(ids, true))).isCompletedExceptionally();
+
+    assertThat(rest(open(ids, false))).hasSize(3);
+    assertThat(readers.budget.bufferedBytes()).isZero();
   }
 }

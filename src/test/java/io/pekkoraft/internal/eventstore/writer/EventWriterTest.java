@@ -424,4 +424,46 @@ class EventWriterTest {
 
     assertThat(TestEvents.failureOf(two.run(resume))).hasMessageContaining("another history");
   }
+
+  private CompletableFuture<Done> proposeWithBug(String id) {
+    one.hasBug = true;
+    var result = propose(id);
+    one.hasBug = false;
+    return result;
+  }
+
+  @Test
+  @DisplayName("after an exception, the writer answers all requests and claims the group anew")
+  void exceptionEndsSession() {
+    var inFlight = propose("A|1");
+    var waiting = one.submit(append("A|1", 2, 2));
+
+    var interrupted = proposeWithBug("A|2");
+    group.settleWithTimers();
+
+    assertThat(group.fence.epoch()).isEqualTo(2);
+    assertThat(List.of(inFlight, waiting, interrupted))
+        .allSatisfy(write -> assertThat(failureOf(write)).isInstanceOf(OutcomeUnknown.class));
+    assertThat(one.run(append("A|1", 2, 2))).isCompletedWithValue(Done.done());
+    assertThat(one.run(append("A|2", 1, 1))).isCompletedWithValue(Done.done());
+  }
+
+  @Test
+  @DisplayName("a pause outlasts an exception, and still waits for the batches in flight")
+  void exceptionDuringPause() {
+    propose("A|1");
+    var drained = new CompletableFuture<Done>();
+    var resume = one.writer.pause(Duration.ofSeconds(1), () -> drained.complete(Done.done()));
+
+    proposeWithBug("A|2");
+    var held = propose("A|2");
+    assertThat(drained).isNotDone();
+    group.settle();
+    assertThat(drained).isDone();
+    assertThat(held).isNotDone();
+
+    resume.run();
+    group.settle();
+    assertThat(held).isCompletedWithValue(Done.done());
+  }
 }

@@ -68,6 +68,9 @@ final class ScriptedGroup {
     boolean isStopped;
     boolean isDamaged;
 
+    /** Makes the writer throw after it has taken a request from its queue. */
+    boolean hasBug;
+
     /** Moves the steady time, as the end of a probation does. */
     long skewMicros;
 
@@ -94,8 +97,15 @@ final class ScriptedGroup {
                           /* headCacheBytes= */ 1 << 20,
                           TestEvents.MAX_BATCH_BYTES,
                           DOUBT_TIMEOUT,
-                          () -> activeFormat,
+                          this::activeFormat,
                           () -> evictions))));
+    }
+
+    private int activeFormat() {
+      if (hasBug) {
+        throw new ManualHost.InjectedBug();
+      }
+      return activeFormat;
     }
 
     @Override
