@@ -43,9 +43,9 @@
     <executable.skip>false</executable.skip>
 
     <pekko.version>1.7.0</pekko.version>
-    <netty-4.1.version>4.1.135.Final</netty-4.1.version>
-    <!-- Applications see the older line, so that the library does not lift theirs. See the profile `checkout`. -->
-    <netty.version>${netty-4.1.version}</netty.version>
+    <!-- The older line, so that the library does not lift an application's. It also runs on the newer one. -->
+    <netty.version>4.1.135.Final</netty.version>
+    <netty-4.2.version>4.2.21.Final</netty-4.2.version>
     <bouncycastle.version>1.87</bouncycastle.version>
     <pekko-http.version>1.3.0</pekko-http.version>
     <pekko-persistence-jdbc.version>1.1.1</pekko-persistence-jdbc.version>
@@ -366,14 +366,6 @@
 
   <profiles>
     <profile>
-      <!-- Active in this build, but not in the POM of a repository: the library uses Netty 4.2 where it finds it. -->
-      <id>checkout</id>
-      <activation><file><exists>${basedir}/src/main/java/io/pekkoraft</exists></file></activation>
-      <properties>
-        <netty.version>4.2.21.Final</netty.version>
-      </properties>
-    </profile>
-    <profile>
       <!-- mvn -Pdemo compiles the library and starts the ticket office. -->
       <id>demo</id>
       <properties>
@@ -688,23 +680,23 @@
         <version>3.8.1</version>
         <executions>
           <execution>
-            <!-- SocketsTest runs nodes on the Netty of Spring Boot 3.5. -->
-            <id>netty-4.1</id>
+            <!-- SocketsTest also runs nodes on the Netty that an application may bring. -->
+            <id>netty-4.2</id>
             <phase>process-test-resources</phase>
             <goals><goal>copy</goal></goals>
             <configuration>
-              <outputDirectory>${project.build.directory}/netty-4.1</outputDirectory>
+              <outputDirectory>${project.build.directory}/netty-4.2</outputDirectory>
               <stripVersion>true</stripVersion>
               <artifactItems>
-                <artifactItem><groupId>io.netty</groupId><artifactId>netty-buffer</artifactId><version>${netty-4.1.version}</version></artifactItem>
-                <artifactItem><groupId>io.netty</groupId><artifactId>netty-codec</artifactId><version>${netty-4.1.version}</version></artifactItem>
-                <artifactItem><groupId>io.netty</groupId><artifactId>netty-common</artifactId><version>${netty-4.1.version}</version></artifactItem>
-                <artifactItem><groupId>io.netty</groupId><artifactId>netty-handler</artifactId><version>${netty-4.1.version}</version></artifactItem>
-                <artifactItem><groupId>io.netty</groupId><artifactId>netty-resolver</artifactId><version>${netty-4.1.version}</version></artifactItem>
-                <artifactItem><groupId>io.netty</groupId><artifactId>netty-transport</artifactId><version>${netty-4.1.version}</version></artifactItem>
-                <artifactItem><groupId>io.netty</groupId><artifactId>netty-transport-classes-epoll</artifactId><version>${netty-4.1.version}</version></artifactItem>
-                <artifactItem><groupId>io.netty</groupId><artifactId>netty-transport-native-epoll</artifactId><version>${netty-4.1.version}</version><classifier>linux-x86_64</classifier></artifactItem>
-                <artifactItem><groupId>io.netty</groupId><artifactId>netty-transport-native-unix-common</artifactId><version>${netty-4.1.version}</version></artifactItem>
+                <artifactItem><groupId>io.netty</groupId><artifactId>netty-buffer</artifactId><version>${netty-4.2.version}</version></artifactItem>
+                <artifactItem><groupId>io.netty</groupId><artifactId>netty-codec-base</artifactId><version>${netty-4.2.version}</version></artifactItem>
+                <artifactItem><groupId>io.netty</groupId><artifactId>netty-common</artifactId><version>${netty-4.2.version}</version></artifactItem>
+                <artifactItem><groupId>io.netty</groupId><artifactId>netty-handler</artifactId><version>${netty-4.2.version}</version></artifactItem>
+                <artifactItem><groupId>io.netty</groupId><artifactId>netty-resolver</artifactId><version>${netty-4.2.version}</version></artifactItem>
+                <artifactItem><groupId>io.netty</groupId><artifactId>netty-transport</artifactId><version>${netty-4.2.version}</version></artifactItem>
+                <artifactItem><groupId>io.netty</groupId><artifactId>netty-transport-classes-epoll</artifactId><version>${netty-4.2.version}</version></artifactItem>
+                <artifactItem><groupId>io.netty</groupId><artifactId>netty-transport-native-epoll</artifactId><version>${netty-4.2.version}</version><classifier>linux-x86_64</classifier></artifactItem>
+                <artifactItem><groupId>io.netty</groupId><artifactId>netty-transport-native-unix-common</artifactId><version>${netty-4.2.version}</version></artifactItem>
               </artifactItems>
             </configuration>
           </execution>

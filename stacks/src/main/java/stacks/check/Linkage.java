@@ -46,8 +46,7 @@ public final class Linkage {
           "org/apache/pekko/management/", "org/apache/pekko/management/javadsl/PekkoManagement");
 
   /** The classes that the library loads only where their dependencies exist. */
-  private static final String GUARDED =
-      ".*[/$](PeerEventLoop|BootstrapDecider|SincePekko\\w+)(\\$.*)?";
+  private static final String GUARDED = ".*[/$](BootstrapDecider|SincePekko\\w+)(\\$.*)?";
 
   private final Map<String, Optional<ClassNode>> classes = new HashMap<>();
   private final Set<String> problems = new TreeSet<>();

@@ -4,7 +4,9 @@ import io.netty.bootstrap.Bootstrap;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelOption;
+import io.netty.channel.EventLoop;
 import io.netty.channel.EventLoopGroup;
+import io.netty.channel.MultithreadEventLoopGroup;
 import io.netty.channel.ServerChannel;
 import io.netty.channel.epoll.Epoll;
 import io.netty.channel.epoll.EpollChannelOption;
@@ -17,21 +19,24 @@ import io.netty.channel.socket.nio.NioSocketChannel;
 import io.netty.handler.timeout.IdleState;
 import io.netty.util.AttributeKey;
 import io.netty.util.concurrent.DefaultThreadFactory;
+import io.netty.util.concurrent.RejectedExecutionHandler;
+import io.netty.util.concurrent.RejectedExecutionHandlers;
 import java.util.Locale;
 import java.util.Objects;
+import java.util.concurrent.Executor;
 import java.util.stream.Stream;
 
 /**
  * The Netty classes for one socket implementation. {@link #best} selects epoll if {@code
  * netty-transport-native-epoll} is available on this system, and otherwise the JDK's NIO.
  *
- * <p>The application chooses between Netty 4.1 and 4.2. Only {@link PeerEventLoop} may use what 4.2
- * has added.
+ * <p>The application chooses between Netty 4.1 and 4.2. The library is compiled against 4.1.
  */
 record Sockets(Class<? extends ServerChannel> server, Class<? extends Channel> client) {
 
   private static final long MAX_UNSENT_BYTES = 64 << 10;
   private static final int NIO_SEND_BUFFER_BYTES = 128 << 10;
+  private static final long MAX_TASK_MILLIS = 1;
 
   private static final boolean IS_NETTY_4_2 = hasClass("io.netty.channel.IoHandler");
 
@@ -78,20 +83,49 @@ record Sockets(Class<? extends ServerChannel> server, Class<? extends Channel> c
     return client != NioSocketChannel.class; // Epoll's classes may be missing.
   }
 
-  /**
-   * The loops of Netty 4.1 can't be extended, so their tasks may not block: the WAL syncs on its
-   * own thread.
-   */
+  /** Creates event loops that alternate between their tasks and the network. No task may block. */
   @SuppressWarnings("deprecation") // Deprecated only in 4.2.
   EventLoopGroup newLoops(String threadName, int threads) {
-    if (IS_NETTY_4_2) {
-      return PeerEventLoop.newGroup(threadName, threads, isEpoll());
-    }
     var factory = new DefaultThreadFactory(threadName, true);
+    if (IS_NETTY_4_2) {
+      return new MultithreadEventLoopGroup(threads, factory) {
+        @Override
+        protected EventLoop newChild(Executor thread, Object... unused)
+            throws ReflectiveOperationException {
+          return newLoopOf42(thread);
+        }
+      };
+    }
     if (isEpoll()) {
       return new EpollEventLoopGroup(threads, factory);
     }
     return new NioEventLoopGroup(threads, factory);
+  }
+
+  /**
+   * By default, a loop of Netty 4.2 runs tasks for up to 1 s before it reads from the network, so
+   * busy actors would delay heartbeats beyond the election timeout. Only this constructor lowers
+   * that time without changing the application's own loops.
+   */
+  private EventLoop newLoopOf42(Executor thread) throws ReflectiveOperationException {
+    var handler = channelClass(isEpoll() ? "epoll.EpollIoHandler" : "nio.NioIoHandler");
+    var handlers = handler.getMethod("newFactory").invoke(null);
+    var constructor =
+        channelClass("SingleThreadIoEventLoop")
+            .getConstructor(
+                channelClass("IoEventLoopGroup"),
+                Executor.class,
+                channelClass("IoHandlerFactory"),
+                int.class,
+                RejectedExecutionHandler.class,
+                long.class);
+    var reject = RejectedExecutionHandlers.reject();
+    return (EventLoop)
+        constructor.newInstance(null, thread, handlers, Integer.MAX_VALUE, reject, MAX_TASK_MILLIS);
+  }
+
+  private static Class<?> channelClass(String name) throws ClassNotFoundException {
+    return Class.forName(Channel.class.getPackageName() + "." + name);
   }
 
   /**

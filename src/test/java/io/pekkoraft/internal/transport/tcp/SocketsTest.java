@@ -20,14 +20,17 @@ import java.io.File;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Callable;
+import java.util.concurrent.Executor;
+import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * Runs on the modules of Netty that applications have. The build copies those of 4.1 to {@code
+ * Runs on the modules of Netty that applications have. The build copies those of 4.2 to {@code
  * target}.
  */
 class SocketsTest {
@@ -53,9 +56,50 @@ class SocketsTest {
 
   @Test
   @FullTier
-  @DisplayName("two nodes commit a command on Netty 4.1")
-  void commitsOnNetty41() throws Exception {
-    assertThat(run(CommitCommand.class, ".*", "none")).startsWith("4.1.");
+  @DisplayName("two nodes commit a command on Netty 4.2")
+  void commitsOnNetty42() throws Exception {
+    assertThat(run(CommitCommand.class, "none", ".*")).startsWith("4.2.");
+  }
+
+  @Test
+  @DisplayName("on Netty 4.2, an endless chain of tasks does not keep a loop from its other work")
+  void busyLoopOnNetty42() throws Exception {
+    assertThat(run(BusyLoop.class, "none", "(?!.*epoll).*")).asInt().isLessThan(200);
+  }
+
+  /**
+   * Returns how many tasks of 0.1 ms run before the loop turns to its sockets and timers again.
+   * Netty reads the clock after every 64.
+   */
+  public record BusyLoop() implements Callable<String> {
+    @Override
+    public String call() throws Exception {
+      var loops = Sockets.best().newLoops("test", 1);
+      try {
+        var tasks = new AtomicInteger();
+        var timer =
+            loops.submit(
+                () -> {
+                  var nextRound = loops.schedule(tasks::get, 0, TimeUnit.SECONDS);
+                  workUntil(nextRound, loops, tasks);
+                  return nextRound;
+                });
+        return timer.get().get().toString();
+      } finally {
+        loops.shutdownGracefully(0, 60, TimeUnit.SECONDS).sync();
+      }
+    }
+
+    private static void workUntil(Future<?> end, Executor loop, AtomicInteger tasks) {
+      var start = System.nanoTime();
+      while (System.nanoTime() - start < 100_000) {
+        Thread.onSpinWait();
+      }
+      tasks.incrementAndGet();
+      if (!end.isDone()) {
+        loop.execute(() -> workUntil(end, loop, tasks));
+      }
+    }
   }
 
   /** Returns the type of the channel. */
@@ -114,11 +158,11 @@ class SocketsTest {
   private static String run(Class<? extends Callable<String>> program, String of41, String of42)
       throws Exception {
     var jars =
-        new File("target/netty-4.1").listFiles((directory, name) -> name.matches("netty-" + of41));
-    assertThat(jars).as("the jars of mvn dependency:copy@netty-4.1").isNotNull();
+        new File("target/netty-4.2").listFiles((directory, name) -> name.matches("netty-" + of42));
+    assertThat(jars).as("the jars of mvn dependency:copy@netty-4.2").isNotNull();
     return IsolatedClassPath.run(
         program,
-        name -> !name.startsWith("netty-") || name.matches("netty-" + of42),
+        name -> !name.startsWith("netty-") || name.matches("netty-" + of41),
         List.of(jars));
   }
 }
