@@ -45,6 +45,7 @@ public final class ClusterNodes implements AutoCloseable {
           exit-jvm = off
           phases.service-unbind.timeout = 15s
         }
+        actor.provider = cluster # The nodes may join in code.
         cluster {
           jmx.multi-mbeans-in-same-jvm = on
           periodic-tasks-initial-delay = 200ms

@@ -281,7 +281,7 @@ public final class Evolution<State> {
   private <T> T withSerialization(Function<Serialization, T> work) {
     var local =
         ConfigFactory.parseString("pekko { actor.provider = local, loglevel = ERROR }")
-            .withFallback(config);
+            .withFallback(config.withoutPath("pekko-raft")); // Opens no store and no port.
     var system = ActorSystem.create(Behaviors.empty(), "evolution", local);
     try {
       return work.apply(SerializationExtension.get(system));

@@ -15,6 +15,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.regex.Pattern;
 import org.apache.pekko.serialization.jackson.JacksonMigration;
 import org.junit.jupiter.api.DisplayName;
@@ -250,5 +251,17 @@ class EvolutionTest {
     assertThat(examples)
         .isNotEmpty()
         .allSatisfy(example -> assertThat(normalizeWhitespace(tests)).contains(example));
+  }
+
+  @Test
+  @DisplayName("the settings of a cluster node supply serializers, but its store is not opened")
+  void settingsOfNode(@TempDir Path data) {
+    var node =
+        ConfigFactory.parseMap(Map.of("pekko-raft.data-dir", data.toString()))
+            .withFallback(ConfigFactory.load("pekko-raft"));
+
+    Evolution.of(new Orders()).withConfig(node).record(recorded, new Add(1));
+
+    assertThat(data).isEmptyDirectory();
   }
 }

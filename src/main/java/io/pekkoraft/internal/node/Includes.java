@@ -17,4 +17,9 @@ final class Includes {
   static boolean hasCluster(Config config) {
     return config.hasPath("pekko.actor.mailbox.raft-first-seed");
   }
+
+  /** Whether a value is that of {@code pekko-raft.conf}, and not repeated by the application. */
+  static boolean isFromClusterInclude(Config config, String key) {
+    return "pekko-raft.conf".equals(config.getValue(key).origin().resource());
+  }
 }

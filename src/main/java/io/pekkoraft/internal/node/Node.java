@@ -91,6 +91,7 @@ public final class Node implements Extension {
     var scrubSettings = Scrub.Settings.of(system);
     var archive = ArchiveSettings.of(system);
     var ownErasure = Erasure.get(system);
+    ClusterModeCheck.run(system);
     if (Placement.isClusterNode(system)) {
       requireDefaultDataCenter(system);
       DowningConfigCheck.run(system.settings().config());

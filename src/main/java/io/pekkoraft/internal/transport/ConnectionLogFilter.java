@@ -29,6 +29,7 @@ public final class ConnectionLogFilter extends Slf4jLoggingFilter {
     super(settings, events);
     // Remoting loads the serializers before any extension could explain why they fail.
     SupportedStack.require();
+    SupportedStack.requireActorProvider(settings.config());
     // No extension can notice that all are missing.
     LibraryExtensions.require(settings.config());
   }

@@ -1,5 +1,7 @@
 package io.pekkoraft.internal.common.util;
 
+import com.typesafe.config.Config;
+
 /**
  * The versions of Pekko and Scala that an application may bring. The build in {@code stacks} tests
  * them.
@@ -17,6 +19,20 @@ public final class SupportedStack {
     OptionalDependency.ACTOR_TYPED.requireFor("Raft peers");
     OptionalDependency.PERSISTENCE.requireFor("Raft peers");
     OptionalDependency.JACKSON.requireFor("Raft peers");
+  }
+
+  /**
+   * @throws IllegalStateException if the settings ask for Pekko Cluster, which is missing
+   */
+  public static void requireActorProvider(Config config) {
+    if (config.getString("pekko.actor.provider").equals("cluster")
+        && SupportedStack.class.getResource("/org/apache/pekko/cluster/Cluster.class") == null) {
+      throw new IllegalStateException(
+          "The settings are those of a cluster, which needs the dependency "
+              + pekkoModule("cluster")
+              + ". For a store in one JVM, write include classpath(\"pekko-raft-persistence\")"
+              + " instead of \"pekko-raft\".");
+    }
   }
 
   static void requireVersions(String pekko, String scala) {

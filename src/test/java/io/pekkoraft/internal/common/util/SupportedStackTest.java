@@ -52,6 +52,17 @@ class SupportedStackTest {
         .isEqualTo("stored");
   }
 
+  @Test
+  @FullTier
+  @DisplayName("without Pekko Cluster, the include for a cluster names the one for one JVM")
+  void missingCluster() {
+    assertThatThrownBy(
+            () ->
+                IsolatedClassPath.run(
+                    ClusterNode.class, jar -> !jar.contains("cluster"), List.of()))
+        .hasMessageContainingAll("pekko-cluster_2.13", "pekko-raft-persistence");
+  }
+
   public record OneJvm() implements Callable<String> {
     @Override
     public String call() throws Exception {

@@ -80,6 +80,7 @@ class DurableStorageTest {
         ConfigFactory.parseString(
                 """
                 include "pekko-raft"
+                pekko.actor.provider = cluster
                 pekko.remote.artery.canonical { hostname = "127.0.0.1", port = %d }
                 """
                     .formatted(FreePorts.next()))
