@@ -434,6 +434,8 @@ class ArchitectureTest {
           .doNotHaveFullyQualifiedName("io.pekkoraft.internal.eventstore.writer.PeerReplica")
           .and() // The base of the real journals; the simulator has its own.
           .doNotHaveFullyQualifiedName("io.pekkoraft.internal.common.pekko.DirectJournal")
+          .and() // A check at the start of a real node; no peer calls it.
+          .doNotHaveFullyQualifiedName("io.pekkoraft.internal.common.pekko.MailboxHooks")
           .should(
               dependOnClassesThat(
                   are(

@@ -1,6 +1,7 @@
 package io.pekkoraft.internal.node;
 
 import com.typesafe.config.Config;
+import io.pekkoraft.internal.common.pekko.MailboxHooks;
 import org.apache.pekko.actor.ActorRef;
 import org.apache.pekko.actor.ActorSystem;
 import org.apache.pekko.actor.typed.javadsl.Adapter;
@@ -20,6 +21,7 @@ public final class FirstSeedMailbox implements MailboxType {
 
   @Override
   public MessageQueue create(Option<ActorRef> owner, Option<ActorSystem> system) {
+    MailboxHooks.confirm(system.get(), this);
     return Rejoin.restrictsFirstSeed(Adapter.toTyped(system.get()))
         ? new DiscardingQueue()
         : new UnboundedMailbox().create(owner, system);

@@ -28,6 +28,9 @@ public final class NodeExtension extends ExtensionId<Extension> {
     var config = system.settings().config();
     if (Includes.hasPersistence(config) && !TestPlugins.areUsedBy(system)) {
       PluginStart.run(system);
+      if (NodeEnvironment.of(system).hasThreads) {
+        PekkoHooks.check(system);
+      }
     }
     return new Extension() {};
   }

@@ -1,5 +1,6 @@
 package io.pekkoraft.internal.node;
 
+import io.pekkoraft.internal.common.pekko.MailboxHooks;
 import io.pekkoraft.internal.common.util.TestPlugins;
 import io.pekkoraft.internal.placement.ClusterPlacement;
 import io.pekkoraft.internal.placement.Placement;
@@ -24,6 +25,9 @@ final class Rejoin {
     }
     var cluster = PekkoCluster.of(system, "");
     if (restrictsFirstSeed(system)) {
+      // This also lets Pekko's own join go first. As the second, its actor would have another name.
+      MailboxHooks.require(
+          classic, FirstSeedMailbox.class, "this node could form a second cluster");
       cluster.join(cluster.seedNodes().stream().skip(1).toList());
     }
     cluster.restrictBootstrap(ClusterPlacement.hasSavedTable(system));
@@ -36,7 +40,7 @@ final class Rejoin {
   }
 
   /** Whether the placement decides when this node founds a cluster, instead of Pekko. */
-  private static boolean isDecidedByQuorum(ActorSystem<?> system) {
+  static boolean isDecidedByQuorum(ActorSystem<?> system) {
     return Placement.isClusterNode(system)
         && !TestPlugins.areUsedBy(system)
         && PekkoCluster.of(system, "").provider() == Provider.QUORUM;

@@ -2,6 +2,7 @@ package io.pekkoraft.internal.common.pekko;
 
 import com.typesafe.config.Config;
 import org.apache.pekko.event.EventStream;
+import org.apache.pekko.remote.DefaultFailureDetectorRegistry;
 import org.apache.pekko.remote.PhiAccrualFailureDetector;
 
 /**
@@ -30,5 +31,20 @@ public abstract class AddressedFailureDetector extends PhiAccrualFailureDetector
   public final void setAddress(String address) {
     member = address;
     super.setAddress(address);
+  }
+
+  /**
+   * Lets Pekko use this detector once, to check that it calls one of the two private setters.
+   * Discard the detector afterwards.
+   *
+   * @throws IllegalStateException if Pekko calls neither
+   */
+  public final void requireAddressFromPekko() {
+    new DefaultFailureDetectorRegistry<String>(() -> this).heartbeat("probe");
+    if (!member.equals("probe")) {
+      throw new IllegalStateException(
+          "This version of Pekko does not tell a failure detector its member, which downing by a"
+              + " Raft quorum needs. Use a version from 1.0.3 to 1.7.");
+    }
   }
 }

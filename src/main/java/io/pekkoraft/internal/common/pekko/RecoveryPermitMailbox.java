@@ -8,6 +8,7 @@ import org.apache.pekko.dispatch.Envelope;
 import org.apache.pekko.dispatch.MailboxType;
 import org.apache.pekko.dispatch.MessageQueue;
 import org.apache.pekko.dispatch.UnboundedMailbox;
+import org.apache.pekko.persistence.Persistence;
 import org.apache.pekko.persistence.RecoveryPermitter;
 import scala.Option;
 
@@ -25,7 +26,17 @@ public final class RecoveryPermitMailbox implements MailboxType {
 
   @Override
   public MessageQueue create(Option<ActorRef> owner, Option<ActorSystem> system) {
+    MailboxHooks.confirm(system.get(), this);
     return new Requests();
+  }
+
+  /**
+   * @throws IllegalStateException if Pekko's actor has another mailbox
+   */
+  public static void requireInUse(ActorSystem system) {
+    Persistence.get(system).recoveryPermitter(); // Starts the actor.
+    MailboxHooks.require(
+        system, RecoveryPermitMailbox.class, "entities and replicas could wait for each other");
   }
 
   private static final class Requests extends UnboundedMailbox.MessageQueue {

@@ -1,0 +1,47 @@
+package io.pekkoraft.internal.node;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.pekkoraft.LongRun;
+import io.pekkoraft.PersistenceSystems;
+import java.nio.file.Path;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** An empty mailbox setting has the effect of a release of Pekko that renames the actor. */
+class PekkoHooksTest {
+  @TempDir Path directory;
+  @AutoClose private PersistenceSystems systems;
+
+  @BeforeEach
+  void create() {
+    systems = new PersistenceSystems(directory);
+  }
+
+  @Test
+  @DisplayName("a node does not start if Pekko's recovery permitter lacks the library's mailbox")
+  void recoveryPermitter() {
+    var settings =
+        "pekko.actor { creation-timeout = 1s, deployment.\"/recoveryPermitter\".mailbox = \"\" }";
+
+    assertThatThrownBy(() -> systems.start("one", settings))
+        .hasMessageContaining("has not used the RecoveryPermitMailbox");
+  }
+
+  /** It waits for the whole creation timeout, which Pekko Cluster also needs for its own start. */
+  @Test
+  @LongRun
+  @DisplayName("a first seed node does not start if Pekko's join lacks the library's mailbox")
+  void firstSeedNode() {
+    var settings =
+        "pekko.actor.deployment.\"/cluster/core/daemon/firstSeedNodeProcess-1\".mailbox = \"\"";
+
+    assertThatThrownBy(() -> systems.startNode("n1", "store", settings))
+        .hasMessageContaining("has not used the FirstSeedMailbox");
+    assertThat(directory).isEmptyDirectory();
+  }
+}
