@@ -142,8 +142,7 @@ public abstract sealed class RaftException extends RuntimeException {
        */
       NOT_SERIALIZABLE,
       /**
-       * The entity of the command cannot be loaded. Other entities are not affected. Deploy code
-       * that can read its events, unless the message says that stored data is missing.
+       * Stored data of an entity is missing, as the message says. Other entities are not affected.
        */
       RECOVERY_FAILED,
       /** A disk of the event store is nearly full. Reads and deletions are still served. */

@@ -411,19 +411,21 @@ class ArchitectureTest {
           .because("DataDirectory creates directories that only their owner can access");
 
   /** Class files do not show Scala's {@code private[pekko]}, so such classes are listed by name. */
+  private static final DescribedPredicate<JavaClass> INTERNAL_TO_PEKKO =
+      resideInAPackage("org.apache.pekko..")
+          .and(
+              resideInAPackage("..internal..")
+                  .or(annotatedWith(InternalApi.class))
+                  .or(
+                      nameMatching(
+                          ".*\\.(ActorCell|ActorRefWithCell|\\w+ActorRef|Mailbox|RARP|JournalProtocol.*|RecoveryPermitter.*)")));
+
   static final ArchRule ONLY_ONE_PACKAGE_OF_THE_LIBRARY_USES_INTERNAL_CLASSES_OF_PEKKO =
       noClasses()
           .that()
           .resideOutsideOfPackages("io.pekkoraft.internal.common.pekko", "io.pekkoraft.tool..")
           .should()
-          .dependOnClassesThat(
-              resideInAPackage("org.apache.pekko..")
-                  .and(
-                      resideInAPackage("..internal..")
-                          .or(annotatedWith(InternalApi.class))
-                          .or(
-                              nameMatching(
-                                  ".*\\.(ActorCell|ActorRefWithCell|\\w+ActorRef|Mailbox|RARP|JournalProtocol.*)"))));
+          .dependOnClassesThat(INTERNAL_TO_PEKKO);
 
   static final ArchRule A_PEER_IS_DETERMINISTIC =
       noClasses()
@@ -553,5 +555,26 @@ class ArchitectureTest {
   })
   void refusedDependencies(String user, String used) {
     assertThat(Layer.allows("io.pekkoraft." + user, "io.pekkoraft." + used)).isFalse();
+  }
+
+  @Test
+  @DisplayName("the library uses no further internal types of Pekko, which any release may change")
+  void internalTypesOfPekko() {
+    var used =
+        MAIN_CLASSES.that(not(resideInAPackage("io.pekkoraft.tool.."))).stream()
+            .flatMap(type -> type.getDirectDependenciesFromSelf().stream())
+            .map(use -> use.getTargetClass().getBaseComponentType())
+            .filter(INTERNAL_TO_PEKKO)
+            .map(type -> type.getName().replaceAll(".*[.]|[$].*", ""));
+
+    assertThat(used.distinct())
+        .containsExactlyInAnyOrder(
+            "ActorCell",
+            "ActorRefWithCell",
+            "InternalRecipientRef",
+            "JacksonSerializer",
+            "JournalProtocol",
+            "Mailbox",
+            "RecoveryPermitter");
   }
 }

@@ -195,7 +195,7 @@ public record ClusterStatus(
   /**
    * The traffic of an entity type in the last 10 s.
    *
-   * @param perSecond the commands of {@code RaftEntity}s, or the writes of persistent actors
+   * @param perSecond the writes of persistent actors
    * @param failuresPerSecond those of them that have failed
    * @param median the latency; empty without traffic
    */

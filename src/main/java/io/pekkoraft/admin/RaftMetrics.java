@@ -51,22 +51,15 @@ public interface RaftMetrics {
     default EntityType ofEntityType(ActorSystem<?> system, String type) {
       return (nanos, hasFailed) -> {};
     }
-
-    /**
-     * A command that was sent to an entity with {@code tell} was refused or has failed. Called on
-     * any thread of the sending node.
-     */
-    default void toldCommandFailed(ActorSystem<?> system) {}
   }
 
   /** Receives the measurements of an entity type on the sending node, on any thread. */
   interface EntityType {
     /**
-     * A command to a {@code RaftEntity}, or a write of events or of a durable state, has ended.
+     * A write of events or of a durable state, has ended.
      *
      * @param nanos the time since it was sent
-     * @param hasFailed whether it was refused, has failed or has timed out. A reply of the entity
-     *     is never a failure, whatever it says
+     * @param hasFailed whether it was refused, has failed or has timed out
      */
     void completed(long nanos, boolean hasFailed);
   }

@@ -651,10 +651,6 @@ public final class Cluster {
     return settings().quiescence().isOn();
   }
 
-  SiblingGroup newSiblingGroup(String name) {
-    return new SiblingGroup(name, shared);
-  }
-
   Oracles oracles() {
     return oracles;
   }

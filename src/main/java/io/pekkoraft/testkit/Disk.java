@@ -12,7 +12,6 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Deque;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
@@ -38,7 +37,6 @@ public final class Disk {
   private final Deque<Write> cached = new ArrayDeque<>();
   private final Deque<Write> inProgress = new ArrayDeque<>();
   private final SimulatedSnapshots snapshots = new SimulatedSnapshots(this::isFull);
-  private final Map<String, SimulatedSnapshots> siblingSnapshots = new TreeMap<>();
   private Conditions conditions = Conditions.FAST;
   private long busyUntilNanos;
   private long stalledUntilNanos;
@@ -211,11 +209,6 @@ public final class Disk {
 
   private boolean isFull() {
     return world.now() < fullUntilNanos;
-  }
-
-  /** The snapshots of a {@link SiblingGroup}. */
-  SimulatedSnapshots snapshots(String group) {
-    return siblingSnapshots.computeIfAbsent(group, name -> new SimulatedSnapshots(this::isFull));
   }
 
   SimulatedSnapshots snapshots() {
@@ -391,7 +384,6 @@ public final class Disk {
    */
   int losePower() {
     snapshots.losePower(random);
-    siblingSnapshots.values().forEach(each -> each.losePower(random));
     cached.addAll(inProgress);
     inProgress.clear();
     syncCached(randomPrefixLength(cached));

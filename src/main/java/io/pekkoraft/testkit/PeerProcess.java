@@ -37,10 +37,6 @@ public final class PeerProcess {
     }
   }
 
-  Node node() {
-    return node;
-  }
-
   /** The peer that runs in this process. */
   public PeerId peer() {
     return node.peer();

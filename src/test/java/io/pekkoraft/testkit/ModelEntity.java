@@ -94,7 +94,7 @@ final class ModelEntity {
 
   void append(int count, int bytes, Set<String> tags) {
     var expected = highest;
-    write(new Append(id, expected, nextEvents(count, bytes, tags), true), () -> {});
+    write(new Append(id, expected, nextEvents(count, bytes, tags)), () -> {});
   }
 
   private List<EventRecord> nextEvents(int count, int bytes, Set<String> tags) {

@@ -1,6 +1,5 @@
 package stacks.check;
 
-import io.pekkoraft.sharding.RaftEntity;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.apache.pekko.actor.typed.ActorRef;
@@ -65,26 +64,5 @@ public final class Counter extends EventSourcedBehavior<Counter.Raise, Counter.R
   @Override
   public boolean shouldSnapshot(Integer count, Raised event, long sequenceNr) {
     return sequenceNr == 1;
-  }
-
-  /** The same as a {@code RaftEntity}, which depends on more of Pekko's internal classes. */
-  static final class AtLeader extends RaftEntity<Raise, Raised, Integer> {
-    @Override
-    public Integer emptyState() {
-      return 0;
-    }
-
-    @Override
-    public CommandHandler<Raise, Raised, Integer> commandHandler() {
-      return (count, raise) ->
-          Effect()
-              .persist(new Raised(count, Math.max(count, raise.to())))
-              .thenReply(raise.replyTo(), next -> next);
-    }
-
-    @Override
-    public EventHandler<Integer, Raised> eventHandler() {
-      return (count, raised) -> raised.to;
-    }
   }
 }

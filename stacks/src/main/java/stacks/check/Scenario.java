@@ -5,7 +5,6 @@ import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import io.netty.channel.Channel;
 import io.pekkoraft.persistence.javadsl.RaftReadJournal;
-import io.pekkoraft.sharding.javadsl.RaftSharding;
 import java.io.IOException;
 import java.net.ServerSocket;
 import java.net.URI;
@@ -45,8 +44,6 @@ public final class Scenario {
   private static final boolean HAS_HTTP =
       Scenario.class.getResource("/org/apache/pekko/http/javadsl/server/Route.class") != null;
   private static final EntityTypeKey<Raise> SHARDED = EntityTypeKey.create(Raise.class, "Sharded");
-  private static final io.pekkoraft.sharding.EntityTypeKey<Raise> AT_LEADER =
-      io.pekkoraft.sharding.EntityTypeKey.create(Raise.class, "AtLeader");
 
   /** As in the guide. Not for nodes that crash here, because Pekko gives that the same reason. */
   private static final String EXIT_WHEN_DOWNED =
@@ -146,8 +143,6 @@ public final class Scenario {
       var node = launcher.apply(own.withFallback(ConfigFactory.parseString(settings)));
       ClusterSharding.get(node)
           .init(Entity.of(SHARDED, entity -> new Counter(SHARDED.name(), entity.getEntityId())));
-      RaftSharding.get(node)
-          .init(io.pekkoraft.sharding.Entity.of(AT_LEADER, entity -> new Counter.AtLeader()));
       nodes.add(node);
     }
     return nodes;
@@ -164,11 +159,6 @@ public final class Scenario {
       counts.add(raise(node, ClusterSharding.get(node).entityRefFor(SHARDED, "e" + i), to));
     }
     counts.forEach(count -> expect("a sharded entity", expected, await(count)));
-    var atLeader = RaftSharding.get(node).entityRefFor(AT_LEADER, "e");
-    expect(
-        "a RaftEntity",
-        expected,
-        await(atLeader.<Integer>ask(replyTo -> new Raise(to, replyTo), Duration.ofMinutes(1))));
   }
 
   /** Cluster Sharding loses commands while shards move. */

@@ -38,11 +38,11 @@ public sealed interface EventRequest<R> {
   }
 
   /**
-   * Stores all of the events or none. See {@link SizeLimit#EVENTS}.
+   * Stores all of the events or none. A repetition succeeds if the same writer has already stored
+   * these events. See {@link SizeLimit#EVENTS}.
    *
    * @param expectedSequenceNr the highest sequence number that the id must have, or {@link #ANY}
    * @param events at least one, with ascending sequence numbers above the highest; gaps are allowed
-   * @param repeatable whether it also succeeds if the same writer has already stored these events
    * @param importedOffsets empty, or the offset that each event has had in another journal. A
    *     running query would miss such events
    */
@@ -50,28 +50,18 @@ public sealed interface EventRequest<R> {
       String persistenceId,
       long expectedSequenceNr,
       List<EventRecord> events,
-      boolean repeatable,
       List<Long> importedOffsets)
       implements Insertion {
     /** Accepts any highest number below that of the first event, as a migration needs. */
     public static final long ANY = -1;
 
-    /** Repeatable only with {@link #ANY}. */
     public Append(String persistenceId, long expectedSequenceNr, List<EventRecord> events) {
-      this(persistenceId, expectedSequenceNr, events, expectedSequenceNr == ANY);
-    }
-
-    public Append(
-        String persistenceId,
-        long expectedSequenceNr,
-        List<EventRecord> events,
-        boolean repeatable) {
-      this(persistenceId, expectedSequenceNr, events, repeatable, List.of());
+      this(persistenceId, expectedSequenceNr, events, List.of());
     }
 
     public static Append imported(
         String persistenceId, List<EventRecord> events, List<Long> offsets) {
-      return new Append(persistenceId, ANY, events, /* repeatable= */ true, offsets);
+      return new Append(persistenceId, ANY, events, offsets);
     }
 
     /** The offset of the event at an index, for which the group has reserved {@code assigned}. */
@@ -111,33 +101,12 @@ public sealed interface EventRequest<R> {
     }
   }
 
-  /** Succeeds if {@code sequenceNr} is still the highest, so that a state in memory is current. */
-  record Confirm(String persistenceId, long sequenceNr) implements IdRequest<Done> {}
-
   /** Reads the highest sequence number and the revision. */
   record Describe(String persistenceId) implements IdRequest<IdSummary> {}
 
   /**
-   * Reads what a recovery begins with. The result is committed, but may be outdated: only the
-   * following write or {@link Confirm} proves it current.
-   *
-   * @param maxSnapshotBytes a snapshot above this size, which counts in pieces of 32 KiB, is
-   *     refused as too large without being read
-   */
-  record Load(String persistenceId, SnapshotCriteria criteria, long maxSnapshotBytes)
-      implements IdRequest<Loaded> {
-    public Load(String persistenceId, SnapshotCriteria criteria) {
-      this(persistenceId, criteria, Long.MAX_VALUE);
-    }
-
-    public Load(String persistenceId) {
-      this(persistenceId, SnapshotCriteria.ALL);
-    }
-  }
-
-  /**
-   * Like {@link Load}, but linearizable. The page ends before the first event above 32 KiB, so it
-   * may be empty although it has more.
+   * Reads what a recovery begins with: the newest selected snapshot, and the events after it. The
+   * page ends before the first event above 32 KiB, so it may be empty although it has more.
    */
   record Recover(String persistenceId, SnapshotCriteria criteria) implements IdRequest<Loaded> {}
 

@@ -6,7 +6,6 @@ import io.pekkoraft.internal.eventstore.EventRequest.DeleteSnapshots;
 import io.pekkoraft.internal.eventstore.EventRequest.Describe;
 import io.pekkoraft.internal.eventstore.EventRequest.IdRequest;
 import io.pekkoraft.internal.eventstore.EventRequest.Insertion;
-import io.pekkoraft.internal.eventstore.EventRequest.Load;
 import io.pekkoraft.internal.eventstore.EventRequest.LoadSnapshot;
 import io.pekkoraft.internal.eventstore.EventRequest.LoadState;
 import io.pekkoraft.internal.eventstore.EventRequest.Purge;
@@ -44,7 +43,6 @@ public enum Workload {
               || insertion.payloadBytes() > MAX_SMALL_BYTES;
       return isLarge ? LARGE_WRITE : WRITE;
     } else if (request instanceof Describe
-        || request instanceof Load
         || request instanceof LoadSnapshot
         || request instanceof LoadState
         || request instanceof Recover

@@ -14,9 +14,9 @@ import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.Extension;
 
 /**
- * Counts the commands to entities and the writes to the replicated journal, by entity type. The
- * node that sends a command counts it, so failures and latencies are those that the application
- * sees, and the sum over all nodes counts each command once. Thread-safe.
+ * Counts the writes to the replicated journal, by entity type. The node that sends a write counts
+ * it, so failures and latencies are those that the application sees, and the sum over all nodes
+ * counts each write once. Thread-safe.
  */
 public final class EntityTraffic implements Extension {
   private static final ExtensionKey<EntityTraffic> ID =
@@ -73,7 +73,7 @@ public final class EntityTraffic implements Extension {
     }
 
     /**
-     * @param startNanos the value of {@link System#nanoTime} when the command was sent
+     * @param startNanos the value of {@link System#nanoTime} when the write was sent
      */
     public void completed(long startNanos, boolean hasFailed) {
       record(Math.max(0, System.nanoTime() - startNanos), hasFailed);

@@ -26,6 +26,7 @@ import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.ChildFailed;
 import org.apache.pekko.actor.typed.PostStop;
 import org.apache.pekko.actor.typed.Terminated;
+import org.apache.pekko.actor.typed.eventstream.EventStream;
 import org.apache.pekko.actor.typed.javadsl.AbstractBehavior;
 import org.apache.pekko.actor.typed.javadsl.ActorContext;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
@@ -245,7 +246,7 @@ public final class GroupGuardian extends AbstractBehavior<GroupGuardian.Message>
       MDC.remove("group");
       MDC.remove("peer");
     }
-    PeerEvents.get(getContext().getSystem()).publish(event);
+    getContext().getSystem().eventStream().tell(new EventStream.Publish<>(event));
   }
 
   /**

@@ -46,9 +46,4 @@ public final class MetricsExtension implements Extension {
   static RaftMetrics.EntityType ofEntityType(ActorSystem<?> system, String type) {
     return ID.apply(system).factory.ofEntityType(system, type);
   }
-
-  /** See {@link RaftMetrics.Factory#toldCommandFailed}. */
-  public static void toldCommandFailed(ActorSystem<?> system) {
-    ID.apply(system).factory.toldCommandFailed(system);
-  }
 }

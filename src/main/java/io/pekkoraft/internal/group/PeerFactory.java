@@ -27,6 +27,7 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.Behavior;
+import org.apache.pekko.actor.typed.eventstream.EventStream;
 import org.apache.pekko.actor.typed.javadsl.ActorContext;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.serialization.SerializationExtension;
@@ -110,7 +111,7 @@ public final class PeerFactory {
             simulated
                 .map(runtime -> runtime.snapshotsOf(group, id))
                 .orElseGet(() -> PeerStorage.snapshotsOf(group, id, settings)),
-            PeerEvents.get(system)::publish,
+            event -> system.eventStream().tell(new EventStream.Publish<>(event)),
             MetricsExtension.createMetrics(system, group, id),
             PeerRegistry.get(system).deathWatch().failureDetectorOf(group),
             MemoryBudget.get(system));

@@ -167,7 +167,6 @@ public final class PeerStorage {
     return erased.thenApplyAsync(
         done -> {
           machine.erase(system, group, peer);
-          PeerEvents.get(system).forget(group);
           SnapshotExports.get(system).unregister(group, peer);
           SimulatedRuntime.of(system)
               .ifPresentOrElse(

@@ -99,12 +99,9 @@ public record HttpProblem(StatusCode status, String detail, List<HttpHeader> hea
       case DISK_FULL -> Optional.of(of(StatusCodes.INSUFFICIENT_STORAGE, refused.getMessage()));
       case EVICTED -> Optional.of(unavailable(refused.getMessage()));
       case NO_SUCH_INDEX -> Optional.of(of(UNPROCESSABLE_CONTENT, refused.getMessage()));
-      // The message is omitted, because it quotes an exception of the application.
       case RECOVERY_FAILED ->
           Optional.of(
-              unavailable(
-                  "The entity can't be loaded by this version of the application. The request had"
-                      + " no effect."));
+              unavailable("Stored data of the entity is missing. The request had no effect."));
       case NOT_SERIALIZABLE -> Optional.empty();
     };
   }

@@ -32,7 +32,6 @@ import io.pekkoraft.internal.eventstore.scrub.Scrub;
 import io.pekkoraft.internal.eventstore.scrub.ScrubStatus;
 import io.pekkoraft.internal.eventstore.transfer.ViewService;
 import io.pekkoraft.internal.eventstore.writer.EventWriters;
-import io.pekkoraft.internal.group.PeerEvents;
 import io.pekkoraft.internal.placement.ClusterPlacement;
 import io.pekkoraft.internal.placement.LocalPlacement;
 import io.pekkoraft.internal.placement.Placement;
@@ -55,7 +54,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Builds a node of the event store, from the lowest layer to the highest. The replicated journal
- * and {@code RaftEntity} run on it; a plain group needs none. Thread-safe.
+ * runs on it; a plain group needs none. Thread-safe.
  */
 public final class Node implements Extension {
   /** Only the nodes of the command {@code migrate} have this setting. */
@@ -149,7 +148,6 @@ public final class Node implements Extension {
     this.client = new EventRouter(system, placement, raft, writers);
     EventServer.start(system, placement, writers);
     this.runningTypes = new RunningTypes(placement);
-    PeerEvents.get(system).rememberRoles(Placement.GROUP_PREFIX);
     system.systemActorOf(
         LeadershipLog.create(placement), "raft-leadership-log", RaftDispatchers.PEERS);
 

@@ -21,8 +21,7 @@ import org.apache.pekko.persistence.query.typed.javadsl.LoadEventQuery;
 import org.apache.pekko.stream.javadsl.Source;
 
 /**
- * Persistence Query for the events of persistent actors and of {@code RaftEntity}s, on any node.
- * Thread-safe.
+ * Persistence Query for the events of persistent actors, on any node. Thread-safe.
  *
  * <pre>{@code
  * PersistenceQuery.get(system).getReadJournalFor(RaftReadJournal.class, RaftReadJournal.Identifier())

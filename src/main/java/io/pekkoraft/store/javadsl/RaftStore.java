@@ -21,8 +21,8 @@ import org.apache.pekko.actor.typed.Extension;
 import org.apache.pekko.actor.typed.ExtensionId;
 
 /**
- * The entry point for the event store, which keeps the data of the replicated journal and of {@code
- * RaftEntity}. Any node can monitor and administer the whole store. Thread-safe.
+ * The entry point for the event store, which keeps the data of the replicated journal. Any node can
+ * monitor and administer the whole store. Thread-safe.
  *
  * <pre>{@code
  * var store = RaftStore.get(system);

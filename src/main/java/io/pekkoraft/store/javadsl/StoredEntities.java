@@ -36,7 +36,7 @@ import org.apache.pekko.annotation.DoNotInherit;
 
 /**
  * Lists, reads and deletes the stored entities of one type, from any node. No handler runs, so the
- * type need not be started, and its classes need not exist. It also covers persistent actors on the
+ * type need not be started, and its classes need not exist. It covers persistent actors on the
  * replicated journal whose persistence ids have the form {@code Type|id}.
  *
  * <pre>{@code
@@ -125,10 +125,9 @@ public final class StoredEntities {
   }
 
   /**
-   * Deletes the events, snapshots and durable state of an entity, permanently. A {@code RaftEntity}
-   * handles its next command with the empty state. A running persistent actor keeps its state until
-   * its next write, which fails. The payloads leave the disks within {@code
-   * pekko-raft.event-store.erase-within}; the id and its highest sequence number stay.
+   * Deletes the events, snapshots and durable state of an entity, permanently. A running persistent
+   * actor keeps its state until its next write, which fails. The payloads leave the disks within
+   * {@code pekko-raft.event-store.erase-within}; the id and its highest sequence number stay.
    *
    * @return whether the entity existed. Fails with {@link Overloaded} if it keeps changing
    */

@@ -2,12 +2,12 @@ package io.pekkoraft.internal.eventstore;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.pekkoraft.internal.common.util.Ask;
 import io.pekkoraft.internal.common.util.Bytes;
 import io.pekkoraft.internal.common.util.Causes;
 import io.pekkoraft.internal.common.util.Slices;
 import io.pekkoraft.internal.eventstore.EventRequest.Append;
 import io.pekkoraft.internal.eventstore.EventRequest.Fetch;
+import io.pekkoraft.internal.eventstore.EventRequest.Recover;
 import io.pekkoraft.internal.eventstore.EventRequest.Replay;
 import io.pekkoraft.internal.eventstore.replica.StoreView;
 import io.pekkoraft.internal.eventstore.schema.MutationBuilder;
@@ -63,6 +63,10 @@ public final class TestEvents {
     return new StateRecord(revision, 7, writeId, Optional.of(payload(size)), "t");
   }
 
+  public static Recover recover(String id) {
+    return new Recover(id, SnapshotCriteria.ALL);
+  }
+
   public static Replay replay(String id, long from) {
     return new Replay(id, from, Long.MAX_VALUE, Long.MAX_VALUE);
   }
@@ -77,12 +81,6 @@ public final class TestEvents {
     var kinds = new StringBuilder();
     view.scan(new byte[0], new byte[] {-1}, (key, value) -> !kinds.append((char) key[0]).isEmpty());
     return kinds.toString();
-  }
-
-  public static <R> CompletableFuture<R> submit(EventGroup group, EventRequest<R> request) {
-    var result = new CompletableFuture<R>();
-    group.submit(request, Ask.completing(result));
-    return result;
   }
 
   /** The failure of a future that has already failed. */

@@ -315,6 +315,34 @@ class StoredFormatsTest {
     assertContent("new", 0); // The plain group is that of the base, which precedes all writes.
   }
 
+  /**
+   * The backup is from release 0.1.0, where a {@code RaftEntity} had the handlers and the adapter
+   * of {@link Notebook}, saved a snapshot at every second event, and deleted older events. "kept"
+   * has stored a to e; "deleted" has stored a and b, and deleted itself; "reused" has done the
+   * same, and then stored c.
+   */
+  @Test
+  @DisplayName("an EventSourcedBehavior continues from the events and snapshots of a RaftEntity")
+  void raftEntity() throws Exception {
+    unzip(RELEASES.resolveSibling("raft-entity-0.1.0.zip"));
+    Backups.restore(
+        directory.resolve("backup"),
+        RestoreTarget.of(List.of(directory.resolve("new"))).withCluster(false).withReplicas(1));
+
+    try (var systems = new PersistenceSystems(directory)) {
+      var system = systems.start("new", "pekko-raft.client.timeout = 60s");
+      var stored = RaftStore.get(system).storedEntities("Note");
+      assertThat(await(stored.events("kept", 1, 10)))
+          .as("the events that retention has left")
+          .allMatch(event -> event.tags().contains("notes"))
+          .extracting(stored::deserialize)
+          .containsExactly("C", "D", "E");
+      assertThat(await(Notebook.write(system, "Note|kept", "z"))).isEqualTo("abcdez");
+      assertThat(await(Notebook.write(system, "Note|deleted", "z"))).isEqualTo("z");
+      assertThat(await(Notebook.write(system, "Note|reused", "z"))).isEqualTo("cz");
+    }
+  }
+
   private void assertContent(String name, long sum) throws Exception {
     try (var app = new Application(directory, name, "off")) {
       assertThat(await(Notebook.write(app.system, "Note|1", "d"))).isEqualTo("a.bd");

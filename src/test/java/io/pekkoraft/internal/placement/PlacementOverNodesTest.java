@@ -233,8 +233,8 @@ class PlacementOverNodesTest {
 
   @Test
   @DisplayName(
-      "new nodes, with or without a disk, serve while an unreachable member keeps them from being"
-          + " up")
+      "new nodes, with or without a disk, can write while an unreachable member keeps them from"
+          + " being up")
   void newNodesBeforeTheyAreUp() throws Exception {
     nodes = new ClusterNodes(directory, TWO_GROUPS);
     nodes.configure(
@@ -249,7 +249,7 @@ class PlacementOverNodesTest {
 
     writeFirstEvent("n4", "Account|a");
     writeFirstEvent("web", "Account|b");
-    awaitReady("web");
+    awaitProblem("web", "not up in the Pekko Cluster");
     assertThat(Cluster.get(added).selfMember().status()).isNotEqualTo(MemberStatus.up());
   }
 

@@ -158,7 +158,7 @@ class HolesTest {
     await(
         store.ask(
             new SaveSnapshot(
-                id, new SnapshotRecord(9, 0, new PayloadCodec(system).encode("old")))));
+                id, new SnapshotRecord(9, 0, new PayloadCodec(system).encodeAsync("old").join()))));
 
     assertThat(await(Notebook.write(system, id, "a"))).isEqualTo("olda");
     expect(spawn(), List.of("b"), "stored 11");
@@ -175,7 +175,7 @@ class HolesTest {
             1,
             0,
             "other node",
-            new PayloadCodec(system).encode("a"),
+            new PayloadCodec(system).encodeAsync("a").join(),
             "",
             Optional.empty(),
             Set.of());

@@ -27,7 +27,7 @@ public final class MicrometerRaftMetrics implements RaftMetrics.Factory {
 
   @Override
   public void start(ActorSystem<?> system) {
-    deadLetters(system);
+    MeterRegistration.get(system);
   }
 
   @Override
@@ -41,15 +41,6 @@ public final class MicrometerRaftMetrics implements RaftMetrics.Factory {
         failures.increment();
       }
     };
-  }
-
-  @Override
-  public void toldCommandFailed(ActorSystem<?> system) {
-    deadLetters(system).increment();
-  }
-
-  private static Counter deadLetters(ActorSystem<?> system) {
-    return RaftMeter.DEAD_LETTERS.counter(MeterRegistration.get(system).registry(), Tags.empty());
   }
 
   @Override

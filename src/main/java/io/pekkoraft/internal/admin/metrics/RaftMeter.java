@@ -182,17 +182,13 @@ public enum RaftMeter {
   ENTITY_COMMANDS(
       "entity.commands",
       Kind.NODE_TIMER,
-      "Time until a command or write that this node has sent has ended, by entity type.",
+      "Time until a write that this node has sent has ended, by entity type.",
       "type"),
   ENTITY_FAILURES(
       "entity.failures",
       Kind.NODE_COUNTER,
-      "Commands and writes of this node that were refused, have failed or have timed out.",
+      "Writes of this node that were refused, have failed or have timed out.",
       "type"),
-  DEAD_LETTERS(
-      "dead.letters",
-      Kind.NODE_COUNTER,
-      "Commands to entities that were sent with tell, and were refused or have failed."),
   SCRUB_SIZE(
       "scrub.size",
       Kind.NODE_COUNTER,

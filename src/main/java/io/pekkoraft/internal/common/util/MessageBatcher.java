@@ -13,8 +13,8 @@ import org.jspecify.annotations.Nullable;
  * accepts further messages until the actor takes it. So batches grow only while the actor is busy.
  *
  * <p>Thread-safe and lock-free. The messages keep their order among themselves. But a message may
- * overtake those that were sent to the actor directly, unless {@link #endBatch} was called after
- * them. With several senders, a direct message may also overtake an earlier message in a batch.
+ * overtake those that were sent to the actor directly. With several senders, a direct message may
+ * also overtake an earlier message in a batch.
  */
 public final class MessageBatcher<T> {
   /** Limits the time for which a batch delays the actor's other messages. */
@@ -41,11 +41,6 @@ public final class MessageBatcher<T> {
         return;
       }
     }
-  }
-
-  /** Makes the next message begin a new batch. Only for a batcher with a single sender. */
-  public void endBatch() {
-    current.set(null);
   }
 
   /** Messages that share one place in a mailbox. */

@@ -24,9 +24,6 @@ public enum OptionalDependency {
       SupportedStack.pekkoModule("persistence"), "org.apache.pekko.persistence.Persistence"),
   PERSISTENCE_QUERY(
       SupportedStack.pekkoModule("persistence-query"), "org.apache.pekko.persistence.query.Offset"),
-  PERSISTENCE_TYPED(
-      SupportedStack.pekkoModule("persistence-typed"),
-      "org.apache.pekko.persistence.typed.javadsl.Effect"),
   PROMETHEUS(
       "io.micrometer:micrometer-registry-prometheus",
       "io.micrometer.prometheusmetrics.PrometheusMeterRegistry"),

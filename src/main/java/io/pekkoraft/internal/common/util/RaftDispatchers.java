@@ -23,13 +23,6 @@ public final class RaftDispatchers {
   public static final DispatcherSelector SNAPSHOTS =
       DispatcherSelector.fromConfig("pekko-raft.snapshot-dispatcher");
 
-  /**
-   * For the entity region, which runs serializers of the application and must not delay peers.
-   * Pekko runs its shard regions on the same dispatcher.
-   */
-  public static final DispatcherSelector REGION =
-      DispatcherSelector.fromConfig("pekko.actor.internal-dispatcher");
-
   private RaftDispatchers() {}
 
   public static ExecutionContextExecutor peers(ActorSystem<?> system) {
@@ -56,8 +49,8 @@ public final class RaftDispatchers {
   }
 
   /**
-   * A new executor for the code of entities, which may block. It uses one thread, and further ones
-   * while tasks have to wait.
+   * A new executor for the application's serializers, which may block. It uses one thread, and
+   * further ones while tasks have to wait.
    */
   public static Executor newEntityExecutor(ActorSystem<?> system) {
     return new CallbackExecutor(system, "pekko-raft.entity-dispatcher");

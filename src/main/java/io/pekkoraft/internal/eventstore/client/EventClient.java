@@ -2,7 +2,6 @@ package io.pekkoraft.internal.eventstore.client;
 
 import io.pekkoraft.internal.common.util.Causes;
 import io.pekkoraft.internal.common.util.GroupLayout;
-import io.pekkoraft.internal.eventstore.EventGroup;
 import io.pekkoraft.internal.eventstore.EventRequest;
 import io.pekkoraft.internal.eventstore.EventRequest.IdRequest;
 import io.pekkoraft.internal.eventstore.Regrouped;
@@ -22,9 +21,10 @@ public interface EventClient {
    * timeout, also after an unknown outcome, so an attempt may take effect twice or late. Requests
    * that are under way at the same time have no order.
    *
-   * @return fails as described at {@link EventGroup#submit}. If the layout has ended, a request for
-   *     a persistence id goes on in the next one, and any other fails with {@link Regrouped}.
-   *     Callbacks must not block
+   * @return fails with {@code OutcomeUnknown} if the request may have taken effect. After a {@code
+   *     SequenceConflict} or another {@code RaftException}, it has not. If the layout has ended, a
+   *     request for a persistence id goes on in the next one, and any other fails with {@link
+   *     Regrouped}. Callbacks must not block
    */
   <R> CompletionStage<R> ask(GroupLayout layout, EventRequest<R> request, Duration timeout);
 

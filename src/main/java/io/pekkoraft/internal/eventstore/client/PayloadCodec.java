@@ -4,9 +4,7 @@ import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import io.pekkoraft.RaftException.CommandRefused;
-import io.pekkoraft.internal.common.digest.ReadBackComparison;
 import io.pekkoraft.internal.common.pekko.JacksonSerializers;
-import io.pekkoraft.internal.common.util.ApplicationCode;
 import io.pekkoraft.internal.common.util.ApplicationCode.ApplicationFailure;
 import io.pekkoraft.internal.common.util.Bytes;
 import io.pekkoraft.internal.common.util.Causes;
@@ -16,15 +14,11 @@ import io.pekkoraft.internal.raft.serialization.Deserializer;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.Optional;
-import java.util.OptionalInt;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.serialization.AsyncSerializer;
-import org.apache.pekko.serialization.DisabledJavaSerializer;
 import org.apache.pekko.serialization.Serialization;
 import org.apache.pekko.serialization.Serialization$;
 import org.apache.pekko.serialization.SerializationExtension;
@@ -36,7 +30,6 @@ import scala.jdk.javaapi.OptionConverters;
 public final class PayloadCodec {
   private final Serialization serialization;
   private final Deserializer deserializer;
-  private final Set<Class<?>> unmeasurable = ConcurrentHashMap.newKeySet();
 
   public PayloadCodec(ActorSystem<?> system) {
     this.serialization = SerializationExtension.get(system);
@@ -45,15 +38,10 @@ public final class PayloadCodec {
 
   /**
    * Serializes a value and checks that it can be read back, because the payload becomes its only
-   * copy.
+   * copy. Does not wait for an {@code AsyncSerializer}.
    *
-   * @throws CommandRefused if either fails
+   * @return fails with {@link CommandRefused} if either step fails
    */
-  public Payload encode(Object value) {
-    return Stages.await(encodeAsync(value));
-  }
-
-  /** Like {@link #encode}, but does not wait for an {@code AsyncSerializer}, and does not throw. */
   public CompletableFuture<Payload> encodeAsync(Object value) {
     return start(() -> withTransportInformation(() -> write(value)))
         .exceptionally(
@@ -82,12 +70,6 @@ public final class PayloadCodec {
     deserializer.requireReadable(bytes, serializer, manifest);
     return CompletableFuture.completedFuture(
         new Payload(serializer.identifier(), manifest, Bytes.wrap(bytes)));
-  }
-
-  /** Describes how a value comes back from its payload, if it differs in a way that can be seen. */
-  public Optional<String> difference(Object value, Payload payload) {
-    return ReadBackComparison.difference(
-        serialization.findSerializerFor(value), value, decode(payload));
   }
 
   /** Deserializes a value, or throws the exception of its serializer. */
@@ -152,26 +134,5 @@ public final class PayloadCodec {
                 throw new UncheckedIOException(e);
               }
             });
-  }
-
-  /** The serialized size of a value, in bytes; empty if its class can't be serialized. */
-  public OptionalInt sizeOf(Object value) {
-    if (unmeasurable.contains(value.getClass())) {
-      return OptionalInt.empty();
-    }
-    try {
-      return ApplicationCode.call(
-          () -> {
-            var serializer = serialization.findSerializerFor(value);
-            // The first would log a security warning, and the second may call a remote service.
-            return serializer instanceof DisabledJavaSerializer
-                    || serializer instanceof AsyncSerializer
-                ? OptionalInt.empty()
-                : OptionalInt.of(serialization.serialize(value).get().length);
-          });
-    } catch (ApplicationFailure e) {
-      unmeasurable.add(value.getClass());
-      return OptionalInt.empty();
-    }
   }
 }

@@ -97,20 +97,18 @@ public final class RequestFormat {
               out.text(append.persistenceId())
                   .number(append.expectedSequenceNr())
                   .list(append.events(), RecordOutput::event)
-                  .flag(append.repeatable())
                   .list(append.importedOffsets(), RecordOutput::number),
           in ->
               new Append(
                   in.text(),
                   in.number(),
                   in.list(RecordInput::event),
-                  in.flag(),
                   in.list(RecordInput::number)));
 
   /** The requests that leave their node. The others come only from beside the writer. */
   private static final List<Kind<?, ?>> KINDS =
       List.of(
-          new Kind<>("append/1", Append.class, APPEND, DONE),
+          new Kind<>("append/2", Append.class, APPEND, DONE),
           new Kind<>("recover/2", Recover.class),
           new Kind<>("replay/2", Replay.class),
           new Kind<>(

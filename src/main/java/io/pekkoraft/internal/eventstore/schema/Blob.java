@@ -1,6 +1,5 @@
 package io.pekkoraft.internal.eventstore.schema;
 
-import io.pekkoraft.RaftException.CommandRefused;
 import io.pekkoraft.internal.common.util.Bytes;
 import io.pekkoraft.internal.eventstore.Payload;
 import io.pekkoraft.internal.eventstore.RecordInput;
@@ -45,14 +44,6 @@ record Blob(Payload inline, int slice, long number, int pieces) {
 
   List<byte[]> pieceKeys() {
     return Keys.pieces(slice, number, pieces);
-  }
-
-  Blob requireAtMost(long maxBytes) {
-    if ((long) pieces * PIECE_BYTES > maxBytes) {
-      throw new CommandRefused(
-          CommandRefused.Reason.TOO_LARGE, "The payload has more than " + maxBytes + " bytes.");
-    }
-    return this;
   }
 
   Payload load(StoreView view) {

@@ -78,7 +78,7 @@ public final class EntityCopy {
       page = events(page.nextSequenceNr(), Long.MAX_VALUE);
       events.addAll(page.events());
     }
-    var snapshot = Snapshots.load(id, SnapshotCriteria.ALL, Long.MAX_VALUE, head, data);
+    var snapshot = Snapshots.load(id, SnapshotCriteria.ALL, head, data);
     if (snapshot.filter(it -> it.sequenceNr() > head.highest()).isPresent()) {
       throw new SequenceConflict(
           id

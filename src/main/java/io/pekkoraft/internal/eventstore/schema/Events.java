@@ -181,7 +181,7 @@ final class Events {
                     .map(value -> Stored.decode(value).load(view).withTimestamp(event.timestamp()))
                     .filter(event::equals)
                     .isPresent();
-    if (!request.repeatable() || !request.events().stream().allMatch(isStored)) {
+    if (!request.events().stream().allMatch(isStored)) {
       throw new SequenceConflict(
           "Event "
               + request.events().get(0).sequenceNr()

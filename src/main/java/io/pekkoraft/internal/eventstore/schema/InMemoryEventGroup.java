@@ -1,6 +1,5 @@
 package io.pekkoraft.internal.eventstore.schema;
 
-import io.pekkoraft.internal.eventstore.EventGroup;
 import io.pekkoraft.internal.eventstore.EventRequest;
 import io.pekkoraft.internal.eventstore.EventRequest.IdRequest;
 import io.pekkoraft.internal.eventstore.EventRequest.Sweep;
@@ -10,16 +9,11 @@ import java.util.Arrays;
 import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.TreeMap;
-import java.util.function.BiConsumer;
 import java.util.function.BiPredicate;
 import java.util.function.LongSupplier;
-import org.jspecify.annotations.Nullable;
 
-/**
- * Applies the rules to a sorted map, without Raft, for the test kits. A request has ended when
- * {@link #submit} returns. Not thread-safe.
- */
-public final class InMemoryEventGroup implements EventGroup, StoreView {
+/** Applies the rules to a sorted map, without Raft. Not thread-safe. */
+public final class InMemoryEventGroup implements StoreView {
   private final NavigableMap<byte[], byte[]> data = new TreeMap<>(Arrays::compareUnsigned);
   private final int maxStepBytes;
   private final LongSupplier wallClock;
@@ -31,19 +25,6 @@ public final class InMemoryEventGroup implements EventGroup, StoreView {
   public InMemoryEventGroup(int maxBatchBytes, LongSupplier wallClock) {
     this.maxStepBytes = maxBatchBytes - WriterHandover.LAST_OFFSET_BYTES;
     this.wallClock = wallClock;
-  }
-
-  @Override
-  public <R> void submit(
-      EventRequest<R> request, BiConsumer<@Nullable R, @Nullable Throwable> callback) {
-    R result;
-    try {
-      result = execute(request);
-    } catch (RuntimeException refusal) {
-      callback.accept(null, refusal);
-      return;
-    }
-    callback.accept(result, null);
   }
 
   /** Returns the result, or throws the refusal. */

@@ -5,7 +5,6 @@ import io.pekkoraft.RaftException.CommandRefused;
 import io.pekkoraft.RaftException.Overloaded;
 import io.pekkoraft.internal.eventstore.EventRequest;
 import io.pekkoraft.internal.eventstore.EventRequest.Append;
-import io.pekkoraft.internal.eventstore.EventRequest.Confirm;
 import io.pekkoraft.internal.eventstore.EventRequest.DeleteEntity;
 import io.pekkoraft.internal.eventstore.EventRequest.DeleteEvents;
 import io.pekkoraft.internal.eventstore.EventRequest.DeleteSnapshots;
@@ -16,7 +15,6 @@ import io.pekkoraft.internal.eventstore.EventRequest.FindTime;
 import io.pekkoraft.internal.eventstore.EventRequest.IdRequest;
 import io.pekkoraft.internal.eventstore.EventRequest.ListIds;
 import io.pekkoraft.internal.eventstore.EventRequest.ListTypes;
-import io.pekkoraft.internal.eventstore.EventRequest.Load;
 import io.pekkoraft.internal.eventstore.EventRequest.LoadSnapshot;
 import io.pekkoraft.internal.eventstore.EventRequest.LoadState;
 import io.pekkoraft.internal.eventstore.EventRequest.Purge;
@@ -40,7 +38,6 @@ import java.util.Optional;
 import java.util.function.BiPredicate;
 import java.util.function.IntFunction;
 import java.util.function.LongConsumer;
-import org.apache.pekko.Done;
 
 /**
  * Decides the requests. The caller ensures that no other request of the same id is under way.
@@ -63,12 +60,6 @@ public final class RequestRules {
         && Events.follows(append, head)
         && Workload.of(append) == Workload.WRITE) {
       return Optional.of(change -> Events.append(append, head, change));
-    } else if (request instanceof Confirm confirm) {
-      return Optional.of(
-          change -> {
-            head.requireHighest(confirm.persistenceId(), confirm.sequenceNr());
-            return Done.done();
-          });
     } else if (request instanceof Describe) {
       return Optional.of(result(head.summary(request.persistenceId())));
     }
@@ -207,16 +198,13 @@ public final class RequestRules {
       return Events.follows(append, head)
           ? Events.appendLarge(append, head)
           : result(Events.requireRepetition(append, head, view));
-    } else if (request instanceof Load load) {
-      var snapshot = Snapshots.load(id, load.criteria(), load.maxSnapshotBytes(), head, view);
-      return result(new Loaded(snapshot, Events.replay(after(id, snapshot), head, view)));
     } else if (request instanceof Recover recover) {
-      var snapshot = Snapshots.load(id, recover.criteria(), Long.MAX_VALUE, head, view);
+      var snapshot = Snapshots.load(id, recover.criteria(), head, view);
       return result(new Loaded(snapshot, Events.replaySmall(after(id, snapshot), head, view)));
     } else if (request instanceof Replay replay) {
       return result(Events.replay(replay, head, view));
     } else if (request instanceof LoadSnapshot load) {
-      return result(Snapshots.load(id, load.criteria(), Long.MAX_VALUE, head, view));
+      return result(Snapshots.load(id, load.criteria(), head, view));
     } else if (request instanceof SaveSnapshot save) {
       return Snapshots.save(save, head, view);
     } else if (request instanceof DeleteSnapshots delete) {

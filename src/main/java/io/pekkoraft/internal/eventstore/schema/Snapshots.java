@@ -75,7 +75,7 @@ final class Snapshots {
   }
 
   static Optional<SnapshotRecord> load(
-      String persistenceId, SnapshotCriteria criteria, long maxBytes, Head head, StoreView view) {
+      String persistenceId, SnapshotCriteria criteria, Head head, StoreView view) {
     if (!head.mayHaveSnapshots()) {
       return Optional.empty();
     }
@@ -87,7 +87,7 @@ final class Snapshots {
                 new SnapshotRecord(
                     stored.sequenceNr(),
                     stored.timestamp(),
-                    stored.blob().requireAtMost(maxBytes).load(view),
+                    stored.blob().load(view),
                     stored.metadata()));
   }
 

@@ -1,16 +1,12 @@
 package io.pekkoraft.internal.eventstore.writer;
 
-import io.pekkoraft.internal.eventstore.EventGroup;
-import io.pekkoraft.internal.eventstore.EventRequest;
-import io.pekkoraft.internal.eventstore.Sender;
 import java.time.Duration;
 import java.util.List;
-import java.util.function.BiConsumer;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.jspecify.annotations.Nullable;
 
 /** The {@link WriterActor} of one group, as the rest of the node uses it. Thread-safe. */
-public final class EventWriter implements EventGroup {
+public final class EventWriter {
   private final ActorRef<WriterMessage> actor;
 
   /** Null unless a local peer leads. */
@@ -20,13 +16,10 @@ public final class EventWriter implements EventGroup {
     this.actor = actor;
   }
 
-  @Override
-  public <R> void submit(
-      EventRequest<R> request, BiConsumer<@Nullable R, @Nullable Throwable> callback) {
-    submit(List.of(new WriterRequest(Sender.LOCAL, request, callback)));
-  }
-
-  /** Like {@link EventGroup#submit}, but refuses a request whose sender is fenced. */
+  /**
+   * Executes requests, linearizably. Those for one persistence id run one at a time, in the order
+   * of the calls. A request whose sender is fenced is refused.
+   */
   public void submit(List<WriterRequest> requests) {
     actor.tell(new WriterMessage.Submit(requests));
   }

@@ -30,7 +30,8 @@ public final class WriterRequest {
   @Nullable WriterRequest next;
 
   /**
-   * @param callback see {@link io.pekkoraft.internal.eventstore.EventGroup#submit}
+   * @param callback called once, with the result or the failure; it must not block. The request may
+   *     have taken effect after {@code OutcomeUnknown}, and has not after any other failure
    */
   public <R> WriterRequest(
       Sender sender,

@@ -10,7 +10,6 @@ import io.pekkoraft.internal.eventstore.EventRequest.CopyRequest;
 import io.pekkoraft.internal.eventstore.EventRequest.Fetch;
 import io.pekkoraft.internal.eventstore.EventRequest.IdRequest;
 import io.pekkoraft.internal.eventstore.EventRequest.Insertion;
-import io.pekkoraft.internal.eventstore.EventRequest.Load;
 import io.pekkoraft.internal.eventstore.EventRequest.SaveSnapshot;
 import io.pekkoraft.internal.eventstore.EventRequest.Watch;
 import io.pekkoraft.internal.eventstore.FeedPage;
@@ -51,8 +50,7 @@ import org.slf4j.LoggerFactory;
  * Executes requests from one claim until the first failure. While the epoch is the group's current
  * one, the store has no other writer, so the local replica and the cached heads are up to date. A
  * write proves this by passing the fence. A read or refusal waits for a linearizable read of the
- * fence that begins after it was decided; one such read confirms many requests. A {@link Load} does
- * not wait.
+ * fence that begins after it was decided; one such read confirms many requests.
  *
  * <p>Each request that the session has taken is in exactly one place, from which {@link #end} or
  * {@link #learn} settles it:
@@ -397,12 +395,11 @@ final class WriterSession {
   }
 
   /**
-   * The answer of a deposed writer may be outdated, so it waits for the fence. Two need not wait: a
-   * load is proven by the write that follows it, and a page with all it has asked for is final.
+   * The answer of a deposed writer may be outdated, so it waits for the fence. A page with all that
+   * it has asked for is final, and need not wait.
    */
   void answer(WriterRequest job, Object result) {
-    if (job.request instanceof Load
-        || job.request instanceof Fetch fetch && fetch.to() <= ((FeedPage) result).end()) {
+    if (job.request instanceof Fetch fetch && fetch.to() <= ((FeedPage) result).end()) {
       jobs.end(job, result, null);
     } else {
       confirmations.waiting.add(new Reply(job, result, null));

@@ -78,16 +78,6 @@ public final class LeaderCache {
   }
 
   /**
-   * Records that the leader has changed, so that the next request is a probe.
-   *
-   * @param leader the new leader, if it is known
-   */
-  public void leaderChanged(Optional<PeerId> leader, long now) {
-    hintsFollowed = 0;
-    scheduleProbe(leader.orElseGet(this::nextPeer), now);
-  }
-
-  /**
    * Records that a peer does not lead. Ignored unless requests currently go to this peer.
    *
    * @param hint the leader that the peer has named, if any. The number of hints that are followed

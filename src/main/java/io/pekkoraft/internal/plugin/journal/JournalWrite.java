@@ -154,7 +154,7 @@ final class JournalWrite {
       }
       var last = events.get(events.size() - 1).sequenceNr();
       // Repeatable, because the client sends it again if the reply is lost.
-      var request = new Append(id, stored, events, /* repeatable= */ true);
+      var request = new Append(id, stored, events);
       BiConsumer<Object, @Nullable Throwable> next =
           (done, failure) -> onAppended(from, to, last, Causes.unwrapped(failure));
       if (Workload.of(request) == Workload.WRITE) {

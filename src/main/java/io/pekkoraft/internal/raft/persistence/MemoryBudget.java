@@ -44,8 +44,6 @@ public final class MemoryBudget implements Extension {
    * fill.
    */
   public enum Share {
-    /** Loaded {@code RaftEntity}s. */
-    ENTITIES(2),
     /** The events that were read together with a snapshot, until their replay. */
     RECOVERIES(16),
 

@@ -476,11 +476,6 @@ public final class RaftNode implements Extension {
         node, new NodeMessage.ServiceMessage(nodeTransport.self(), service, content), 0);
   }
 
-  /** Whether another small request to {@code node} would be sent at once. */
-  public boolean hasCapacity(Address node) {
-    return outboundRequests.hasCapacity(node);
-  }
-
   /** Whether the node's process with this uid has certainly ended. */
   public boolean hasEnded(Address node, long uid) {
     return nodeFailureDetector.hasEnded(node, uid);

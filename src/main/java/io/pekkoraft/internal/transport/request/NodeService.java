@@ -7,7 +7,7 @@ import org.apache.pekko.pattern.StatusReply;
 
 /**
  * Handles requests from other nodes that are addressed to a service name instead of a peer, such as
- * the commands for entities.
+ * those to the event store.
  */
 public interface NodeService {
   /**

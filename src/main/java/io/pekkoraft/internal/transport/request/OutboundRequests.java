@@ -200,11 +200,6 @@ public final class OutboundRequests {
     return nodeTransport.errorIfTooLarge(content.length);
   }
 
-  /** Whether another small request to the node would be accepted. */
-  public boolean hasCapacity(Address node) {
-    return inFlight.size() < maxRequests && nodeTransport.isReady(node);
-  }
-
   /** Fails a request that was not sent. */
   public void onRequestNotSent(NodeRequest nodeRequest) {
     var request = inFlight.remove(nodeRequest.id().number());

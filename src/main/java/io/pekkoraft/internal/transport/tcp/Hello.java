@@ -23,8 +23,11 @@ record Hello(String from, String to, FormatVersions formats) {
   /** The frame type of a hello. The frame types of messages start at 1. */
   static final int TYPE = 0;
 
-  /** Names the layout of this frame. A later release may append fields. */
-  private static final String PROTOCOL = "pekko-raft/2";
+  /**
+   * Names the layout of this frame and of the messages after it; release 0.1.0 has version 2. A
+   * later release may append fields.
+   */
+  private static final String PROTOCOL = "pekko-raft/3";
 
   Hello(String from, String to) {
     this(from, to, FormatVersions.SUPPORTED);
@@ -58,7 +61,8 @@ record Hello(String from, String to, FormatVersions formats) {
               + PrintableText.line(protocol)
               + ", but this node uses "
               + PROTOCOL
-              + ". Run compatible versions on all nodes.");
+              + ". Run compatible versions on all nodes: stop all of them before you start the"
+              + " newer release.");
     }
     var hello =
         new Hello(in.readUTF(), in.readUTF(), new FormatVersions(in.readInt(), in.readInt()));

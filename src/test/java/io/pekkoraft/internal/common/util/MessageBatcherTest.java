@@ -49,16 +49,6 @@ class MessageBatcherTest {
   }
 
   @Test
-  @DisplayName("a message after endBatch begins a new batch")
-  void endsBatch() {
-    batcher.tell(1);
-    batcher.endBatch();
-    batcher.tell(2);
-
-    assertThat(takeAll()).containsExactly(List.of(1), List.of(2));
-  }
-
-  @Test
   @DisplayName("the messages of a batch can be taken only once")
   void takesOnce() {
     batcher.tell(1);

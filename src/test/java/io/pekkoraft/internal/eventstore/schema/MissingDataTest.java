@@ -1,6 +1,7 @@
 package io.pekkoraft.internal.eventstore.schema;
 
 import static io.pekkoraft.internal.eventstore.TestEvents.append;
+import static io.pekkoraft.internal.eventstore.TestEvents.recover;
 import static io.pekkoraft.internal.eventstore.TestEvents.snapshot;
 import static io.pekkoraft.internal.eventstore.TestEvents.state;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -11,7 +12,6 @@ import io.pekkoraft.internal.eventstore.EventPage;
 import io.pekkoraft.internal.eventstore.EventRequest.Append;
 import io.pekkoraft.internal.eventstore.EventRequest.DeleteEntity;
 import io.pekkoraft.internal.eventstore.EventRequest.DeleteEvents;
-import io.pekkoraft.internal.eventstore.EventRequest.Load;
 import io.pekkoraft.internal.eventstore.EventRequest.LoadState;
 import io.pekkoraft.internal.eventstore.EventRequest.Recover;
 import io.pekkoraft.internal.eventstore.EventRequest.Replay;
@@ -95,7 +95,7 @@ class MissingDataTest {
         assertMissing(subject, () -> replay(from, to, 99));
       }
     }
-    assertMissing(subject, () -> store.execute(new Load(ID)));
+    assertMissing(subject, () -> store.execute(recover(ID)));
     assertMissing(subject, () -> store.execute(new Recover(ID, SnapshotCriteria.ALL)));
     assertMissing(subject, () -> TestEvents.entries(store, new Feed(Feed.Kind.EVENTS_BY_ID, ID)));
     assertMissing(
@@ -118,12 +118,12 @@ class MissingDataTest {
     store.execute(append(ID, 1, 5));
     store.execute(new SaveSnapshot(ID, snapshot(2, 10)));
     lose(KEYS.event(2));
-    assertThat(store.execute(new Load(ID)).page().events()).hasSize(3);
+    assertThat(store.execute(recover(ID)).page().events()).hasSize(3);
 
     lose(KEYS.event(5));
-    assertMissing("Event 5", () -> store.execute(new Load(ID)));
+    assertMissing("Event 5", () -> store.execute(recover(ID)));
     lose(KEYS.event(3));
-    assertMissing("Event 3", () -> store.execute(new Load(ID)));
+    assertMissing("Event 3", () -> store.execute(recover(ID)));
   }
 
   @Test
@@ -147,7 +147,7 @@ class MissingDataTest {
     store.execute(new SaveState("A|2", state(1, 1, 10)));
     lose(new Keys("A|2").head());
 
-    assertMissing(ID, () -> store.execute(new Load(ID)));
+    assertMissing(ID, () -> store.execute(recover(ID)));
     assertMissing(ID, () -> store.execute(append(ID, 1, 1)));
     assertMissing("A|2", () -> store.execute(new LoadState("A|2")));
   }

@@ -2,6 +2,7 @@ package io.pekkoraft.internal.eventstore.schema;
 
 import static io.pekkoraft.internal.eventstore.TestEvents.append;
 import static io.pekkoraft.internal.eventstore.TestEvents.keyKinds;
+import static io.pekkoraft.internal.eventstore.TestEvents.recover;
 import static io.pekkoraft.internal.eventstore.TestEvents.snapshot;
 import static io.pekkoraft.internal.eventstore.TestEvents.state;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -13,7 +14,6 @@ import io.pekkoraft.internal.eventstore.EventRequest.DeleteEntity;
 import io.pekkoraft.internal.eventstore.EventRequest.DeleteEvents;
 import io.pekkoraft.internal.eventstore.EventRequest.Describe;
 import io.pekkoraft.internal.eventstore.EventRequest.Fetch;
-import io.pekkoraft.internal.eventstore.EventRequest.Load;
 import io.pekkoraft.internal.eventstore.EventRequest.LoadState;
 import io.pekkoraft.internal.eventstore.EventRequest.Purge;
 import io.pekkoraft.internal.eventstore.EventRequest.SaveSnapshot;
@@ -95,11 +95,11 @@ class RegroupingTest {
   private static void assertSameContent(Groups actual, Groups expected) {
     for (var id : IDS) {
       // Two stores assign other offsets to the writes after a regrouping.
-      assertThat(actual.execute(new Load(id)))
+      assertThat(actual.execute(recover(id)))
           .usingRecursiveComparison()
           .withEqualsForType(Bytes::equals, Bytes.class)
           .ignoringFields("page.offsets")
-          .isEqualTo(expected.execute(new Load(id)));
+          .isEqualTo(expected.execute(recover(id)));
       assertThat(actual.execute(new LoadState(id))).isEqualTo(expected.execute(new LoadState(id)));
     }
     FEEDS.forEach(

@@ -4,6 +4,7 @@ import static io.pekkoraft.internal.eventstore.TestEvents.MAX_BATCH_BYTES;
 import static io.pekkoraft.internal.eventstore.TestEvents.append;
 import static io.pekkoraft.internal.eventstore.TestEvents.event;
 import static io.pekkoraft.internal.eventstore.TestEvents.keyKinds;
+import static io.pekkoraft.internal.eventstore.TestEvents.recover;
 import static io.pekkoraft.internal.eventstore.TestEvents.replay;
 import static io.pekkoraft.internal.eventstore.TestEvents.snapshot;
 import static io.pekkoraft.internal.eventstore.TestEvents.state;
@@ -16,14 +17,12 @@ import io.pekkoraft.internal.eventstore.EventPage;
 import io.pekkoraft.internal.eventstore.EventRecord;
 import io.pekkoraft.internal.eventstore.EventRequest;
 import io.pekkoraft.internal.eventstore.EventRequest.Append;
-import io.pekkoraft.internal.eventstore.EventRequest.Confirm;
 import io.pekkoraft.internal.eventstore.EventRequest.DeleteEntity;
 import io.pekkoraft.internal.eventstore.EventRequest.DeleteEvents;
 import io.pekkoraft.internal.eventstore.EventRequest.DeleteSnapshots;
 import io.pekkoraft.internal.eventstore.EventRequest.DeleteState;
 import io.pekkoraft.internal.eventstore.EventRequest.Describe;
 import io.pekkoraft.internal.eventstore.EventRequest.ListTypes;
-import io.pekkoraft.internal.eventstore.EventRequest.Load;
 import io.pekkoraft.internal.eventstore.EventRequest.LoadSnapshot;
 import io.pekkoraft.internal.eventstore.EventRequest.LoadState;
 import io.pekkoraft.internal.eventstore.EventRequest.Purge;
@@ -139,9 +138,9 @@ class RequestRulesTest {
         new Append(ID, Append.ANY, List.of(event(2, "w", 2))),
         SequenceConflict.class,
         "already at");
-    assertRefused(append(ID, 3, 3), SequenceConflict.class, "already at");
+    assertRefused(
+        new Append(ID, 2, List.of(event(3, "other", 2))), SequenceConflict.class, "already at");
     assertRefused(append(ID, 5, 5), SequenceConflict.class, "3, not 4");
-    assertRefused(new Confirm(ID, 2), SequenceConflict.class, "3, not 2");
   }
 
   @Test
@@ -175,7 +174,7 @@ class RequestRulesTest {
   void pages() {
     appendThousands();
 
-    var first = store.execute(new Load(ID)).page();
+    var first = store.execute(recover(ID)).page();
     var second = store.execute(replay(ID, first.nextSequenceNr()));
 
     assertThat(first.hasMore()).isTrue();
@@ -226,13 +225,13 @@ class RequestRulesTest {
     store.execute(new SaveSnapshot(ID, snapshot(1, 10)));
     store.execute(new SaveSnapshot(ID, snapshot(2, SizeLimit.SNAPSHOT.bytes())));
 
-    var loaded = store.execute(new Load(ID));
+    var loaded = store.execute(recover(ID));
     assertThat(loaded.snapshot()).contains(snapshot(2, SizeLimit.SNAPSHOT.bytes()));
     assertThat(loaded.page().events()).isEqualTo(append(ID, 3, 3).events());
     assertThat(store.execute(new LoadSnapshot(ID, new SnapshotCriteria(0, 9, 0, 101))))
         .contains(snapshot(1, 10));
     assertThat(store.execute(new LoadSnapshot(ID, SnapshotCriteria.NONE))).isEmpty();
-    assertThat(RequestRules.decideSome(List.of(new Load(ID), new Load(ID)), store)).hasSize(1);
+    assertThat(RequestRules.decideSome(List.of(recover(ID), recover(ID)), store)).hasSize(1);
 
     store.execute(new SaveSnapshot(ID, snapshot(2, 10)));
     assertThat(keyKinds(store)).doesNotContain("p");
@@ -283,9 +282,8 @@ class RequestRulesTest {
   void unreadable() {
     store.write(Mutations.builder().put(new Keys(ID).head(), new byte[1]).build());
 
-    assertThat(RequestRules.decideSome(List.of(new Load(ID), new Load("Cart|2")), store))
-        .hasSize(2);
-    assertRefused(new Load(ID), CommandFailed.class, "can't read");
+    assertThat(RequestRules.decideSome(List.of(recover(ID), recover("Cart|2")), store)).hasSize(2);
+    assertRefused(recover(ID), CommandFailed.class, "can't read");
   }
 
   @Test
@@ -327,12 +325,11 @@ class RequestRulesTest {
   @Test
   @DisplayName("no event, snapshot or durable state is stored behind a hole")
   void holes() {
-    var first = new Append(ID, 0, append(ID, 1, 3).events(), true);
+    var first = new Append(ID, 0, append(ID, 1, 3).events());
     store.execute(first);
     store.execute(first);
 
-    assertRefused(
-        new Append(ID, 5, append(ID, 6, 6).events(), true), SequenceConflict.class, "3, not 5");
+    assertRefused(new Append(ID, 5, append(ID, 6, 6).events()), SequenceConflict.class, "3, not 5");
     assertRefused(new SaveSnapshot(ID, snapshot(5, 1), 5), SequenceConflict.class, "3, not 5");
     assertRefused(new SaveState(ID, state(6, 7, 1)), SequenceConflict.class, "does not follow");
     assertRefused(new DeleteState(ID, 6, 7), SequenceConflict.class, "does not follow");

@@ -4,6 +4,7 @@ import static io.pekkoraft.internal.eventstore.TestEvents.append;
 import static io.pekkoraft.internal.eventstore.TestEvents.event;
 import static io.pekkoraft.internal.eventstore.TestEvents.failureOf;
 import static io.pekkoraft.internal.eventstore.TestEvents.keyKinds;
+import static io.pekkoraft.internal.eventstore.TestEvents.recover;
 import static io.pekkoraft.internal.eventstore.TestEvents.snapshot;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -15,10 +16,8 @@ import io.pekkoraft.RaftException.Overloaded;
 import io.pekkoraft.internal.common.util.Bytes;
 import io.pekkoraft.internal.eventstore.EventRequest;
 import io.pekkoraft.internal.eventstore.EventRequest.Append;
-import io.pekkoraft.internal.eventstore.EventRequest.Confirm;
 import io.pekkoraft.internal.eventstore.EventRequest.DeleteEntity;
 import io.pekkoraft.internal.eventstore.EventRequest.Describe;
-import io.pekkoraft.internal.eventstore.EventRequest.Load;
 import io.pekkoraft.internal.eventstore.EventRequest.Recover;
 import io.pekkoraft.internal.eventstore.EventRequest.Replay;
 import io.pekkoraft.internal.eventstore.EventRequest.SaveSnapshot;
@@ -72,11 +71,13 @@ class EventWriterTest {
     assertThat(writes).noneMatch(CompletableFuture::isDone);
     group.settle();
 
-    var reads =
-        IntStream.range(0, 30).mapToObj(id -> one.submit(new Confirm("A|" + id, 1))).toList();
+    var reads = IntStream.range(0, 30).mapToObj(id -> one.submit(new Describe("A|" + id))).toList();
     group.settle();
 
-    assertThat(reads).allSatisfy(read -> assertThat(read).isCompletedWithValue(Done.done()));
+    assertThat(reads)
+        .allSatisfy(
+            read ->
+                assertThat(read).isCompletedWithValueMatching(id -> id.highestSequenceNr() == 1));
     assertThat(group.fenceReads).isEqualTo(1);
   }
 
@@ -127,7 +128,7 @@ class EventWriterTest {
   @DisplayName("the requests of an id run in order, and a conflict fails no other request")
   void order() {
     one.submit(append("A|1", 1, 1));
-    var second = one.submit(append("A|1", 1, 1));
+    var second = one.submit(new Append("A|1", 0, List.of(event(1, "other", 2))));
     one.submit(append("A|1", 2, 2));
 
     assertThat(one.run(new Describe("A|1")).join().highestSequenceNr()).isEqualTo(2);
@@ -151,7 +152,7 @@ class EventWriterTest {
     assertThat(small).isNotDone();
     assertThat(group.uncommitted).hasSize(BatchPipeline.MAX_IN_FLIGHT);
     group.settle();
-    assertThat(one.run(new Load("A|2")).join().snapshot()).contains(large);
+    assertThat(one.run(recover("A|2")).join().snapshot()).contains(large);
   }
 
   @Test
@@ -224,7 +225,7 @@ class EventWriterTest {
     two.run(append("A|1", 2, 2));
     two.run(append("A|2", 2, 2));
 
-    var read = one.submit(new Confirm("A|1", 1));
+    var read = one.submit(new Describe("A|1"));
     assertThat(failureOf(one.run(append("A|2", 3, 3)))).isInstanceOf(NotLeader.class);
     assertThat(failureOf(read)).isInstanceOf(NotLeader.class);
   }
@@ -261,7 +262,7 @@ class EventWriterTest {
     assertThat(keyKinds(group.data)).contains("e", "g", "s");
 
     two.submit(append("A|1", 3002, 3002));
-    var loaded = two.run(new Load("A|1")).join();
+    var loaded = two.run(recover("A|1")).join();
 
     assertThat(loaded.snapshot()).isEmpty();
     assertThat(loaded.page().events()).hasSize(1);
@@ -277,7 +278,7 @@ class EventWriterTest {
     assertThat(failureOf(one.run(append("A|1", 2, 2))))
         .isInstanceOf(CommandRefused.class)
         .hasMessageContaining("nearly full");
-    assertThat(one.run(new Load("A|1")).join().page().events()).hasSize(1);
+    assertThat(one.run(recover("A|1")).join().page().events()).hasSize(1);
     assertThat(one.run(new DeleteEntity("A|1", 1))).isCompletedWithValue(2L);
   }
 

@@ -2,6 +2,7 @@ package io.pekkoraft.internal.eventstore.writer;
 
 import static io.pekkoraft.internal.eventstore.TestEvents.event;
 import static io.pekkoraft.internal.eventstore.TestEvents.keyKinds;
+import static io.pekkoraft.internal.eventstore.TestEvents.recover;
 import static io.pekkoraft.internal.eventstore.TestEvents.snapshot;
 import static io.pekkoraft.internal.eventstore.TestEvents.state;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -9,7 +10,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.pekkoraft.internal.eventstore.EventPage;
 import io.pekkoraft.internal.eventstore.EventRequest.Append;
 import io.pekkoraft.internal.eventstore.EventRequest.Insertion;
-import io.pekkoraft.internal.eventstore.EventRequest.Load;
 import io.pekkoraft.internal.eventstore.EventRequest.LoadState;
 import io.pekkoraft.internal.eventstore.EventRequest.Purge;
 import io.pekkoraft.internal.eventstore.EventRequest.SaveSnapshot;
@@ -38,8 +38,8 @@ class InterruptedWritesTest {
           new Feed(Feed.Kind.STATES_BY_TAG, "t"));
 
   private static List<Object> visibleIn(InMemoryEventGroup data) {
-    var loaded = data.execute(new Load(ID));
-    var page = loaded.page(); // A repeated write has other offsets.
+    var loaded = data.execute(recover(ID));
+    var page = data.execute(TestEvents.replay(ID, 1)); // A repeated write has other offsets.
     var seen =
         new ArrayList<Object>(
             List.of(
@@ -71,7 +71,7 @@ class InterruptedWritesTest {
             .toList();
     for (var write :
         List.<Insertion>of(
-            new Append(ID, 0, events, true),
+            new Append(ID, 0, events),
             new SaveSnapshot(ID, snapshot(0, 300_000)),
             new SaveState(ID, state(1, 5, 300_000)))) {
       var batches = 0;

@@ -134,7 +134,7 @@ final class ScriptedGroup {
     }
 
     <R> CompletableFuture<R> submit(EventRequest<R> request) {
-      return TestEvents.submit(writer, request);
+      return submit(Sender.LOCAL, request);
     }
 
     <R> CompletableFuture<R> submit(Sender sender, EventRequest<R> request) {

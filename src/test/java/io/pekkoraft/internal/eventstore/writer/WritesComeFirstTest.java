@@ -3,6 +3,7 @@ package io.pekkoraft.internal.eventstore.writer;
 import static io.pekkoraft.internal.eventstore.TestEvents.append;
 import static io.pekkoraft.internal.eventstore.TestEvents.failureOf;
 import static io.pekkoraft.internal.eventstore.TestEvents.keyKinds;
+import static io.pekkoraft.internal.eventstore.TestEvents.recover;
 import static io.pekkoraft.internal.eventstore.TestEvents.replay;
 import static io.pekkoraft.internal.eventstore.TestEvents.snapshot;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -12,7 +13,6 @@ import io.pekkoraft.internal.common.util.Ask;
 import io.pekkoraft.internal.eventstore.EventRequest.DeleteEvents;
 import io.pekkoraft.internal.eventstore.EventRequest.Describe;
 import io.pekkoraft.internal.eventstore.EventRequest.Fetch;
-import io.pekkoraft.internal.eventstore.EventRequest.Load;
 import io.pekkoraft.internal.eventstore.EventRequest.SaveSnapshot;
 import io.pekkoraft.internal.eventstore.Feed;
 import io.pekkoraft.internal.eventstore.Loaded;
@@ -91,7 +91,7 @@ class WritesComeFirstTest {
     group.settle();
     saves.forEach(
         save ->
-            assertThat(one.run(new Load(save.persistenceId())).join().snapshot())
+            assertThat(one.run(recover(save.persistenceId())).join().snapshot())
                 .contains(save.snapshot()));
   }
 
@@ -112,12 +112,12 @@ class WritesComeFirstTest {
   void noMemory() {
     one.run(new SaveSnapshot("B|1", snapshot(0, 1_000_000)));
     var refused = new CompletableFuture<Loaded>();
-    var other = one.submit(new Load("B|2"));
+    var other = one.submit(recover("B|2"));
     one.writer.submit(
         List.of(
             new WriterRequest(
                 Sender.LOCAL,
-                new Load("B|1"),
+                recover("B|1"),
                 bytes -> {
                   throw new Overloaded(bytes + " bytes");
                 },

@@ -130,19 +130,6 @@ class LeaderCacheTest {
   }
 
   @Test
-  @DisplayName(
-      "after a change of the leader, one request at a time is sent to the new one as a probe")
-  void leaderChanged() {
-    cache.markLeader(P1);
-    cache.leaderChanged(Optional.of(P3), 5);
-    assertThat(cache.known()).isEmpty();
-    assertAsks(5, P3);
-    assertWaits(5);
-    cache.leaderChanged(Optional.empty(), 6);
-    assertAsks(6, P1);
-  }
-
-  @Test
   @DisplayName("a leader that may have stepped down receives the next probe")
   void steppedDown() {
     cache.markLeader(P2);

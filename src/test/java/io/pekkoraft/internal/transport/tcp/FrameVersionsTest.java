@@ -32,7 +32,7 @@ class FrameVersionsTest {
   @DisplayName("a hello is accepted only if the two nodes share a format version")
   void hello() throws Exception {
     var hello = new Hello("a", "b", new FormatVersions(2, 99));
-    assertThat(Hello.read(GoldenFile.matching("frame/hello/2", hello.toBytes()))).isEqualTo(hello);
+    assertThat(Hello.read(GoldenFile.matching("frame/hello/3", hello.toBytes()))).isEqualTo(hello);
 
     for (var other : List.of(new FormatVersions(1, 1), new FormatVersions(98, 99))) {
       assertThatThrownBy(() -> Hello.read(new Hello("a", "b", other).toBytes()))
@@ -69,5 +69,13 @@ class FrameVersionsTest {
 
     assertThatThrownBy(() -> Hello.read(hello.toByteArray()))
         .hasMessageContainingAll("pekko-raft/1", "Run compatible versions");
+  }
+
+  @Test
+  @DisplayName("a node of release 0.1.0 is refused")
+  void firstRelease() {
+    var hello = GoldenFile.of("frame/hello/2", new byte[0]);
+    assertThatThrownBy(() -> Hello.read(hello))
+        .hasMessageContainingAll("pekko-raft/2", "stop all of them");
   }
 }

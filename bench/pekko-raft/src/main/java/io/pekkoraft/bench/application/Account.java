@@ -1,7 +1,6 @@
 package io.pekkoraft.bench.application;
 
 import io.pekkoraft.CborSerializable;
-import io.pekkoraft.sharding.RaftEntity;
 import java.util.Base64;
 import java.util.Set;
 import java.util.concurrent.ThreadLocalRandom;
@@ -12,7 +11,7 @@ import org.apache.pekko.persistence.typed.javadsl.CommandHandlerWithReply;
 import org.apache.pekko.persistence.typed.javadsl.EventHandler;
 import org.apache.pekko.persistence.typed.javadsl.EventSourcedBehaviorWithEnforcedReplies;
 
-/** One account, written for both APIs. It keeps every event and saves no snapshots. */
+/** One account. It keeps every event and saves no snapshots. */
 public final class Account {
   static final String TAG = "deposits";
 
@@ -44,41 +43,6 @@ public final class Account {
   public record Balance(long cents, String lastMemo) implements CborSerializable {
     Balance after(Deposited event) {
       return new Balance(cents + event.cents(), event.memo());
-    }
-  }
-
-  static final class Replicated extends RaftEntity<Command, Deposited, Balance> {
-
-    @Override
-    public Balance emptyState() {
-      return new Balance(0, "");
-    }
-
-    @Override
-    public CommandHandlerWithReply<Command, Deposited, Balance> commandHandler() {
-      return newCommandHandlerWithReplyBuilder()
-          .forAnyState()
-          .onCommand(
-              Deposit.class,
-              (balance, deposit) ->
-                  Effect()
-                      .persist(new Deposited(deposit.cents(), deposit.memo(), deposit.tagged()))
-                      .thenReply(deposit.replyTo(), after -> after))
-          .onCommand(Get.class, (balance, get) -> Effect().reply(get.replyTo(), balance))
-          .build();
-    }
-
-    @Override
-    public EventHandler<Balance, Deposited> eventHandler() {
-      return newEventHandlerBuilder()
-          .forAnyState()
-          .onEvent(Deposited.class, (balance, event) -> balance.after(event))
-          .build();
-    }
-
-    @Override
-    public Set<String> tagsFor(Deposited event) {
-      return event.tags();
     }
   }
 

@@ -38,7 +38,7 @@ public final class ApplicationBenchmark implements Callable<Integer> {
       paramLabel = "SYSTEM",
       defaultValue = "raft-journal,postgres",
       description =
-          "The first is compared with the others. Each is raft-journal, raft-entity, postgres,"
+          "The first is compared with the others. Each is raft-journal, postgres,"
               + " postgres-standby or no-journal; then, for another build, @ and its jar or"
               + " classes; then options for its JVMs, after spaces.")
   private List<Setup> setups;

@@ -5,7 +5,6 @@ import java.util.Locale;
 /** How the accounts run and where their events are stored. Each has a configuration file. */
 enum Backend {
   RAFT_JOURNAL,
-  RAFT_ENTITY,
   POSTGRES,
   POSTGRES_STANDBY,
   NO_JOURNAL;
@@ -15,7 +14,7 @@ enum Backend {
   }
 
   boolean isRaft() {
-    return this == RAFT_JOURNAL || this == RAFT_ENTITY;
+    return this == RAFT_JOURNAL;
   }
 
   boolean hasQueries() {

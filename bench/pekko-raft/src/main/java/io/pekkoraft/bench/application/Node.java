@@ -4,9 +4,6 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import io.pekkoraft.RaftException.Overloaded;
 import io.pekkoraft.admin.RaftEvent.RoleChanged;
 import io.pekkoraft.admin.RaftStatus;
-import io.pekkoraft.sharding.Entity;
-import io.pekkoraft.sharding.EntityTypeKey;
-import io.pekkoraft.sharding.javadsl.RaftSharding;
 import io.pekkoraft.store.javadsl.RaftStore;
 import java.lang.management.ManagementFactory;
 import java.nio.ByteBuffer;
@@ -25,6 +22,8 @@ import org.apache.pekko.actor.typed.Props;
 import org.apache.pekko.actor.typed.eventstream.EventStream;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.cluster.sharding.typed.javadsl.ClusterSharding;
+import org.apache.pekko.cluster.sharding.typed.javadsl.Entity;
+import org.apache.pekko.cluster.sharding.typed.javadsl.EntityTypeKey;
 import org.apache.pekko.persistence.jdbc.testkit.javadsl.SchemaUtils;
 
 /**
@@ -193,25 +192,12 @@ public final class Node {
   }
 
   private static LoadGenerator.Bank start(ActorSystem<?> system, Backend backend, int number) {
-    if (backend == Backend.RAFT_ENTITY) {
-      var key = EntityTypeKey.create(Account.Command.class, "Account");
-      var sharding = RaftSharding.get(system);
-      sharding
-          .init(Entity.of(key, context -> new Account.Replicated()))
-          .toCompletableFuture()
-          .join();
-      return (id, command) -> sharding.entityRefFor(key, id).ask(command::apply, TIMEOUT);
-    }
     if (backend.isPostgres() && number == 0) {
       SchemaUtils.createIfNotExists(system).toCompletableFuture().join();
     }
-    var key =
-        org.apache.pekko.cluster.sharding.typed.javadsl.EntityTypeKey.create(
-            Account.Command.class, "Account");
+    var key = EntityTypeKey.create(Account.Command.class, "Account");
     var sharding = ClusterSharding.get(system);
-    sharding.init(
-        org.apache.pekko.cluster.sharding.typed.javadsl.Entity.of(
-            key, context -> new Account.EventSourced(context.getEntityId())));
+    sharding.init(Entity.of(key, context -> new Account.EventSourced(context.getEntityId())));
     return (id, command) -> sharding.entityRefFor(key, id).ask(command::apply, TIMEOUT);
   }
 

@@ -276,7 +276,6 @@ final class Report {
 
   private static String label(String system) {
     return switch (system) {
-      case "raft-entity" -> "RaftEntity";
       case "raft-journal" -> "replicated journal";
       case "postgres" -> "PostgreSQL";
       case "postgres-standby" -> "PostgreSQL with standby";
