@@ -41,7 +41,6 @@ nav:
       - docs/guide/downing.md
       - Migration: docs/guide/migration.md
       - docs/guide/scala.md
-      - docs/guide/entities.md
       - Reference application: samples/README.md
       - docs/guide/demos.md
   - Raft groups:
@@ -85,7 +84,6 @@ nav:
           - Overview: docs/internals/decisions.md
           - Event store: docs/internals/decisions/event-store.md
           - Placement: docs/internals/decisions/placement.md
-          - RaftEntity: docs/internals/decisions/entities.md
           - Backup: docs/internals/decisions/backup.md
           - Archive: docs/internals/decisions/archive.md
           - Regrouping: docs/internals/decisions/regrouping.md

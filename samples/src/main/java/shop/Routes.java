@@ -80,11 +80,12 @@ final class Routes extends AllDirectives {
     return onSuccess(result, value -> json(StatusCodes.OK, value));
   }
 
-  /** After status 504, a request may still take effect. */
+  /** After status 503, a request has had no effect. After 504, it may still take effect. */
   private ExceptionHandler errors() {
     return ExceptionHandler.newBuilder()
         .match(IllegalArgumentException.class, e -> error(StatusCodes.BAD_REQUEST, e))
         .match(StatusReply.ErrorMessage.class, e -> error(StatusCodes.CONFLICT, e))
+        .match(AskLimit.Exceeded.class, e -> error(StatusCodes.SERVICE_UNAVAILABLE, e))
         .match(TimeoutException.class, e -> error(StatusCodes.GATEWAY_TIMEOUT, e))
         .build();
   }

@@ -30,14 +30,13 @@ public final class Shop {
   static CompletionStage<ServerBinding> start(ActorSystem<?> system) {
     var sharding = ClusterSharding.get(system);
     sharding.init(Entity.of(Product.KEY, context -> new Product(context.getEntityId())));
-    return serve(
-        system,
-        (id, command) ->
-            sharding.entityRefFor(Product.KEY, id).askWithStatus(command::apply, TIMEOUT));
-  }
-
-  static CompletionStage<ServerBinding> serve(ActorSystem<?> system, Routes.Products products) {
     var config = system.settings().config();
+    var limit = new AskLimit(config.getInt("shop.max-asks"));
+    Routes.Products products =
+        (id, command) ->
+            limit.run(
+                () ->
+                    sharding.entityRefFor(Product.KEY, id).askWithStatus(command::apply, TIMEOUT));
     return Http.get(system)
         .newServerAt(config.getString("shop.host"), config.getInt("shop.port"))
         .bind(new Routes(products, new Sales(system)).all())

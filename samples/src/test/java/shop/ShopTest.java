@@ -13,7 +13,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -22,11 +21,11 @@ class ShopTest {
   private static final Duration PATIENCE = Duration.ofSeconds(90);
 
   private final HttpClient http = HttpClient.newHttpClient();
+  @TempDir private Path data;
   private ActorTestKit node;
   private int port;
 
-  @BeforeEach
-  void start(@TempDir Path data) throws Exception {
+  private void start(String settings) throws Exception {
     var overrides =
         """
         NODE = 1
@@ -42,10 +41,10 @@ class ShopTest {
         """
             .formatted(data, freePort(), freePort());
     var config =
-        ConfigFactory.parseString(overrides).withFallback(ConfigFactory.defaultApplication());
+        ConfigFactory.parseString(overrides + settings)
+            .withFallback(ConfigFactory.defaultApplication());
     node = ActorTestKit.create("shop", ConfigFactory.load(config));
     port = Shop.start(node.system()).toCompletableFuture().join().localAddress().getPort();
-    awaitResponse("/products/tea", "200 {\"units\":0}");
   }
 
   @AfterEach
@@ -54,11 +53,23 @@ class ShopTest {
   }
 
   @Test
-  void sellsOnlyItsStockAndCountsTheSales() {
+  void sellsOnlyItsStockAndCountsTheSales() throws Exception {
+    start("");
+    awaitResponse("/products/tea", "200 {\"units\":0}");
+
     assertEquals("200 {\"units\":10}", request("POST", "/products/tea/receive/10"));
     assertEquals("200 {\"units\":7}", request("POST", "/products/tea/sell/3"));
     assertEquals("409 {\"error\":\"Only 7 left\"}", request("POST", "/products/tea/sell/8"));
     awaitResponse("/sales", "200 {\"tea\":3}");
+  }
+
+  @Test
+  void refusesRequestsBeyondItsLimit() throws Exception {
+    start("shop.max-asks = 0");
+
+    assertEquals(
+        "503 {\"error\":\"The shop is overloaded. Try again later.\"}",
+        request("POST", "/products/tea/receive/10"));
   }
 
   private void awaitResponse(String path, String expected) {

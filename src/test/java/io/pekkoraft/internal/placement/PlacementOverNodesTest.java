@@ -64,7 +64,10 @@ class PlacementOverNodesTest {
     return RaftStore.get(nodes.system(node)).placement();
   }
 
-  /** Writes past Cluster Sharding, which starts no shard while a member is unreachable. */
+  /**
+   * Writes past Cluster Sharding, which starts no shard while a member is unreachable, and also
+   * gives shards to a member that the store has refused.
+   */
   private void writeFirstEvent(String node, String persistenceId) throws Exception {
     var client = Node.get(nodes.system(node)).client();
     await(client.ask(TestEvents.append(persistenceId, 1, 1), Duration.ofMinutes(1)));
@@ -144,7 +147,7 @@ class PlacementOverNodesTest {
 
     nodes.start("n4");
     await(nodes.init("n4"));
-    nodes.depositInEachAccount("n4", 1);
+    writeFirstEvent("n4", "Account|a");
     for (var id : List.of("n2", "n3", "n4")) {
       awaitReady(id);
     }
@@ -162,7 +165,7 @@ class PlacementOverNodesTest {
     nodes.configure("pekko-raft.event-store.min-groups = 5");
     nodes.startWithoutDisk("web");
     await(nodes.init("web"));
-    nodes.depositInEachAccount("web", 1);
+    writeFirstEvent("web", "Account|a");
   }
 
   private void startCopyOfN1(String node, String... files) throws Exception {
