@@ -575,6 +575,9 @@ class ArchitectureTest {
             "JacksonSerializer",
             "JournalProtocol",
             "Mailbox",
-            "RecoveryPermitter");
+            "RecoveryPermitter",
+            // The source does not name these. Methods of the types above return them.
+            "Cell",
+            "InternalActorRef");
   }
 }

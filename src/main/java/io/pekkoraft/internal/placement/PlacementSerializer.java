@@ -38,7 +38,7 @@ public final class PlacementSerializer extends ManifestSerializer {
           Replace.class,
           "read/1",
           Read.class,
-          "gossip/1",
+          "gossip/2",
           Gossip.class);
 
   private static final ObjectMapper JSON =

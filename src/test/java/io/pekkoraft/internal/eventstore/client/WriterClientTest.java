@@ -330,7 +330,7 @@ class WriterClientTest implements EventTransport, PeerTransport {
     assertThat(lists).extracting(sent -> sent.entries.size()).containsExactly(3, 1);
     assertThat(asked).containsExactly(PEERS.get(2), PEERS.get(1));
     GoldenFile.matching(
-        "request/list/1",
+        "request/list/2",
         new RecordOutput()
             .bytes(Bytes.wrap(list.content))
             .bytes(Bytes.wrap(list.reply.lastPart.join().toArray()))
