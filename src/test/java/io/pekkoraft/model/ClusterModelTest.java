@@ -18,10 +18,13 @@ import org.junit.jupiter.params.provider.MethodSource;
  */
 @FullTier
 class ClusterModelTest {
+  /** Kills the leader during a regrouping, and restores what was saved after one. */
+  private static final long DEFAULT_SEED = 12;
+
   private static final int ROUNDS = Integer.getInteger("model.rounds", 1);
 
   static LongStream seeds() {
-    long first = Long.getLong("model.seed", 1);
+    long first = Long.getLong("model.seed", DEFAULT_SEED);
     return LongStream.range(first, first + Long.getLong("model.seeds", 1));
   }
 
