@@ -207,7 +207,7 @@ public final class Disk {
             bytes -> {}));
   }
 
-  private boolean isFull() {
+  boolean isFull() {
     return world.now() < fullUntilNanos;
   }
 
@@ -362,6 +362,10 @@ public final class Disk {
     synced
         .getOrDefault(persistenceId, new ArrayList<>())
         .removeIf(r -> r.sequenceNr() <= sequenceNr);
+    if (records(persistenceId).isEmpty()) {
+      // The peer was deleted, and its id may be used again.
+      history.removeIf(write -> write.get(0).persistenceId().equals(persistenceId));
+    }
   }
 
   /**

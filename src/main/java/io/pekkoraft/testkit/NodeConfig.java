@@ -19,15 +19,19 @@ import org.apache.pekko.annotation.InternalApi;
 @InternalApi
 public final class NodeConfig {
   /** The resolved configuration, including all defaults. */
-  public static final Config COMPLETE =
-      ignoringFallbacks(
-          withoutUnusedSerializers(
-              ConfigFactory.parseResources("simulation.conf")
-                  .withFallback(serialization(ConfigFactory.defaultApplication()))
-                  .withFallback(ConfigFactory.defaultReference())
-                  .resolve()));
+  public static final Config COMPLETE = of(serialization(ConfigFactory.defaultApplication()));
 
   private NodeConfig() {}
+
+  /** The resolved configuration of a simulated node whose application has these settings. */
+  public static Config of(Config application) {
+    return ignoringFallbacks(
+        withoutUnusedSerializers(
+            ConfigFactory.parseResources("simulation.conf")
+                .withFallback(application)
+                .withFallback(ConfigFactory.defaultReference())
+                .resolve()));
+  }
 
   /**
    * Extracts the application's serializers, and the settings that they may read. Simulated nodes

@@ -65,11 +65,13 @@ final class Trace {
   }
 
   /**
-   * Removes the counter from the names of a few Pekko actors, because the counter is global to the
-   * JVM and would give each run another hash.
+   * Removes the counter from the names of a few actors, because the counter is global to the JVM
+   * and would give each run another hash.
    */
   private static String withoutCounter(String name) {
-    return name.startsWith("eventStreamUnsubscriber-") || name.startsWith("StreamSupervisor-")
+    return name.startsWith("eventStreamUnsubscriber-")
+            || name.startsWith("StreamSupervisor-")
+            || name.startsWith("raft-eraser-")
         ? name.substring(0, name.indexOf('-'))
         : name;
   }

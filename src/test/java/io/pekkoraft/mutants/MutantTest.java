@@ -90,7 +90,8 @@ class MutantTest {
     assertThat(message)
         .as("the failure of %s, which must catch \"%s\"", mutant.story(), mutant)
         .startsWith("Seed " + seed + " failed: ");
-    assertThat(message).doesNotContain("the simulation is not deterministic");
+    assertThat(message)
+        .doesNotContain("the simulation is not deterministic", "A thread outside the simulation");
     var seconds = (System.nanoTime() - startNanos) / 1e9;
     REPORT_ROWS.add(row(mutant, summary(message), seed, seconds));
     if (UNCHANGED_RUNS.add(mutant.story() + " " + seed)) {

@@ -39,6 +39,7 @@ final class Mutants {
             LeadershipMutants.all(),
             SnapshotMutants.all(),
             StoreMutants.all(),
+            PluginMutants.all(),
             OrderMutants.all(),
             RegroupingMutants.all(),
             ArchiveMutants.all(),

@@ -5,7 +5,7 @@ import io.pekkoraft.internal.eventstore.replica.StoreStories;
 import io.pekkoraft.internal.eventstore.writer.FencingStories;
 import io.pekkoraft.testkit.DowningStories;
 import io.pekkoraft.testkit.FoundingStories;
-import io.pekkoraft.testkit.OrderStories;
+import io.pekkoraft.testkit.JournalStories;
 import io.pekkoraft.testkit.RegroupingStories;
 import java.time.Duration;
 import java.util.function.LongConsumer;
@@ -76,7 +76,9 @@ enum Story implements LongFunction<String> {
   CLOCK(1, new UnitTests("common.util.ClusterClockTest")),
   TIME(1, new UnitTests("eventstore.writer.TimeTest")),
   READERS(1, new UnitTests("eventstore.reader.ReadersTest")),
-  SKEWED_CLOCKS(10, OrderStories::skewedClocks),
+  ACTORS(5, JournalStories::withoutFaults),
+  LOST_REPLIES(5, JournalStories::lostReplies),
+  SKEWED_CLOCKS(10, JournalStories::skewedClocks),
   FEEDS(1, new UnitTests("eventstore.schema.FeedScanTest")),
   MISSING_DATA(1, new UnitTests("eventstore.schema.MissingDataTest")),
   REGROUPING(1, new UnitTests("eventstore.schema.RegroupingTest")),

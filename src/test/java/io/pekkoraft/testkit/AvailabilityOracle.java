@@ -86,7 +86,10 @@ final class AvailabilityOracle {
       }
     }
     var replicas =
-        hosts.running().stream().filter(host -> hosts.groupsOn(host).contains(group)).toList();
+        hosts.running().stream()
+            .filter(
+                host -> hosts.groupsOn(host).contains(group) && !hosts.faults().isImpaired(host))
+            .toList();
     for (var subset = 1L; subset < 1 << replicas.size(); subset++) {
       var chosen = BitSet.valueOf(new long[] {subset}).stream().mapToObj(replicas::get).toList();
       if (tables.stream().allMatch(table -> isMajority(chosen, table, group))

@@ -3,24 +3,26 @@ package io.pekkoraft.testkit;
 import io.pekkoraft.RaftException;
 import io.pekkoraft.RaftException.CommandRefused;
 import io.pekkoraft.internal.common.util.Ask;
-import io.pekkoraft.internal.common.util.Bytes;
 import io.pekkoraft.internal.common.util.Causes;
 import io.pekkoraft.internal.common.util.Namespace;
 import io.pekkoraft.internal.eventstore.EventRequest.DeleteEntity;
 import io.pekkoraft.internal.eventstore.EventRequest.IdRequest;
-import io.pekkoraft.internal.eventstore.Payload;
 import io.pekkoraft.internal.eventstore.SequenceConflict;
 import java.time.Duration;
-import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
-/** Lets {@link ModelEntity}s of two namespaces make requests through random hosts. */
+/**
+ * The application on the hosts: persistent actors in two namespaces, and their {@link Projections}.
+ */
 final class EntityLoad {
   static final Namespace OTHER_NAMESPACE = Namespace.named("other");
 
@@ -32,35 +34,48 @@ final class EntityLoad {
 
   private static final int ENTITIES = 24;
 
-  private final Hosts hosts;
+  final Hosts hosts;
+  final OrderOracle order;
+  final Projections projections;
   private final SplittableRandom random;
   private final Map<String, ModelEntity> entities = new LinkedHashMap<>();
   private final List<ModelEntity> all;
-  private int payloads;
+  private int lastNumber;
+  private boolean expectsDelays;
   private boolean expectsFaults;
   private boolean isStopped;
 
   EntityLoad(Hosts hosts) {
     this.hosts = hosts;
     this.random = hosts.random();
-    for (var i = 0; i < ENTITIES; i++) {
-      var namespace = i % 4 == 0 ? OTHER_NAMESPACE : Namespace.DEFAULT;
-      var id = namespace.qualify((i % 3 == 0 ? "Order|" : "Cart|") + i + "-" + random.nextInt(999));
-      entities.put(id, new ModelEntity(id, this, random));
-    }
-    this.all = List.copyOf(entities.values());
+    this.order = new OrderOracle(hosts);
+    this.all =
+        IntStream.range(0, ENTITIES).mapToObj(index -> new ModelEntity(index, this)).toList();
+    all.forEach(entity -> entities.put(entity.id, entity));
+    this.projections = new Projections(hosts, this);
   }
 
-  /** Call it before any reader starts, which would miss the imported offsets. */
-  void migrate() {
+  /** The id of a plugin in {@code simulated-host.conf}. */
+  static String plugin(Namespace namespace, String name) {
+    return (namespace.equals(OTHER_NAMESPACE) ? "other." : "pekko-raft.persistence.") + name;
+  }
+
+  /**
+   * Imports some data into a cluster that has settled, and then writes and reads until {@link
+   * #finish}.
+   *
+   * @param interval the mean time between two commands, apart from the bursts
+   */
+  void start(Duration interval) {
     for (var i = 0; i < ENTITIES / 2; i++) {
       all.get(i).migrate(1 + 10L * i);
     }
     awaitResults();
+    projections.keepReading();
+    keepActing(interval);
   }
 
-  /** Makes requests with this mean distance, until {@link #stop}. */
-  void keepActing(Duration interval) {
+  private void keepActing(Duration interval) {
     if (!isStopped) {
       hosts.anyOf(all).act();
       hosts.later(
@@ -76,37 +91,65 @@ final class EntityLoad {
     }
   }
 
-  /** Ends the load, and reads all entities. */
-  void stop() {
+  /** Ends the faults and the load, and checks all data. */
+  void finish() {
+    hosts.settle();
     isStopped = true;
     hosts.runFor(Duration.ofMillis(50));
     awaitResults();
-    all.forEach(ModelEntity::verify);
-    awaitResults();
+    all.forEach(ModelEntity::recover);
+    hosts.repeat(
+        "each entity has recovered",
+        () ->
+            all.stream()
+                .filter(it -> !it.isBusy() && !it.hasRecovered())
+                .forEach(ModelEntity::recover),
+        () -> all.stream().allMatch(ModelEntity::hasRecovered));
+    projections.awaitCaughtUp();
+    projections.requireExactRebuilds();
+    order.requireCausalOrder();
   }
 
   private void awaitResults() {
     hosts.await("each request has a result", () -> all.stream().noneMatch(ModelEntity::isBusy));
   }
 
-  /** Until this call, each request must succeed at once, and within {@link #MAX_WAIT}. */
+  /** Until this call, each request must end within {@link #MAX_WAIT}. */
+  void expectDelays() {
+    expectsDelays = true;
+  }
+
+  /** Until this call, each request must succeed. */
   void expectFaults() {
+    expectDelays();
     expectsFaults = true;
   }
 
-  /** Requires that a failure is one that the faults explain. */
-  void failed(Object request, Throwable failure) {
+  /** Requires that the faults explain a failure, or else a second writer. */
+  void failed(String request, Throwable failure, boolean hasRivals) {
     var isExplained =
-        failure instanceof CommandRefused refused
-            ? refused.reason() == CommandRefused.Reason.EVICTED
-            : failure instanceof RaftException.NotLeader
-                || failure instanceof RaftException.OutcomeUnknown;
-    if (!expectsFaults || !isExplained) {
+        Stream.iterate(failure, Objects::nonNull, Throwable::getCause)
+            .anyMatch(
+                cause ->
+                    cause instanceof SequenceConflict && hasRivals
+                        || expectsFaults && comesFromFault(cause));
+    if (!isExplained) {
       hosts.world().fail(new AssertionError(request + " has failed: " + failure, failure));
     }
   }
 
-  /** Repeats a request until it succeeds. */
+  /** After a fault, the write of a former actor may arrive late, and cause a conflict. */
+  private static boolean comesFromFault(Throwable failure) {
+    return failure instanceof CommandRefused refused
+        ? refused.reason() == CommandRefused.Reason.EVICTED
+            || refused.reason() == CommandRefused.Reason.DISK_FULL
+        : failure instanceof RaftException.NotLeader
+            || failure instanceof RaftException.OutcomeUnknown
+            || failure instanceof RaftException.Overloaded
+            || failure instanceof SequenceConflict;
+  }
+
+  /** Repeats the request of an operator until it succeeds. */
   <R> void ask(IdRequest<R> request, Consumer<R> onResult) {
     var began = hosts.time();
     var name = request.getClass().getSimpleName() + " of " + request.persistenceId();
@@ -127,32 +170,24 @@ final class EntityLoad {
           waited(name, hosts.time().minus(began));
           // A deletion uses up a number, so its repetition conflicts with it.
           if (failure == null
-              || expectsFaults
-                  && request instanceof DeleteEntity
-                  && failure instanceof SequenceConflict) {
+              || request instanceof DeleteEntity && failure instanceof SequenceConflict) {
             hosts.later(Duration.ZERO, () -> onResult.accept(result));
           } else {
-            failed(name, failure);
+            failed(name, failure, false);
             hosts.later(Duration.ofMillis(100), () -> ask(request, onResult));
           }
         });
   }
 
-  private void waited(String request, Duration wait) {
-    if (!expectsFaults && wait.compareTo(MAX_WAIT) > 0) {
-      fail(request + " has waited for " + wait.toMillis() + " ms, without any fault.");
+  void waited(Object request, Duration wait) {
+    if (!expectsDelays && wait.compareTo(MAX_WAIT) > 0) {
+      hosts.fail(request + " has waited for " + wait.toMillis() + " ms, without any fault.");
     }
   }
 
-  /** It differs from all others. */
-  Payload newPayload(int bytes) {
-    var content = new byte[bytes];
-    Arrays.fill(content, (byte) ++payloads);
-    return new Payload(1, "p" + payloads, Bytes.wrap(content));
-  }
-
-  void fail(String problem) {
-    hosts.world().fail(new AssertionError(problem));
+  /** It is positive, and differs from all earlier ones. */
+  int nextNumber() {
+    return ++lastNumber;
   }
 
   List<ModelEntity> entities() {

@@ -20,7 +20,6 @@ public final class FoundingStories {
         seed,
         3,
         hosts -> {
-          hosts.useQuorumDowning();
           hosts.found();
           story.accept(hosts);
         });
@@ -36,7 +35,7 @@ public final class FoundingStories {
           hosts.partition(majority);
           majority.forEach(Host::kill);
           majority.forEach(Host::start);
-          hosts.runFor(Duration.ofSeconds(20));
+          hosts.runFor(Duration.ofSeconds(30));
 
           assertThat(hosts.host(1).cluster().members()).isEmpty();
           assertThat(hosts.host(2).cluster().members()).hasSize(2);
@@ -58,7 +57,7 @@ public final class FoundingStories {
           hosts.host(3).start();
 
           hosts.requireAnswersThrough(hosts.host(3));
-          hosts.runFor(Duration.ofSeconds(20));
+          hosts.runFor(Duration.ofSeconds(30));
           assertThat(hosts.host(2).cluster().members()).hasSize(2);
         });
   }

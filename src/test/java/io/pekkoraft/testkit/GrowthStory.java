@@ -42,7 +42,7 @@ final class GrowthStory {
           var story = new GrowthStory(hosts);
           IntStream.of(sizes).forEach(size -> groups.add(story.resize(size)));
           groups.add(story.resize(FIRST_HOSTS));
-          story.cluster.finish();
+          story.cluster.load.finish();
         });
     return groups;
   }

@@ -1,36 +1,27 @@
 package io.pekkoraft.testkit;
 
+import com.typesafe.config.Config;
 import com.typesafe.config.ConfigValueFactory;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.admin.RaftEvent;
 import io.pekkoraft.admin.RaftStatus;
 import io.pekkoraft.admin.health.Health;
 import io.pekkoraft.admin.health.HealthReport;
-import io.pekkoraft.internal.common.settings.PeerSettings;
-import io.pekkoraft.internal.common.util.ClusterClock;
 import io.pekkoraft.internal.common.util.SystemClock;
+import io.pekkoraft.internal.downing.DowningActor;
 import io.pekkoraft.internal.eventstore.EventRequest;
-import io.pekkoraft.internal.eventstore.TestEvents;
-import io.pekkoraft.internal.eventstore.client.EventClient;
-import io.pekkoraft.internal.eventstore.client.EventRouter;
-import io.pekkoraft.internal.eventstore.client.EventServer;
-import io.pekkoraft.internal.eventstore.reader.ActorHost;
-import io.pekkoraft.internal.eventstore.reader.Readers;
-import io.pekkoraft.internal.eventstore.regroup.Regrouper;
 import io.pekkoraft.internal.eventstore.replica.NodeStore;
 import io.pekkoraft.internal.eventstore.replica.SimulatedStoreRuntime;
 import io.pekkoraft.internal.eventstore.replica.StoreView;
-import io.pekkoraft.internal.eventstore.schema.WriteTime;
-import io.pekkoraft.internal.eventstore.writer.EventWriters;
 import io.pekkoraft.internal.eventstore.writer.WriterRequest;
 import io.pekkoraft.internal.group.SimulatedRuntime;
+import io.pekkoraft.internal.node.NodeEnvironment;
+import io.pekkoraft.internal.node.NodeExtension;
 import io.pekkoraft.internal.placement.ClusterPlacement;
-import io.pekkoraft.internal.placement.Placement;
 import io.pekkoraft.internal.placement.PlacementOperations;
-import io.pekkoraft.internal.placement.StoreSettings;
-import io.pekkoraft.internal.placement.node.LocalStore;
 import io.pekkoraft.internal.placement.node.PlacementStorage;
 import io.pekkoraft.internal.placement.node.PlacementStorage.Saved;
+import io.pekkoraft.internal.placement.plan.Grouping;
 import io.pekkoraft.internal.placement.plan.PlacementRules;
 import io.pekkoraft.internal.placement.plan.PlacementTable;
 import io.pekkoraft.internal.placement.plan.PlacementTable.DataDir;
@@ -41,7 +32,7 @@ import io.pekkoraft.internal.transport.node.RaftNode;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Duration;
-import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -49,11 +40,13 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.function.BiConsumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.BootstrapSetup;
+import org.apache.pekko.actor.ExtendedActorSystem;
+import org.apache.pekko.actor.ProviderSelection;
 import org.apache.pekko.actor.setup.ActorSystemSetup;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.Behavior;
@@ -61,16 +54,20 @@ import org.apache.pekko.actor.typed.Props;
 import org.apache.pekko.actor.typed.eventstream.EventStream;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.serialization.jackson.JacksonObjectMapperProviderSetup;
+import org.apache.pekko.stream.SystemMaterializer;
 
 /**
- * A simulated machine with a data directory. Its process runs the production placement, transport
- * logic, peers and event store.
+ * A simulated machine with a data directory. Its process builds the production node, as the actor
+ * system of an application does: with the plugins, the placement and the downing.
  */
 final class Host {
   private static final JacksonObjectMapperProviderSetup MAPPERS =
       JacksonObjectMapperProviderSetup.create(new SharedMappers());
   private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(5);
   private static final Duration RECLAIM_INTERVAL = Duration.ofSeconds(1);
+
+  /** So small that queries often lose what they have read ahead. */
+  private static final int READER_BYTES = 24 << 10;
 
   private final Hosts hosts;
   private final PeerId name;
@@ -81,18 +78,15 @@ final class Host {
   private int starts;
   private int copies;
   private PekkoClusterModel cluster;
-  private ClusterPlacement placement;
-  private EventClient client;
-  private EventWriters writers;
+  private io.pekkoraft.internal.node.Node node;
   private boolean savesTables = true;
   private Duration clockSkew = Duration.ZERO;
-  private Readers readers;
-  private BiConsumer<Placement, EventWriters> application = (placement, writers) -> {};
+  private long stoodStillUntil = Long.MIN_VALUE;
 
   private final class Volume implements PlacementStorage {
     private final String id = Integer.toHexString(hosts.random().nextInt());
     private final Disk disk = new Disk(hosts.world(), name, Optional.empty());
-    private final Map<PeerKey, SnapshotStorage> snapshots = new HashMap<>();
+    private final Map<PeerKey, SnapshotStorage> snapshots = new LinkedHashMap<>();
     private Optional<Saved> saved = Optional.empty();
 
     @Override
@@ -107,7 +101,8 @@ final class Host {
 
     @Override
     public void save(Saved next) {
-      if (!savesTables && !saved.map(Saved::table).equals(Optional.of(next.table()))) {
+      if ((!savesTables || disk.isFull())
+          && !saved.map(Saved::table).equals(Optional.of(next.table()))) {
         throw new UncheckedIOException(new IOException("No space left on device"));
       }
       saved = Optional.of(next);
@@ -123,92 +118,68 @@ final class Host {
     this.volume = new Volume();
   }
 
-  /** From the next start on, each process of this host starts an application before its peers. */
-  void runInEachProcess(BiConsumer<Placement, EventWriters> next) {
-    application = next;
-  }
-
   void start() {
     if (isRunning()) {
       return;
     }
     hosts.disturb(this + " starts at " + address);
     process = new Node(hosts.world(), name, ++starts, volume.disk);
+    process.wallClockSkew(clockSkew);
     cluster = new PekkoClusterModel(hosts, this);
     var config =
         hosts
             .settings()
             .withValue(
                 "pekko-raft.event-store.node-name", ConfigValueFactory.fromAnyRef(name.value()));
-    var setup =
-        ActorSystemSetup.create(
-            BootstrapSetup.create(config).withClassloader(new NodeClassLoader()),
-            MAPPERS,
-            new SystemClock.Provided(process),
-            new RaftNode.TransportSetup(unused -> hosts.network().bind(process, address)),
-            new NodeStore.Provided(() -> volume.disk.eventStore(process)),
-            new SimulatedRuntime(
-                hosts.world().random(),
-                volume.snapshots,
-                () -> new SimulatedSnapshots(() -> false),
-                volume.disk::detectedLosses));
     hosts
         .world()
-        .boot(process, () -> startPlacement(ActorSystem.create(Behaviors.empty(), "sim", setup)));
+        .boot(process, () -> boot(ActorSystem.create(Behaviors.empty(), "sim", setup(config))));
   }
 
-  private void startPlacement(ActorSystem<?> system) {
-    process.system(system);
-
-    system
-        .eventStream()
-        .tell(
-            new EventStream.Subscribe<>(
-                RaftEvent.class,
-                system.systemActorOf(
-                    Behaviors.receiveMessage(this::onEvent), "events", Props.empty())));
-    var raft = PeerSettings.create(system);
-    placement =
-        new ClusterPlacement(
-            system,
-            new Placement.Setup(
-                hosts.groups(),
-                3,
-                () -> new ObservedReplica(hosts.commitOracle()),
-                WriteTime::of,
-                raft,
-                new LocalStore(
-                    NodeStore.get(system)::sizeOf, NodeStore.get(system)::spareBytes, () -> false)),
-            cluster,
-            Optional.of(volume));
-    NodeStore.get(system).open();
-
-    writers =
-        EventWriters.start(
-            system,
-            placement,
-            Placement.GROUP_PREFIX,
-            raft,
-            // Both clocks jump, so that the offsets follow: the order must hold with any clocks.
-            new ClusterClock(
-                () -> TestEvents.START_MICROS + hosts.time().plus(clockSkew).toNanos() / 1000,
-                () -> hosts.time().plus(clockSkew).toNanos()),
+  private ActorSystemSetup setup(Config config) {
+    return ActorSystemSetup.create(
+        BootstrapSetup.create(config)
+            .withClassloader(new NodeClassLoader())
+            .withActorRefProvider(ProviderSelection.local()),
+        MAPPERS,
+        new SystemClock.Provided(process),
+        new RaftNode.TransportSetup(unused -> hosts.network().bind(process, address)),
+        new NodeStore.Provided(() -> volume.disk.eventStore(process)),
+        new SimulatedRuntime(
+            hosts.world().random(),
+            volume.snapshots,
+            () -> new SimulatedSnapshots(volume.disk::isFull),
+            volume.disk::detectedLosses),
+        new NodeEnvironment(
+            (system, setup) -> new ClusterPlacement(system, setup, cluster, Optional.of(volume)),
+            () -> new ObservedReplica(hosts.commitOracle()),
             /* cores= */ 2,
-            placement::formatVersion,
-            placement::evictions);
-    client = new EventRouter(system, placement, raft, writers);
-    EventServer.start(system, placement, writers);
-    readers = null;
-    application.accept(placement, writers);
-    placement.start();
-    placement.refused().thenAccept(hosts.world()::fail);
+            READER_BYTES,
+            /* isReal= */ false));
+  }
+
+  private void boot(ActorSystem<?> system) {
     var own = process;
-    Regrouper.start(
-        placement,
-        client,
-        new ActorHost(system, "regrouper", () -> own.nanoTime() / 1_000_000),
-        StoreSettings.of(system).regroupingRate(),
-        List.of());
+    var members = cluster;
+    own.system(system);
+    var events =
+        system.systemActorOf(Behaviors.receiveMessage(this::onEvent), "events", Props.empty());
+    system.eventStream().tell(new EventStream.Subscribe<>(RaftEvent.class, events));
+    SystemMaterializer.get(system); // It blocks, which only a booting process may.
+
+    // On a real node, Pekko does these two.
+    ((ExtendedActorSystem) system.classicSystem())
+        .systemActorOf(DowningActor.props(() -> members), "downing");
+    system.registerExtension(NodeExtension.getInstance());
+
+    node = io.pekkoraft.internal.node.Node.get(system);
+    node.ready()
+        .exceptionally(
+            failure -> {
+              hosts.world().fail(failure);
+              return null;
+            });
+    node.placement().refused().thenAccept(hosts.world()::fail);
     system
         .scheduler()
         .scheduleWithFixedDelay(
@@ -228,7 +199,8 @@ final class Host {
         && !event.group().equals(PlacementTable.GROUP)) {
       copies++;
     }
-    if (event instanceof RaftEvent.PeerFailed || event instanceof RaftEvent.StateDiverged) {
+    if (event instanceof RaftEvent.PeerFailed && !disk().hasFailedWriteBy(process)
+        || event instanceof RaftEvent.StateDiverged) {
       hosts.world().fail(new AssertionError(text));
     }
     return Behaviors.same();
@@ -256,6 +228,10 @@ final class Host {
   void losePower() {
     kill();
     volume.disk.losePower();
+    volume
+        .snapshots
+        .values()
+        .forEach(files -> ((SimulatedSnapshots) files).losePower(hosts.random()));
     hosts.network().powerOff(address);
   }
 
@@ -264,6 +240,24 @@ final class Host {
     losePower();
     hosts.record(this + " loses its disk");
     volume = new Volume();
+  }
+
+  /** Stops the host, which then finds no snapshots of its peers. */
+  void loseSnapshots() {
+    losePower();
+    volume.snapshots.clear();
+  }
+
+  /** Keeps the actors busy: timers expire and messages arrive, but none is handled. */
+  void keepBusy(Duration duration) {
+    var until = hosts.world().now() + duration.toNanos();
+    stoodStillUntil = Math.max(stoodStillUntil, until);
+    process.keepBusyUntil(until);
+  }
+
+  /** Whether a process of this host has been paused or busy so recently. */
+  boolean stoodStillWithin(Duration duration) {
+    return stoodStillUntil >= hosts.world().now() - duration.toNanos();
   }
 
   /** Stops the host, which then starts at another address. */
@@ -276,7 +270,9 @@ final class Host {
     var paused = process;
     if (isRunning() && !paused.isPaused()) {
       hosts.disturb(this + " is paused");
-      paused.pauseUntil(hosts.world().now() + duration.toNanos());
+      var until = hosts.world().now() + duration.toNanos();
+      stoodStillUntil = Math.max(stoodStillUntil, until);
+      paused.pauseUntil(until);
       hosts.later(
           duration,
           () -> {
@@ -292,12 +288,12 @@ final class Host {
   }
 
   <R> CompletableFuture<R> ask(EventRequest<R> request) {
-    return request(() -> client.ask(client.layout(), request, REQUEST_TIMEOUT));
+    return request(() -> node.client().ask(node.client().layout(), request, REQUEST_TIMEOUT));
   }
 
   /** Passes a request to this host's own writer of a group, in the name of any sender. */
   void submit(int group, WriterRequest request) {
-    process.execute(() -> writers.of(group).submit(List.of(request)));
+    process.execute(() -> node.writers().of(group).submit(List.of(request)));
   }
 
   /** A host that can't save a newer table goes on with the one that it has. */
@@ -308,22 +304,17 @@ final class Host {
   void setClockSkew(Duration skew) {
     hosts.record(this + " has a clock that is ahead by " + skew);
     clockSkew = skew;
+    process.wallClockSkew(skew);
   }
 
-  /** The budget is so small that readers often lose what they have read ahead. */
-  <R> CompletableFuture<R> read(Function<Readers, CompletionStage<R>> call) {
-    return request(
-        () -> {
-          if (readers == null) {
-            readers =
-                new Readers(
-                    client,
-                    new ActorHost(process.system(), "readers", () -> 0),
-                    REQUEST_TIMEOUT,
-                    24 << 10);
-          }
-          return call.apply(readers);
-        });
+  /** Asks the leaders of all event groups to hand over to another peer. */
+  void transferLeaderships() {
+    process.execute(() -> node.groups().forEach(group -> group.admin().transferLeadership()));
+  }
+
+  /** Changes the grouping as the regrouper does. */
+  void changeGrouping(UnaryOperator<Grouping> change) {
+    request(() -> node.placement().changeGrouping(change));
   }
 
   /** Reads this host's own replica of a group. */
@@ -339,16 +330,11 @@ final class Host {
   }
 
   <R> CompletableFuture<R> operate(Function<PlacementOperations, CompletionStage<R>> operation) {
-    return request(() -> operation.apply(placement.operations().orElseThrow()));
+    return request(() -> operation.apply(node.placement().operations().orElseThrow()));
   }
 
   CompletableFuture<HealthReport> health() {
-    return request(
-        () -> {
-          var health = Health.get(process.system());
-          health.require("entities", placement::problems);
-          return health.ready();
-        });
+    return request(() -> Health.get(process.system()).ready());
   }
 
   /** Whether this host's table or seed nodes have the address of another host. */
@@ -375,6 +361,10 @@ final class Host {
 
   String dataDirId() {
     return volume.id;
+  }
+
+  Disk disk() {
+    return volume.disk;
   }
 
   PeerId name() {

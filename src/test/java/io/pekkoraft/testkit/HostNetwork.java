@@ -3,10 +3,14 @@ package io.pekkoraft.testkit;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.internal.transport.NodeMessage;
 import io.pekkoraft.internal.transport.NodeTransport;
+import java.time.Duration;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Deque;
 import java.util.HashMap;
-import java.util.HashSet;
+import java.util.IdentityHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.SplittableRandom;
@@ -14,36 +18,60 @@ import org.apache.pekko.actor.Address;
 
 /**
  * The connections between simulated hosts. Like TCP, a link keeps the order of its messages. A cut
- * link drops them silently, in one direction.
+ * link drops them silently, in one direction. Each method that begins a fault returns what ends it.
  */
 final class HostNetwork {
   private static final long MIN_DELAY_NANOS = 100_000;
   private static final long MAX_DELAY_NANOS = 3_000_000;
+  private static final long MAX_LATENESS_NANOS = 2_000_000_000;
 
   private final World world;
   private final SplittableRandom random;
   private final Map<Address, Endpoint> endpoints = new HashMap<>();
-  private final Set<Link> cut = new HashSet<>();
+  private final Set<Cut> cuts = Collections.newSetFromMap(new IdentityHashMap<>());
+  private final List<Disturbance> disturbances = new ArrayList<>();
   private final Map<Link, Long> lastArrivals = new HashMap<>();
 
   private record Link(PeerId from, PeerId to) {}
+
+  private record Cut(List<PeerId> from, List<PeerId> to) {}
+
+  private record Disturbance(PeerId host, long maxDelayNanos, double errorRate) {}
 
   HostNetwork(World world) {
     this.world = world;
     this.random = world.random();
   }
 
-  void cutOneWay(Host from, Host to) {
-    cut.add(new Link(from.name(), to.name()));
+  Runnable cutOneWay(List<Host> from, List<Host> to) {
+    var cut = new Cut(from.stream().map(Host::name).toList(), to.stream().map(Host::name).toList());
+    cuts.add(cut);
+    return () -> cuts.remove(cut);
   }
 
-  void cut(Host one, Host other) {
-    cutOneWay(one, other);
-    cutOneWay(other, one);
+  Runnable cut(List<Host> one, List<Host> other) {
+    var directions = List.of(cutOneWay(one, other), cutOneWay(other, one));
+    return () -> directions.forEach(Runnable::run);
+  }
+
+  Runnable cut(Host one, Host other) {
+    return cut(List.of(one), List.of(other));
+  }
+
+  /**
+   * Delays the messages from and to a host.
+   *
+   * @param errorRate the share of messages that are lost. As many messages between peers arrive
+   *     late, out of their order
+   */
+  Runnable disturb(Host host, Duration maxDelay, double errorRate) {
+    var disturbance = new Disturbance(host.name(), maxDelay.toNanos(), errorRate);
+    disturbances.add(disturbance);
+    return () -> disturbances.remove(disturbance);
   }
 
   void heal() {
-    cut.clear();
+    cuts.clear();
   }
 
   /** Whether both processes run, and messages pass in both directions. */
@@ -58,7 +86,14 @@ final class HostNetwork {
   }
 
   private boolean isIntact(Node from, Node to) {
-    return cut.isEmpty() || !cut.contains(new Link(from.peer(), to.peer()));
+    if (!cuts.isEmpty()) {
+      for (var cut : cuts) {
+        if (cut.from().contains(from.peer()) && cut.to().contains(to.peer())) {
+          return false;
+        }
+      }
+    }
+    return true;
   }
 
   NodeTransport bind(Node node, Address address) {
@@ -90,11 +125,21 @@ final class HostNetwork {
       if (receiver == null || !isIntact(node, receiver.node)) {
         return;
       }
+      var delay = random.nextLong(MIN_DELAY_NANOS, MAX_DELAY_NANOS);
+      for (var it : disturbances) {
+        if (it.host().equals(node.peer()) || it.host().equals(receiver.node.peer())) {
+          delay += random.nextLong(it.maxDelayNanos());
+          if (message instanceof NodeMessage.PeerDelivery && random.nextDouble() < it.errorRate()) {
+            world.after(random.nextLong(MAX_LATENESS_NANOS), () -> arrive(receiver, message));
+          }
+          if (random.nextDouble() < it.errorRate()) {
+            return;
+          }
+        }
+      }
       var arrival =
           lastArrivals.merge(
-              new Link(node.peer(), receiver.node.peer()),
-              world.now() + random.nextLong(MIN_DELAY_NANOS, MAX_DELAY_NANOS),
-              Math::max);
+              new Link(node.peer(), receiver.node.peer()), world.now() + delay, Math::max);
       world.after(arrival - world.now(), () -> arrive(receiver, message));
     }
 

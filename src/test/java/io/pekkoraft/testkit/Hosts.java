@@ -21,6 +21,7 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.apache.pekko.actor.Address;
 
@@ -28,10 +29,7 @@ import org.apache.pekko.actor.Address;
 final class Hosts {
 
   private static final Config SETTINGS =
-      ConfigFactory.parseString(
-              "pekko-raft { quiescence.after = 250ms, event-store.lost-after = 20s, snapshots {"
-                  + " max-entries = 50, keep-size = 0 } }")
-          .withFallback(NodeConfig.COMPLETE);
+      NodeConfig.of(ConfigFactory.parseResources("simulated-host.conf"));
   private static final Duration SETTLE_TIMEOUT = Duration.ofMinutes(5);
 
   private static final Duration AWAIT_TIMEOUT = Duration.ofSeconds(60);
@@ -41,6 +39,7 @@ final class Hosts {
   private final World world;
   private final SplittableRandom random;
   private final HostNetwork network;
+  private final Faults faults = new Faults(this);
   private final AvailabilityOracle oracle;
   private final EventOracle eventOracle;
   private final CommitOracle commitOracle;
@@ -50,7 +49,7 @@ final class Hosts {
   private Config settings = SETTINGS;
   private final List<Host> all = new ArrayList<>();
   private PlacementTable table = PlacementTable.create("");
-  private boolean downsByQuorum;
+
   private int seedCount = 3;
 
   private Hosts(long seed, int groups) {
@@ -61,6 +60,7 @@ final class Hosts {
     this.world = new World(seed, trace);
     this.random = world.random();
     this.network = new HostNetwork(world);
+    configure("pekko-raft.event-store.min-groups = " + groups);
   }
 
   /** Runs a story with the default of one group. */
@@ -74,6 +74,7 @@ final class Hosts {
   static Hosts run(long seed, int count, int groups, Consumer<Hosts> story) {
     var hosts = new Hosts(seed, groups);
     IntStream.range(0, count).forEach(i -> hosts.add());
+    var log = LoggedErrors.watch(hosts);
     try {
       story.accept(hosts);
       return hosts;
@@ -89,16 +90,9 @@ final class Hosts {
               + "\n"
               + String.join("\n", hosts.events()),
           e);
+    } finally {
+      log.stop();
     }
-  }
-
-  /** Call it before the first host starts. */
-  void useQuorumDowning() {
-    downsByQuorum = true;
-  }
-
-  boolean downsByQuorum() {
-    return downsByQuorum;
   }
 
   /** From their next start, the hosts have no seed nodes, and discover those that they reach. */
@@ -133,8 +127,12 @@ final class Hosts {
     oracle.start();
   }
 
-  /** Ends all faults, and requires that the hosts become ready, balanced, and one Pekko Cluster. */
+  /**
+   * Waits for the end of all faults, and requires that the hosts become ready, balanced, and one
+   * Pekko Cluster.
+   */
   void settle() {
+    faults.awaitEnd();
     disturb("all faults end");
     network.heal();
     all.forEach(Host::start);
@@ -145,6 +143,7 @@ final class Hosts {
     }
     all.forEach(this::requireAnswersThrough);
     eventOracle.requireAllInEachReplica();
+    faults.allowDataLoss();
     assertThat(table.replicasToChange()).isZero();
     if (table.grouping().layout().count() == 1) {
       assertThat(Set.copyOf(table.groups().values())).as("the sets of voters").hasSize(1);
@@ -154,10 +153,10 @@ final class Hosts {
   private Optional<String> problem() {
     for (var host : all) {
       var health = resultOf(host.health());
-      var status = resultOf(host.operate(PlacementOperations::status));
       if (health.filter(HealthReport::isHealthy).isEmpty()) {
         return Optional.of(host + " is not ready: " + health);
       }
+      var status = resultOf(host.operate(PlacementOperations::status));
       if (status.filter(PlacementStatus::balanced).isEmpty()) {
         return Optional.of(host + " reports no balance: " + status);
       }
@@ -187,12 +186,10 @@ final class Hosts {
     return Optional.ofNullable(request.exceptionally(failure -> null).getNow(null));
   }
 
-  /** Cuts the links between these hosts and all others. */
-  void partition(List<Host> side) {
+  /** Cuts the links between these hosts and all others. The result mends them. */
+  Runnable partition(List<Host> side) {
     disturb(side + " are cut off");
-    all.stream()
-        .filter(other -> !side.contains(other))
-        .forEach(other -> side.forEach(host -> network.cut(host, other)));
+    return network.cut(side, all.stream().filter(other -> !side.contains(other)).toList());
   }
 
   void tableSaved(PlacementTable saved) {
@@ -240,7 +237,22 @@ final class Hosts {
     trace.record(world.now(), "", event);
   }
 
-  List<String> events() {
+  /** Keeps a line for the message of a failure. Unlike an event, it may differ between two runs. */
+  void note(Node process, Supplier<String> line) {
+    trace.record(world.now(), process, 0, line);
+  }
+
+  /** Ends the run at its next step. */
+  void fail(String problem) {
+    world.fail(new AssertionError(problem));
+  }
+
+  /** Equal in two runs only if all their steps were. */
+  long hash() {
+    return trace.hash();
+  }
+
+  private List<String> events() {
     return trace.lines();
   }
 
@@ -275,6 +287,14 @@ final class Hosts {
 
   Duration time() {
     return Duration.ofNanos(world.now());
+  }
+
+  Duration upTo(Duration longest) {
+    return Duration.ofNanos(random.nextLong(longest.toNanos()));
+  }
+
+  Faults faults() {
+    return faults;
   }
 
   <T> T anyOf(List<T> choices) {

@@ -1,36 +1,29 @@
 package io.pekkoraft.testkit;
 
+import io.pekkoraft.internal.common.util.Namespace;
 import io.pekkoraft.internal.eventstore.EventRecord;
 import io.pekkoraft.internal.eventstore.EventRequest.Append;
 import io.pekkoraft.internal.eventstore.EventRequest.DeleteEntity;
-import io.pekkoraft.internal.eventstore.EventRequest.DeleteEvents;
-import io.pekkoraft.internal.eventstore.EventRequest.DeleteSnapshots;
-import io.pekkoraft.internal.eventstore.EventRequest.DeleteState;
+import io.pekkoraft.internal.eventstore.EventRequest.Describe;
 import io.pekkoraft.internal.eventstore.EventRequest.IdRequest;
-import io.pekkoraft.internal.eventstore.EventRequest.LoadSnapshot;
-import io.pekkoraft.internal.eventstore.EventRequest.LoadState;
-import io.pekkoraft.internal.eventstore.EventRequest.SaveSnapshot;
 import io.pekkoraft.internal.eventstore.EventRequest.SaveState;
-import io.pekkoraft.internal.eventstore.Feed;
-import io.pekkoraft.internal.eventstore.FeedPage;
-import io.pekkoraft.internal.eventstore.Payload;
-import io.pekkoraft.internal.eventstore.SnapshotCriteria;
-import io.pekkoraft.internal.eventstore.SnapshotRecord;
 import io.pekkoraft.internal.eventstore.StateRecord;
-import io.pekkoraft.internal.eventstore.TestEvents;
+import io.pekkoraft.internal.eventstore.client.PayloadCodec;
+import io.pekkoraft.testkit.Activation.Delete;
+import io.pekkoraft.testkit.Activation.Read;
+import io.pekkoraft.testkit.Activation.Write;
+import io.pekkoraft.testkit.Activation.WriteUnserializable;
+import java.time.Duration;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.SplittableRandom;
-import java.util.TreeMap;
-import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
- * A persistence id, and what the store must have of it. It makes one request at a time, and repeats
- * it until it has a result. No request changes anything if it takes effect again later.
+ * A persistence id under load. It stands in for Cluster Sharding, which needs the real Pekko
+ * Cluster: it starts the id's actor on some host, and starts it elsewhere when it has stopped, or
+ * its member is down. Unlike Cluster Sharding, it lets some ids have two actors at once.
  */
 final class ModelEntity {
   static final String TAG = "a";
@@ -38,214 +31,203 @@ final class ModelEntity {
   /** With it, few events exceed a batch: their write is staged, and their deletion needs sweeps. */
   private static final String LONG_TAG = "b".repeat(4000);
 
+  private static final Write WITH_LONG_TAGS = new Write(20, 10);
+  private static final Write STAGED = new Write(2, 20 << 10);
   private static final int LARGE_BYTES = 100 << 10;
 
-  /** What the store has acknowledged. */
-  record Progress(long highest, long revision) {}
-
-  final String id;
-  private final EntityLoad load;
-  private final SplittableRandom random;
-
-  // These include the request that is under way.
-  private final Map<Long, Payload> events = new HashMap<>();
-  private final TreeMap<Long, Optional<Payload>> states = new TreeMap<>();
-  private long highest;
-  private long deletedTo;
-  private Optional<SnapshotRecord> snapshot = Optional.empty();
-  private boolean exists;
-
-  private Progress acknowledged = new Progress(0, 0);
-  private boolean isBusy;
-
-  ModelEntity(String id, EntityLoad load, SplittableRandom random) {
-    this.id = id;
-    this.load = load;
-    this.random = random;
+  /** The name is also the entity type. */
+  enum Kind {
+    TYPED,
+    CLASSIC,
+    STATE
   }
 
-  /** Does nothing while a request is under way. */
+  final Kind kind;
+  final Namespace namespace;
+  final String localId;
+
+  /** With its namespace. */
+  final String id;
+
+  /** The readers of an entity that deletes nothing must get each of its events. */
+  final boolean deletes;
+
+  final boolean hasRivals;
+  final EntityHistory history;
+
+  private final EntityLoad load;
+  private final Hosts hosts;
+  private @Nullable Activation actor;
+  private boolean isOperatorAtWork;
+
+  /**
+   * @param index the indexes from 0 to 23 give a mix of kinds, namespaces and habits
+   */
+  ModelEntity(int index, EntityLoad load) {
+    this.load = load;
+    this.hosts = load.hosts;
+    this.kind = Kind.values()[index % 3];
+    this.namespace = index % 5 == 0 ? EntityLoad.OTHER_NAMESPACE : Namespace.DEFAULT;
+    this.localId = kind + "|" + index + "-" + hosts.random().nextInt(999);
+    this.id = namespace.qualify(localId);
+    this.deletes = index % 2 == 0;
+    this.hasRivals = index % 4 == 1;
+    this.history = new EntityHistory(hosts, id, kind != Kind.STATE);
+  }
+
+  static Set<String> tagsOf(Written event) {
+    return event.padding().length == WITH_LONG_TAGS.bytes() ? Set.of(TAG, LONG_TAG) : Set.of(TAG);
+  }
+
+  String plugin(String name) {
+    return EntityLoad.plugin(namespace, name);
+  }
+
+  /** Does nothing while a command is under way. */
   void act() {
-    if (isBusy) {
+    if (isBusy() || hosts.running().isEmpty()) {
       return;
     }
+    if (actor == null || actor.isOver()) {
+      actor = activate();
+    }
+    var random = hosts.random();
+    var write = new Write(1 + random.nextInt(2), 20);
     switch (random.nextInt(60)) {
-      case 0 -> append(20, 10, Set.of(TAG, LONG_TAG));
-      case 1 -> append(1, 40 << 10, Set.of(TAG));
-      case 2 -> saveSnapshot(LARGE_BYTES);
-      case 3, 4 -> saveSnapshot(100);
-      case 5 -> saveState(LARGE_BYTES);
-      case 6, 7, 8, 9, 10, 11, 12, 13 -> saveState(100);
-      case 14 -> deleteState();
-      case 15, 16, 17, 18, 19, 20 -> deleteEvents();
-      case 21, 22 -> deleteEntity();
-      case 23, 24, 25, 26, 27 -> verify();
-      default -> append(1 + random.nextInt(2), 20, Set.of(TAG));
+      case 0 -> actor.send(WITH_LONG_TAGS);
+      case 1, 2 -> actor.send(new Write(1, kind == Kind.STATE ? LARGE_BYTES : 40 << 10));
+      case 3, 4, 5, 6 ->
+          actor.send(kind == Kind.CLASSIC ? new WriteUnserializable(random.nextBoolean()) : write);
+      case 7, 8, 9, 10, 11, 12, 13, 14 ->
+          actor.send(deletes ? new Delete(random.nextInt(3) == 0 ? LARGE_BYTES : 100) : write);
+      case 15, 16, 17, 18 -> restartDuring(write);
+      case 19, 20, 21 -> move(write);
+      case 22, 23, 24 -> interfere(write);
+      default -> actor.send(write);
     }
   }
 
-  /** Stores events and a state with the offsets of another journal, from {@code first} on. */
-  void migrate(long first) {
-    var records = nextEvents(3, 20, Set.of(TAG));
-    write(
-        Append.imported(id, records, List.of(first, first + 1, first + 2)),
-        () -> write(new SaveState(id, nextState(100), first + 3), () -> {}));
+  private Activation activate() {
+    return new Activation(this, load, hosts.anyOf(hosts.running()));
   }
 
-  void append(int count, int bytes, Set<String> tags) {
-    var expected = highest;
-    write(new Append(id, expected, nextEvents(count, bytes, tags)), () -> {});
+  /** The successor must wait for the write that is under way, or its own would conflict. */
+  private void restartDuring(Write write) {
+    var old = actor;
+    old.send(hosts.random().nextInt(3) == 0 ? STAGED : write);
+    hosts.later(
+        Duration.ZERO,
+        () ->
+            old.stop()
+                .thenRun(
+                    () -> {
+                      if (actor == old && !isOperatorAtWork) {
+                        actor = new Activation(this, load, old.host);
+                        actor.send(write);
+                      }
+                    }));
   }
 
-  private List<EventRecord> nextEvents(int count, int bytes, Set<String> tags) {
-    var records = new ArrayList<EventRecord>();
-    for (var i = 0; i < count; i++) {
-      var payload = load.newPayload(bytes);
-      events.put(++highest, payload);
-      records.add(new EventRecord(highest, 0, "w", payload, "", Optional.empty(), tags));
-    }
-    exists = true;
-    return records;
+  /** The last write waits for a deletion of the state, which the actor itself does not. */
+  private void move(Write write) {
+    var old = actor;
+    old.send(write);
+    old.whenIdle(old::stop);
   }
 
-  private void saveSnapshot(int bytes) {
-    if (exists && highest > snapshot.map(SnapshotRecord::sequenceNr).orElse(deletedTo)) {
-      snapshot = Optional.of(new SnapshotRecord(highest, 1, load.newPayload(bytes)));
-      write(
-          new SaveSnapshot(id, snapshot.get()),
-          () -> write(new DeleteSnapshots(id, SnapshotCriteria.upTo(highest - 1)), () -> {}));
-    }
-  }
-
-  private void saveState(int bytes) {
-    write(new SaveState(id, nextState(bytes)), () -> {});
-  }
-
-  private StateRecord nextState(int bytes) {
-    var payload = Optional.of(load.newPayload(bytes));
-    states.put(revision() + 1, payload);
-    exists = true;
-    return new StateRecord(revision(), 1, 1 + revision(), payload, TAG);
-  }
-
-  private void deleteState() {
-    if (state().isPresent()) {
-      states.put(revision() + 1, Optional.empty());
-      write(new DeleteState(id, revision(), 1 + revision()), () -> {});
+  /** An operator deletes the entity, or a second actor writes to it. */
+  private void interfere(Write write) {
+    if (deletes) {
+      isOperatorAtWork = true;
+      history.erasureBegins();
+      actor.stop();
+      erase();
+    } else if (hasRivals) {
+      var rival = activate();
+      rival.send(write);
+      rival.whenIdle(rival::stop);
     }
   }
 
-  private void deleteEvents() {
-    deletedTo = Math.max(deletedTo, highest - random.nextInt(4));
-    write(new DeleteEvents(id, deletedTo), () -> {});
-  }
-
-  private void deleteEntity() {
-    if (exists) {
-      exists = false;
-      snapshot = Optional.empty();
-      if (revision() > 0) {
-        states.put(revision() + 1, Optional.empty());
-      }
-      deletedTo = highest + 1;
-      write(new DeleteEntity(id, highest++), this::verify);
-    }
-  }
-
-  private void write(IdRequest<?> request, Runnable next) {
-    ask(
-        request,
-        result -> {
-          acknowledged = new Progress(highest, revision());
-          next.run();
+  private void erase() {
+    load.ask(
+        new Describe(id),
+        summary -> {
+          if (summary.exists()) {
+            load.ask(new DeleteEntity(id, summary.highestSequenceNr()), highest -> erase());
+          } else {
+            history.erased(kind == Kind.STATE ? summary.revision() : summary.highestSequenceNr());
+            isOperatorAtWork = false;
+          }
         });
   }
 
-  private <R> void ask(IdRequest<R> request, Consumer<R> next) {
-    isBusy = true;
+  /** Stores events or a state with the offsets of another journal, as {@code migrate} does. */
+  void migrate(long firstOffset) {
+    var codec = new PayloadCodec(hosts.host(1).process().system());
+    var writes = next(Written.NOTHING, 1, new Write(kind == Kind.STATE ? 1 : 2, 20));
+    var events =
+        writes.stream()
+            .map(
+                it ->
+                    new EventRecord(
+                        it.number(),
+                        0,
+                        "w",
+                        codec.encodeAsync(it).join(),
+                        "",
+                        Optional.empty(),
+                        Set.of(TAG)))
+            .toList();
+    IdRequest<?> request =
+        kind == Kind.STATE
+            ? new SaveState(
+                id,
+                new StateRecord(1, 1, 1, Optional.of(events.get(0).payload()), TAG),
+                firstOffset)
+            : Append.imported(id, events, List.of(firstOffset, firstOffset + 1));
+    isOperatorAtWork = true;
     load.ask(
         request,
-        result -> {
-          isBusy = false;
-          next.accept(result);
+        done -> {
+          writes.forEach(it -> history.stored(it.number(), it));
+          isOperatorAtWork = false;
         });
   }
 
-  /** Reads all that the store has of the id. */
-  void verify() {
-    replay(1);
-  }
-
-  private void replay(long from) {
-    ask(
-        TestEvents.replay(id, from),
-        page -> {
-          var next = Math.max(from, deletedTo + 1);
-          for (var event : page.events()) {
-            require(event.sequenceNr() > deletedTo, "has a deleted event again");
-            require(
-                event.sequenceNr() == next && event.payload().equals(events.get(next++)),
-                "has lost or changed an event");
-          }
-          if (page.hasMore()) {
-            replay(next);
-          } else {
-            require(
-                next == highest + 1 && page.highestSequenceNr() == highest,
-                "has other events than it has written");
-            verifySnapshotAndState();
-          }
-        });
-  }
-
-  private void verifySnapshotAndState() {
-    ask(
-        new LoadSnapshot(id, SnapshotCriteria.ALL),
-        loaded -> {
-          require(loaded.equals(snapshot), "has another snapshot than its last");
-          ask(
-              new LoadState(id),
-              stored ->
-                  require(
-                      stored.map(StateRecord::revision).orElse(0L) == revision()
-                          && stored.flatMap(StateRecord::payload).equals(state()),
-                      "has another durable state than its last"));
-        });
-  }
-
-  private void require(boolean holds, String problem) {
-    if (!holds) {
-      load.fail(id + " " + problem + ".");
+  /** The events of a write that follows a state, from the number {@code first} on. */
+  List<Written> next(Written state, long first, Write write) {
+    var events = new ArrayList<Written>();
+    var last = first + write.events() - 1;
+    for (var number = first; number <= last; number++) {
+      var previous = number == first ? state.number() : number - 1;
+      events.add(
+          new Written(number, previous, load.nextNumber(), number == last, null)
+              .withPadding(write.bytes()));
     }
+    events.forEach(history::attempted);
+    return events;
   }
 
-  /** Whether a feed's entry is something that this entity has written. */
-  boolean hasWritten(Feed feed, FeedPage.Entry entry) {
-    return entry
-        .payload()
-        .equals(
-            feed.isOfStates()
-                ? states.get(entry.number())
-                : Optional.ofNullable(events.get(entry.number())));
+  /** Lets a new actor recover, which checks all that the store has of the id. */
+  void recover() {
+    if (actor != null) {
+      actor.stop();
+    }
+    actor = activate();
+    actor.send(new Read());
   }
 
-  private Optional<Payload> state() {
-    return states.getOrDefault(revision(), Optional.empty());
-  }
-
-  long revision() {
-    return states.isEmpty() ? 0 : states.lastKey();
-  }
-
-  long deletedTo() {
-    return deletedTo;
-  }
-
-  Progress acknowledged() {
-    return acknowledged;
+  boolean hasRecovered() {
+    return actor.hasRecovered();
   }
 
   boolean isBusy() {
-    return isBusy;
+    return isOperatorAtWork || actor != null && actor.isBusy();
+  }
+
+  @Override
+  public String toString() {
+    return id;
   }
 }

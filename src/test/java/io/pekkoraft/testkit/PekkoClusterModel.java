@@ -1,113 +1,134 @@
 package io.pekkoraft.testkit;
 
+import io.pekkoraft.internal.downing.Downing;
+import io.pekkoraft.internal.downing.Members;
+import io.pekkoraft.internal.downing.rules.MemberState;
+import io.pekkoraft.internal.downing.rules.MemberState.Status;
+import io.pekkoraft.internal.placement.cluster.DowningSettings;
 import io.pekkoraft.internal.placement.cluster.PekkoCluster;
 import io.pekkoraft.internal.placement.cluster.PekkoCluster.ClusterMember;
 import io.pekkoraft.internal.placement.plan.NodeIncarnation;
-import io.pekkoraft.internal.placement.plan.PlacementTable;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.apache.pekko.actor.Address;
 
 /**
- * A model of Pekko Cluster, as one process sees it. The first seed node forms a cluster if no other
- * one answers, clusters never merge, and members become up or are removed only while all members
- * reach each other. Gossip takes no time.
+ * A model of Pekko Cluster, as one process sees it. Clusters never merge, and members become up or
+ * are removed only while all others reach each other. Gossip takes no time. The model downs no
+ * member by itself: that is left to the production downing.
  *
- * <p>With {@link Hosts#downsByQuorum}, it also models the promise of the downing provider: a member
- * stops unless a quorum renews its lease. It then requires that no node founds a cluster while a
- * member holds a lease.
+ * <p>It requires the promise of that downing: a member has stopped before the others down it, and
+ * before they found another cluster.
  */
-final class PekkoClusterModel implements PekkoCluster {
+final class PekkoClusterModel implements PekkoCluster, Members {
   private static final Duration TICK_INTERVAL = Duration.ofMillis(500);
-  private static final Duration SEED_NODE_TIMEOUT = Duration.ofSeconds(20);
-
-  private static final Duration LEASE = Duration.ofSeconds(8);
+  private static final long HEARTBEAT_TIMEOUT_NANOS = Duration.ofMillis(4500).toNanos();
 
   private final Hosts hosts;
   private final Host host;
-  private final Node node;
+  private final Node process;
   private final Address address;
-  private final long uid;
+  private final NodeIncarnation self;
   private final List<Address> seeds;
+  private final DowningSettings settings;
+  private final Map<PekkoClusterModel, Long> lastHeard = new HashMap<>();
 
   /** The members, the oldest first. All members of a cluster share this list. */
-  private List<PekkoClusterModel> members = List.of();
+  private List<PekkoClusterModel> cluster = List.of();
 
+  /** The members that this one's failure detector finds unavailable. */
+  private List<PekkoClusterModel> silent = List.of();
+
+  private List<MemberState> states = List.of();
+  private List<ClusterMember> members = List.of();
+  private Map<NodeIncarnation, Boolean> overrides = Map.of();
   private List<Address> joinTargets;
-  private long joiningSince;
-  private long leaseEnd = Long.MAX_VALUE;
-  private boolean isUp;
-  private boolean isDown;
-  private boolean isStopping;
+  private Status status = Status.JOINING;
+  private boolean isReplaced;
+
+  /** When the actors of this member have stopped, after it has begun to shut down. */
+  private long stoppedAt = Long.MAX_VALUE;
 
   PekkoClusterModel(Hosts hosts, Host host) {
     this.hosts = hosts;
     this.host = host;
-    this.node = host.process();
+    this.process = host.process();
     this.address = host.address();
-    this.uid = hosts.random().nextLong();
+    this.self = NodeIncarnation.of(address, hosts.random().nextLong());
     this.seeds = hosts.seeds();
-    var mayFound = host.table().isEmpty() && !hosts.downsByQuorum(); // as Rejoin decides
-    join(seeds.stream().filter(seed -> mayFound || !seed.equals(address)).toList());
+    this.settings = DowningSettings.of(hosts.settings());
+    this.joinTargets = seeds.stream().filter(seed -> !seed.equals(address)).toList();
     hosts.later(TICK_INTERVAL, this::tick);
   }
 
   private boolean reaches(PekkoClusterModel other) {
-    return hosts.network().connects(node, other.node);
+    return hosts.network().connects(process, other.process);
   }
 
-  private Stream<PekkoClusterModel> active() {
-    return members.stream().filter(member -> !member.isDown);
+  private List<PekkoClusterModel> active() {
+    return cluster.stream().filter(member -> !member.isDown()).toList();
   }
 
   private void tick() {
-    if (!node.isAlive()) {
+    if (!process.isAlive()) {
       return;
     }
     hosts.later(TICK_INTERVAL, this::tick);
-    if (hosts.downsByQuorum() && !members.isEmpty()) {
-      host.table().filter(table -> table.version() > 0).ifPresent(this::keepLease);
+    if (process.isPaused() || isStopping()) {
+      return;
     }
-    if (members.isEmpty()) {
+    if (cluster.isEmpty()) {
       tryToJoin();
-    } else if (isDown && active().anyMatch(this::reaches)) {
+    }
+    if (!isDown()) {
+      exchangeHeartbeats();
+      converge();
+      updateView();
+    } else if (active().stream().anyMatch(this::reaches)) {
       shutDown();
-    } else if (!isDown && active().allMatch(one -> active().allMatch(one::reaches))) {
-      members.removeIf(member -> member.isDown);
-      members.forEach(member -> member.isUp = true);
     }
   }
 
-  private void keepLease(PlacementTable table) {
+  private void exchangeHeartbeats() {
     var now = hosts.world().now();
-    var self = NodeIncarnation.of(address, uid);
-    var grantors =
-        hosts.running().stream()
-            .filter(voter -> reaches(voter.cluster()))
-            .filter(voter -> voter.table().flatMap(known -> known.evictionOf(self)).isEmpty())
-            .flatMap(voter -> table.dataDirNumberOf(voter.dataDirId()).stream())
-            .collect(Collectors.toSet());
-    if (now >= leaseEnd || table.evictionOf(self).isPresent()) {
-      shutDown();
-    } else if (table.hasQuorumOn(PlacementTable.GROUP, grantors)) {
-      leaseEnd = now + LEASE.toNanos();
-      members.forEach(member -> member.isDown |= !member.node.isAlive());
+    silent = new ArrayList<>();
+    for (var other : cluster) {
+      long heard = lastHeard.merge(other, now, (last, next) -> reaches(other) ? next : last);
+      if (other.isReplaced
+          || !overrides.getOrDefault(other.self, now - heard < HEARTBEAT_TIMEOUT_NANOS)) {
+        silent.add(other);
+      }
     }
   }
 
-  private void requireNoLease() {
-    for (var other : hosts.running()) {
-      var end = other.cluster().leaseEnd;
-      if (end != Long.MAX_VALUE && end > hosts.world().now()) {
-        hosts
-            .world()
-            .fail(
-                new AssertionError(
-                    host + " founds a second Pekko Cluster while " + other + " holds a lease."));
+  private void converge() {
+    if (cluster.stream().allMatch(member -> member.status == Status.UP)) {
+      return;
+    }
+    var active = active();
+    if (active.stream().allMatch(one -> active.stream().allMatch(one::reaches))) {
+      cluster.removeIf(member -> member.isDown() && silent.contains(member));
+      active.forEach(member -> member.status = Status.UP);
+    }
+  }
+
+  private void updateView() {
+    var unreachable = new HashSet<PekkoClusterModel>();
+    cluster.stream().filter(this::reaches).forEach(observer -> unreachable.addAll(observer.silent));
+    states = new ArrayList<>();
+    members = new ArrayList<>();
+    for (var other : cluster) {
+      var isReachable = other == this || !unreachable.contains(other);
+      states.add(new MemberState(other.self, other.status, isReachable, !silent.contains(other)));
+      if (!other.isDown()) {
+        members.add(
+            new ClusterMember(
+                other.address, other.selfUid(), other.status == Status.UP, isReachable, true));
       }
     }
   }
@@ -117,28 +138,37 @@ final class PekkoClusterModel implements PekkoCluster {
         hosts.running().stream()
             .map(Host::cluster)
             .filter(other -> joinTargets.contains(other.address) && reaches(other))
+            .filter(other -> !other.cluster.isEmpty() && !other.isDown() && !other.isStopping())
             .toList();
-    var joined =
-        answering.stream().filter(other -> !other.members.isEmpty() && !other.isDown).toList();
-    if (!joined.isEmpty()) {
-      enter(hosts.anyOf(joined).members);
-    } else if (joinTargets.indexOf(address) == 0
-        && (answering.size() == joinTargets.size()
-            || hosts.world().now() - joiningSince > SEED_NODE_TIMEOUT.toNanos())) {
-      enter(new ArrayList<>());
+    if (!answering.isEmpty()) {
+      enter(hosts.anyOf(answering).cluster);
     }
   }
 
   /** A former process with this address is downed, and has to be removed first. */
-  private void enter(List<PekkoClusterModel> cluster) {
-    var former = cluster.stream().filter(member -> member.address.equals(address)).findAny();
+  private void enter(List<PekkoClusterModel> joined) {
+    var former = joined.stream().filter(member -> member.address.equals(address)).findAny();
     if (former.isPresent()) {
-      former.get().isDown = true;
+      former.get().status = Status.DOWN;
+      former.get().isReplaced = true;
     } else {
-      members = cluster;
-      cluster.add(this);
-      hosts.record(host + " joins " + active().map(member -> member.node).toList());
+      cluster = joined;
+      joined.add(this);
+      hosts.record(host + " joins " + active().stream().map(member -> member.process).toList());
     }
+  }
+
+  /** The documented exception is a process that could not stop in time because it stood still. */
+  private void requireStopped(String takeover) {
+    if (process.isAlive()
+        && hosts.world().now() < stoppedAt
+        && !host.stoodStillWithin(longestLease())) {
+      hosts.fail(takeover + " while " + process + " still runs as a member.");
+    }
+  }
+
+  private Duration longestLease() {
+    return Duration.ofNanos(settings.nanosUntilStopped(settings.maxLeaseNanos()));
   }
 
   /** The application lets its node join itself. */
@@ -147,30 +177,36 @@ final class PekkoClusterModel implements PekkoCluster {
   }
 
   void leave() {
-    members.remove(this);
+    cluster.remove(this);
+  }
+
+  /** Whether the other members have downed this one. */
+  boolean isDown() {
+    return status == Status.DOWN;
   }
 
   boolean isInClusterWith(PekkoClusterModel other) {
-    return !isDown && other.members.contains(this);
+    return !isDown() && !isStopping() && other.cluster.contains(this);
+  }
+
+  @Override
+  public NodeIncarnation self() {
+    return self;
   }
 
   @Override
   public long selfUid() {
-    return uid;
+    return self.uid();
+  }
+
+  @Override
+  public List<MemberState> states() {
+    return states;
   }
 
   @Override
   public List<ClusterMember> members() {
-    return active()
-        .map(
-            member ->
-                new ClusterMember(
-                    member.address,
-                    member.uid,
-                    member.isUp,
-                    active().filter(this::reaches).allMatch(member::reaches),
-                    true))
-        .toList();
+    return members;
   }
 
   @Override
@@ -180,12 +216,12 @@ final class PekkoClusterModel implements PekkoCluster {
 
   @Override
   public Provider provider() {
-    return hosts.downsByQuorum() ? Provider.QUORUM : Provider.OTHER;
+    return Provider.QUORUM;
   }
 
   @Override
   public Optional<Duration> leaseTimeout() {
-    return Optional.of(LEASE).filter(lease -> hosts.downsByQuorum());
+    return Optional.of(longestLease());
   }
 
   @Override
@@ -200,43 +236,52 @@ final class PekkoClusterModel implements PekkoCluster {
 
   @Override
   public boolean isStopping() {
-    return isStopping;
+    return stoppedAt != Long.MAX_VALUE;
   }
 
   @Override
   public void join(List<Address> nodes) {
-    if (nodes.equals(List.of(address))) {
-      requireNoLease();
-    }
     joinTargets = nodes;
-    joiningSince = hosts.world().now();
+    if (cluster.isEmpty() && nodes.equals(List.of(address))) {
+      hosts.running().stream()
+          .filter(other -> Downing.get(other.process().system()).remainingLease().isPresent())
+          .forEach(
+              holder -> holder.cluster().requireStopped(host + " founds a second Pekko Cluster"));
+      enter(new ArrayList<>());
+    }
   }
 
-  public void down(Address target) {
-    for (var member : members) {
-      if (member.address.equals(target)) {
-        if (member.node.isAlive() && !hosts.groupsOn(member.host).isEmpty()) {
-          hosts
-              .world()
-              .fail(
-                  new AssertionError(
-                      host + " has downed " + member.host + ", which holds replicas."));
-        }
-        hosts.record(host + " downs " + member.node);
-        member.isDown = true;
+  @Override
+  public void down(NodeIncarnation target) {
+    if (target.equals(self)) {
+      shutDown();
+      return;
+    }
+    for (var member : cluster) {
+      if (member.self.equals(target)) {
+        member.requireStopped(host + " takes over");
+        member.status = Status.DOWN;
       }
     }
   }
 
-  /** A process supervisor restarts the node. */
+  @Override
+  public void overrideDetector(Map<NodeIncarnation, Boolean> availability) {
+    overrides = availability;
+  }
+
+  /** The process ends a little later, and its supervisor restarts it. */
   @Override
   public void shutDown() {
-    isStopping = true;
+    if (isStopping()) {
+      return;
+    }
+    hosts.disturb(host + " shuts itself down");
+    stoppedAt = hosts.world().now() + settings.stopMargin().toNanos();
     hosts.later(
-        Duration.ZERO,
+        hosts.upTo(settings.stopMargin().multipliedBy(2)),
         () -> {
-          if (node.isAlive()) {
-            hosts.record(host + " shuts itself down");
+          if (process.isAlive()) {
             host.kill();
             host.start();
           }

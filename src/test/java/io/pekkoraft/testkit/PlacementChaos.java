@@ -3,21 +3,18 @@ package io.pekkoraft.testkit;
 import java.time.Duration;
 import java.util.List;
 import java.util.SplittableRandom;
-import org.apache.pekko.actor.Address;
 
 /**
- * Injects random faults into a cluster of hosts, while hosts are added and drained, and the number
- * of replicas changes. Faults overlap. With an even seed, the members need leases. Seeds 0 and 1 of
- * each four have one group, and the others three.
+ * Injects random faults into three to six hosts, while hosts are added and drained, and the number
+ * of replicas changes. Faults overlap, and last long enough for evictions and for the {@link
+ * AvailabilityOracle}. Seeds 0 and 1 of each four have one group, and the others three.
  */
 final class PlacementChaos {
-  private static final int FAULTS = 20;
+  private static final int STEPS = 16;
   private static final int MAX_HOSTS = 6;
 
   private final Hosts hosts;
   private final SplittableRandom random;
-  private int lastPort = 1;
-  private boolean hasLostDisk;
   private boolean hasDrained;
   private int mostReplicas;
 
@@ -31,127 +28,51 @@ final class PlacementChaos {
         seed,
         3 + Math.floorMod(seed, 3),
         Math.floorMod(seed, 4) < 2 ? 1 : 3,
-        hosts -> {
-          if (seed % 2 == 0) {
-            hosts.useQuorumDowning();
-          }
-          new PlacementChaos(hosts).run();
-        });
+        hosts -> new PlacementChaos(hosts).run());
   }
 
   private void run() {
-    restartAllInAnyOrder();
+    hosts.all().forEach(host -> hosts.later(upTo(6), host::start));
+    hosts.runFor(upTo(12));
     anyHost().kill();
     hosts.found();
+    var load = new EntityLoad(hosts);
+    load.expectFaults();
+    load.start(Duration.ofMillis(500));
     changeReplicas();
-    List<Runnable> faults =
-        List.of(
-            () -> anyHost().kill(),
-            () -> anyHost().losePower(),
-            () -> anyHost().pause(upTo(15)),
-            this::startOne,
-            this::startOne,
-            this::startOne,
-            this::restartAllInAnyOrder,
-            this::cutLink,
-            this::cutOneWay,
-            this::partition,
-            this::heal,
-            this::heal,
-            this::changeAddress,
-            this::changeAllAddresses,
-            this::swapAddresses,
-            this::addHost,
-            this::drain,
-            this::changeReplicas,
-            this::changeReplicas,
-            this::loseDisk);
-    for (var i = 0; i < FAULTS; i++) {
-      hosts.anyOf(faults).run();
+    var faults = hosts.faults().someOf(Fault.ALL);
+    for (var i = 0; i < STEPS; i++) {
+      switch (random.nextInt(16)) {
+        case 0 -> addHost();
+        case 1 -> drain();
+        case 2, 3 -> changeReplicas();
+        case 4 -> hitAll(hosts.anyOf(List.of(Fault.POWER_LOSS, Fault.NEW_ADDRESS)));
+        case 5 -> hitAll(hosts.anyOf(faults));
+        default ->
+            hosts
+                .faults()
+                .inject(hosts.anyOf(faults), anyHost(), upTo(hosts.anyOf(List.of(2, 15, 40))));
+      }
       hosts.runFor(random.nextBoolean() ? upTo(2) : AvailabilityOracle.BOUND.plus(upTo(10)));
     }
     while (hasDrained && hosts.all().size() <= mostReplicas) {
       hosts.add();
     }
-    hosts.settle();
+    load.finish();
   }
 
   private Duration upTo(int seconds) {
-    return Duration.ofMillis(random.nextInt(seconds * 1000));
+    return hosts.upTo(Duration.ofSeconds(seconds));
   }
 
   private Host anyHost() {
     return hosts.anyOf(hosts.all());
   }
 
-  private void startOne() {
-    var stopped = hosts.all().stream().filter(host -> !host.isRunning()).toList();
-    if (!stopped.isEmpty()) {
-      hosts.anyOf(stopped).start();
-    }
-  }
-
-  private void restartAllInAnyOrder() {
-    hosts.all().forEach(Host::losePower);
-    for (var left = hosts.all().size() - random.nextInt(2); left > 0; left--) {
-      startOne();
-      hosts.runFor(upTo(3));
-    }
-  }
-
-  private void cutLink() {
-    var one = anyHost();
-    var other = anyHost();
-    hosts.disturb("the link between " + one + " and " + other + " is cut");
-    hosts.network().cut(one, other);
-  }
-
-  /** Cuts some of the links from a host, or some of the links to it. */
-  private void cutOneWay() {
-    var host = anyHost();
-    var others = someHosts();
-    var isOutbound = random.nextBoolean();
-    hosts.disturb(host + (isOutbound ? " can't send to " : " can't receive from ") + others);
-    others.forEach(
-        other -> hosts.network().cutOneWay(isOutbound ? host : other, isOutbound ? other : host));
-  }
-
-  private List<Host> someHosts() {
-    return hosts.all().stream().filter(host -> random.nextBoolean()).toList();
-  }
-
-  private void partition() {
-    hosts.partition(someHosts());
-  }
-
-  private void heal() {
-    hosts.disturb("the network heals");
-    hosts.network().heal();
-  }
-
-  private Address newAddress() {
-    return new Address("pekko", "sim", "moved", ++lastPort);
-  }
-
-  private void changeAddress() {
-    var host = anyHost();
-    host.moveTo(newAddress());
-    host.start();
-  }
-
-  private void changeAllAddresses() {
-    hosts.all().forEach(host -> host.moveTo(newAddress()));
-    restartAllInAnyOrder();
-  }
-
-  private void swapAddresses() {
-    var one = anyHost();
-    var other = anyHost();
-    var address = one.address();
-    one.moveTo(other.address());
-    other.moveTo(address);
-    one.start();
-    other.start();
+  /** The hosts return in any order, and one of them may be late. */
+  private void hitAll(Fault fault) {
+    var late = anyHost();
+    hosts.all().forEach(host -> hosts.faults().inject(fault, host, upTo(host == late ? 30 : 6)));
   }
 
   private void addHost() {
@@ -179,16 +100,6 @@ final class PlacementChaos {
       mostReplicas = Math.max(mostReplicas, replicas);
       hosts.record(replicas + " replicas are requested");
       hosts.anyOf(hosts.running()).operate(operations -> operations.setReplicas(replicas));
-    }
-  }
-
-  /** A second lost disk could destroy a quorum. */
-  private void loseDisk() {
-    if (!hasLostDisk) {
-      hasLostDisk = true;
-      var host = anyHost();
-      host.loseDisk();
-      host.start();
     }
   }
 }

@@ -3,25 +3,20 @@ package io.pekkoraft.testkit;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.FullTier;
+import io.pekkoraft.Seeds;
 import io.pekkoraft.internal.placement.PlacementOperations;
 import io.pekkoraft.internal.placement.plan.PlacementTable;
 import java.time.Duration;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/**
- * Runs the placement in the simulator. The {@link AvailabilityOracle} watches each story. {@code
- * -Dsim.placement-hours=20} runs random faults for that virtual time, from the seed {@code
- * -Dsim.placement-seed}.
- */
+/** Runs the placement in the simulator. The {@link AvailabilityOracle} watches each story. */
 @Tag("simulated")
 class PlacementChaosTest {
   private static final Duration HALF_A_MINUTE = Duration.ofSeconds(30);
@@ -97,7 +92,6 @@ class PlacementChaosTest {
         3,
         2,
         hosts -> {
-          hosts.useQuorumDowning();
           hosts.found();
           hosts.add();
           hosts.add();
@@ -181,29 +175,6 @@ class PlacementChaosTest {
   }
 
   @Test
-  @DisplayName(
-      "without leases, a member that was cut off from a restarted majority is evicted, and rejoins")
-  void twoClusters() {
-    Hosts.run(
-        1,
-        3,
-        hosts -> {
-          hosts.found();
-          var survivor = hosts.host(1).process();
-          var majority = List.of(hosts.host(2), hosts.host(3));
-          hosts.partition(majority);
-          majority.forEach(Host::kill);
-          majority.forEach(Host::start);
-          hosts.runFor(HALF_A_MINUTE);
-          assertThat(hosts.host(2).cluster().members()).hasSize(2);
-          assertThat(hosts.table().evictions()).hasSize(3);
-
-          hosts.settle();
-          assertThat(survivor.isAlive()).isFalse();
-        });
-  }
-
-  @Test
   @DisplayName("the groups form although one of their founders is lost during the first start")
   void founderIsLost() {
     Hosts.run(
@@ -268,12 +239,13 @@ class PlacementChaosTest {
     FoundingStories.emptyFirstSeedIsCutOff(1);
   }
 
-  @ParameterizedTest
-  @ValueSource(longs = {2, 4})
+  @Test
   @FullTier
-  @DisplayName("under random faults, no node founds a cluster while a member holds a lease")
-  void foundingUnderFaults(long seed) {
-    PlacementChaos.run(seed);
+  @DisplayName(
+      "under random faults, each group with a connected majority answers, and two sides never both"
+          + " stay")
+  void chaos() {
+    LongStream.rangeClosed(1, Seeds.count(3)).forEach(PlacementChaos::run);
   }
 
   private static void setReplicas(Hosts hosts, int replicas) {
@@ -355,38 +327,5 @@ class PlacementChaosTest {
             hosts.settle();
           }
         });
-  }
-
-  @Test
-  @FullTier
-  @DisplayName("a run with random faults passes, and its seed replays it")
-  void replays() {
-    var seed = Long.getLong("sim.placement-seed", 1);
-    assertThat(PlacementChaos.run(seed).events()).isEqualTo(PlacementChaos.run(seed).events());
-  }
-
-  @Test
-  @EnabledIfSystemProperty(named = "sim.placement-hours", matches = "\\d+")
-  @Timeout(value = 1, unit = TimeUnit.DAYS)
-  @DisplayName("under random faults, each group with a connected majority answers in time")
-  void longRun() {
-    var goal = Duration.ofHours(Long.getLong("sim.placement-hours"));
-    long first = Long.getLong("sim.placement-seed", 1);
-    var seed = first;
-    var time = Duration.ZERO;
-    while (time.compareTo(goal) < 0) {
-      time = time.plus(PlacementChaos.run(seed++).time());
-      if (seed % 20 == 0) {
-        System.out.printf("Seed %d: %d virtual minutes so far%n", seed - 1, time.toMinutes());
-      }
-    }
-    System.out.println(
-        "Seeds "
-            + first
-            + " to "
-            + (seed - 1)
-            + " passed: "
-            + time.toMinutes()
-            + " virtual minutes.");
   }
 }

@@ -1,31 +1,26 @@
 package io.pekkoraft.testkit;
 
-import io.pekkoraft.internal.common.util.Causes;
-import io.pekkoraft.internal.common.util.Namespace;
-import io.pekkoraft.internal.common.util.Slices;
-import io.pekkoraft.internal.eventstore.Feed;
-import io.pekkoraft.internal.eventstore.Feed.Kind;
-import io.pekkoraft.internal.eventstore.FeedPage.Entry;
-import io.pekkoraft.internal.eventstore.SequenceRange;
-import io.pekkoraft.internal.eventstore.reader.FeedQuery;
-import io.pekkoraft.internal.eventstore.reader.FeedReader;
-import io.pekkoraft.testkit.ModelEntity.Progress;
+import io.pekkoraft.testkit.EntityHistory.Known;
+import io.pekkoraft.testkit.ModelEntity.Kind;
+import io.pekkoraft.testkit.ModelQuery.Element;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
-import java.util.Set;
-import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.apache.pekko.Done;
+import org.apache.pekko.stream.KillSwitches;
+import org.apache.pekko.stream.SharedKillSwitch;
+import org.apache.pekko.stream.javadsl.Sink;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads the feeds of an {@link EntityLoad} through random hosts. All readers must agree on each
- * entry's offset, get ascending offsets, and miss nothing that is not deleted.
+ * Runs the queries of an {@link EntityLoad} on random hosts. Each reader must get ascending
+ * offsets, repeat nothing, and miss nothing that is not deleted.
  */
 final class Projections {
   private static final int MAX_REWIND = 30;
@@ -33,258 +28,253 @@ final class Projections {
 
   private final Hosts hosts;
   private final EntityLoad load;
-  private final SplittableRandom random;
+  private final List<ModelQuery> queries;
   private final List<Projection> all = new ArrayList<>();
-  private final Map<Change, Long> offsets = new HashMap<>();
 
-  /** The consumers that wait for the end of the regrouping. */
-  private final List<Runnable> stalled = new ArrayList<>();
-
-  private record Change(String id, boolean isOfState, long number) {}
-
-  /** Keeps its view across crashes. Unless it is live, it makes one query after the other. */
+  /** Keeps its view across crashes. Unless it is live, it runs its query again and again. */
   private final class Projection {
-    final Feed feed;
+    final ModelQuery query;
     final boolean isLive;
-    final List<Entry> view = new ArrayList<>();
+    final List<Element> view = new ArrayList<>();
     final Map<String, Long> lastNumbers = new HashMap<>();
-    @Nullable Query query;
-    int endedQueries;
+    @Nullable Run run;
+    boolean hasReachedEnd;
 
-    Projection(Feed feed, boolean isLive) {
-      this.feed = feed;
+    Projection(ModelQuery query, boolean isLive) {
+      this.query = query;
       this.isLive = isLive;
     }
 
     /** Continues from an older offset. */
     void rewind() {
-      view.subList(Math.max(0, view.size() - random.nextInt(MAX_REWIND)), view.size()).clear();
+      view.subList(Math.max(0, view.size() - hosts.random().nextInt(MAX_REWIND)), view.size())
+          .clear();
       lastNumbers.clear();
-      view.forEach(entry -> lastNumbers.put(entry.persistenceId(), entry.number()));
+      view.forEach(element -> lastNumbers.put(element.id(), element.number()));
     }
 
     void resume() {
-      if (query != null) {
-        query.opened.thenAccept(query::close);
+      if (run != null) {
+        run.cancel();
       }
-      query = hosts.running().isEmpty() ? null : new Query(this, hosts.anyOf(hosts.running()));
-      if (query != null) {
-        query.opened.thenAccept(query::follow);
-      }
+      run = hosts.running().isEmpty() ? null : new Run(this, hosts.anyOf(hosts.running()));
     }
 
-    FeedQuery rest() {
-      var offset = view.isEmpty() ? 0 : view.get(view.size() - 1).offset();
-      var numbers = SequenceRange.ALL.after(lastNumbers.getOrDefault(feed.name(), 0L));
-      return feed.kind() == Kind.EVENTS_BY_ID
-          ? new FeedQuery(feed, numbers, 0, offset, isLive)
-          : FeedQuery.resuming(feed, offset, isLive);
+    boolean isIdle() {
+      return run == null || !run.process.isAlive();
     }
 
-    void add(ModelEntity entity, Entry entry) {
-      var change = new Change(entity.id, feed.isOfStates(), entry.number());
+    Element last() {
+      return view.isEmpty() ? Element.START : view.get(view.size() - 1);
+    }
+
+    void add(ModelEntity entity, Element element) {
       long before = lastNumbers.getOrDefault(entity.id, 0L);
-      require(has(entity) && entity.hasWritten(feed, entry), "has a foreign entry", change);
-      require(entry.number() > before, "has repeated", change);
+      require(element.number() > before, "has repeated", element);
+      require(element.offset() > last().offset(), "has gone back in the order to", element);
       require(
-          view.isEmpty() || entry.offset() > view.get(view.size() - 1).offset(),
-          "has gone back in the order to",
-          change);
-      require(
-          offsets.computeIfAbsent(change, first -> entry.offset()) == entry.offset(),
-          "has another offset than an earlier reader for",
-          change);
-      require(
-          feed.isOfStates() || entry.number() <= Math.max(before, entity.deletedTo()) + 1,
+          query.isOfStates()
+              || element.write().previous() <= Math.max(before, entity.history.mayBeDeletedTo()),
           "has skipped the event before",
-          change);
-      view.add(entry);
-      lastNumbers.put(entity.id, entry.number());
+          element);
+      load.order.read(element.write(), element.offset());
+      view.add(element);
+      lastNumbers.put(entity.id, element.number());
     }
 
-    boolean has(ModelEntity entity) {
-      return feed.contains(Slices.sliceOf(entity.id))
-          && switch (feed.kind()) {
-            case EVENTS_BY_ID -> entity.id.equals(feed.name());
-            case EVENTS_BY_TYPE, STATES_BY_TYPE -> entity.id.startsWith(feed.name());
-            default -> Namespace.of(feed.name()).contains(entity.id);
-          };
-    }
-
-    /** An entity of which the view lacks something that is neither deleted nor replaced since. */
-    Optional<String> lacks(Map<ModelEntity, Progress> written) {
+    /** The entities of which the view lacks something that is not deleted. */
+    Stream<ModelEntity> lacking(Map<ModelEntity, Known> written) {
       return load.entities().stream()
-          .filter(entity -> has(entity) && lacks(entity, written.get(entity)))
-          .map(entity -> entity.id)
-          .findFirst();
+          .filter(it -> query.has(it) && reached(it) < written.get(it).highest());
     }
 
-    private boolean lacks(ModelEntity entity, Progress written) {
+    private long reached(ModelEntity entity) {
       long last = lastNumbers.getOrDefault(entity.id, 0L);
-      return feed.isOfStates()
-          ? last < written.revision() && entity.revision() == written.revision()
-          : Math.max(last, entity.deletedTo()) < written.highest();
+      return query.isOfStates() ? last : Math.max(last, entity.history.mayBeDeletedTo());
     }
 
     void require(boolean holds, String problem, Object subject) {
       if (!holds) {
-        load.fail("A reader " + problem + " " + subject + ". It reads " + this + ".");
+        hosts.fail("The reader of " + this + " " + problem + " " + subject + ".");
       }
     }
 
     @Override
     public String toString() {
-      return feed + (isLive ? ", live" : ", current");
+      return query.name() + (isLive ? " (live)" : " (current)");
     }
   }
 
-  private final class Query {
+  /** One stream of a projection, on one process. */
+  private final class Run {
     final Projection owner;
     final Node process;
-    final CompletableFuture<FeedReader> opened;
-    final Map<ModelEntity, Progress> writtenBefore = acknowledged();
-    final Set<String> deliveredIds = new HashSet<>();
-    boolean stalls;
+    final Map<ModelEntity, Known> before = known();
+    final Map<ModelEntity, Long> delivered = new HashMap<>();
+    final SharedKillSwitch killSwitch = KillSwitches.shared("query");
 
-    Query(Projection owner, Host host) {
-      var rest = owner.rest();
+    /** The consumer takes the next element when this completes. */
+    CompletableFuture<Done> demand = CompletableFuture.completedFuture(Done.done());
+
+    Run(Projection owner, Host host) {
+      var after = owner.last();
       this.owner = owner;
       this.process = host.process();
-      this.opened = host.read(readers -> CompletableFuture.completedStage(readers.open(rest)));
+      process.execute(
+          () ->
+              owner
+                  .query
+                  .opener()
+                  .open(process.system(), after, owner.isLive)
+                  .via(killSwitch.flow())
+                  .mapAsync(1, this::received)
+                  .runWith(Sink.ignore(), process.system())
+                  .whenCompleteAsync((done, failure) -> ended(failure), process::execute));
     }
 
-    void close(FeedReader reader) {
-      process.execute(reader::close);
+    void cancel() {
+      process.execute(killSwitch::shutdown);
+      endStall();
     }
 
-    void follow(FeedReader reader) {
-      reader
-          .next()
-          .whenComplete(
-              (entries, failure) ->
-                  hosts.later(Duration.ZERO, () -> received(reader, entries, failure)));
+    void endStall() {
+      process.execute(() -> demand.complete(Done.done()));
     }
 
-    void received(FeedReader reader, List<Entry> entries, @Nullable Throwable failure) {
-      if (owner.query != this) {
+    CompletionStage<Done> received(Element element) {
+      if (owner.run == this) {
+        load.entity(element.id())
+            .ifPresentOrElse(
+                entity -> deliver(entity, element),
+                () -> owner.require(false, "has the unknown", element));
+      }
+      return demand;
+    }
+
+    void deliver(ModelEntity entity, Element element) {
+      var known = before.get(entity);
+      var isFirst = delivered.put(entity, element.number()) == null;
+      owner.require(owner.query.has(entity), "has the foreign", element);
+      entity.history.stored(element.number(), element.write());
+      if (!owner.isLive && owner.query.isOfStates()) {
+        owner.require(isFirst, "has a second state in", element);
+        owner.require(
+            element.number() >= Math.max(known.highest(), known.erasedTo()),
+            "has the replaced",
+            element);
+        if (element.offset() == owner.last().offset()) {
+          return; // It has changed during the query, and the next query has it with its own offset.
+        }
+      } else if (!owner.isLive) {
+        owner.require(element.number() > known.deletedTo(), "has the deleted", element);
+      }
+      owner.add(entity, element);
+    }
+
+    void ended(@Nullable Throwable failure) {
+      if (owner.run != this) {
         return;
       }
+      owner.run = null;
       if (failure != null) {
-        load.failed("The reader of " + owner, Causes.unwrapped(failure));
-        owner.query = null;
-      } else if (entries.isEmpty()) {
-        owner.require(!owner.isLive, "has ended", "by itself");
-        owner.lacks(writtenBefore).ifPresent(id -> owner.require(false, "has ended before", id));
-        owner.endedQueries++;
-        owner.query = null;
-      } else {
-        entries.forEach(it -> load.entity(it.persistenceId()).ifPresent(of -> deliver(of, it)));
-        Runnable next = () -> process.execute(() -> follow(reader));
-        if (stalls) {
-          stalled.add(next);
-        } else {
-          hosts.later(Duration.ofMillis(random.nextInt(3)), next);
-        }
+        load.failed("The reader of " + owner, failure, false);
+        return;
       }
-    }
-
-    void deliver(ModelEntity entity, Entry entry) {
-      var isFirst = deliveredIds.add(entity.id);
-      owner.require(
-          isFirst || owner.isLive || !owner.feed.isOfStates(), "has two states of", entity.id);
-      owner.add(entity, entry);
+      owner.require(!owner.isLive, "has ended", "by itself");
+      owner
+          .lacking(before)
+          .forEach(
+              it ->
+                  owner.require(
+                      delivered.getOrDefault(it, 0L) >= before.get(it).highest(),
+                      "has ended without a write of",
+                      it));
+      owner.hasReachedEnd = true;
     }
   }
 
   Projections(Hosts hosts, EntityLoad load) {
+    var withEvents = load.entities().stream().filter(it -> it.kind != Kind.STATE).toList();
     this.hosts = hosts;
     this.load = load;
-    this.random = hosts.random();
-    var feeds =
+    this.queries =
         List.of(
-            new Feed(Kind.EVENTS_BY_TAG, ModelEntity.TAG),
-            new Feed(Kind.ALL_EVENTS, EntityLoad.OTHER_NAMESPACE.prefix()),
-            new Feed(Kind.EVENTS_BY_TYPE, "Cart", 200, 700),
-            new Feed(Kind.EVENTS_BY_ID, hosts.anyOf(load.entities()).id),
-            new Feed(Kind.STATES_BY_TAG, ModelEntity.TAG));
-    for (var feed : feeds) {
-      all.add(new Projection(feed, true));
-      all.add(new Projection(feed, false));
+            ModelQuery.eventsByTag(),
+            ModelQuery.allEvents(EntityLoad.OTHER_NAMESPACE),
+            ModelQuery.eventsBySlices(Kind.TYPED, 200, 700),
+            ModelQuery.eventsOf(hosts.anyOf(withEvents)),
+            ModelQuery.changesByTag());
+    for (var query : queries) {
+      all.add(new Projection(query, true));
+      all.add(new Projection(query, false));
     }
   }
 
-  private Map<ModelEntity, Progress> acknowledged() {
-    return load.entities().stream().collect(Collectors.toMap(it -> it, ModelEntity::acknowledged));
+  private Map<ModelEntity, Known> known() {
+    return load.entities().stream().collect(Collectors.toMap(it -> it, it -> it.history.known()));
   }
 
   /** Restarts the live readers that have crashed, and now and then a current one. */
   void keepReading() {
-    all.stream().filter(it -> it.isLive && isIdle(it)).forEach(Projection::resume);
+    all.stream().filter(it -> it.isLive && it.isIdle()).forEach(Projection::resume);
     var next = hosts.anyOf(all);
-    if (isIdle(next)) {
+    if (next.isIdle()) {
       next.resume();
     }
     hosts.later(Duration.ofSeconds(1), this::keepReading);
   }
 
-  private static boolean isIdle(Projection projection) {
-    return projection.query == null || !projection.query.process.isAlive();
-  }
-
   /**
-   * Lets the idle current readers and one live reader resume from older offsets.
+   * Lets the idle current readers and one other reader resume from older offsets.
    *
-   * @param mayStall whether some current readers stop after their first entries, until {@link
+   * @param mayStall whether some current readers stop after their first element, until {@link
    *     #endStalls}
    */
   void rewind(boolean mayStall) {
     var chosen = hosts.anyOf(all);
     for (var projection : all) {
-      if (projection == chosen || !projection.isLive && isIdle(projection)) {
+      if (projection == chosen || !projection.isLive && projection.isIdle()) {
         projection.rewind();
         projection.resume();
-        if (mayStall && !projection.isLive && projection.query != null) {
-          projection.query.stalls = random.nextInt(3) > 0;
+        if (mayStall
+            && !projection.isLive
+            && projection.run != null
+            && hosts.random().nextInt(3) > 0) {
+          projection.run.demand = new CompletableFuture<>();
         }
       }
     }
   }
 
   void endStalls() {
-    all.stream().filter(it -> it.query != null).forEach(it -> it.query.stalls = false);
-    stalled.forEach(Runnable::run);
-    stalled.clear();
+    all.stream().filter(it -> it.run != null).forEach(it -> it.run.endStall());
   }
 
-  /** Requires that the live readers get all that is acknowledged now. */
+  /** Requires that the live readers get all that is known to be stored now. */
   void awaitCaughtUp() {
-    var written = acknowledged();
+    var written = known();
     for (var projection : all) {
       if (projection.isLive) {
         hosts.await(
             "the reader of " + projection + " has all writes",
             CATCH_UP_TIMEOUT,
-            () -> projection.lacks(written).isEmpty());
+            () -> projection.lacking(written).findAny().isEmpty());
       }
     }
   }
 
-  /** Requires that a rebuild has exactly what is not deleted. The load must have stopped. */
+  /** Requires that each query has exactly what is not deleted, from its beginning. */
   void requireExactRebuilds() {
-    for (var feed : all.stream().map(it -> it.feed).distinct().toList()) {
-      var rebuilt = new Projection(feed, false);
-      rebuilt.resume();
-      hosts.await("the rebuild of " + feed + " has ended", () -> rebuilt.endedQueries > 0);
-      for (var entry : rebuilt.view) {
-        var entity = load.entity(entry.persistenceId()).orElseThrow();
-        rebuilt.require(
-            feed.isOfStates()
-                ? entry.number() == entity.revision()
-                : entry.number() > entity.deletedTo(),
-            "has deleted data of",
-            entity.id);
-      }
+    for (var query : queries) {
+      var rebuilt = new Projection(query, false);
+      hosts.repeat(
+          "the rebuild of " + query.name() + " has ended",
+          () -> {
+            if (rebuilt.isIdle()) {
+              rebuilt.resume();
+            }
+          },
+          () -> rebuilt.hasReachedEnd);
     }
-    hosts.runFor(Duration.ZERO); // Reports a failure.
   }
 }

@@ -70,18 +70,13 @@ final class RegroupedCluster {
   RegroupedCluster(Hosts hosts, Duration interval, int rate) {
     this.hosts = hosts;
     this.load = new EntityLoad(hosts);
-    this.projections = new Projections(hosts, load);
-    hosts.configure(
-        "pekko-raft { proposals.max-command-size = 32 KiB, event-store.regrouping.rate = "
-            + rate
-            + " }");
+    this.projections = load.projections;
+    hosts.configure("pekko-raft.event-store.regrouping.rate = " + rate);
     hosts.settle();
     seen = grouping();
     hosts.onTable(this::follow);
     askEachGroupAs(new Sender(1, List.of(FENCED_UID)));
-    load.migrate();
-    projections.keepReading();
-    load.keepActing(interval);
+    load.start(interval);
     for (var i = 0; i < 4; i++) {
       load.burst();
       hosts.runFor(Duration.ofMillis(200));
@@ -212,13 +207,5 @@ final class RegroupedCluster {
 
   private Host leaderOf(int number) {
     return hosts.lastLeaderOf(Placement.groupName(number));
-  }
-
-  /** Ends the faults and the load, and checks all data. */
-  void finish() {
-    hosts.settle();
-    load.stop();
-    projections.awaitCaughtUp();
-    projections.requireExactRebuilds();
   }
 }

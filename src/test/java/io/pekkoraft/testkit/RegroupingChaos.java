@@ -4,12 +4,13 @@ import io.pekkoraft.testkit.RegroupedCluster.Step;
 import java.time.Duration;
 import java.util.List;
 import java.util.SplittableRandom;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
  * Changes the number of groups again and again, on three to five hosts. A random time would almost
  * never fall into a seal, so each fault waits for a step of the regrouping, and hits a host that
- * has a part in it. Faults overlap. With an even seed, the members need leases.
+ * has a part in it. Faults overlap.
  */
 final class RegroupingChaos {
   private static final int MAX_GROUPS = 5;
@@ -22,27 +23,10 @@ final class RegroupingChaos {
     ALL_HOSTS
   }
 
-  enum Fault {
-    KILL,
-    POWER_LOSS,
-    LOST_DISK,
-    PAUSE,
-    PARTITION,
-    ONE_WAY_CUT,
-    CLOCK_JUMP,
-
-    /** The host can't save newer tables, and goes on with an outdated one. */
-    OUTDATED_TABLE,
-
-    CANCELLATION
-  }
-
   private final Hosts hosts;
   private final RegroupedCluster cluster;
   private final SplittableRandom random;
   private final Coverage coverage;
-  private boolean hasLostDisk;
-  private int openFaults;
 
   private RegroupingChaos(Hosts hosts, int rate, Coverage coverage) {
     this.hosts = hosts;
@@ -61,11 +45,8 @@ final class RegroupingChaos {
     return Hosts.run(
         seed,
         3 + Math.floorMod(seed, 3),
-        Math.floorMod(seed, 4) < 2 ? 1 : 3,
+        Math.floorMod(seed, 4) < 3 ? 1 : 2,
         hosts -> {
-          if (seed % 2 == 0) {
-            hosts.useQuorumDowning();
-          }
           var rate = seed % 5 == 0 ? RegroupedCluster.HIGH_RATE : RegroupedCluster.LOW_RATE;
           new RegroupingChaos(hosts, rate, coverage).run(regroupings);
         });
@@ -87,31 +68,38 @@ final class RegroupingChaos {
     cluster.awaitEnd();
     cluster.load.expectFaults();
     var targets = List.of(Target.values());
-    var faults = List.of(Fault.values());
+    var faults = hosts.faults().someOf(Fault.ALL);
     for (var round = 0; round < regroupings - 1; round++) {
       var isSystematic = round < targets.size();
       begin();
       for (var step : STEPS) {
         if (isSystematic) {
           await(step);
-          inject(
-              targets.get((round + step.ordinal()) % targets.size()),
-              hosts.anyOf(faults.subList(0, Fault.CANCELLATION.ordinal())));
+          inject(targets.get((round + step.ordinal()) % targets.size()), hosts.anyOf(faults));
         } else if (random.nextInt(3) == 0) {
           await(step);
           hosts.runFor(Duration.ofNanos(random.nextInt(hosts.anyOf(List.of(1, 5_000_000)))));
-          inject(hosts.anyOf(targets), hosts.anyOf(faults));
+          if (random.nextInt(6) == 0) {
+            cluster.cancel(hosts.anyOf(hosts.all()));
+          } else {
+            inject(hosts.anyOf(targets), hosts.anyOf(faults));
+          }
         }
       }
       endRound();
     }
-    cluster.finish();
+    cluster.load.finish();
     coverage.count(Coverage.Kind.TRANSITION, "copy begun again", cluster.restarts());
   }
 
   private void begin() {
     var now = cluster.grouping().layout().count();
-    cluster.begin(1 + (now + random.nextInt(MAX_GROUPS - 1)) % MAX_GROUPS);
+    cluster.begin(
+        hosts.anyOf(
+            IntStream.rangeClosed(hosts.groups(), MAX_GROUPS)
+                .filter(it -> it != now)
+                .boxed()
+                .toList()));
   }
 
   private void await(Step step) {
@@ -123,12 +111,11 @@ final class RegroupingChaos {
   }
 
   private void endRound() {
-    hosts.await("the faults have ended", () -> openFaults == 0);
+    hosts.faults().awaitEnd();
     cluster.awaitEnd();
     coverage.count(Coverage.Kind.TRANSITION, cluster.grouping().lastEnd().orElseThrow().name());
-    if (hasLostDisk) {
+    if (hosts.faults().hasLostData()) {
       hosts.settle();
-      hasLostDisk = false;
     }
   }
 
@@ -140,60 +127,16 @@ final class RegroupingChaos {
           case NEW_LEADER -> List.of(cluster.newLeader());
           case ALL_HOSTS -> hosts.all();
         };
-    // A second lost disk could destroy a quorum.
-    var fault =
-        wanted == Fault.LOST_DISK && (hasLostDisk || victims.size() > 1)
-            ? Fault.POWER_LOSS
-            : wanted;
     var step = cluster.step();
-    hosts.record("at " + step + ", " + fault + " hits " + target + " " + victims);
+    hosts.record("at " + step + ", a fault hits " + target);
     coverage.count(Coverage.Kind.FAULT, hit(step, target));
-    coverage.count(Coverage.Kind.FAULT, hit(step, fault));
     var duration = Duration.ofMillis(random.nextInt(hosts.anyOf(List.of(300, 3000, 12_000))));
-    victims.forEach(victim -> inject(victim, fault, duration));
-    openFaults++;
-    hosts.later(
-        duration,
-        () -> {
-          hosts.disturb(fault + " of " + victims + " ends");
-          if (fault == Fault.PARTITION || fault == Fault.ONE_WAY_CUT) {
-            hosts.network().heal();
-          }
-          for (var victim : victims) {
-            victim.setSavesTables(true);
-            victim.start();
-          }
-          openFaults--;
-        });
-  }
-
-  private void inject(Host victim, Fault fault, Duration duration) {
-    switch (fault) {
-      case KILL -> victim.kill();
-      case POWER_LOSS -> {
-        victim.losePower();
-        letClockJump(victim);
+    for (var victim : victims) {
+      var fault = hosts.faults().inject(wanted, victim, duration);
+      coverage.count(Coverage.Kind.FAULT, hit(step, fault));
+      if (fault == Fault.POWER_LOSS) {
+        hosts.faults().inject(Fault.CLOCK_JUMP, victim, Duration.ZERO);
       }
-      case LOST_DISK -> {
-        hasLostDisk = true;
-        victim.loseDisk();
-      }
-      case PAUSE -> victim.pause(duration);
-      case PARTITION -> hosts.partition(List.of(victim));
-      case ONE_WAY_CUT -> {
-        var isOutbound = random.nextBoolean();
-        for (var other : hosts.all()) {
-          hosts.network().cutOneWay(isOutbound ? victim : other, isOutbound ? other : victim);
-        }
-      }
-      case CLOCK_JUMP -> letClockJump(victim);
-      case OUTDATED_TABLE -> victim.setSavesTables(false);
-      case CANCELLATION -> cluster.cancel(victim);
     }
-  }
-
-  private void letClockJump(Host host) {
-    var millis = hosts.anyOf(List.of(300, 10_000, 3_600_000));
-    host.setClockSkew(Duration.ofMillis(random.nextInt(-millis, millis)));
   }
 }

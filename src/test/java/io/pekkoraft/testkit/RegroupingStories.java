@@ -3,6 +3,7 @@ package io.pekkoraft.testkit;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.internal.common.util.GroupLayout;
+import io.pekkoraft.internal.placement.plan.Grouping;
 import io.pekkoraft.testkit.RegroupedCluster.Step;
 import java.time.Duration;
 import java.util.List;
@@ -23,7 +24,7 @@ public final class RegroupingStories {
               new RegroupedCluster(hosts, Duration.ofMillis(50), RegroupedCluster.LOW_RATE);
           story.accept(cluster);
           cluster.awaitEnd();
-          cluster.finish();
+          cluster.load.finish();
         });
   }
 
@@ -57,6 +58,23 @@ public final class RegroupingStories {
         });
   }
 
+  /** The copy was too slow, so the old group serves again for a while. No request notices. */
+  public static void liftedSeal(long seed) {
+    run(
+        seed,
+        1,
+        cluster -> {
+          cluster.begin(4);
+          cluster.await(Step.SEALING);
+          var seal = cluster.grouping().step();
+          cluster
+              .regrouper()
+              .changeGrouping(
+                  it -> it.step() == seal && it.isIn(Grouping.Phase.SEALING) ? it.unsealed() : it);
+          cluster.hosts.await("the seal is lifted", () -> cluster.step() == Step.COPYING);
+        });
+  }
+
   /** The successor of a sealed group's leader has not learned of the seal from its table. */
   public static void successorWithOutdatedTable(long seed) {
     run(
@@ -84,7 +102,7 @@ public final class RegroupingStories {
         3,
         cluster -> {
           cluster.load.expectFaults();
-          cluster.begin(2);
+          cluster.begin(4);
           cluster.awaitCopied(5);
           var outdated =
               Stream.generate(cluster::oldLeader)

@@ -90,7 +90,9 @@ public final class Node implements Extension {
     var scrubSettings = Scrub.Settings.of(system);
     var archive = ArchiveSettings.of(system);
     var ownErasure = Erasure.get(system);
-    ClusterModeCheck.run(system);
+    if (environment.isReal) {
+      ClusterModeCheck.run(system);
+    }
     if (Placement.isClusterNode(system)) {
       requireDefaultDataCenter(system);
       DowningConfigCheck.run(system.settings().config());
@@ -128,7 +130,7 @@ public final class Node implements Extension {
     }
 
     this.scrub =
-        Placement.hasDataDir(system) && environment.hasThreads
+        Placement.hasDataDir(system) && environment.isReal
             ? Optional.of(new Scrub(system, scrubSettings, placement))
             : Optional.empty();
 

@@ -18,25 +18,26 @@ public final class NodeEnvironment extends Setup {
   final Supplier<MovableStateMachine<?>> replica;
   final int cores;
   final long maxReaderBytes;
-  final boolean hasThreads;
+  final boolean isReal;
 
   /**
    * @param clusterPlacement connects the placement to Pekko Cluster and to the disk
    * @param replica creates the state machine of an event group
    * @param maxReaderBytes limits what queries read ahead, below their share of the memory budget
-   * @param hasThreads false leaves out the scrub, which blocks on threads of its own
+   * @param isReal false leaves out the scrub, which blocks on threads of its own, and the checks
+   *     that need the real Pekko Cluster
    */
   public NodeEnvironment(
       BiFunction<ActorSystem<?>, Placement.Setup, ClusterPlacement> clusterPlacement,
       Supplier<MovableStateMachine<?>> replica,
       int cores,
       long maxReaderBytes,
-      boolean hasThreads) {
+      boolean isReal) {
     this.clusterPlacement = clusterPlacement;
     this.replica = replica;
     this.cores = cores;
     this.maxReaderBytes = maxReaderBytes;
-    this.hasThreads = hasThreads;
+    this.isReal = isReal;
   }
 
   static NodeEnvironment of(ActorSystem<?> system) {

@@ -28,7 +28,7 @@ public final class NodeExtension extends ExtensionId<Extension> {
     var config = system.settings().config();
     if (Includes.hasPersistence(config) && !TestPlugins.areUsedBy(system)) {
       PluginStart.run(system);
-      if (NodeEnvironment.of(system).hasThreads) {
+      if (NodeEnvironment.of(system).isReal) {
         PekkoHooks.check(system);
       }
     }

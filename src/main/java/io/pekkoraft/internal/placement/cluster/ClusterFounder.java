@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
+import java.util.function.LongSupplier;
 
 /**
  * Applies the {@link FoundingRules} to this node, each when it has held for some time. Not
@@ -24,6 +25,7 @@ final class ClusterFounder {
   private static final Duration MAX_TICK_GAP = Duration.ofSeconds(2);
 
   private final PekkoCluster cluster;
+  private final LongSupplier wallMillis;
   private final Function<PlacementTable, CompletionStage<?>> store;
   private final Stopwatches<List<NodeIncarnation>> missing = new Stopwatches<>();
   private final Stopwatches<Long> leasesRefused = new Stopwatches<>();
@@ -36,8 +38,12 @@ final class ClusterFounder {
   /** The version of the first table in which this node was the founder. */
   private long foundingVersion = Long.MAX_VALUE;
 
-  ClusterFounder(PekkoCluster cluster, Function<PlacementTable, CompletionStage<?>> store) {
+  ClusterFounder(
+      PekkoCluster cluster,
+      LongSupplier wallMillis,
+      Function<PlacementTable, CompletionStage<?>> store) {
     this.cluster = cluster;
+    this.wallMillis = wallMillis;
     this.store = store;
   }
 
@@ -54,7 +60,7 @@ final class ClusterFounder {
     if (isCurrent
         && storing.isDone()
         && view.directory().self().ledGroups().contains(PlacementTable.GROUP)) {
-      var time = System.currentTimeMillis();
+      var time = wallMillis.getAsLong();
       var next =
           isLost ? rules.withNewCluster(cluster.mayFound(), time) : rules.withCurrentMembers(time);
       if (!next.equals(table)) {

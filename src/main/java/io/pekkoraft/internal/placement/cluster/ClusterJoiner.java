@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
+import java.util.function.LongSupplier;
 import org.apache.pekko.actor.Address;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -39,10 +40,14 @@ public final class ClusterJoiner {
   private long lastAttemptNanos;
 
   /**
+   * @param wallMillis dates the evictions
    * @param store stores the next version of the table in the placement group
    */
-  public ClusterJoiner(PekkoCluster cluster, Function<PlacementTable, CompletionStage<?>> store) {
-    this.founder = new ClusterFounder(cluster, store);
+  public ClusterJoiner(
+      PekkoCluster cluster,
+      LongSupplier wallMillis,
+      Function<PlacementTable, CompletionStage<?>> store) {
+    this.founder = new ClusterFounder(cluster, wallMillis, store);
     this.cluster = cluster;
   }
 

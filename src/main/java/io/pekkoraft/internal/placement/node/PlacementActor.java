@@ -150,7 +150,8 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
             (level, message) -> LogLevels.log(context.getLog(), level, "{}", message));
     this.gossip =
         new NodeGossip(context.getSystem(), received -> self.tell(new GossipReceived(received)));
-    this.joiner = new ClusterJoiner(setup.cluster(), this::store);
+    var clock = ClusterClock.get(context.getSystem());
+    this.joiner = new ClusterJoiner(setup.cluster(), () -> clock.read().millis(), this::store);
     this.roster = new NodeRoster(setup.cluster());
     this.storeReporter =
         new StoreReporter(

@@ -84,7 +84,8 @@ record FeedEntries(Readers readers, EventClient client, ClusterClock clock, Dura
     return Source.unfoldAsync(reader, FeedEntries::nextChunk)
         .watchTermination(
             (unused, ended) -> {
-              ended.whenComplete((done, failure) -> reader.close());
+              // Without an executor, a stage of Pekko would use the JDK's default one.
+              ended.whenCompleteAsync((done, failure) -> reader.close(), Runnable::run);
               return unused;
             });
   }

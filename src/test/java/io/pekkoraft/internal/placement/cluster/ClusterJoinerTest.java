@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Test;
 class ClusterJoinerTest {
   private final RecordingCluster cluster = new RecordingCluster();
   private final ClusterJoiner joiner =
-      new ClusterJoiner(cluster, next -> new CompletableFuture<>());
+      new ClusterJoiner(cluster, () -> 0, next -> new CompletableFuture<>());
   private Optional<PlacementTable> table =
       Optional.of(
           tableWithDataDirs(3)

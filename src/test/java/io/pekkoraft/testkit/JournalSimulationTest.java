@@ -1,0 +1,58 @@
+package io.pekkoraft.testkit;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.pekkoraft.FullTier;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** Runs persistent actors and queries on the plugins of simulated nodes. */
+@Tag("simulated")
+class JournalSimulationTest {
+  @Test
+  @DisplayName("without faults, only an actor that competes with another fails")
+  void withoutFaults() {
+    JournalStories.withoutFaults(1);
+  }
+
+  @Test
+  @DisplayName("transfers of leadership fail no command")
+  void transfers() {
+    JournalStories.transfers(1);
+  }
+
+  @Test
+  @FullTier
+  @DisplayName("lost replies and elections fail no command")
+  void lostReplies() {
+    JournalStories.lostReplies(1);
+  }
+
+  @Test
+  @DisplayName("after each kind of fault, actors and queries have all acknowledged writes once")
+  void eachFault() {
+    JournalStories.eachFault(1);
+  }
+
+  @Test
+  @FullTier
+  @DisplayName("with skewed clocks, all readers see one order, and one node's writes keep theirs")
+  void skewedClocks() {
+    JournalStories.skewedClocks(1);
+  }
+
+  @Test
+  @FullTier
+  @DisplayName("with one clock, no write precedes its cause, whichever nodes write them")
+  void oneClock() {
+    JournalStories.oneClock(1);
+  }
+
+  @Test
+  @FullTier
+  @DisplayName("a run with random faults passes, and its seed replays it")
+  void replays() {
+    assertThat(JournalStories.chaos(2).hash()).isEqualTo(JournalStories.chaos(2).hash());
+  }
+}

@@ -1,0 +1,56 @@
+package io.pekkoraft.testkit;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.Map;
+
+/**
+ * Checks the one order of all writes. All readers must agree on the offset of each. A write must
+ * follow those that its process had seen acknowledged; if the clocks agree, those of all processes.
+ */
+final class OrderOracle {
+  private final Hosts hosts;
+
+  // The writes are known by their values.
+  private final Map<Integer, Long> offsets = new HashMap<>();
+  private final Map<Integer, Integer> causes = new LinkedHashMap<>();
+  private final Map<Node, Integer> lastOfProcess = new HashMap<>();
+  private int lastOfAll;
+  private boolean hasOneClock;
+
+  OrderOracle(Hosts hosts) {
+    this.hosts = hosts;
+  }
+
+  /** The story changes no clock. */
+  void expectOneClock() {
+    hasOneClock = true;
+  }
+
+  void acknowledged(Node process, Written write) {
+    lastOfProcess.put(process, write.value());
+    lastOfAll = write.value();
+  }
+
+  void sent(Node process, Written write) {
+    causes.put(write.value(), hasOneClock ? lastOfAll : lastOfProcess.getOrDefault(process, 0));
+  }
+
+  void read(Written write, long offset) {
+    if (!write.isEmpty() && offsets.computeIfAbsent(write.value(), first -> offset) != offset) {
+      hosts.fail("Two readers have different offsets for the write " + write.value() + ".");
+    }
+  }
+
+  void requireCausalOrder() {
+    causes.forEach(
+        (effect, cause) ->
+            assertThat(offsets.getOrDefault(effect, Long.MAX_VALUE))
+                .as(
+                    "the offset of the write %d, which was sent after %d was acknowledged",
+                    effect, cause)
+                .isGreaterThan(offsets.getOrDefault(cause, 0L)));
+  }
+}
