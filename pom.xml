@@ -60,7 +60,6 @@
     <micrometer.version>1.16.8</micrometer.version>
     <pekko-management.version>1.1.1</pekko-management.version>
 
-    <sim.soak>false</sim.soak>
     <maven.test.skip>false</maven.test.skip>
     <!-- The quick tier runs all its tests in one execution, because each new fork has to warm up. The profiles add the others. -->
     <tests.apart>processes,packaged</tests.apart>
@@ -416,14 +415,16 @@
       </properties>
     </profile>
     <profile>
-      <!-- mvn -Psoak verify -Dsim.minutes=M simulates random faults with new seeds. -->
-      <id>soak</id>
+      <!-- mvn -Psearch -Dsim.minutes=M runs all simulations with new seeds. -->
+      <id>search</id>
       <properties>
-        <test>ChaosTest#soak</test>
-        <sim.soak>true</sim.soak>
+        <test>SeedSearch</test>
         <tests.quiet>false</tests.quiet>
         <tests.compiler>-XX:+TieredCompilation</tests.compiler>
       </properties>
+      <build>
+        <defaultGoal>test</defaultGoal>
+      </build>
     </profile>
     <profile>
       <!-- mvn -Prelease package adds the jars with the sources and the Javadoc, and the bill of materials. verify signs them. -->
@@ -612,7 +613,6 @@
           <!-- Surefire would print two lines for each class. TestOutput shows failures and progress. -->
           <statelessTestsetInfoReporter><disable>${tests.quiet}</disable></statelessTestsetInfoReporter>
           <systemPropertyVariables>
-            <sim.soak>${sim.soak}</sim.soak>
             <tests.full>${tests.full}</tests.full>
             <tests.short>${tests.short}</tests.short>
             <tests.quiet>${tests.quiet}</tests.quiet>

@@ -10,15 +10,13 @@ import java.time.Duration;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
  * Checks that random faults violate no safety property, and that all peers recover and agree
  * afterwards.
  *
- * <p>{@code -Dsim.seed=N} repeats one seed. {@code mvn -Psoak verify -Dsim.minutes=M} runs new
- * seeds for M minutes; add {@code -Dsim.from=N} to start at seed N.
+ * <p>{@code -Dsim.seed=N} repeats one seed.
  */
 @Tag("simulated")
 @ExtendWith(WithoutLogging.class)
@@ -28,7 +26,6 @@ class ChaosTest {
 
   private static final int SEEDS = Seeds.count(SEEDS_FOR_FULL_COVERAGE);
   private static final Duration DURATION = Duration.ofSeconds(30);
-  private static final int RUNS_PER_REPORT = 100;
 
   /**
    * The seed selects the number of peers. Common sizes are repeated, so that they run more often.
@@ -44,22 +41,25 @@ class ChaosTest {
   private long runs;
   private final long startNanos = System.nanoTime();
 
+  static Simulation.Run run(long seed) {
+    return Simulation.of(Registers::new)
+        .peers(GROUP_SIZES[(int) (seed % GROUP_SIZES.length)])
+        .seed(seed)
+        .settings(Chaos.settings(seed))
+        .settings("leadership.quorum-first = " + (seed % 3 == 0))
+        .checkHistory(RegisterOrder::requireLinearizable)
+        .run(
+            cluster ->
+                Chaos.run(
+                    cluster,
+                    DURATION,
+                    new Registers.Workload()
+                        .withSessionClients((int) (seed % 4))
+                        .withGroupClients((int) (seed % 5 % 2))));
+  }
+
   private void runSeed(long seed) {
-    var run =
-        Simulation.of(Registers::new)
-            .peers(GROUP_SIZES[(int) (seed % GROUP_SIZES.length)])
-            .seed(seed)
-            .settings(Chaos.settings(seed))
-            .settings("leadership.quorum-first = " + (seed % 3 == 0))
-            .checkHistory(RegisterOrder::requireLinearizable)
-            .run(
-                cluster ->
-                    Chaos.run(
-                        cluster,
-                        DURATION,
-                        new Registers.Workload()
-                            .withSessionClients((int) (seed % 4))
-                            .withGroupClients((int) (seed % 5 % 2))));
+    var run = run(seed);
     virtualSeconds += run.virtualSeconds();
     coverage.add(run.coverage());
     runs++;
@@ -108,34 +108,5 @@ class ChaosTest {
       assertThat(coverage.of(Kind.SESSION))
           .containsKeys("sent", "sent again", "SessionExpired", "OutcomeUnknown", "Overloaded");
     }
-  }
-
-  private static double soakMinutes() {
-    var minutes = System.getProperty("sim.minutes", "");
-    assertThat(minutes)
-        .as("Set the duration with -Dsim.minutes=30, or repeat one seed with -Dsim.seed=N")
-        .matches("[0-9]+([.][0-9]+)?");
-    return Double.parseDouble(minutes);
-  }
-
-  @Test
-  @DisplayName("in a soak run with new seeds, no acknowledged command is lost or applied twice")
-  @EnabledIfSystemProperty(named = "sim.soak", matches = "true")
-  void soak() {
-    if (Long.getLong("sim.seed") != null) {
-      runSeed(Long.getLong("sim.seed"));
-      return;
-    }
-    var seconds = soakMinutes() * 60;
-    var first = Long.getLong("sim.from", System.currentTimeMillis() * 1000);
-    System.out.println("chaos: seeds from " + first + " on");
-    for (var seed = first; wallSeconds() < seconds; seed++) {
-      runSeed(seed);
-      if (runs % RUNS_PER_REPORT == 0) {
-        report();
-      }
-    }
-    report();
-    System.out.println(coverage);
   }
 }

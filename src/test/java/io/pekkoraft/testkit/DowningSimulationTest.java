@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** {@code -Dsim.downing-hours=20} runs the random faults for that much virtual time. */
+/** Runs the rules of the downing alone, which is fast enough for their rare cases. */
 @Tag("simulated")
 class DowningSimulationTest {
   static Stream<Named<LongConsumer>> stories() {
@@ -42,10 +42,10 @@ class DowningSimulationTest {
   @Test
   @DisplayName("under random faults, two sides never both stay, and one cluster remains")
   void chaos() {
-    var wanted = Duration.ofHours(Integer.getInteger("sim.downing-hours", 0));
+
     var time = Duration.ZERO;
     var evictions = new TreeMap<Reason, Integer>();
-    for (var seed = 1; seed <= Seeds.count(6) || time.compareTo(wanted) < 0; seed++) {
+    for (var seed = 1; seed <= Seeds.count(6); seed++) {
       var cluster = DowningStories.chaos(seed);
       time = time.plusNanos(cluster.world.now());
       cluster

@@ -30,7 +30,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * clocks, lost backlogs and a failing object store. {@link ArchiveSimulation} has the slow faults.
  */
 @FullTier
-class ArchiveChaosTest {
+public class ArchiveChaosTest {
   private final MemoryStore store = new MemoryStore();
   private final ModelCluster cluster = new ModelCluster(100, store, 3);
   private final Set<Integer> busy = new TreeSet<>();
@@ -53,7 +53,7 @@ class ArchiveChaosTest {
   @DisplayName(
       "a restore is the shortest prefix of the order that has its time or offset and divides no"
           + " atomic write; each shown instant stays restorable")
-  void prefixes(int seed) {
+  public void prefixes(long seed) {
     random = new Random(seed);
     skewMillis = seed % 2 == 0 ? 0 : 3;
     cluster.catchUp();

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-class ClusterClockTest {
+public class ClusterClockTest {
   private static final Duration YEAR = Duration.ofDays(365);
 
   private final TestClocks jvm = new TestClocks(ZERO);
@@ -227,7 +227,7 @@ class ClusterClockTest {
   }
 
   /** Any clocks jump, but never most of them for a probation, and one node always runs. */
-  private static void randomFaults(long seed) {
+  public static void randomFaults(long seed) {
     var random = new Random(seed);
     var world =
         seed % 2 == 0

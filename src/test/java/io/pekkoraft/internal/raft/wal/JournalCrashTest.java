@@ -23,12 +23,19 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /**
  * Runs the journal's log on a {@link ModelDisk}, through kills, I/O errors and power cuts at random
- * calls, also during recovery. {@code -Dsim.seeds=1000} makes a long run.
+ * calls, also during recovery.
  */
 @Tag("simulated")
-class JournalCrashTest {
+public class JournalCrashTest {
   private static final int SEEDS = Seeds.count(10);
   private static final int FAULTS_PER_SEED = 100;
+
+  /** With an even seed, the log also loses its end. */
+  public static void chaos(long seed) throws IOException {
+    var story = new Story(seed, Defect.NONE);
+    story.losesEnds = seed % 2 == 0;
+    story.run();
+  }
 
   @Test
   @DisplayName("crashes and I/O errors lose no acknowledged write, and are not reported as a loss")

@@ -1,0 +1,53 @@
+package io.pekkoraft.testkit;
+
+import io.pekkoraft.internal.admin.archive.ArchiveChaosTest;
+import io.pekkoraft.internal.admin.archive.ArchiveSimulation;
+import io.pekkoraft.internal.common.util.ClusterClockTest;
+import io.pekkoraft.internal.eventstore.replica.StoreStories;
+import io.pekkoraft.internal.eventstore.writer.FencingStories;
+import io.pekkoraft.internal.raft.wal.JournalCrashTest;
+import java.time.Duration;
+import org.junit.jupiter.api.function.ThrowingConsumer;
+
+/** Each simulation that draws its faults from a seed, and must pass with any. */
+enum RandomSimulation {
+  /** A plain group with clients and sessions. */
+  RAFT(2, ChaosTest::run),
+  WAL(1, JournalCrashTest::chaos),
+  STORE(1, StoreStories::chaos),
+  FENCING(1, FencingStories::chaos),
+  CLOCK(1, ClusterClockTest::randomFaults),
+  DOWNING(1, DowningStories::chaos),
+
+  // These three run whole nodes.
+  JOURNAL(4, JournalStories::chaos),
+  PLACEMENT(4, PlacementChaos::run),
+  REGROUPING(4, seed -> RegroupingChaos.run(seed, 7, new Coverage())),
+
+  ARCHIVE(3, seed -> ArchiveSimulation.run(seed, seed % 2 == 0 ? 3 : 1, Duration.ofHours(10))),
+  TWO_ARCHIVERS(1, seed -> new ArchiveChaosTest().prefixes(seed));
+
+  /** A search divides its time in this proportion. */
+  final int weight;
+
+  private final ThrowingConsumer<Long> story;
+
+  RandomSimulation(int weight, ThrowingConsumer<Long> story) {
+    this.weight = weight;
+    this.story = story;
+  }
+
+  /**
+   * @throws AssertionError with the command that repeats the run, if it fails
+   */
+  void run(long seed) {
+    try {
+      story.accept(seed);
+    } catch (Throwable failure) {
+      throw new AssertionError(
+          "%s has failed with the seed %d. Repeat it with:%n  mvn -Psearch -Dsim.only=%1$s -Dsim.seed=%2$d"
+              .formatted(this, seed),
+          failure);
+    }
+  }
+}
