@@ -59,7 +59,7 @@ final class PluginMutants {
             Story.ACTORS,
             edit(
                 WRITE,
-                "store.gaps().storedAt(id, writes.get(0).lowestSequenceNr() - 1)",
+                "store.gaps().storedAt(id, writer, writes.get(0).lowestSequenceNr() - 1)",
                 "writes.get(0).lowestSequenceNr() - 1")),
         mutant(
             "plugin: a recovery does not wait for the write of its predecessor",

@@ -4,6 +4,7 @@ import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Tells the gaps in sequence numbers that Pekko allows from events that the store has lost. An
@@ -19,13 +20,19 @@ public final class SequenceGaps {
   /** The numbers after {@code stored}, through {@code counted}, have no events. */
   private record Gap(long stored, long counted) {}
 
+  private record Writer(String id, String uuid) {}
+
   private final Map<String, Gap> gaps = latest();
+
+  /** A second actor that fills a gap closes it only for the id. */
+  private final Map<Writer, Gap> gapsOfWriters = latest();
+
   private final Set<String> idsOfJournal = Collections.newSetFromMap(latest());
 
-  private static <V> Map<String, V> latest() {
+  private static <K, V> Map<K, V> latest() {
     return new LinkedHashMap<>(16, 0.75f, /* accessOrder= */ true) {
       @Override
-      protected boolean removeEldestEntry(Map.Entry<String, V> eldest) {
+      protected boolean removeEldestEntry(Map.Entry<K, V> eldest) {
         return size() > MAX_IDS;
       }
     };
@@ -42,14 +49,27 @@ public final class SequenceGaps {
     }
   }
 
+  /** Like the other {@code update}, after a write of the actor with the uuid {@code writer}. */
+  public synchronized void update(String id, String writer, long stored, long counted) {
+    update(id, stored, counted);
+    if (counted > stored) {
+      gapsOfWriters.put(new Writer(id, writer), new Gap(stored, counted));
+    } else {
+      gapsOfWriters.remove(new Writer(id, writer));
+    }
+  }
+
   /** The number of the last event of an actor that has counted to {@code counted}. */
-  public synchronized long storedAt(String id, long counted) {
-    var gap = gaps.get(id);
+  public synchronized long storedAt(String id, String writer, long counted) {
+    return storedAt(gapsOfWriters.getOrDefault(new Writer(id, writer), gaps.get(id)), counted);
+  }
+
+  private static long storedAt(@Nullable Gap gap, long counted) {
     return gap != null && counted <= gap.counted() ? Math.min(counted, gap.stored()) : counted;
   }
 
   /** Like {@link #storedAt}, but 0 if the actor may use another journal. */
   public synchronized long requiredAt(String id, long counted) {
-    return idsOfJournal.contains(id) ? storedAt(id, counted) : 0;
+    return idsOfJournal.contains(id) ? storedAt(gaps.get(id), counted) : 0;
   }
 }

@@ -165,6 +165,16 @@ class HolesTest {
   }
 
   @Test
+  @DisplayName("an actor with a rejected event also notices a second writer on its own node")
+  void gapFilledOnSameNode() {
+    var writer = spawn();
+    expect(writer, List.of(7), "rejected");
+    expect(spawn(), List.of("a"), "stored 1");
+
+    expect(writer, List.of("b"), "failed");
+  }
+
+  @Test
   @DisplayName("an actor notices a second writer that has used the number of its rejected event")
   void filledGap() throws Exception {
     var writer = spawn();

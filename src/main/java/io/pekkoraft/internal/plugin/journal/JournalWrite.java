@@ -31,6 +31,7 @@ import scala.jdk.javaapi.CollectionConverters;
 final class JournalWrite {
   private final PluginStore store;
   private final String id;
+  private final String writer;
   private final List<AtomicWrite> writes;
   private final EntityTraffic.Counters counters;
   private final long startNanos = System.nanoTime();
@@ -71,6 +72,7 @@ final class JournalWrite {
   JournalWrite(PluginStore store, String id, List<AtomicWrite> writes) {
     this.store = store;
     this.id = id;
+    this.writer = writes.get(0).payload().head().writerUuid();
     this.writes = writes;
     this.counters = store.countersOf(id);
   }
@@ -83,7 +85,7 @@ final class JournalWrite {
 
   private void serialize() {
     try {
-      stored = store.gaps().storedAt(id, writes.get(0).lowestSequenceNr() - 1);
+      stored = store.gaps().storedAt(id, writer, writes.get(0).lowestSequenceNr() - 1);
       var running = new ArrayList<CompletableFuture<?>>();
       var encodings = new ArrayList<List<Encoding>>();
       for (var write : writes) {
@@ -153,7 +155,7 @@ final class JournalWrite {
         events.addAll(serialized.get(i).events());
       }
       var last = events.get(events.size() - 1).sequenceNr();
-      // Repeatable, because the client sends it again if the reply is lost.
+
       var request = new Append(id, stored, events);
       BiConsumer<Object, @Nullable Throwable> next =
           (done, failure) -> onAppended(from, to, last, Causes.unwrapped(failure));
@@ -200,7 +202,7 @@ final class JournalWrite {
     store.prefetch().discard(id);
     counters.completed(startNanos, failure != null || hasRejected);
     if (failure == null) {
-      store.gaps().update(id, stored, writes.get(writes.size() - 1).highestSequenceNr());
+      store.gaps().update(id, writer, stored, writes.get(writes.size() - 1).highestSequenceNr());
       result.complete(rejections);
     } else {
       result.completeExceptionally(failure);

@@ -46,8 +46,12 @@ final class ReplicatedJournal extends DirectJournal {
   @Override
   protected void onRejected(AtomicWrite rejected) {
     var id = idOf(rejected);
+    var writer = rejected.payload().head().writerUuid();
     gaps.update(
-        id, gaps.storedAt(id, rejected.lowestSequenceNr() - 1), rejected.highestSequenceNr());
+        id,
+        writer,
+        gaps.storedAt(id, writer, rejected.lowestSequenceNr() - 1),
+        rejected.highestSequenceNr());
   }
 
   @Override
