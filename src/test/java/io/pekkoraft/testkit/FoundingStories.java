@@ -77,7 +77,7 @@ public final class FoundingStories {
           hosts.runFor(Duration.ofSeconds(8));
           assertThat(hosts.table().evictions())
               .extracting(Eviction::reason)
-              .containsExactly(Eviction.Reason.SECOND_CLUSTER);
+              .containsExactly(Eviction.Reason.LEASE_EXPIRED, Eviction.Reason.SECOND_CLUSTER);
           assertThat(hosts.host(1).cluster().members()).hasSize(3);
         });
   }

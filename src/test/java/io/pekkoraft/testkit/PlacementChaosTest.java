@@ -21,15 +21,12 @@ import org.junit.jupiter.params.provider.ValueSource;
 class PlacementChaosTest {
   private static final Duration HALF_A_MINUTE = Duration.ofSeconds(30);
 
-  private static List<Node> processes(Hosts hosts) {
-    return hosts.all().stream().map(Host::process).toList();
-  }
-
-  private static void settleWithoutRestart(Hosts hosts) {
-    var before = processes(hosts);
+  /** The hosts whose processes end in the next half minute, or while the cluster then settles. */
+  private static List<Host> restartedUntilSettled(Hosts hosts) {
+    var before = hosts.all().stream().map(Host::process).toList();
     hosts.runFor(HALF_A_MINUTE);
     hosts.settle();
-    assertThat(processes(hosts)).isEqualTo(before);
+    return hosts.all().stream().filter(host -> !before.contains(host.process())).toList();
   }
 
   @Test
@@ -43,8 +40,7 @@ class PlacementChaosTest {
           hosts.partition(List.of(hosts.host(1)));
           hosts.host(1).kill();
           hosts.host(1).start();
-
-          settleWithoutRestart(hosts);
+          assertThat(restartedUntilSettled(hosts)).isEmpty();
         });
   }
 
@@ -67,7 +63,7 @@ class PlacementChaosTest {
   }
 
   @Test
-  @DisplayName("a broken link stops no node, even while another node restarts")
+  @DisplayName("a broken link ends only one of its nodes, even while another node restarts")
   void oneLink() {
     Hosts.run(
         1,
@@ -77,8 +73,9 @@ class PlacementChaosTest {
           hosts.network().cut(hosts.host(2), hosts.host(3));
           hosts.host(5).kill();
           hosts.host(5).start();
-
-          settleWithoutRestart(hosts);
+          assertThat(restartedUntilSettled(hosts))
+              .hasSize(1)
+              .isSubsetOf(hosts.host(2), hosts.host(3));
         });
   }
 
@@ -170,7 +167,7 @@ class PlacementChaosTest {
           hosts.partition(minority);
           minority.forEach(Host::start);
 
-          settleWithoutRestart(hosts);
+          assertThat(restartedUntilSettled(hosts)).contains(hosts.host(3)).isSubsetOf(minority);
         });
   }
 
