@@ -25,7 +25,10 @@ public interface NodeInfo {
    */
   Optional<Instant> downSince();
 
-  /** The last eviction of its current process or of an earlier one; empty if none is known. */
+  /**
+   * The last eviction of its current process or of an earlier one; empty if none is known. A
+   * restart of all nodes does not count as one.
+   */
   Optional<Eviction> lastEviction();
 
   /** A node's place in the Pekko Cluster. */

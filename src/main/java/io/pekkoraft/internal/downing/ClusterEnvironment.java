@@ -20,6 +20,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 import org.apache.pekko.actor.Address;
+import org.apache.pekko.actor.CoordinatedShutdown;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -31,6 +32,7 @@ final class ClusterEnvironment implements Environment {
 
   private final Members cluster;
   private final Downing downing;
+  private final ActorSystem<?> system;
   private final ClusterClock clock;
   private final Consumer<byte[]> inbox;
 
@@ -40,6 +42,7 @@ final class ClusterEnvironment implements Environment {
   ClusterEnvironment(ActorSystem<?> system, Members cluster, Consumer<byte[]> inbox) {
     this.cluster = cluster;
     this.downing = Downing.get(system);
+    this.system = system;
     this.clock = ClusterClock.get(system);
     this.inbox = inbox;
     downing.whenConnected(placement -> placement.node().orElseThrow().listen(SERVICE, inbox));
@@ -73,11 +76,21 @@ final class ClusterEnvironment implements Environment {
 
   @Override
   public void downSelf(String reason) {
+    var wasStopping = CoordinatedShutdown.get(system).getShutdownReason().isPresent();
     cluster.down(cluster.self());
-    LOG.error(
-        "Node {} downs itself and shuts down, because {}. Restart it with the same data directory.",
-        cluster.self(),
-        reason);
+    if (wasStopping) {
+      // When all nodes stop together, the last ones outlive the quorum.
+      LOG.info(
+          "Node {} completes its shutdown without the other members, because {}.",
+          cluster.self(),
+          reason);
+    } else {
+      LOG.error(
+          "Node {} downs itself and shuts down, because {}. Restart it with the same data"
+              + " directory.",
+          cluster.self(),
+          reason);
+    }
   }
 
   @Override

@@ -46,10 +46,10 @@ public final class Downing implements Extension {
     remainingLease = latest;
   }
 
-  /** The number of evictions in this cluster so far. */
+  /** The number of members that this cluster has evicted for a failure so far. */
   public Optional<Long> evictionCount() {
     return placement()
         .flatMap(started -> started.view().table())
-        .map(PlacementTable::evictionCount);
+        .map(PlacementTable::evictionsForFailures);
   }
 }

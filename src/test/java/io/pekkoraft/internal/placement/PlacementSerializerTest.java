@@ -10,7 +10,9 @@ import io.pekkoraft.internal.placement.driver.PlacementStateMachine.Replace;
 import io.pekkoraft.internal.placement.driver.PlacementStateMachine.State;
 import io.pekkoraft.internal.placement.gossip.NodeGossip.Gossip;
 import io.pekkoraft.internal.placement.gossip.SampleNode;
+import io.pekkoraft.internal.placement.plan.Eviction.Reason;
 import io.pekkoraft.internal.placement.plan.Grouping;
+import io.pekkoraft.internal.placement.plan.NodeIncarnation;
 import io.pekkoraft.internal.placement.plan.PlacementTable;
 import io.pekkoraft.internal.placement.plan.Recoveries;
 import io.pekkoraft.internal.placement.plan.SamplePlacement;
@@ -89,5 +91,16 @@ class PlacementSerializerTest {
     }
     var gossip = new Gossip(SampleNode.node(1).report(), 1, Optional.of(newer));
     assertThat(codec.decode(codec.encode(gossip))).isEqualTo(gossip);
+  }
+
+  @Test
+  @DisplayName("evictions are read back, with and without their count of replacements")
+  void evictions() {
+    var table =
+        TABLE
+            .withEviction(new NodeIncarnation("a", 1), Reason.LINK_CUT, 5)
+            .withEviction(new NodeIncarnation("b", 2), Reason.CLUSTER_REPLACED, 6);
+
+    assertThat(codec.decode(codec.encode(table))).isEqualTo(table);
   }
 }

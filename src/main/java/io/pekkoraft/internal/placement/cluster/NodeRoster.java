@@ -8,6 +8,7 @@ import io.pekkoraft.internal.placement.cluster.PekkoCluster.ClusterMember;
 import io.pekkoraft.internal.placement.gossip.NodeDirectory;
 import io.pekkoraft.internal.placement.gossip.NodeReport;
 import io.pekkoraft.internal.placement.gossip.NodeReport.Label;
+import io.pekkoraft.internal.placement.plan.Eviction;
 import io.pekkoraft.internal.placement.plan.NodeIncarnation;
 import io.pekkoraft.internal.placement.plan.PlacementTable;
 import io.pekkoraft.internal.placement.plan.PlacementTable.DataDir;
@@ -135,7 +136,8 @@ public final class NodeRoster {
       return Membership.NONE;
     }
     long uid = node.uid().get();
-    if (rules.table().evictionOf(NodeIncarnation.of(node.address(), uid)).isPresent()) {
+    var eviction = rules.table().evictionOf(NodeIncarnation.of(node.address(), uid));
+    if (eviction.filter(it -> isShown(it, node)).isPresent()) {
       return Membership.EVICTED;
     }
     if (ClusterRules.hasMember(main, uid)) {
@@ -147,12 +149,19 @@ public final class NodeRoster {
     return node.isUp() ? Membership.JOINING : Membership.NONE;
   }
 
+  /** The replacement of a whole cluster concerns only a former member that still runs. */
+  private static boolean isShown(Eviction eviction, Sighting node) {
+    return !eviction.reason().isReplacement()
+        || node.isUp() && node.uid().equals(Optional.of(eviction.node().uid()));
+  }
+
   private NodeInfo describe(
       Sighting node, Membership membership, PlacementTable table, Instant now) {
     var before = Optional.ofNullable(entries.get(node.label().name())).map(Entry::info);
     Optional<NodeInfo.Eviction> eviction =
         table.evictions().stream()
             .filter(it -> it.node().address().equals(node.address().toString()))
+            .filter(it -> isShown(it, node))
             .reduce((older, newer) -> newer)
             .map(
                 it ->

@@ -324,6 +324,15 @@ public record PlacementTable(
     return evictions.isEmpty() ? 0 : evictions.get(evictions.size() - 1).number();
   }
 
+  /** Like {@link #evictionCount}, without those that each start of all nodes causes. */
+  public long evictionsForFailures() {
+    return evictionCount() - replacementCount();
+  }
+
+  private long replacementCount() {
+    return evictions.isEmpty() ? 0 : evictions.get(evictions.size() - 1).replacements();
+  }
+
   // Changes. Only withVersion changes the version.
 
   /** The components of a table that is being changed. */
@@ -473,7 +482,9 @@ public record PlacementTable(
     }
     return with(
         it -> {
-          it.evictions.add(new Eviction(evictionCount() + 1, node, reason, timeMillis));
+          var replacements = replacementCount() + (reason.isReplacement() ? 1 : 0);
+          it.evictions.add(
+              new Eviction(evictionCount() + 1, node, reason, timeMillis, replacements));
           it.evictions.subList(0, Math.max(0, it.evictions.size() - Eviction.MAX_KEPT)).clear();
         });
   }

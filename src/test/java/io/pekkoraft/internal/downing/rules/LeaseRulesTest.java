@@ -150,4 +150,16 @@ class LeaseRulesTest {
     assertThat(victim(Set.of(2, 3, 4, 5), new Link(3, 5))).contains(5L);
     assertThat(victim(Set.of(2, 3, 4, 5), new Link(2, 3), new Link(2, 4))).isEmpty();
   }
+
+  @Test
+  @DisplayName(
+      "restarts of all nodes do not count as failures, also when the table has forgotten them")
+  void failures() {
+    var table = evicting(TABLE, 1);
+    for (var member = 3; member < 2 * Eviction.MAX_KEPT; member++) {
+      table = table.withEviction(node(member), Reason.CLUSTER_REPLACED, 0);
+    }
+
+    assertThat(evicting(table, 2).evictionsForFailures()).isEqualTo(2);
+  }
 }

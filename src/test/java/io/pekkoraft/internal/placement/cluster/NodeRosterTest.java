@@ -9,8 +9,10 @@ import io.pekkoraft.admin.NodeInfo.Membership;
 import io.pekkoraft.internal.common.values.NodeInfoValue.EvictionValue;
 import io.pekkoraft.internal.placement.gossip.NodeDirectory;
 import io.pekkoraft.internal.placement.plan.Eviction.Reason;
+import io.pekkoraft.internal.placement.plan.NodeIncarnation;
 import io.pekkoraft.internal.placement.plan.PlacementTable;
 import java.time.Instant;
+import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import org.junit.jupiter.api.DisplayName;
@@ -69,5 +71,25 @@ class NodeRosterTest {
     assertThat(nodes.get("n3").membership()).isEqualTo(Membership.SECOND_CLUSTER);
     assertThat(nodes.get("n4").membership()).isEqualTo(Membership.JOINING);
     assertThat(nodes.get("n5").membership()).isNotEqualTo(Membership.SECOND_CLUSTER);
+  }
+
+  @Test
+  @DisplayName(
+      "a restart of all nodes shows no eviction, except of a former member that still runs")
+  void restartOfAll() {
+    at(0, node(1).seeing(node(2), node(3)));
+    var formerSelf = NodeIncarnation.of(node(1).report().address(), 99);
+    for (var former :
+        List.of(formerSelf, node(2).report().incarnation(), node(3).report().incarnation())) {
+      table = table.withEviction(former, Reason.CLUSTER_REPLACED, 0);
+    }
+
+    var nodes = at(1, node(1).inCluster(1).seeing(node(3)));
+
+    assertThat(nodes.get("n1").lastEviction()).isEmpty();
+    assertThat(nodes.get("n2").lastEviction()).isEmpty();
+    assertThat(nodes.get("n2").membership()).isEqualTo(Membership.NONE);
+    assertThat(nodes.get("n3").lastEviction()).isPresent();
+    assertThat(nodes.get("n3").membership()).isEqualTo(Membership.EVICTED);
   }
 }
