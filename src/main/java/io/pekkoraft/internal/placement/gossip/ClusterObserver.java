@@ -54,9 +54,9 @@ public final class ClusterObserver {
     var present = PlacementRules.dataDirNumbers(table, dataDirs);
     // Time counts only while a majority is present: after an outage, the last nodes to return must
     // not be declared lost. Neither is a directory lost because only this node can't reach it.
-    var hasMajority = PlacementRules.isMajorityPresent(table, present.size());
     var absent =
         table.dataDirs().keySet().stream().filter(number -> !present.contains(number)).toList();
+    var hasMajority = PlacementRules.isMajorityPresent(table, absent);
     var away =
         new TreeMap<>(
             awayTimes.update(

@@ -246,7 +246,7 @@ public record PlacementRules(Duration lostAfter, int movesPerNode) {
    * but only while a majority of the directories is present.
    */
   private PlacementTable withLostDataDirs(PlacementTable table, Map<Integer, Duration> away) {
-    if (!isMajorityPresent(table, table.dataDirs().size() - away.size())) {
+    if (!isMajorityPresent(table, away.keySet())) {
       return table;
     }
     var next = table;
@@ -298,10 +298,22 @@ public record PlacementRules(Duration lostAfter, int movesPerNode) {
     return table.groups().values().stream().anyMatch(voters -> voters.contains(dataDir));
   }
 
-  /** Whether more than half of the data directories that are not lost are present. */
-  public static boolean isMajorityPresent(PlacementTable table, int presentCount) {
-    var notLostCount =
-        table.dataDirs().values().stream().filter(dataDir -> !dataDir.state().isLost()).count();
-    return 2L * presentCount > notLostCount;
+  /**
+   * Whether more than half of the data directories that are not lost are present, or of those with
+   * replicas. Otherwise three finished jobs beside three storing nodes would look like an outage
+   * for good, and no failed node would be replaced.
+   */
+  public static boolean isMajorityPresent(PlacementTable table, Collection<Integer> absent) {
+    var all = table.dataDirs().keySet();
+    var withReplicas = all.stream().filter(number -> hasVoters(table, number)).toList();
+    return areMostPresent(table, all, absent) || areMostPresent(table, withReplicas, absent);
+  }
+
+  private static boolean areMostPresent(
+      PlacementTable table, Collection<Integer> numbers, Collection<Integer> absent) {
+    var present = numbers.stream().filter(number -> !absent.contains(number)).count();
+    var notLost =
+        numbers.stream().filter(number -> !table.dataDirs().get(number).state().isLost()).count();
+    return 2 * present > notLost;
   }
 }

@@ -173,4 +173,16 @@ class PlacementRulesTest {
     var draining = table.withDataDir(1, dataDir -> dataDir.withState(DataDirState.DRAINING));
     assertThat(next(draining, dataDirs(1, 2, 3, 4), Map.of()).moves()).isEmpty();
   }
+
+  @Test
+  @DisplayName("departed nodes without replicas are forgotten, however many they are")
+  void finishedJobs() {
+    var first = PlacementRules.firstTable(TABLE_ID, dataDirs(1, 2, 3), 1, 3);
+    var withJobs = next(first, dataDirs(1, 2, 3, 4, 5, 6), Map.of());
+
+    var after =
+        next(withJobs, dataDirs(1, 2, 3), Map.of(4, LOST_AFTER, 5, LOST_AFTER, 6, LOST_AFTER));
+
+    assertThat(after.dataDirs()).containsOnlyKeys(1, 2, 3);
+  }
 }
