@@ -148,7 +148,7 @@ groups:
         expr: pekko_raft_scrub_unrepaired > 0 or increase(pekko_raft_scrub_findings_total[1h]) > 0
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} has found damaged data. Check its disk; `ctl status` says whether it is repaired."
+          summary: "{{ $labels.instance }} has found damaged data, or replicas that differ. Its log says which; `ctl status` says whether it is repaired."
       - alert: RaftFilesOutvoted
         expr: pekko_raft_scrub_outvoted > 0
         labels: {severity: warning}

@@ -92,7 +92,8 @@ public record ClusterStatus(
    *
    * @param name {@code pekko-raft.event-store.node-name}; without an event store, the id of the
    *     node's peer
-   * @param down whether the node does not answer, although the cluster still counts on it
+   * @param down whether the node does not answer, although the cluster still counts on it. It does
+   *     not count on a node without replicas that has left in order
    * @param replicas the number of its replicas, without that of the placement group
    * @param leaders the number of these replicas that lead their groups
    * @param whyNoReplica why it has no replica although it is up, as sentences
@@ -222,11 +223,23 @@ public record ClusterStatus(
     return errors().isEmpty() ? Condition.HEALTHY : Condition.DEGRADED;
   }
 
-  /** The errors of the cluster in one line, or a sentence that says that there are none. */
+  /**
+   * The errors of the cluster in one line, or else a sentence that says whether its data is
+   * replicated.
+   */
   public String summary() {
-    return errors().isEmpty()
-        ? "All groups are available and fully replicated."
-        : String.join(" ", errors());
+    if (!errors().isEmpty()) {
+      return String.join(" ", errors());
+    }
+    if (groups.stream().noneMatch(ClusterStatus::isOnOneNode)) {
+      return "All groups are available and fully replicated.";
+    }
+    var subject = groups.stream().allMatch(ClusterStatus::isOnOneNode) ? "each" : "some data";
+    return "All groups are available, but " + subject + " is stored on only one node.";
+  }
+
+  private static boolean isOnOneNode(Group group) {
+    return group.replicas().stream().map(Replica::node).distinct().count() == 1;
   }
 
   private List<String> errors() {

@@ -158,6 +158,8 @@ public record Problem(
     NODES_FULL(Severity.ERROR),
     /** A node has damaged data that is not repaired yet. */
     DATA_DAMAGED(Severity.ERROR),
+    /** The replicas of a group differ, and no majority shows which of them is sound. */
+    REPLICAS_DIFFER(Severity.ERROR),
     /** A node keeps files that differ from the majority's. */
     FILES_OUTVOTED(Severity.ERROR),
     GROUPS_UNAVAILABLE(Severity.ERROR),

@@ -102,6 +102,7 @@ final class ClusterCommands {
         });
     return isProgressing
             && cluster.problems(Kind.DATA_DAMAGED).isEmpty()
+            && cluster.problems(Kind.REPLICAS_DIFFER).isEmpty()
             && cluster.problems(Kind.CLUSTER_SPLIT).isEmpty()
         ? ExitCode.OK
         : ExitCode.FAILED;

@@ -89,7 +89,8 @@ final class MeterRegistration implements Extension {
             RaftMeter.SCRUB_FINDINGS,
             scrub::findings);
     scrubCounts.forEach((meter, count) -> meter.functionCounter(registry, Tags.empty(), count));
-    RaftMeter.SCRUB_UNREPAIRED.gauge(registry, () -> scrub.damage().size());
+    RaftMeter.SCRUB_UNREPAIRED.gauge(
+        registry, () -> scrub.damage().size() + scrub.disputed().size());
     RaftMeter.SCRUB_OUTVOTED.gauge(registry, () -> scrub.outvoted().size());
     var memory = MemoryBudget.get(system);
     RaftMeter.MEMORY.gauge(registry, memory::used);

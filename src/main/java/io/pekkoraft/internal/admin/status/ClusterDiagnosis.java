@@ -4,6 +4,7 @@ import io.pekkoraft.admin.ClusterStatus.Disk;
 import io.pekkoraft.admin.ClusterStatus.Group;
 import io.pekkoraft.admin.ClusterStatus.GroupState;
 import io.pekkoraft.admin.ClusterStatus.Node;
+import io.pekkoraft.admin.ClusterStatus.Replica;
 import io.pekkoraft.admin.NodeInfo.Membership;
 import io.pekkoraft.admin.Problem;
 import io.pekkoraft.admin.Problem.Kind;
@@ -64,12 +65,18 @@ public final class ClusterDiagnosis {
   }
 
   /**
+   * @param differing the groups in which a scrub has found different replicas, and no majority
    * @param hasJustStarted whether the other nodes have had too little time to answer this one
    */
   static List<Problem> of(
-      List<Node> nodes, List<Group> groups, List<Problem> ofPeers, boolean hasJustStarted) {
+      List<Node> nodes,
+      List<Group> groups,
+      List<Group> differing,
+      List<Problem> ofPeers,
+      boolean hasJustStarted) {
     var diagnosis = new ClusterDiagnosis(nodes, groups, ofPeers);
     diagnosis.checkSplit();
+    differing.forEach(diagnosis::reportDifference);
     if (hasJustStarted && !diagnosis.down.isEmpty()) {
       var text =
           "This node has just started, and has not heard from " + names(diagnosis.down) + " yet.";
@@ -137,6 +144,23 @@ public final class ClusterDiagnosis {
               .withNodes(List.of(node))
               .withAdvice("Check the data, and then run `ctl release-outvoted " + node + "`."));
     }
+  }
+
+  /** It concerns all replicas alike, because the node that has found it may have the sound one. */
+  private void reportDifference(Group group) {
+    var holders = group.replicas().stream().map(Replica::node).toList();
+    var absent = holders.stream().filter(down::contains).toList();
+    var text =
+        "The replicas of " + group.name() + " differ, and no majority agrees, so none was changed.";
+    var step =
+        absent.isEmpty()
+            ? "see \"Data is missing\" in docs/operations/disks.md."
+            : "start " + names(absent) + ".";
+    problems.add(
+        Problem.of(Kind.REPLICAS_DIFFER, text)
+            .withNodes(holders)
+            .withGroups(List.of(group.name()))
+            .withAdvice("Keep the data directories of " + names(holders) + ", and " + step));
   }
 
   private void checkGroups() {

@@ -8,6 +8,7 @@ import io.pekkoraft.internal.common.util.ClusterClock;
 import io.pekkoraft.internal.common.util.ExtensionKey;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
 import io.pekkoraft.internal.common.util.SystemClock;
+import io.pekkoraft.internal.eventstore.scrub.ScrubStatus;
 import io.pekkoraft.internal.group.EntityTraffic;
 import io.pekkoraft.internal.group.Explanations;
 import io.pekkoraft.internal.placement.cluster.NodeRoster;
@@ -162,7 +163,8 @@ public final class ClusterMonitor implements Extension {
                     QueryUsage.of(system),
                     isOpen,
                     clock(),
-                    placed.flatMap(it -> it.regrouping().get())));
+                    placed.flatMap(it -> it.regrouping().get()),
+                    ScrubStatus.get(system).disputed()));
   }
 
   private void sampleTraffic() {

@@ -17,7 +17,8 @@ record NodeUsage(
     List<QueryUsage> queries,
     boolean openToAnyone,
     Optional<ClockStatus> clock,
-    Optional<Problem> regrouping) {
+    Optional<Problem> regrouping,
+    List<String> disputedGroups) {
   byte[] encode() {
     return AdminJson.write(this);
   }

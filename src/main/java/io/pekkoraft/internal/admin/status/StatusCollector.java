@@ -180,11 +180,16 @@ final class StatusCollector {
     groups.forEach(group -> group.replicas().forEach(replica -> locate(group.name(), replica)));
     var all = Stream.concat(groups.stream(), inactive.stream()).toList();
     var nodes =
-        locations.entrySet().stream().map(it -> node(it.getKey(), it.getValue(), all)).toList();
+        locations.entrySet().stream()
+            .map(it -> node(it.getKey(), it.getValue(), all, moves))
+            .toList();
     var ownName = names.getOrDefault(self, configuredName());
     var archive = ArchiveNode.get(system).status();
     var hasJustStarted = transport.filter(RaftNode::hasJustStarted).isPresent();
-    var problems = new ArrayList<>(ClusterDiagnosis.of(nodes, groups, ofPeers, hasJustStarted));
+    var disputed = usages.values().stream().flatMap(it -> it.disputedGroups().stream()).toList();
+    var differing = all.stream().filter(group -> disputed.contains(group.name())).toList();
+    var problems =
+        new ArrayList<>(ClusterDiagnosis.of(nodes, groups, differing, ofPeers, hasJustStarted));
     warnings(ownName).forEach(problems::add);
     archive.stream().flatMap(ClusterDiagnosis::ofArchive).forEach(problems::add);
     return new ClusterStatus(
@@ -292,7 +297,8 @@ final class StatusCollector {
         : name;
   }
 
-  private Node node(String name, Location location, List<Group> groups) {
+  private Node node(
+      String name, Location location, List<Group> groups, List<PlacementStatus.Move> moves) {
     var hasReplicas = !replicasOn(name, groups.stream()).isEmpty();
     // As in the placement's status, which balances only the event groups.
     var counted =
@@ -310,16 +316,31 @@ final class StatusCollector {
                     info.filter(it -> location.dataDir().isEmpty() && !hasReplicas)
                         .map(StatusCollector::stateWithoutReplicas))
             .orElse(isUp ? State.UP : State.DOWN);
+    var isNeeded =
+        hasReplicas
+            || location.dataDir().filter(it -> it.replicas() > 0).isPresent()
+            || moves.stream().anyMatch(move -> move.to().equals(Optional.of(name)));
     return new Node(
         name,
         state,
-        state == State.DOWN || state == State.LOST && hasReplicas,
+        state == State.DOWN && isMissed(isNeeded, info.map(NodeInfo::membership))
+            || state == State.LOST && hasReplicas,
         location.dataDir().flatMap(DataDir::zone),
         counted.size(),
         (int) counted.stream().filter(Replica::leader).count(),
         isUp && info.isPresent() && counted.isEmpty() ? whyNoReplica(location) : Optional.empty(),
         location.address().map(usages::get).flatMap(NodeUsage::disk),
         info);
+  }
+
+  /**
+   * Whether the absence of a node is a problem. A node that has left the Pekko Cluster in order,
+   * such as a finished job, is missed only for its replicas.
+   *
+   * @param isNeeded whether it has a replica, or is getting one
+   */
+  static boolean isMissed(boolean isNeeded, Optional<NodeInfo.Membership> membership) {
+    return isNeeded || !membership.equals(Optional.of(NodeInfo.Membership.NONE));
   }
 
   private Optional<String> whyNoReplica(Location location) {

@@ -15,7 +15,8 @@ import java.util.stream.Stream;
 
 /**
  * A node may stop if each of its groups has a quorum of healthy replicas on other nodes, and it has
- * no damage, with which it might not start again.
+ * no damage, with which it might not start again. While replicas differ, any of their nodes may
+ * have that damage, or the only sound data.
  */
 public final class StopRules {
   private StopRules() {}
@@ -27,14 +28,16 @@ public final class StopRules {
       return Optional.of("Node " + cluster.self() + " does not know the groups yet.");
     }
     var damage =
-        cluster.problems(Kind.DATA_DAMAGED).stream()
+        Stream.of(Kind.DATA_DAMAGED, Kind.REPLICAS_DIFFER)
+            .flatMap(kind -> cluster.problems(kind).stream())
             .filter(it -> it.nodes().contains(node))
             .findFirst();
-    if (damage.isPresent()) {
+    var isDown = downNodes(cluster).anyMatch(node::equals);
+    if (damage.isPresent() && !isDown) {
       return damage.map(Problem::description);
     }
     var needing = counted(cluster).filter(group -> needs(group, node)).toList();
-    return needing.isEmpty() || downNodes(cluster).anyMatch(node::equals)
+    return needing.isEmpty() || isDown
         ? Optional.empty()
         : Optional.of("Without " + node + ", " + describe(cluster, needing));
   }

@@ -172,7 +172,7 @@ public final class Quarantine {
                             "Its event store is being refilled: "
                                 + RocksFiles.mark(directory.resolveSibling(name))
                                     .orElse("it was damaged")
-                                + ". If this lasts, start all nodes, keep ["
+                                + ". If this lasts, start any node that is down, keep ["
                                 + name
                                 + "], and see "))
         .map(text -> text + GUIDE + ".");

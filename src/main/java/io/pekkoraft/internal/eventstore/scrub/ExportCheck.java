@@ -48,7 +48,8 @@ public final class ExportCheck {
         next = Optional.empty();
         LOG.warn(
             "A backup reads {} from this node, although no majority of the replicas confirms its"
-                + " data. Repeat the backup when all nodes run.",
+                + " data. Repeat the backup when `pekko-raft ctl status` shows no problem and no"
+                + " move.",
             group);
       }
     }

@@ -15,6 +15,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
+import java.util.function.IntPredicate;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -30,18 +31,23 @@ final class RegroupingCheck implements ExportGuard {
   private static final int MAX_SPAN_BYTES = 2 << 20;
 
   private final Spans spans;
+  private final IntPredicate areAllNodesUp;
   private final Executor blocking;
 
   /** Of the groups whose last part has not passed. */
-  private final Map<String, Verdict> warnings = new ConcurrentHashMap<>();
+  private final Map<String, String> warnings = new ConcurrentHashMap<>();
 
   /** See {@link ReplicaComparison#compareSpan}. */
   interface Spans {
     Span compare(int group, PeerId own, Bytes from, int maxBytes);
   }
 
-  RegroupingCheck(Spans spans, Executor blocking) {
+  /**
+   * @param areAllNodesUp gets the number of a group
+   */
+  RegroupingCheck(Spans spans, IntPredicate areAllNodesUp, Executor blocking) {
     this.spans = spans;
+    this.areAllNodesUp = areAllNodesUp;
     this.blocking = blocking;
   }
 
@@ -62,7 +68,7 @@ final class RegroupingCheck implements ExportGuard {
           while (next.isPresent()
               && Arrays.compareUnsigned(next.get().toArray(), end.toArray()) < 0) {
             var span = spans.compare(number, peer, next.get(), spanBytes);
-            requireSound(group, span.verdict());
+            requireSound(group, number, span.verdict());
             next = span.nextKey();
           }
           return part;
@@ -70,7 +76,7 @@ final class RegroupingCheck implements ExportGuard {
         blocking);
   }
 
-  private void requireSound(String group, Verdict verdict) {
+  private void requireSound(String group, int number, Verdict verdict) {
     if (verdict == Verdict.SOUND) {
       warnings.remove(group);
       return;
@@ -79,13 +85,25 @@ final class RegroupingCheck implements ExportGuard {
         "The regrouping does not copy "
             + group
             + " from this node, because "
-            + (verdict == Verdict.UNKNOWN
-                ? "too few replicas confirm its data. Start all nodes."
-                : "other replicas have other data. Start all nodes. If they run and this lasts, see"
-                    + " \"Data is missing\" in docs/operations/disks.md.");
-    if (warnings.put(group, verdict) != verdict) {
+            + reason(verdict, areAllNodesUp.test(number));
+    if (!problem.equals(warnings.put(group, problem))) {
       LOG.warn("{}", problem);
     }
     throw new IllegalStateException(problem);
+  }
+
+  private static String reason(Verdict verdict, boolean areAllUp) {
+    var start = "Start the nodes that are down.";
+    if (verdict == Verdict.UNKNOWN) {
+      return "too few replicas have confirmed its data yet. "
+          + (areAllUp
+              ? "All their nodes are up, so a replica is being moved or is catching up. The"
+                  + " regrouping continues after that."
+              : start);
+    }
+    return "other replicas have other data. "
+        + (areAllUp
+            ? "If this lasts, see \"Data is missing\" in docs/operations/disks.md."
+            : start);
   }
 }

@@ -94,7 +94,10 @@ public final class Scrub {
     // A comparison waits for the scrub's threads. Each group that is exported needs one of these.
     var exporters = Executors.newCachedThreadPool(this::newThread);
     comparison.ifPresent(
-        it -> NodeStore.get(system).guardExports(new RegroupingCheck(it::compareSpan, exporters)));
+        it ->
+            NodeStore.get(system)
+                .guardExports(
+                    new RegroupingCheck(it::compareSpan, it::reachesAllPeers, exporters)));
     placement.onGrouping(grouping -> forgetDeletedGroups());
     settings.interval().ifPresent(interval -> threads.execute(() -> repeatPasses(interval)));
     if (comparison.isPresent()) {
@@ -305,16 +308,14 @@ public final class Scrub {
   private boolean judge(int group, Verdict verdict) {
     var name = Placement.groupName(group);
     if (verdict == Verdict.DISPUTED) {
-      report(
-          name,
-          Optional.of(
-              "The replicas of "
-                  + name
-                  + " differ, and no majority agrees, so none was changed. Start all nodes. If they"
-                  + " run, keep their directories, and see \"Data is missing\" in"
-                  + " docs/operations/disks.md."));
+      if (status.dispute(name)) {
+        LOG.error(
+            "The replicas of {} differ, and no majority agrees, so none was changed. Any of them"
+                + " may be the sound one. See `pekko-raft ctl status`.",
+            name);
+      }
     } else if (verdict != Verdict.UNKNOWN) {
-      report(name, Optional.empty());
+      status.forget(name::equals);
     }
     return verdict == Verdict.SOUND;
   }

@@ -4,7 +4,9 @@ import io.pekkoraft.internal.common.util.ExtensionKey;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Predicate;
 import org.apache.pekko.actor.typed.ActorSystem;
@@ -22,6 +24,7 @@ public final class ScrubStatus implements Extension {
   private final AtomicLong findings = new AtomicLong();
   private final Map<String, String> damage = new ConcurrentSkipListMap<>();
 
+  private final Set<String> disputed = new ConcurrentSkipListSet<>();
   private volatile List<String> outvoted = List.of();
 
   private ScrubStatus() {}
@@ -48,6 +51,13 @@ public final class ScrubStatus implements Extension {
   /** The damage that is not repaired yet, as sentences about the node. */
   public List<String> damage() {
     return List.copyOf(damage.values());
+  }
+
+  /**
+   * The groups whose replicas differ without a majority. This node's replica may be the sound one.
+   */
+  public List<String> disputed() {
+    return List.copyOf(disputed);
   }
 
   /** The part of the {@link #damage} that would keep the node from starting again. */
@@ -78,6 +88,16 @@ public final class ScrubStatus implements Extension {
 
   void forget(Predicate<String> subjects) {
     damage.keySet().removeIf(subjects);
+    disputed.removeIf(subjects);
+  }
+
+  /** Records that the replicas of a group differ, and returns whether that is new. */
+  boolean dispute(String group) {
+    var isNew = disputed.add(group);
+    if (isNew) {
+      found();
+    }
+    return isNew;
   }
 
   /** Replaces what is known about a subject, and returns whether its damage is new. */

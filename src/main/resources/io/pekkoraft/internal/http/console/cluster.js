@@ -42,7 +42,8 @@ export function drawCluster(status) {
 
 function verdict(status) {
   const ofCluster = (level) => status.problems.filter(({ peer, severity }) => !peer && severity === level);
-  const [first = { text: 'All data is available and fully replicated.' }, ...others] = ofCluster('error');
+  const isReplicated = status.groups.every(({ replicas }) => new Set(replicas.map(({ node }) => node)).size > 1);
+  const [first = { text: isReplicated ? 'All data is available and fully replicated.' : status.summary }, ...others] = ofCluster('error');
   attribute($('verdict'), 'class', `verdict ${status.condition}`);
   text($('mark'), MARKS[status.condition]);
   text($('headline'), first.text.replace(/\.$/, ''));

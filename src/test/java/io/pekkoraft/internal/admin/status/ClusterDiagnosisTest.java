@@ -11,6 +11,7 @@ import io.pekkoraft.admin.ClusterStatus.Group;
 import io.pekkoraft.admin.ClusterStatus.GroupState;
 import io.pekkoraft.admin.Explanation;
 import io.pekkoraft.admin.GroupId;
+import io.pekkoraft.admin.NodeInfo.Membership;
 import io.pekkoraft.admin.Problem;
 import io.pekkoraft.admin.Problem.Kind;
 import io.pekkoraft.admin.RaftStatus;
@@ -33,6 +34,7 @@ class ClusterDiagnosisTest {
   private static final RaftStatusValue LEADER = follower("p1").withRole(Role.LEADER);
 
   private boolean hasJustStarted;
+  private boolean doReplicasDiffer;
 
   /** The node of a peer without an answer is down. */
   private ClusterStatus status(RaftStatus... answers) {
@@ -46,7 +48,13 @@ class ClusterDiagnosisTest {
     }
     var rules = new GroupRules("kv", ID, peers, PeerId::value);
     var groups = List.of(rules.group(OptionalInt.of(3)));
-    var problems = ClusterDiagnosis.of(nodes, groups, rules.problems().toList(), hasJustStarted);
+    var problems =
+        ClusterDiagnosis.of(
+            nodes,
+            groups,
+            doReplicasDiffer ? groups : List.of(),
+            rules.problems().toList(),
+            hasJustStarted);
     return TestClusters.status("p1", nodes, groups, problems);
   }
 
@@ -79,7 +87,7 @@ class ClusterDiagnosisTest {
     var withoutThird = status.nodes().subList(0, 2);
 
     assertThat(status.summary()).doesNotContain("Add nodes");
-    assertThat(ClusterDiagnosis.of(withoutThird, status.groups(), List.of(), false))
+    assertThat(ClusterDiagnosis.of(withoutThird, status.groups(), List.of(), List.of(), false))
         .singleElement()
         .matches(problem -> problem.description().contains("Add nodes"));
   }
@@ -187,5 +195,54 @@ class ClusterDiagnosisTest {
 
     assertThat(status.toleratedFailures()).isEqualTo(nodeFailures);
     assertThat(status.toleratedZoneFailures()).isEqualTo(Optional.ofNullable(zoneFailures));
+  }
+
+  @Test
+  @DisplayName("replicas that differ are one problem of all their nodes, which blames none of them")
+  void replicasDiffer() {
+    doReplicasDiffer = true;
+    var status = status(LEADER, follower("p2"), follower("p3"));
+
+    assertProblems(status, Kind.REPLICAS_DIFFER);
+    assertThat(status.summary())
+        .contains("kv differ", "p1, p2, p3")
+        .doesNotContain("damaged", "start");
+    assertThat(StopRules.whyNotStop(status, "p2")).isPresent();
+    assertThat(status(LEADER, follower("p2")).summary()).contains("start p3.");
+  }
+
+  @Test
+  @DisplayName(
+      "a node that has left in order is missed only for its replicas, and one that has failed"
+          + " always")
+  void nodeHasLeft() {
+    assertThat(StatusCollector.isMissed(false, Optional.of(Membership.NONE))).isFalse();
+    assertThat(StatusCollector.isMissed(true, Optional.of(Membership.NONE))).isTrue();
+    assertThat(StatusCollector.isMissed(false, Optional.of(Membership.UNREACHABLE))).isTrue();
+    assertThat(StatusCollector.isMissed(false, Optional.of(Membership.EVICTED))).isTrue();
+  }
+
+  @Test
+  @DisplayName("data on a single node is not called replicated, however many peers that node runs")
+  void singleNode() {
+    var spread = group(LEADER, follower("p2"), follower("p3"));
+    for (var peers : List.of(1, 3)) {
+      var replicas =
+          spread.replicas().stream()
+              .limit(peers)
+              .map(it -> new ClusterStatus.Replica(it.peer(), "p1", it.leader(), it.problem()))
+              .toList();
+      var local = new Group("local", spread.state(), false, peers, replicas, true);
+
+      assertThat(summaryOf(local))
+          .isEqualTo("All groups are available, but each is stored on only one node.");
+      assertThat(summaryOf(spread, local))
+          .isEqualTo("All groups are available, but some data is stored on only one node.");
+    }
+    assertThat(summaryOf(spread)).isEqualTo("All groups are available and fully replicated.");
+  }
+
+  private static String summaryOf(Group... groups) {
+    return TestClusters.status("p1", List.of(), List.of(groups), List.of()).summary();
   }
 }

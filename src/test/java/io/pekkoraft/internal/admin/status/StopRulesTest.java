@@ -31,7 +31,7 @@ class StopRulesTest {
       String self, List<ClusterStatus.Node> nodes, String groups, PlacementStatus.Move... moves) {
     var all = Stream.of(groups.split(" ")).map(StopRulesTest::group).toList();
     return TestClusters.status(
-        self, nodes, all, ClusterDiagnosis.of(nodes, all, List.of(), false), moves);
+        self, nodes, all, ClusterDiagnosis.of(nodes, all, List.of(), List.of(), false), moves);
   }
 
   private static Group group(String voters) {

@@ -46,7 +46,8 @@ class TrafficWindowTest {
             List.of(new QueryUsage("all events", 1, 2)),
             false,
             Optional.of(new ClockStatus(ClockStatus.Fault.JUMPED, -5000, false)),
-            Optional.empty());
+            Optional.empty(),
+            List.of());
 
     var sum = TrafficWindow.sum(List.of(fast, NodeUsage.decode(slow.encode()).traffic())).get(0);
 

@@ -22,6 +22,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
 class ComparisonTest {
+  private boolean areAllNodesUp = true;
+
   @ParameterizedTest
   @DisplayName(
       "only a majority of all replicas decides about the replica with the digest a, and a copy, in"
@@ -100,7 +102,7 @@ class ComparisonTest {
   }
 
   /** Each key is a span. The data ends at the key 9. */
-  private static List<Integer> comparedForRegrouping(int from, int to, Verdict ofKeyFive) {
+  private List<Integer> comparedForRegrouping(int from, int to, Verdict ofKeyFive) {
     var compared = new ArrayList<Integer>();
     var check =
         new RegroupingCheck(
@@ -112,6 +114,7 @@ class ComparisonTest {
                   1,
                   Optional.of(at(key + 1).nextKey()).filter(next -> key < 9));
             },
+            group -> areAllNodesUp,
             Runnable::run);
     var part = new Exported(List.of(new Exported.Step(Bytes.EMPTY, at(to))), false, false, 0, 0, 0);
     check.pass("events-3", PeerId.of("s1"), at(from), part).toCompletableFuture().join();
@@ -130,10 +133,17 @@ class ComparisonTest {
 
   @ParameterizedTest
   @EnumSource(names = "SOUND", mode = EnumSource.Mode.EXCLUDE)
-  @DisplayName("a regrouping copies no key that a majority has not confirmed")
+  @DisplayName(
+      "a regrouping copies no key that a majority has not confirmed, and asks for a start only if a"
+          + " node is down")
   void unconfirmed(Verdict verdict) {
     assertThatThrownBy(() -> comparedForRegrouping(4, 7, verdict))
-        .hasMessageContaining("does not copy events-3");
+        .hasMessageContaining("does not copy events-3")
+        .hasMessageNotContaining("Start");
+
+    areAllNodesUp = false;
+    assertThatThrownBy(() -> comparedForRegrouping(4, 7, verdict))
+        .hasMessageContaining("Start the nodes that are down.");
   }
 
   @Test

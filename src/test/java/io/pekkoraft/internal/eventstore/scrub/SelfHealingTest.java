@@ -113,7 +113,7 @@ class SelfHealingTest {
     PersistenceSystems.stop(nodes.get("n2"));
     start("n3");
     awaitValue(this::summary, text -> text.contains("events-0 differ, and no majority agrees"));
-    assertThat(explain()).contains("no majority agrees");
+    assertThat(explain()).contains("no majority agrees").doesNotContain("has damaged data");
     assertThat(engines()).isEqualTo(engines);
 
     start("n2");

@@ -199,7 +199,7 @@ public final class Diagnosis {
             "refuses all writes but deletions, because its quorum needs the full disks of "
                 + full
                 + " (pekko-raft.event-store.min-free-space)")
-        .withAdvice("Start all nodes, enlarge these disks, or delete data.");
+        .withAdvice("Enlarge these disks, delete data, or start any node that is down.");
   }
 
   private void checkSilence(SortedMap<PeerId, Duration> silentFor) {
