@@ -20,6 +20,7 @@ import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Optional;
+import java.util.function.LongConsumer;
 import java.util.stream.Stream;
 import java.util.zip.Deflater;
 import java.util.zip.GZIPInputStream;
@@ -176,12 +177,7 @@ public record Archive(ObjectStore store) implements AutoCloseable {
     var json =
         decompressed(in.readNBytes(length < 0 || length > MAX_INDEX_BYTES ? 0 : length), object);
     try {
-      var format = AdminJson.read(json, JsonNode.class).required("format").asInt();
-      var refusal = FormatVersions.SUPPORTED.refusal("The archive", format);
-      if (refusal.isPresent()) {
-        throw new BackupException(BackupException.Reason.REFUSED, refusal.get());
-      }
-      var index = AdminJson.read(json, Index.class);
+      var index = parse(json);
       if (!index.mark().object().equals(object)) {
         throw damaged(object + " belongs to another cluster, or has another name");
       }
@@ -191,8 +187,34 @@ public record Archive(ObjectStore store) implements AutoCloseable {
     }
   }
 
+  /** A newer format is refused, whether or not it still looks like an index. */
+  private static Index parse(byte[] json) {
+    try {
+      var index = AdminJson.read(json, Index.class);
+      requireSupported(index.format());
+      return index;
+    } catch (IllegalArgumentException e) {
+      requireSupported(AdminJson.read(json, JsonNode.class).required("format").asInt());
+      throw e;
+    }
+  }
+
+  private static void requireSupported(int format) {
+    var refusal = FormatVersions.SUPPORTED.refusal("The archive", format);
+    if (refusal.isPresent()) {
+      throw new BackupException(BackupException.Reason.REFUSED, refusal.get());
+    }
+  }
+
   BackupDirectory base(Base base) {
     return new BackupDirectory(store, base.folder());
+  }
+
+  /** Compares each file that a restore needs of a base with its checksum. */
+  void verifyBase(Base base, LongConsumer progress) {
+    var files = base(base);
+    files.readAll(POSITIONS);
+    files.verifyFiles(progress);
   }
 
   /** Returns the damage that a read has found. Other errors are thrown. */

@@ -48,11 +48,17 @@ final class ArchiveHealth {
         age.truncatedTo(ChronoUnit.MILLIS),
         problem.map(it -> archiver.filter(Archiver::isAwaited).isPresent() ? it + AWAITED : it),
         archiver.flatMap(Archiver::lastDrill),
-        index.map(it -> warnings(it, settings, times.now())).orElse(List.of()));
+        index
+            .map(
+                it ->
+                    warnings(it, archiver.flatMap(Archiver::reportedDamage), settings, times.now()))
+            .orElse(List.of()));
   }
 
-  private static List<String> warnings(Index index, ArchiveSettings settings, Instant now) {
+  private static List<String> warnings(
+      Index index, Optional<Damage> reported, ArchiveSettings settings, Instant now) {
     var warnings = new ArrayList<String>();
+    reported.map(Damage::reason).ifPresent(warnings::add);
     index
         .inventory()
         .lastLoss()
@@ -63,6 +69,12 @@ final class ArchiveHealth {
       warnings.add(
           "The archive's newest times are uncertain, because a clock has jumped or the nodes"
               + " disagree. A restore without --time, or with --offset, has these writes.");
+    }
+    if (ArchiveScrub.isLate(index, settings)) {
+      warnings.add(
+          "A pass of the archive's scrub takes longer than pekko-raft.archive.scrub-interval, so"
+              + " damage is found later. Raise that interval, or"
+              + " pekko-raft.event-store.copy-rate.");
     }
     var delay = Expiry.delay(index, settings, now);
     if (!delay.isZero()) {

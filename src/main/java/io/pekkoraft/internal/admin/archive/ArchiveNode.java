@@ -85,8 +85,8 @@ public final class ArchiveNode implements Extension {
   public void start(
       ArchiveSettings settings, EventGroups data, EventClient client, CompletionStage<?> ready) {
     var archive = Archive.at(settings.location());
-    var groups = new ClusterGroups(system, data, client, this::report);
-    var reads = new ArchiveReads(archive, client, RaftDispatchers.clients(system));
+    var groups = new ClusterGroups(system, data, client, this::report, this::onDamage);
+    var reads = new ArchiveReads(archive, client, groups::passOn, RaftDispatchers.clients(system));
     var own = new Running(settings, archive, groups, reads);
     running = Optional.of(own);
     system.classicSystem().registerOnTermination((Runnable) this::stop);
@@ -180,6 +180,11 @@ public final class ArchiveNode implements Extension {
       hurry();
     }
     return archiver.map(Archiver::report);
+  }
+
+  private void onDamage(Damage damage) {
+    archiver.ifPresent(it -> it.reportDamage(damage));
+    bases.wakeUp();
   }
 
   private void hurry() {

@@ -31,6 +31,7 @@ public final class ArchiveReads {
 
   private final Archive archive;
   private final EventClient client;
+  private final Consumer<Damage> onDamage;
   private final Executor executor;
   private @Nullable Read current;
 
@@ -60,16 +61,20 @@ public final class ArchiveReads {
   /**
    * @param executor may block
    */
-  ArchiveReads(Archive archive, EventClient client, Executor executor) {
+  ArchiveReads(Archive archive, EventClient client, Consumer<Damage> onDamage, Executor executor) {
     this.archive = archive;
     this.client = client;
+    this.onDamage = onDamage;
     this.executor = executor;
   }
 
   public CompletionStage<Outcome<List<RestorableRange>>> ranges(boolean verifies) {
     return read(
         verifies,
-        progress -> verifies ? archive.catalog().verify(progress) : archive.catalog().ranges());
+        progress ->
+            verifies
+                ? archive.catalog().reportingTo(onDamage).verify(progress)
+                : archive.catalog().ranges());
   }
 
   public CompletionStage<Outcome<EntityCopy>> entity(String persistenceId, Instant time) {
@@ -79,6 +84,7 @@ public final class ArchiveReads {
           var copy =
               archive
                   .catalog()
+                  .reportingTo(onDamage)
                   .to(RestorePoint.at(time))
                   .entity(persistenceId, Runtime.getRuntime().maxMemory() / 16, progress);
           if (!copy.exists()) {

@@ -14,6 +14,7 @@ public record ArchiveSettings(
     Duration interval,
     Duration baseInterval,
     Duration retention,
+    Duration scrubInterval,
     long maxBacklogBytes) {
   public ArchiveSettings {
     require(
@@ -22,6 +23,8 @@ public record ArchiveSettings(
     require(interval.toMillis() >= 100, "interval must be at least 100 ms");
     require(baseInterval.compareTo(interval) >= 0, "base-interval must not be below the interval");
     require(retention.compareTo(interval) >= 0, "retention must not be below the interval");
+    require(
+        scrubInterval.compareTo(interval) >= 0, "scrub-interval must not be below the interval");
     require(maxBacklogBytes >= 1 << 20, "max-backlog-size must be at least 1 MiB");
   }
 

@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CancellationException;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.BooleanSupplier;
@@ -38,6 +39,9 @@ final class Archiver {
 
   /** A consent that finds no use must not let a later fault pass. */
   private static final Duration CONSENT_TIME = Duration.ofSeconds(20);
+
+  /** A node that is not the archiver never learns that reported damage was not confirmed. */
+  private static final Duration REPORT_TIME = Duration.ofHours(1);
 
   private final Archive archive;
   private final Groups groups;
@@ -69,6 +73,10 @@ final class Archiver {
   private volatile Optional<BackupException> refusal = Optional.empty();
 
   private volatile Optional<RestoreDrill> lastDrill = Optional.empty();
+
+  private final AtomicReference<Reported> reported = new AtomicReference<>();
+
+  private record Reported(Damage damage, long nanos) {}
 
   /** The generation that this node writes. */
   private static final class Generation {
@@ -161,6 +169,26 @@ final class Archiver {
 
     return new ArchiveReport(
         bookmark.location(), bookmark.mark(), bookmark.place(), lastWriter, isWriting, problem);
+  }
+
+  /**
+   * Keeps damage that an operator's read has found, for the status and the {@link ArchiveScrub}.
+   */
+  void reportDamage(Damage damage) {
+    reported.set(new Reported(damage, nanoTime.getAsLong()));
+  }
+
+  /** The last reported damage, as long as the archive offers instants that depend on it. */
+  Optional<Damage> reportedDamage() {
+    return Optional.ofNullable(reported.get())
+        .filter(it -> isWriting || nanoTime.getAsLong() - it.nanos() < REPORT_TIME.toNanos())
+        .map(Reported::damage)
+        .filter(it -> confirmed.filter(it::isOfferedBy).isPresent());
+  }
+
+  /** Forgets damage that has been checked, unless other damage was reported meanwhile. */
+  void dismiss(Damage checked) {
+    reported.updateAndGet(it -> it != null && it.damage().equals(checked) ? null : it);
   }
 
   /** Lets the cluster write the location although it is in doubt. */
@@ -297,6 +325,7 @@ final class Archiver {
   /** The bookmark comes first: without it, a restart could take a lost archive for a new one. */
   private void confirm(Index index) {
     bookmark.advanceTo(index.mark());
+    reportedDamage().filter(it -> !it.isOfferedBy(index)).ifPresent(this::dismiss);
     confirmed = Optional.of(index);
     advancedNanos = nanoTime.getAsLong();
     consentNanos = OptionalLong.empty();

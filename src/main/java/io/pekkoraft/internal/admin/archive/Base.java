@@ -13,7 +13,9 @@ import java.util.Optional;
  * @param first from where it restores; empty until the segments have reached {@code offset}
  * @param elapsedMillis {@link Index#elapsedMillis} at {@code first}
  * @param time when it was complete, by a clock that may have been wrong
- * @param isMissing whether a file is missing. The base counts again when that returns
+ * @param isMissing whether it is withdrawn, because a file is missing or damaged. The base counts
+ *     again when that returns
+ * @param isDamaged whether only a read of all its files can tell that it has returned
  */
 record Base(
     Claim claim,
@@ -25,7 +27,8 @@ record Base(
     long elapsedMillis,
     Instant time,
     Drilled drill,
-    boolean isMissing) {
+    boolean isMissing,
+    boolean isDamaged) {
 
   enum Drilled {
     NOT_YET,
@@ -52,10 +55,19 @@ record Base(
         elapsed,
         time,
         drill,
-        isMissing);
+        isMissing,
+        isDamaged);
   }
 
   Base withMissing(boolean missing) {
+    return withFiles(missing, /* damaged= */ false);
+  }
+
+  Base asDamaged() {
+    return withFiles(/* missing= */ true, /* damaged= */ true);
+  }
+
+  private Base withFiles(boolean missing, boolean damaged) {
     return new Base(
         claim,
         attempt,
@@ -66,7 +78,8 @@ record Base(
         elapsedMillis,
         time,
         drill,
-        missing);
+        missing,
+        damaged);
   }
 
   Base with(Drilled result) {
@@ -80,6 +93,7 @@ record Base(
         elapsedMillis,
         time,
         result,
-        isMissing);
+        isMissing,
+        isDamaged);
   }
 }

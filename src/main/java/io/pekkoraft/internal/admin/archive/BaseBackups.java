@@ -68,12 +68,17 @@ final class BaseBackups {
     archiver.written().ifPresent(this::take);
   }
 
-  /** An early base does no harm, so either measure of time suffices. */
+  /**
+   * An early base does no harm, so either measure of time suffices. One also follows each loss,
+   * because a location that has lost one object may have lost more.
+   */
   private boolean isDue(Index index) {
     var now = clock.read();
+    long lossMillis = index.inventory().lastLoss().map(Inventory.Loss::elapsedMillis).orElse(0L);
     return index.inventory().bases().stream()
         .filter(base -> !base.isMissing() && index.inventory().holeAfter(base).isEmpty())
         .reduce((older, newer) -> newer)
+        .filter(base -> base.elapsedMillis() >= lossMillis)
         .map(
             base ->
                 index.elapsedMillis() - base.elapsedMillis() >= interval.toMillis()
@@ -115,7 +120,8 @@ final class BaseBackups {
                   0,
                   Instant.ofEpochMilli(clock.steadyMicros() / 1000),
                   Base.Drilled.NOT_YET,
-                  /* isMissing= */ false));
+                  /* isMissing= */ false,
+                  /* isDamaged= */ false));
       cut.stored(stored);
     }
     list(unlisted.orElseThrow());

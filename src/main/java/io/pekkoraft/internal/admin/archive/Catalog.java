@@ -29,20 +29,35 @@ public final class Catalog {
   private final Optional<BackupException> damagedEnd;
   private final Optional<Index> index;
   private final boolean hasBase;
+  private final Consumer<Damage> onDamage;
 
   Catalog(Archive archive, EndSearch end) {
-    this(archive, end.index().map(it -> withReturnedObjects(archive, it)), end.damage());
+    this(
+        archive,
+        end.index().map(it -> withReturnedObjects(archive, it)),
+        end.damage(),
+        damage -> {});
   }
 
   Catalog(Archive archive, Index index) {
-    this(archive, Optional.of(index), Optional.empty());
+    this(archive, Optional.of(index), Optional.empty(), damage -> {});
   }
 
-  private Catalog(Archive archive, Optional<Index> index, Optional<BackupException> damagedEnd) {
+  private Catalog(
+      Archive archive,
+      Optional<Index> index,
+      Optional<BackupException> damagedEnd,
+      Consumer<Damage> onDamage) {
     this.archive = archive;
+    this.onDamage = onDamage;
     this.index = index;
     this.damagedEnd = damagedEnd;
     this.hasBase = index.filter(it -> !it.reaches().isEmpty()).isPresent();
+  }
+
+  /** The same catalog, whose reads also tell a listener of the damage that they find. */
+  Catalog reportingTo(Consumer<Damage> listener) {
+    return new Catalog(archive, index, damagedEnd, listener);
   }
 
   /** An operator may have put back an object that the cluster has missed. */
@@ -55,7 +70,9 @@ public final class Catalog {
       }
     }
     for (var base : inventory.bases()) {
-      if (base.isMissing() && Archive.damageOf(() -> archive.base(base)).isEmpty()) {
+      if (base.isMissing()
+          && !base.isDamaged()
+          && Archive.damageOf(() -> archive.base(base)).isEmpty()) {
         inventory = inventory.withMissing(base, false);
       }
     }
@@ -94,6 +111,8 @@ public final class Catalog {
   private RollForward toEnd() {
     var end = index().end();
     if (damagedEnd.isPresent()) {
+      onDamage.accept(
+          new Damage(/* isBase= */ false, end.segment() + 1, damagedEnd.get().getMessage()));
       throw withLastGood(damagedEnd.get(), end.segment());
     }
     var reach =
@@ -262,25 +281,40 @@ public final class Catalog {
     try {
       return archive.segment(index().objectOf(segment));
     } catch (BackupException e) {
-      throw explained(e, index().generationOf(segment).claim(), segment - 1);
+      throw ofSegment(e, index().generationOf(segment).claim(), segment);
     }
   }
 
+  /** See {@link #explained}. */
+  BackupException ofSegment(BackupException error, Claim claim, long segment) {
+    return explained(
+        error, new Damage(/* isBase= */ false, segment, error.getMessage()), claim, segment - 1);
+  }
+
+  /** See {@link #explained}. */
+  BackupException ofBase(BackupException error, Base base) {
+    var damage = new Damage(/* isBase= */ true, base.startSegment(), error.getMessage());
+    return explained(error, damage, base.claim(), base.first().orElseThrow().segment() - 1);
+  }
+
   /**
-   * Says what an error means for the user.
+   * Says what an error means for the user, and reports it if it is damage.
    *
    * @param claim of the object that could not be read
    * @param lastGood the last segment that does not depend on that object
    */
-  BackupException explained(BackupException error, Claim claim, long lastGood) {
+  private BackupException explained(
+      BackupException error, Damage damage, Claim claim, long lastGood) {
     if (error.reason() != BackupException.Reason.DAMAGED) {
       return error;
     }
-    return hasExpired(claim)
-        ? archive.refused(
-            "no longer has that time, which has passed the retention meanwhile. Choose a later one."
-                + " Nothing was changed.")
-        : withLastGood(error, lastGood);
+    if (hasExpired(claim)) {
+      return archive.refused(
+          "no longer has that time, which has passed the retention meanwhile. Choose a later one."
+              + " Nothing was changed.");
+    }
+    onDamage.accept(damage);
+    return withLastGood(error, lastGood);
   }
 
   private boolean hasExpired(Claim claim) {
@@ -316,14 +350,10 @@ public final class Catalog {
     var expired = new ArrayList<Base>();
     for (var number = 0; number < reaches.size(); number++) {
       var reach = reaches.get(number);
-      var next = reaches.stream().skip(number + 1).findFirst().map(Reach::first);
+
       var share = (double) number / reaches.size();
       try {
-        var steps =
-            new RollForward(
-                this,
-                reach.base(),
-                next.filter(it -> it.isBefore(reach.last())).orElse(reach.last()));
+        var steps = new RollForward(this, reach.base(), index().handoverOf(reach));
         var before = done.get();
         var total = (double) reaches.size() * (steps.base().info().bytes() + steps.bytes());
         LongConsumer read =

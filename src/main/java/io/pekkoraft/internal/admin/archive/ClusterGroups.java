@@ -37,6 +37,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.IntFunction;
 import java.util.stream.Collectors;
@@ -59,6 +60,7 @@ final class ClusterGroups implements Groups {
   private final TypedService<Kind, Report> reports;
   private final TypedService<Empty, Replica[]> replicas;
   private final TypedService<BacklogRead, Backlog.Page> backlogs;
+  private final TypedService<Damage, Empty> damages;
   private volatile boolean isStopping;
 
   /** Of a request for a node's report. */
@@ -93,7 +95,8 @@ final class ClusterGroups implements Groups {
       ActorSystem<?> system,
       EventGroups data,
       EventClient client,
-      Function<Kind, Optional<ArchiveReport>> ownReport) {
+      Function<Kind, Optional<ArchiveReport>> ownReport,
+      Consumer<Damage> onDamage) {
 
     this.system = system;
     this.data = data;
@@ -102,6 +105,15 @@ final class ClusterGroups implements Groups {
     this.reports =
         serve("report", Kind.class, Report.class, kind -> new Report(ownReport.apply(kind)));
     this.replicas = serve("survey", Empty.class, Replica[].class, empty -> ownReplicas());
+    this.damages =
+        serve(
+            "damage",
+            Damage.class,
+            Empty.class,
+            damage -> {
+              onDamage.accept(damage);
+              return new Empty();
+            });
     this.backlogs =
         serve(
             "backlog",
@@ -190,6 +202,18 @@ final class ClusterGroups implements Groups {
   /** Blocks. */
   void passOnConsent() {
     reports(Kind.CONSENT);
+  }
+
+  /**
+   * Tells this node, and each that may be the archiver. If none hears it, the scrub finds it.
+   * Blocks.
+   */
+  void passOn(Damage damage) {
+    Stream.concat(Stream.of(Optional.<Address>empty()), otherCandidates())
+        .map(
+            node -> damages.call(node, damage, SURVEY_TIMEOUT).exceptionally(silent -> new Empty()))
+        .toList()
+        .forEach(CompletableFuture::join);
   }
 
   private List<ArchiveReport> reports(Kind kind) {

@@ -92,7 +92,7 @@ final class Expiry {
 
   private boolean isSound(Index index, Base base) {
     return patrol.checkBase(
-        index, base, () -> archive.base(base).verifyFiles(size -> throttle.accept((int) size)));
+        index, base, () -> archive.verifyBase(base, size -> throttle.accept((int) size)));
   }
 
   /**

@@ -210,6 +210,17 @@ record Index(
         .toList();
   }
 
+  /** Where the next base takes over from a reach; or its end, if that comes first. */
+  Point handoverOf(Reach reach) {
+    return reaches().stream()
+        .dropWhile(it -> !it.equals(reach))
+        .skip(1)
+        .findFirst()
+        .map(Reach::first)
+        .filter(it -> it.isBefore(reach.last()))
+        .orElse(reach.last());
+  }
+
   /** The newest base from which the segments lead to the end. */
   Optional<Reach> current() {
     return reaches().stream().filter(it -> it.last().equals(end)).reduce((older, newer) -> newer);

@@ -11,15 +11,23 @@ import java.util.stream.Stream;
  *
  * @param bases the oldest first
  * @param lastLoss the newest loss of something that could be restored
+ * @param scrub empty before its first pass
  */
 record Inventory(
     List<Base> bases,
     List<Hole> holes,
     Expired expired,
     Optional<Loss> lastLoss,
-    Optional<RestoreDrill> lastDrill) {
+    Optional<RestoreDrill> lastDrill,
+    Optional<ArchiveScrub.Progress> scrub) {
   static final Inventory EMPTY =
-      new Inventory(List.of(), List.of(), new Expired(1, 1, 0), Optional.empty(), Optional.empty());
+      new Inventory(
+          List.of(),
+          List.of(),
+          new Expired(1, 1, 0),
+          Optional.empty(),
+          Optional.empty(),
+          Optional.empty());
 
   /**
    * No earlier base leads beyond a hole.
@@ -74,7 +82,7 @@ record Inventory(
     var outcome = result.failure().isEmpty() ? Base.Drilled.PASSED : Base.Drilled.FAILED;
     var changed =
         bases.stream().map(it -> it.folder().equals(drilled.folder()) ? it.with(outcome) : it);
-    return new Inventory(changed.toList(), holes, expired, lastLoss, Optional.of(result));
+    return new Inventory(changed.toList(), holes, expired, lastLoss, Optional.of(result), scrub);
   }
 
   Inventory withMissing(Base base, boolean isMissing) {
@@ -85,22 +93,27 @@ record Inventory(
   }
 
   /** Its files stay until its generation expires. */
-  Inventory without(Base removed) {
-    return withBases(bases.stream().filter(it -> !it.folder().equals(removed.folder())).toList());
+  Inventory withDamaged(Base base) {
+    return withBases(
+        bases.stream().map(it -> it.folder().equals(base.folder()) ? it.asDamaged() : it).toList());
+  }
+
+  Inventory with(ArchiveScrub.Progress progress) {
+    return new Inventory(bases, holes, expired, lastLoss, lastDrill, Optional.of(progress));
   }
 
   Inventory with(Hole added) {
     var all = Stream.concat(holes.stream(), Stream.of(added)).distinct().toList();
-    return new Inventory(bases, all, expired, lastLoss, lastDrill);
+    return new Inventory(bases, all, expired, lastLoss, lastDrill, scrub);
   }
 
   Inventory without(Hole filled) {
     var rest = holes.stream().filter(it -> !it.equals(filled)).toList();
-    return new Inventory(bases, rest, expired, lastLoss, lastDrill);
+    return new Inventory(bases, rest, expired, lastLoss, lastDrill, scrub);
   }
 
   Inventory with(Loss loss) {
-    return new Inventory(bases, holes, expired, Optional.of(loss), lastDrill);
+    return new Inventory(bases, holes, expired, Optional.of(loss), lastDrill, scrub);
   }
 
   /** Stops offering all that precedes a base. */
@@ -110,7 +123,8 @@ record Inventory(
         holes.stream().filter(it -> it.segment() >= oldest.startSegment()).toList(),
         new Expired(oldest.claim().generation(), expired.deletedBelow(), elapsedMillis),
         lastLoss,
-        lastDrill);
+        lastDrill,
+        scrub);
   }
 
   Inventory deletedBelow(int generation) {
@@ -119,10 +133,11 @@ record Inventory(
         holes,
         new Expired(expired.below(), generation, expired.elapsedMillis()),
         lastLoss,
-        lastDrill);
+        lastDrill,
+        scrub);
   }
 
   private Inventory withBases(List<Base> changed) {
-    return new Inventory(changed, holes, expired, lastLoss, lastDrill);
+    return new Inventory(changed, holes, expired, lastLoss, lastDrill, scrub);
   }
 }

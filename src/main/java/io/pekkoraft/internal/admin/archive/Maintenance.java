@@ -30,12 +30,15 @@ final class Maintenance {
     this.archiver = archiver;
     var clock = environment.clock();
     var patrol = new Patrol(archive, archiver, environment.nanoTime());
+    var scrub = new ArchiveScrub(archive, archiver, patrol, settings, throttle);
     this.tasks =
         List.of(
+            scrub::checkReported,
             patrol::runIfDue,
             new BaseBackups(archive, groups, archiver, settings, clock, throttle)::takeIfDue,
             new Drill(archive, groups, archiver, patrol, clock, throttle, maxDrillKeys)::advance,
-            new Expiry(archive, archiver, patrol, settings, throttle)::runIfDue);
+            new Expiry(archive, archiver, patrol, settings, throttle)::runIfDue,
+            scrub::advance);
   }
 
   /** Does what is due. A task that fails does not hold up the others. Blocks. */

@@ -15,7 +15,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Checks that the objects which the index offers still exist, and withdraws what depends on a lost
- * one. A new base then follows, if it is needed. It deletes nothing. Not thread-safe.
+ * one. A new base then follows. It deletes nothing. Not thread-safe.
  */
 final class Patrol {
   private static final Logger LOG = LoggerFactory.getLogger(Patrol.class);
@@ -117,10 +117,10 @@ final class Patrol {
         () ->
             Archive.damageOf(() -> archive.base(base)).isPresent()
                 ? inventory -> inventory.withMissing(base, true)
-                : inventory -> inventory.without(base));
+                : inventory -> inventory.withDamaged(base));
   }
 
-  private boolean checkSegment(Index index, long segment) {
+  boolean checkSegment(Index index, long segment) {
     return checkStep(index, segment, () -> archive.segment(index.objectOf(segment)));
   }
 

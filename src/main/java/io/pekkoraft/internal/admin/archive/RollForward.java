@@ -59,7 +59,7 @@ public final class RollForward implements Increments {
         throw catalog.archive().damaged(listed.folder() + " belongs to another cluster");
       }
     } catch (BackupException e) {
-      throw ofBase(e);
+      throw catalog.ofBase(e, listed);
     }
     // Only for the progress. Damage is reported when its turn comes, with the last good instant.
     var last = catalog.archive().indexIfSound(catalog.index().objectOf(end.segment()));
@@ -171,12 +171,8 @@ public final class RollForward implements Increments {
     try {
       reader.accept(base);
     } catch (BackupException e) {
-      throw ofBase(e);
+      throw catalog.ofBase(e, listed);
     }
-  }
-
-  private BackupException ofBase(BackupException error) {
-    return catalog.explained(error, listed.claim(), listed.first().orElseThrow().segment() - 1);
   }
 
   @Override
@@ -221,14 +217,14 @@ public final class RollForward implements Increments {
         .after(state.positions())
         .orElseThrow(
             () ->
-                catalog.explained(
+                catalog.ofSegment(
                     catalog
                         .archive()
                         .damaged(
                             catalog.index().objectOf(state.segment())
                                 + " does not continue the writes before it"),
                     listed.claim(),
-                    state.segment() - 1));
+                    state.segment()));
   }
 
   @Override

@@ -43,6 +43,8 @@ public final class BackupDirectory {
 
   public static final String MANIFEST = BackupManifest.FILE;
   private static final Pattern CHECKSUM_LINE = Pattern.compile("([0-9a-f]{64})  ([^\\s/\\\\]+)");
+  private static final String CHECKSUM_OF_NOTHING =
+      HexFormat.of().formatHex(Sha256.newDigest().digest());
   private static final int BUFFER_BYTES = 256 << 10;
 
   private final ObjectStore store;
@@ -59,7 +61,7 @@ public final class BackupDirectory {
   }
 
   /**
-   * Checks the manifest, and that no file is missing.
+   * Checks the manifest, and that no file is missing or emptied.
    *
    * @param folder empty, or ends with {@code /}
    */
@@ -250,7 +252,7 @@ public final class BackupDirectory {
       throw store.failure(folder + file, e);
     }
     if (!HexFormat.of().formatHex(digest.digest()).equals(checksums.get(file))) {
-      throw damaged("is damaged: " + file + " does not match its checksum");
+      throw mismatch(file);
     }
   }
 
@@ -259,8 +261,14 @@ public final class BackupDirectory {
       throw damaged("is damaged: " + CHECKSUMS + " has no line for " + file);
     } else if (!sizes.containsKey(folder + file)) {
       throw missing(file);
+    } else if (sizes.get(folder + file) == 0 && !checksums.get(file).equals(CHECKSUM_OF_NOTHING)) {
+      throw mismatch(file);
     }
     return folder + file;
+  }
+
+  private BackupException mismatch(String file) {
+    return damaged("is damaged: " + file + " does not match its checksum");
   }
 
   private BackupException missing(String file) {

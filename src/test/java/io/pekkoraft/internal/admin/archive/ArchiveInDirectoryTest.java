@@ -12,10 +12,13 @@ import ch.qos.logback.core.read.ListAppender;
 import io.pekkoraft.FullTier;
 import io.pekkoraft.Notebook;
 import io.pekkoraft.PersistenceSystems;
+import io.pekkoraft.admin.ClusterStatus;
+import io.pekkoraft.admin.PlacementStatus;
 import io.pekkoraft.admin.backup.ArchiveStatus;
 import io.pekkoraft.admin.backup.RestoreTarget;
 import io.pekkoraft.internal.common.util.EpochMicros;
 import io.pekkoraft.internal.common.util.LogicalClock;
+import io.pekkoraft.internal.eventstore.BitFlips;
 import io.pekkoraft.internal.eventstore.Offsets;
 import io.pekkoraft.internal.eventstore.replica.NewStore;
 import io.pekkoraft.internal.eventstore.schema.WriterHandover;
@@ -292,5 +295,42 @@ class ArchiveInDirectoryTest {
     } finally {
       logger.detachAppender(log);
     }
+  }
+
+  @Test
+  @FullTier
+  @DisplayName(
+      "damage that a job's verification finds is a warning on all nodes and starts a base; the job"
+          + " then leaves without a problem")
+  void verifiedByJob() throws Exception {
+    systems = new PersistenceSystems(directory, 1); // With more groups, the job would get replicas.
+    var nodes =
+        Stream.of("n1", "n2", "n3")
+            .map(name -> systems.startNode(name, "store", archiving()))
+            .toList();
+    await(Notebook.write(nodes.get(0), ID, "a"));
+    var job = systems.startNode("job", "store", archiving());
+    var drill = awaitValue(() -> status(job).lastDrill(), Optional::isPresent);
+    var first = Archive.at(archive.toString()).catalog().index().inventory().bases().get(0);
+    BitFlips.flipMiddle(archive.resolve(first.folder() + Archive.POSITIONS));
+
+    var reads = ArchiveNode.get(job).reads().orElseThrow();
+    awaitUntil(
+        () -> await(reads.ranges(/* verifies= */ true).handle((ranges, damage) -> damage != null)));
+    assertThat(status(job).warnings()).anyMatch(it -> it.contains(first.folder()));
+    for (var node : nodes) {
+      awaitValue(() -> status(node).warnings().toString(), it -> it.contains(first.folder()));
+    }
+    awaitValue(() -> status(job).lastDrill(), it -> !it.equals(drill));
+    assertThat(Archive.at(archive.toString()).catalog().verify(progress -> {})).hasSize(1);
+
+    var store = RaftStore.get(nodes.get(0));
+    awaitUntil(() -> await(store.placement().status()).dataDirs().size() == 4);
+    await(CoordinatedShutdown.get(job).runAll(CoordinatedShutdown.unknownReason()));
+    awaitValue(
+        () -> await(store.status()),
+        it ->
+            it.nodes().stream().anyMatch(node -> node.state() == PlacementStatus.State.DOWN)
+                && it.condition() == ClusterStatus.Condition.HEALTHY);
   }
 }

@@ -306,14 +306,32 @@ public final class ArchiveSimulation {
       cluster.archiver().archiver.consent();
       cluster.catchUp();
     } else {
-      count("segment lost");
+
       var index = cluster.archiver().archiver.written().orElseThrow();
       var name = index.objectOf(index.end().segment() - 1);
-      store.objects.remove(name);
-      stepFor(Patrol.INTERVAL.plusSeconds(30));
+      if (index.end().segment() % 2 == 0) {
+        count("segment lost");
+        store.objects.remove(name);
+        stepFor(Patrol.INTERVAL.plusSeconds(30));
+      } else {
+        count("bit flipped");
+        flipAndVerify(name);
+        stepFor(CALM);
+      }
       assertThat(cluster.archiver().status().warnings()).anyMatch(it -> it.contains(name));
     }
     offered.clear();
+  }
+
+  private void flipAndVerify(String segment) {
+    var bytes = store.objects.get(segment);
+    bytes[bytes.length - 6] ^= 1;
+    var catalog =
+        cluster
+            .archive
+            .catalog()
+            .reportingTo(damage -> cluster.members.forEach(it -> it.archiver.reportDamage(damage)));
+    assertThat(Archive.damageOf(() -> catalog.verify(progress -> {}))).isPresent();
   }
 
   // Rules.
@@ -365,12 +383,14 @@ public final class ArchiveSimulation {
   }
 
   private void requireCut(Instant time, long offset, List<FeedPage.Entry> order) {
+    var earliest = time.minus(SKEW);
+    var latest = time.plus(SKEW);
     for (var event : order) {
       var write = writes.get(event.persistenceId());
-      if (event.offset() > offset && write.acknowledged.isBefore(time.minus(SKEW))) {
+      if (event.offset() > offset && write.acknowledged.isBefore(earliest)) {
         throw new AssertionError(
             "A restore to " + time + " lacks a write of " + write.acknowledged);
-      } else if (event.offset() <= offset && write.began.isAfter(time.plus(SKEW))) {
+      } else if (event.offset() <= offset && write.began.isAfter(latest)) {
         throw new AssertionError("A restore to " + time + " has a write of " + write.began);
       }
     }

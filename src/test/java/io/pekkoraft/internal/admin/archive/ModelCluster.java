@@ -66,7 +66,12 @@ final class ModelCluster {
 
   static final ArchiveSettings SETTINGS =
       new ArchiveSettings(
-          "", Duration.ofSeconds(1), Duration.ofHours(1), Duration.ofHours(3), 1 << 20);
+          "",
+          Duration.ofSeconds(1),
+          Duration.ofHours(1),
+          Duration.ofHours(3),
+          Duration.ofHours(2),
+          1 << 20);
 
   /** So small that most rounds need several pages and segments. */
   private static final int SEGMENT_BYTES = 8 << 10;
