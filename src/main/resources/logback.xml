@@ -20,7 +20,7 @@
   <logger name="org.apache.pekko.stream.Materializer" level="ERROR"/>
   <logger name="org.apache.pekko.remote.RemoteActorRefProvider" level="ERROR"/>
 
-  <!-- Repeats a warning several times a second while the coordinator of the ticket office's plain shows is unreachable. -->
+  <!-- Repeats a warning several times a second while the coordinator of the ticket office's shows is unreachable. -->
   <logger name="org.apache.pekko.cluster.sharding.ShardRegion" level="ERROR"/>
 
   <root level="WARN">

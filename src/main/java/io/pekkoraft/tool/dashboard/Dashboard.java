@@ -15,6 +15,7 @@ import org.apache.pekko.http.javadsl.marshalling.sse.EventStreamMarshalling;
 import org.apache.pekko.http.javadsl.model.headers.RawHeader;
 import org.apache.pekko.http.javadsl.model.sse.ServerSentEvent;
 import org.apache.pekko.http.javadsl.server.AllDirectives;
+import org.apache.pekko.http.javadsl.server.Directives;
 import org.apache.pekko.http.javadsl.server.PathMatchers;
 import org.apache.pekko.http.javadsl.server.Route;
 import org.apache.pekko.serialization.SerializationExtension;
@@ -50,7 +51,8 @@ public final class Dashboard extends AllDirectives {
   /** The maximum length of an event id. Longer ids are ignored. */
   private static final int MAX_ID_CHARACTERS = 64;
 
-  private final StaticFiles files = new StaticFiles(Dashboard.class, FILES);
+  private static final StaticFiles CONTENT = new StaticFiles(Dashboard.class, FILES);
+
   private final ActorRef<GroupObserver.Message> observer;
   private final DashboardSettings settings;
 
@@ -88,12 +90,17 @@ public final class Dashboard extends AllDirectives {
     return new Dashboard(observer, setup.settings()).route();
   }
 
+  /** Serves the scripts and styles under {@code /dashboard}, which other pages can use too. */
+  public static Route files() {
+    return Directives.path(
+        PathMatchers.segment("dashboard").slash(PathMatchers.segment()),
+        name -> Directives.get(() -> CONTENT.file(name)));
+  }
+
   private Route route() {
     return concat(
-        pathSingleSlash(() -> get(() -> files.file("index.html"))),
-        path(
-            PathMatchers.segment("dashboard").slash(PathMatchers.segment()),
-            name -> get(() -> files.file(name))),
+        pathSingleSlash(() -> get(() -> CONTENT.file("index.html"))),
+        files(),
         path(
             PathMatchers.segment("raft").slash("events"),
             () -> get(() -> optionalHeaderValueByName("Last-Event-ID", this::events))));

@@ -1,10 +1,10 @@
 package io.pekkoraft.tool.demo;
 
-import io.pekkoraft.RaftException.OutcomeUnknown;
-import io.pekkoraft.internal.common.util.Causes;
 import io.pekkoraft.internal.http.HttpProblem;
 import io.pekkoraft.internal.http.ProblemException;
+import io.pekkoraft.tool.demo.SalesLedger.Sale;
 import io.pekkoraft.tool.demo.TicketOffice.Command;
+import io.pekkoraft.tool.demo.TicketOffice.Sold;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -12,46 +12,48 @@ import java.util.function.Function;
 import org.apache.pekko.actor.typed.ActorRef;
 
 /**
- * Sends commands to the shows of the ticket office demo through one of the running nodes. If the
- * outcome of a command is unknown, the command is retried, which is safe because all commands are
- * idempotent. If the retries fail too, the first failure is reported.
+ * The client of the ticket office demo: sends commands to the shows through a running node, and
+ * records each confirmed sale in the ledger.
+ *
+ * <p>Cluster Sharding loses the commands that it has sent to a killed node. So a command without a
+ * reply is sent again, which is safe because all commands are idempotent. If the retries fail too,
+ * the first failure is reported.
  */
-record RetryingShows(TicketOfficeNodes nodes) implements Shows {
-  private static final int MAX_ATTEMPTS = 10;
+record RetryingShows(TicketOfficeNodes nodes, SalesLedger ledger) implements Shows {
+  private static final Duration ATTEMPT_TIMEOUT = Duration.ofSeconds(2);
 
   @Override
-  public <Reply> CompletionStage<Reply> ask(
-      String show, Function<ActorRef<Reply>, Command> command, Duration timeout) {
-    return attempt(1, show, command, System.nanoTime() + timeout.toNanos());
+  public <R> CompletionStage<R> ask(
+      String show, Function<ActorRef<R>, Command> command, Duration timeout) {
+    var requestedAt = System.currentTimeMillis();
+    return attempt(show, command, timeout)
+        .thenApply(
+            reply -> {
+              if (reply instanceof Sold sold) {
+                var sale = new Sale(show, sold.seat(), sold.customer());
+                ledger.confirm(sale, requestedAt, System.currentTimeMillis());
+              }
+              return reply;
+            });
   }
 
-  private <Reply> CompletionStage<Reply> attempt(
-      int attemptNumber,
-      String show,
-      Function<ActorRef<Reply>, Command> command,
-      long deadlineNanos) {
-    var remainingNanos = deadlineNanos - System.nanoTime();
-    return nodes
-        .nodeFor(show)
-        .map(node -> node.ask(show, command, Duration.ofNanos(Math.max(remainingNanos, 1))))
-        .orElseGet(RetryingShows::noNodeRunning)
+  private <R> CompletionStage<R> attempt(
+      String show, Function<ActorRef<R>, Command> command, Duration remaining) {
+    var node = nodes.nodeFor(show);
+    if (node.isEmpty()) {
+      return CompletableFuture.failedStage(
+          new ProblemException(
+              HttpProblem.unavailable(
+                  "No node is running. The request had no effect. Start a node.")));
+    }
+    if (remaining.compareTo(ATTEMPT_TIMEOUT) <= 0) {
+      return node.get().ask(show, command, remaining);
+    }
+    return node.get()
+        .ask(show, command, ATTEMPT_TIMEOUT)
         .exceptionallyCompose(
             failure ->
-                attemptNumber < MAX_ATTEMPTS && remainingNanos > 0 && isOutcomeUnknown(failure)
-                    ? attempt(attemptNumber + 1, show, command, deadlineNanos)
-                        .exceptionallyCompose(
-                            retryFailure -> CompletableFuture.failedStage(failure))
-                    : CompletableFuture.failedStage(failure));
-  }
-
-  private static boolean isOutcomeUnknown(Throwable failure) {
-    return Causes.unwrapped(failure) instanceof OutcomeUnknown;
-  }
-
-  private static <Reply> CompletionStage<Reply> noNodeRunning() {
-    return CompletableFuture.failedStage(
-        new ProblemException(
-            HttpProblem.unavailable(
-                "No node is running. The request had no effect. Start a node.")));
+                attempt(show, command, remaining.minus(ATTEMPT_TIMEOUT))
+                    .exceptionallyCompose(retryFailure -> CompletableFuture.failedStage(failure)));
   }
 }

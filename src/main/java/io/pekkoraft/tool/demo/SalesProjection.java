@@ -12,6 +12,7 @@ import java.util.function.Function;
 import org.apache.pekko.Done;
 import org.apache.pekko.NotUsed;
 import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.japi.Pair;
 import org.apache.pekko.persistence.query.Offset;
 import org.apache.pekko.persistence.query.PersistenceQuery;
 import org.apache.pekko.persistence.query.typed.EventEnvelope;
@@ -27,6 +28,7 @@ import org.jspecify.annotations.Nullable;
  * Thread-safe.
  */
 final class SalesProjection {
+  private static final String TYPE = TicketOffice.KEY.name();
   private static final int LAST_SLICE = 1023;
   private static final RestartSettings RESTART =
       RestartSettings.create(Duration.ofSeconds(1), Duration.ofSeconds(10), 0.2);
@@ -55,18 +57,30 @@ final class SalesProjection {
    */
   synchronized CompletionStage<List<Row>> table() {
     if (caughtUp == null) {
-      caughtUp = follow(TicketOffice.KEY.name());
+      caughtUp = follow();
     }
     return caughtUp.thenApply(done -> rows());
   }
 
+  /** Reads all events of all shows from the journal anew, each with the name of its show. */
+  Source<Pair<String, Event>, NotUsed> storedEvents() {
+    return journal()
+        .<Event>currentEventsBySlices(TYPE, 0, LAST_SLICE, Offset.noOffset())
+        .map(
+            stored ->
+                Pair.create(PersistenceId.extractEntityId(stored.persistenceId()), stored.event()));
+  }
+
+  private RaftReadJournal journal() {
+    return PersistenceQuery.get(system)
+        .getReadJournalFor(RaftReadJournal.class, RaftReadJournal.Identifier());
+  }
+
   /** Completes when the stored events are counted, and then goes on with new events. */
-  private CompletionStage<Done> follow(String type) {
-    var journal =
-        PersistenceQuery.get(system)
-            .getReadJournalFor(RaftReadJournal.class, RaftReadJournal.Identifier());
-    var stored = run(from -> journal.currentEventsBySlices(type, 0, LAST_SLICE, from));
-    stored.thenRun(() -> run(from -> journal.eventsBySlices(type, 0, LAST_SLICE, from)));
+  private CompletionStage<Done> follow() {
+    var journal = journal();
+    var stored = run(from -> journal.currentEventsBySlices(TYPE, 0, LAST_SLICE, from));
+    stored.thenRun(() -> run(from -> journal.eventsBySlices(TYPE, 0, LAST_SLICE, from)));
     return stored;
   }
 

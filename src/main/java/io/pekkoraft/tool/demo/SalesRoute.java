@@ -34,7 +34,7 @@ final class SalesRoute {
     projections.forEach(projection -> projection.table().thenAccept(first::complete));
     var unavailable =
         HttpProblem.unavailable(
-            "No running node has read all stored events yet. Check that each group has a quorum,"
+            "No running node has read all stored events yet. Check that most nodes are running,"
                 + " and try again.");
     return first
         .thenApply(rows -> RaftJson.ok(Map.of("shows", rows)))

@@ -1,6 +1,5 @@
 package io.pekkoraft.tool.demo;
 
-import io.pekkoraft.RaftException.OutcomeUnknown;
 import io.pekkoraft.internal.admin.api.AdminJson;
 import io.pekkoraft.internal.common.util.Causes;
 import io.pekkoraft.internal.common.util.PrintableText;
@@ -147,7 +146,7 @@ final class ShowsRoute extends AllDirectives {
       return reply;
     }
     var cause = Causes.unwrapped(failure);
-    if (cause instanceof TimeoutException || cause instanceof OutcomeUnknown) {
+    if (cause instanceof TimeoutException) {
       throw new ProblemException(
           StatusCodes.GATEWAY_TIMEOUT,
           "The show did not reply. If the request was to sell or cancel a seat, it may have taken"

@@ -1,6 +1,7 @@
 package io.pekkoraft.tool.demo;
 
 import io.pekkoraft.CborSerializable;
+import io.pekkoraft.Effect;
 import io.pekkoraft.tool.demo.SeatRules.Decision;
 import java.util.Map;
 import java.util.regex.Pattern;
@@ -14,6 +15,7 @@ import org.apache.pekko.persistence.typed.javadsl.CommandHandlerWithReply;
 import org.apache.pekko.persistence.typed.javadsl.EventHandler;
 import org.apache.pekko.persistence.typed.javadsl.EventSourcedBehaviorWithEnforcedReplies;
 import org.apache.pekko.persistence.typed.javadsl.ReplyEffect;
+import org.apache.pekko.persistence.typed.javadsl.RetentionCriteria;
 
 /**
  * The entity that sells the seats of one show, A1 to J10. A sold seat can be sold again only after
@@ -114,6 +116,12 @@ public final class TicketOffice
 
   private ReplyEffect<Event, Show> effect(Decision decision, ActorRef<Reply> replyTo) {
     return Effect().persist(decision.events()).thenReply(replyTo, show -> decision.reply());
+  }
+
+  /** Snapshots keep the recovery after a failover short. No event is deleted. */
+  @Override
+  public RetentionCriteria retentionCriteria() {
+    return RetentionCriteria.snapshotEvery(/* numberOfEvents= */ 200, /* keepNSnapshots= */ 1);
   }
 
   @Override

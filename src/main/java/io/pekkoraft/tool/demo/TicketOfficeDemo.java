@@ -2,6 +2,8 @@ package io.pekkoraft.tool.demo;
 
 import com.typesafe.config.Config;
 import io.pekkoraft.internal.common.util.Stages;
+import io.pekkoraft.tool.demo.TicketOffice.View;
+import java.time.Duration;
 import java.util.Locale;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
@@ -23,8 +25,8 @@ import org.apache.pekko.http.javadsl.server.Directives;
 public final class TicketOfficeDemo {
 
   /**
-   * The timeout of each step that waits for all nodes: to start, to become ready, and to join the
-   * cluster.
+   * The timeout of each step that waits for all nodes: to start, to join the cluster, and to start
+   * the shows.
    */
   private static final int NODES_TIMEOUT_SECONDS = 120;
 
@@ -33,11 +35,11 @@ public final class TicketOfficeDemo {
       The ticket office listens on {url}
       Its nodes %s are in this process. Their data is in %s.
 
-        {url}/                        seats, nodes and outages, in a browser
+        {url}/                        open this in a browser, and kill the leader
         {url}/shows/{show}            the sold seats; POST, DELETE on /seats/{seat}?customer=NAME
         {url}/sales                   the sales of all shows, from a projection
         {url}/demo/nodes/n1/kill      POST kills n1, as a crash would; POST n1/start restarts it
-        {url}/demo/nodes              the nodes, each with its own console; POST adds one
+        {url}/demo/nodes              the role and the shards of each node, and the last failover
       """;
 
   private final ActorSystem<Void> httpSystem;
@@ -63,18 +65,21 @@ public final class TicketOfficeDemo {
             config, httpSystem.dispatchers().lookup(DispatcherSelector.blocking()));
     launcher.onStop(nodes::terminate);
     awaitAll(nodes.ids().stream().map(nodes::start));
-    awaitAll(nodes.running().map(TicketOfficeNode::ready));
     awaitAll(nodes.running().map(TicketOfficeNode::joined));
-    var shows = new RetryingShows(nodes);
+    var ledger = new SalesLedger();
+    var shows = new RetryingShows(nodes, ledger);
+    var timeout = Duration.ofSeconds(NODES_TIMEOUT_SECONDS);
+    awaitAll(Customers.SHOWS.stream().map(show -> shows.ask(show, View::new, timeout)));
+    Customers.start(httpSystem, shows);
     return new Launcher.Running(
         Directives.concat(
             new TicketOfficeRoutes(httpSystem, shows, /* controlsNodes= */ true).route(),
             SalesRoute.of(() -> nodes.running().map(TicketOfficeNode::sales)),
-            new NodesRoute(nodes).route()),
+            new NodesRoute(nodes, new FailoverMonitor(httpSystem, nodes, ledger)).route()),
         String.format(Locale.ROOT, BANNER, nodes.ids(), launcher.dataDirectory()));
   }
 
-  private static void awaitAll(Stream<CompletionStage<Done>> stages) {
+  private static <T> void awaitAll(Stream<CompletionStage<T>> stages) {
     try {
       Stages.all(stages.toList()).orTimeout(NODES_TIMEOUT_SECONDS, TimeUnit.SECONDS).join();
     } catch (CompletionException e) {

@@ -1,29 +1,27 @@
 package io.pekkoraft.tool.demo;
 
 import com.typesafe.config.Config;
-import io.pekkoraft.RaftException.OutcomeUnknown;
-import io.pekkoraft.admin.RaftStatus;
 import io.pekkoraft.admin.management.RaftManagement;
-import io.pekkoraft.internal.group.Explanations;
 import io.pekkoraft.internal.http.RaftHttp;
 import io.pekkoraft.internal.transport.node.RaftNode;
-import io.pekkoraft.store.javadsl.PlacementAdmin;
 import io.pekkoraft.store.javadsl.RaftStore;
 import java.time.Duration;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
 import java.util.stream.Stream;
+import java.util.stream.StreamSupport;
 import org.apache.pekko.Done;
 import org.apache.pekko.actor.Address;
-import org.apache.pekko.actor.CoordinatedShutdown;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.cluster.Cluster;
+import org.apache.pekko.cluster.MemberStatus;
+import org.apache.pekko.cluster.UniqueAddress;
 
 /**
  * A node of the ticket office demo, from its start until it stops; a restart creates a new
@@ -39,7 +37,7 @@ final class TicketOfficeNode {
   private final CompletionStage<Done> ready;
   private final CompletableFuture<String> adminUrl;
   private final CompletableFuture<Done> joined = new CompletableFuture<>();
-  private final Set<CompletableFuture<?>> pendingReplies = ConcurrentHashMap.newKeySet();
+
   private volatile boolean stopped;
 
   /**
@@ -69,15 +67,14 @@ final class TicketOfficeNode {
                 RaftHttp.scheme(system) + "://" + HOST + ":" + binding.localAddress().getPort());
   }
 
-  /** Completes when the replicated shows accept commands. */
-  CompletionStage<Done> ready() {
-    return ready;
+  ActorSystem<?> system() {
+    return system;
   }
 
-  /** Whether the replicated and the plain shows accept commands through this node. */
+  /** Whether the shows accept commands through this node. */
   boolean isReady() {
-    var replicated = ready.toCompletableFuture();
-    return replicated.isDone() && !replicated.isCompletedExceptionally() && joined.isDone();
+    var store = ready.toCompletableFuture();
+    return store.isDone() && !store.isCompletedExceptionally() && joined.isDone();
   }
 
   /** Completes when the node is a cluster member. */
@@ -99,43 +96,19 @@ final class TicketOfficeNode {
     return system.getWhenTerminated();
   }
 
-  /**
-   * Sends a command to a show through this node. The result fails with {@link OutcomeUnknown} if
-   * the node is already stopped, or is killed before the reply arrives.
-   */
-  <Reply> CompletionStage<Reply> ask(
-      String show, Function<ActorRef<Reply>, TicketOffice.Command> command, Duration timeout) {
-    var pendingReply = new CompletableFuture<Reply>();
-    pendingReplies.add(pendingReply);
-    pendingReply.whenComplete((reply, failure) -> pendingReplies.remove(pendingReply));
-    if (stopped) {
-      pendingReply.completeExceptionally(outcomeUnknown());
-      return pendingReply;
-    }
+  /** Sends a command through this node. If the node stops before the reply, the ask times out. */
+  <R> CompletionStage<R> ask(
+      String show, Function<ActorRef<R>, TicketOffice.Command> command, Duration timeout) {
     try {
-      shows
+      // The timer of the ask stops with the node's actor system, so the client needs its own.
+      return shows
           .ask(show, command, timeout)
-          .whenComplete(
-              (reply, failure) -> {
-                if (failure == null) {
-                  pendingReply.complete(reply);
-                } else {
-                  pendingReply.completeExceptionally(failure);
-                }
-              });
-    } catch (RuntimeException e) {
-      pendingReply.completeExceptionally(e);
+          .toCompletableFuture()
+          .copy()
+          .orTimeout(timeout.toMillis(), TimeUnit.MILLISECONDS);
+    } catch (IllegalStateException terminated) {
+      return CompletableFuture.failedStage(new TimeoutException("The node has stopped."));
     }
-    return pendingReply;
-  }
-
-  private static OutcomeUnknown outcomeUnknown() {
-    return new OutcomeUnknown("The node stopped before it replied to the command.");
-  }
-
-  /** The interface for inspecting and changing the placement of replicas. */
-  PlacementAdmin placement() {
-    return RaftStore.get(system).placement();
   }
 
   SalesProjection sales() {
@@ -148,36 +121,17 @@ final class TicketOfficeNode {
   }
 
   /**
-   * The numbers of a node's peers, by state.
-   *
-   * @param leading the number of peers that lead their groups
-   * @param serving the number of peers that know their leader, or are being moved
-   * @param expected the number of peers that should run on the node
+   * Whether this node is in a cluster without that member. A downed node sees no members at all.
    */
-  record PeerCounts(int leading, int serving, int expected) {}
-
-  /**
-   * Counts the node's peers. A peer that does not reply within {@code timeout} counts as neither
-   * leading nor serving.
-   */
-  CompletionStage<PeerCounts> countPeers(Duration timeout) {
-    return Explanations.ofLocalPeers(system, timeout)
-        .thenApply(
-            reports -> {
-              var statuses = reports.stream().flatMap(peer -> peer.status().stream()).toList();
-              var leading = statuses.stream().filter(RaftStatus::isLeader).count();
-              var serving = statuses.stream().filter(TicketOfficeNode::isServing).count();
-              return new PeerCounts((int) leading, (int) serving, reports.size());
-            });
+  boolean isInClusterWithout(UniqueAddress address) {
+    return !hasMember(address)
+        && hasMember(cluster().selfUniqueAddress())
+        && cluster().selfMember().status().equals(MemberStatus.up());
   }
 
-  /**
-   * Whether the peer has recovered and knows its leader. A peer that is not a voter of its group
-   * needs no leader: it is being moved to or from this node.
-   */
-  private static boolean isServing(RaftStatus status) {
-    return status.role() != RaftStatus.Role.RECOVERING
-        && (status.leader().isPresent() || !status.isVoter());
+  private boolean hasMember(UniqueAddress address) {
+    return StreamSupport.stream(cluster().state().getMembers().spliterator(), false)
+        .anyMatch(member -> member.uniqueAddress().equals(address));
   }
 
   /**
@@ -191,23 +145,10 @@ final class TicketOfficeNode {
     stopped = true;
     RaftNode.get(system).disconnect();
     NetworkPartition.isolate(system, others);
-    pendingReplies.forEach(pendingReply -> pendingReply.completeExceptionally(outcomeUnknown()));
     system.terminate();
   }
 
-  /**
-   * Leaves the cluster gracefully.
-   *
-   * @return completes when the actor system has terminated
-   */
-  CompletionStage<Done> leave() {
-    stopped = true;
-    return CoordinatedShutdown.get(system)
-        .runAll(CoordinatedShutdown.clusterLeavingReason())
-        .thenCompose(done -> terminated());
-  }
-
-  /** Whether {@link #kill}, {@link #leave} or {@link #terminate} was called. */
+  /** Whether {@link #kill} or {@link #terminate} was called. */
   boolean isStopped() {
     return stopped;
   }

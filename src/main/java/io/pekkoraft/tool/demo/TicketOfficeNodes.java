@@ -1,12 +1,12 @@
 package io.pekkoraft.tool.demo;
 
+import com.fasterxml.jackson.annotation.JsonValue;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
-import io.pekkoraft.admin.PlacementStatus;
-import io.pekkoraft.admin.PlacementStatus.State;
-import io.pekkoraft.internal.common.files.DataDirectory;
+import io.pekkoraft.internal.admin.api.AdminJson;
 import io.pekkoraft.internal.common.util.Stages;
 import io.pekkoraft.internal.http.ProblemException;
+import io.pekkoraft.tool.demo.NodeObserver.NodeView;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.BindException;
@@ -22,12 +22,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ConcurrentNavigableMap;
-import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.Executor;
-import java.util.concurrent.TimeUnit;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.apache.pekko.Done;
 import org.apache.pekko.actor.Address;
@@ -35,44 +30,36 @@ import org.apache.pekko.http.javadsl.model.StatusCodes;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/**
- * Starts, kills, adds and removes the nodes of the ticket office demo, which all run in this
- * process. The demo has three to six nodes.
- */
+/** Starts and kills the three nodes of the ticket office demo, which all run in this process. */
 final class TicketOfficeNodes {
   private static final Logger LOG = LoggerFactory.getLogger(TicketOfficeNodes.class);
-  private static final int MIN_NODES = 3;
-  private static final long DRAIN_POLL_MILLIS = 500;
-  private static final List<String> IDS = List.of("n1", "n2", "n3", "n4", "n5", "n6");
+  private static final List<String> IDS = List.of("n1", "n2", "n3");
 
   private final Config config;
   private final Executor blockingExecutor;
   private final Path data;
-  private final ConcurrentNavigableMap<String, NodeSlot> slots = new ConcurrentSkipListMap<>();
+  private final Map<String, NodeSlot> slots = new LinkedHashMap<>();
 
   /** The ports of all nodes, including those that are down. */
   private final Set<Integer> reservedPorts = new HashSet<>();
 
   /**
-   * The nodes that are being removed. A node stays in this set while it is down, because the
-   * placement driver continues to drain it.
-   */
-  private final Set<String> draining = ConcurrentHashMap.newKeySet();
-
-  /**
    * @param config the configuration that all nodes share. Each node has a subdirectory of {@code
-   *     pekko-raft.data-dir}; a node whose subdirectory exists from an earlier run is part of the
-   *     demo again
+   *     pekko-raft.data-dir}
    * @param blockingExecutor the executor that starts nodes
    */
   TicketOfficeNodes(Config config, Executor blockingExecutor) {
     this.config = sharedConfig(config);
     this.blockingExecutor = blockingExecutor;
     this.data = Path.of(config.getString("pekko-raft.data-dir"));
-    IDS.stream().filter(id -> Files.isDirectory(data.resolve(id))).forEach(this::addSlot);
-    while (slots.size() < MIN_NODES) {
-      addSlot(unusedId().orElseThrow());
+    if (Stream.of("n4", "n5", "n6").map(data::resolve).anyMatch(Files::exists)) {
+      throw new IllegalStateException(
+          data
+              + " has nodes that were added in the demo of version 0.1.0, but this demo runs only "
+              + IDS
+              + ". Choose another directory with --data, or delete this one.");
     }
+    IDS.forEach(this::addSlot);
   }
 
   private static Config sharedConfig(Config config) {
@@ -81,22 +68,14 @@ final class TicketOfficeNodes {
         .withFallback(config);
   }
 
-  private Optional<String> unusedId() {
-    return IDS.stream()
-        .filter(id -> !slots.containsKey(id) && !Files.exists(data.resolve(id)))
-        .findFirst();
-  }
-
-  private NodeSlot addSlot(String id) {
+  private void addSlot(String id) {
     var address =
         new Address("pekko", TicketOfficeNode.SYSTEM_NAME, TicketOfficeNode.HOST, freePort());
     // The admin server of node nX listens on the demo's HTTP port plus X, so its URL stays the
     // same when the node restarts.
     var demoPort = config.getInt("pekko-raft.demo.port");
     var adminPort = demoPort == 0 ? 0 : demoPort + 1 + IDS.indexOf(id);
-    var slot = new NodeSlot(id, address, adminPort, data.resolve(id));
-    slots.put(id, slot);
-    return slot;
+    slots.put(id, new NodeSlot(id, address, adminPort, data.resolve(id)));
   }
 
   /**
@@ -143,8 +122,8 @@ final class TicketOfficeNodes {
   }
 
   /** All nodes, including those that are down, in the order of their ids. */
-  List<NodeSlot> all() {
-    return List.copyOf(slots.values());
+  List<NodeView> views() {
+    return slots.values().stream().map(NodeSlot::view).toList();
   }
 
   /**
@@ -161,113 +140,6 @@ final class TicketOfficeNodes {
 
   Stream<TicketOfficeNode> running() {
     return slots.values().stream().flatMap(slot -> slot.node().stream());
-  }
-
-  /**
-   * Starts an additional node, which takes its share of the replicas.
-   *
-   * @return completes with the node when it is running
-   * @throws ProblemException 409 when the demo can have no more nodes
-   */
-  CompletionStage<NodeSlot> add() {
-    var slot = newSlot();
-    return start(slot.id()).thenApply(started -> slot);
-  }
-
-  private synchronized NodeSlot newSlot() {
-    return addSlot(
-        unusedId()
-            .orElseThrow(
-                () ->
-                    conflict(
-                        "This demo can have at most "
-                            + IDS.size()
-                            + " nodes. Remove one, and try again when it has left.")));
-  }
-
-  /**
-   * Moves the replicas of a node to the other nodes. Then the node leaves the cluster, and its data
-   * is deleted. If the node goes down before it has left, the removal continues when it restarts.
-   *
-   * @throws ProblemException 409 when the node is not running, or fewer than three nodes would keep
-   *     running
-   */
-  synchronized void remove(String id) {
-    var node = requireRunning(id);
-    var remainingNodes =
-        slots.values().stream()
-            .filter(slot -> slot.node().isPresent() && !slot.id().equals(id))
-            .filter(slot -> !draining.contains(slot.id()))
-            .count();
-    if (remainingNodes < MIN_NODES) {
-      throw conflict(
-          "Without "
-              + id
-              + ", only "
-              + remainingNodes
-              + " nodes would keep running, but at least "
-              + MIN_NODES
-              + " must. Start or add a node.");
-    }
-    draining.add(id);
-    drain(id, node);
-  }
-
-  /**
-   * Repeats the drain request until all replicas have moved. One request is not enough, because a
-   * new node may not be in the placement table yet.
-   */
-  private void drain(String id, TicketOfficeNode node) {
-    var placement = node.placement();
-    placement
-        .drain(id)
-        .thenCompose(accepted -> placement.status())
-        .whenComplete(
-            (status, failure) -> {
-              if (failure == null && isDrained(status, id)) {
-                leave(id);
-              } else if (running().anyMatch(node::equals)) {
-                CompletableFuture.delayedExecutor(
-                        DRAIN_POLL_MILLIS, TimeUnit.MILLISECONDS, blockingExecutor)
-                    .execute(() -> drain(id, node));
-              }
-            });
-  }
-
-  /**
-   * Whether all stores with this node's name are drained. There can be several, because the
-   * placement table may still list the store of a removed node with the same name.
-   */
-  private static boolean isDrained(PlacementStatus status, String id) {
-    var states =
-        status.dataDirs().stream()
-            .filter(store -> store.node().equals(id))
-            .map(PlacementStatus.DataDir::state)
-            .collect(Collectors.toSet());
-    return states.equals(Set.of(State.DRAINED));
-  }
-
-  private void leave(String id) {
-    var slot = slot(id);
-    slot.takeNode()
-        .ifPresent(
-            node -> {
-              slots.remove(id);
-              draining.remove(id);
-              node.leave().thenRunAsync(() -> delete(slot.data()), blockingExecutor);
-            });
-  }
-
-  private static void delete(Path directory) {
-    try {
-      DataDirectory.deleteTree(directory);
-    } catch (IOException e) {
-      LOG.warn(
-          "Can't delete {}, the data directory of a removed node. Delete it by hand; otherwise the"
-              + " node is started again at the next start of the demo.",
-          directory,
-          e);
-    }
   }
 
   /**
@@ -308,9 +180,7 @@ final class TicketOfficeNodes {
     try {
       var node = new TicketOfficeNode(configOf(slot), slot.adminPort());
       slot.markUp(node, () -> restartDowned(slot));
-      if (draining.contains(slot.id())) {
-        drain(slot.id(), node);
-      }
+
       return Done.done();
     } catch (RuntimeException e) {
       slot.markStartFailed();
@@ -378,6 +248,7 @@ final class TicketOfficeNodes {
     private final Address address;
     private final int adminPort;
     private final Path data;
+    private final NodeObserver observer;
     private boolean starting;
     private Optional<TicketOfficeNode> node = Optional.empty();
     private CompletionStage<Done> systemTerminated = CompletableFuture.completedStage(Done.done());
@@ -386,7 +257,12 @@ final class TicketOfficeNodes {
     enum Phase {
       UP,
       STARTING,
-      DOWN
+      DOWN;
+
+      @JsonValue
+      String word() {
+        return AdminJson.word(this);
+      }
     }
 
     /**
@@ -397,6 +273,7 @@ final class TicketOfficeNodes {
       this.address = address;
       this.adminPort = adminPort;
       this.data = data;
+      this.observer = new NodeObserver(id);
     }
 
     String id() {
@@ -420,6 +297,10 @@ final class TicketOfficeNodes {
         return Phase.UP;
       }
       return starting ? Phase.STARTING : Phase.DOWN;
+    }
+
+    synchronized NodeView view() {
+      return observer.view(phase());
     }
 
     /** The running node; empty when it is down. */
@@ -453,6 +334,7 @@ final class TicketOfficeNodes {
     synchronized void markUp(TicketOfficeNode startedNode, Runnable onDowned) {
       starting = false;
       node = Optional.of(startedNode);
+      observer.started(startedNode);
       systemTerminated = startedNode.terminated();
       systemTerminated.thenRun(
           () -> {
@@ -481,6 +363,7 @@ final class TicketOfficeNodes {
         return false;
       }
       node = Optional.empty();
+      observer.stopped();
       return true;
     }
   }

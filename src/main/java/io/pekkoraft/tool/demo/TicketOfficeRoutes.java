@@ -3,6 +3,8 @@ package io.pekkoraft.tool.demo;
 import io.pekkoraft.internal.common.settings.PeerSettings;
 import io.pekkoraft.internal.http.RaftJson;
 import io.pekkoraft.internal.http.StaticFiles;
+import io.pekkoraft.internal.http.console.Console;
+import io.pekkoraft.tool.dashboard.Dashboard;
 import java.time.Duration;
 import java.util.List;
 import org.apache.pekko.actor.typed.ActorSystem;
@@ -11,16 +13,18 @@ import org.apache.pekko.http.javadsl.server.PathMatchers;
 import org.apache.pekko.http.javadsl.server.Route;
 
 /**
- * The HTTP routes of the ticket office demo: the replicated shows at {@code /shows}, the plain
- * shows at {@code /plain/shows}, and the web page at {@code /}, with its files under {@code
- * /office}. {@code GET /office} returns the page's {@link Features}.
+ * The HTTP routes of the ticket office demo: the shows at {@code /shows}, and the web page at
+ * {@code /}, with its files under {@code /office}. {@code GET /office} returns the page's {@link
+ * Features}.
  */
 final class TicketOfficeRoutes extends AllDirectives {
   private static final String INDEX = "office.html";
   private static final List<String> FILES =
-      List.of(INDEX, "office.css", "office.js", "seats.js", "nodes.js", "sales.js", "ticket.svg");
+      List.of(
+          INDEX, "office.css", "office.js", "seats.js", "nodes.js", "failover.js", "history.js");
 
   private final StaticFiles files = new StaticFiles(TicketOfficeRoutes.class, FILES);
+  private final Route console = Console.route();
   private final Shows shows;
   private final Duration timeout;
   private final Features features;
@@ -28,26 +32,28 @@ final class TicketOfficeRoutes extends AllDirectives {
   /**
    * @param nodes whether the page has buttons that kill and start nodes
    */
-  private record Features(boolean nodes) {}
+  private record Features(List<String> shows, boolean nodes) {}
 
   /**
    * @param system the actor system whose {@code pekko-raft.client.timeout} limits each request
-   * @param shows the variants that run
    */
   TicketOfficeRoutes(ActorSystem<?> system, Shows shows, boolean controlsNodes) {
     this.shows = shows;
     this.timeout = PeerSettings.create(system).client().timeout();
-    this.features = new Features(controlsNodes);
+    this.features = new Features(Customers.SHOWS, controlsNodes);
   }
 
   Route route() {
     return concat(new ShowsRoute(shows, timeout).route(), get(this::page));
   }
 
+  /** The page is built from the scripts and styles of the dashboard and the console. */
   private Route page() {
     return concat(
         pathSingleSlash(() -> files.file(INDEX)),
         path("office", () -> complete(RaftJson.ok(features))),
-        path(PathMatchers.segment("office").slash(PathMatchers.segment()), files::file));
+        path(PathMatchers.segment("office").slash(PathMatchers.segment()), files::file),
+        Dashboard.files(),
+        pathPrefixTest(PathMatchers.segment("console").slash(), () -> console));
   }
 }

@@ -8,7 +8,7 @@ import { plural } from '../console/units.js';
 import { drawPeers, showPeer } from './peers.js';
 import { drawPlots, initPlots, resizePlots } from './plots.js';
 import { drawRing, initRing, recolor, showSamples } from './ring.js';
-import { commitOf, onEvent, onFrame, onHello, onSamples, recentLatency, recentRate, state } from './state.js';
+import { commitOf, onEvent, onFrame, onHello, onSamples, recentLatency, recentRate, state, WINDOW_MILLIS } from './state.js';
 import { listen } from './stream.js';
 import { initTheme } from '../console/theme.js';
 import { drawTimeline } from './timeline.js';
@@ -26,7 +26,7 @@ function draw() {
   drawRing();
   drawPeers();
   drawLog();
-  drawTimeline();
+  drawTimeline(state, WINDOW_MILLIS);
   drawPlots();
 }
 

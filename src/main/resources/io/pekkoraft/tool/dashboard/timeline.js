@@ -4,15 +4,14 @@ import { $, attribute } from '../console/dom.js';
 import { color, font, sharp } from './canvas.js';
 import { plural } from '../console/units.js';
 import { shorten } from './names.js';
-import { state, WINDOW_MILLIS } from './state.js';
 
 const ROW = 22;
-const LEFT = 56;
+export const LEFT = 56;
 const FOOT = 20;
 const TOP = 18;
 
-export function drawTimeline() {
-  const { frame, segments } = state;
+/** `frame` has the time, the peers and the leader; `segments` has the roles of each peer (see state.js). */
+export function drawTimeline({ frame, segments }, windowMillis) {
   const canvas = $('timeline');
   const peers = frame.peers.map((peer) => peer.id);
   const names = shorten(peers);
@@ -21,8 +20,8 @@ export function drawTimeline() {
   canvas.style.height = height + 'px';
   const context = sharp(canvas, width, height);
   const end = frame.at;
-  const begin = end - WINDOW_MILLIS;
-  const x = (at) => LEFT + ((Math.max(begin, at) - begin) / WINDOW_MILLIS) * (width - LEFT);
+  const begin = end - windowMillis;
+  const x = (at) => LEFT + ((Math.max(begin, at) - begin) / windowMillis) * (width - LEFT);
   const colors = { LEADER: color('accent'), CANDIDATE: color('amber'), PRE_CANDIDATE: color('amber'), RECOVERING: color('amber'), JOINING: color('amber'), FOLLOWER: color('line'), DOWN: null };
   const ink = color('ink');
   const muted = color('muted');
@@ -57,13 +56,14 @@ export function drawTimeline() {
   terms(context, elections, x, muted, width);
   context.fillStyle = muted;
   context.font = font(11);
-  for (let minutes = 0; minutes <= 3; minutes++) {
-    const at = x(end - minutes * 60_000);
-    context.textAlign = minutes === 0 ? 'right' : minutes === 3 ? 'left' : 'center';
-    context.fillText(minutes === 0 ? 'now' : `\u2212${minutes} min`, at, height - 7);
+  for (let third = 0; third <= 3; third++) {
+    const seconds = (third * windowMillis) / 3000;
+    const ago = seconds % 60 === 0 ? `${seconds / 60} min` : `${seconds} s`;
+    context.textAlign = third === 0 ? 'right' : third === 3 ? 'left' : 'center';
+    context.fillText(third === 0 ? 'now' : `\u2212${ago}`, x(end - seconds * 1000), height - 7);
   }
   context.textAlign = 'left';
-  attribute(canvas, 'aria-label', description(elections, end));
+  attribute(canvas, 'aria-label', description(elections, frame));
 }
 
 /** Labels the starts of terms, the latest first, so that older ones are dropped when there is no space. */
@@ -83,9 +83,8 @@ function terms(context, elections, x, muted, width) {
   }
 }
 
-function description(elections, end) {
-  const leader = state.frame.leader;
+function description(elections, { leader, at: end }) {
   const now = leader ? `${leader} leads now.` : 'There is no leader now.';
   const last = elections[0];
-  return `${now} ${plural(elections.length, 'election')} won in the last three minutes${last ? `, the last ${Math.round((end - last.from) / 1000)} seconds ago` : ''}.`;
+  return `${now} ${plural(elections.length, 'election')} won in the displayed time${last ? `, the last ${Math.round((end - last.from) / 1000)} seconds ago` : ''}.`;
 }

@@ -1,159 +1,97 @@
-// The states of the nodes, with buttons to kill, start, add and remove them.
+// The headline, and a card for each node with its Raft state and its shards.
 
-const TOKEN = 'pekko-raft-token';
-const CONFIRM_MILLIS = 6000;
-const MIN_NODES = 3;
-const $ = (id) => document.getElementById(id);
+import { $, attribute, el, number, text } from '../console/dom.js';
+import { act } from '../dashboard/actions.js';
+import { calm } from '../dashboard/canvas.js';
+import { roleOf } from '../dashboard/state.js';
+
+const MOVE = { duration: 700, easing: 'ease-in-out' };
+
 const cards = new Map();
+const chips = new Map(); // One element for each shard, which moves between the cards.
 
-/** Asks for the admin token. Resolves to false if the user cancels. */
-function askForToken() {
-  return new Promise((resolve) => {
-    const dialog = $('token-dialog');
-    $('token').value = '';
-    $('token-form').onsubmit = () => sessionStorage.setItem(TOKEN, $('token').value.trim());
-    $('token-cancel').onclick = () => dialog.close('cancel');
-    dialog.onclose = () => resolve(dialog.returnValue !== 'cancel');
-    dialog.returnValue = '';
-    dialog.showModal();
-  });
-}
+const kill = (button, id) => act(button, `demo/nodes/${id}/kill`, undefined, `${id} was killed.`);
+const start = (button, id) => act(button, `demo/nodes/${id}/start`, undefined, `${id} starts from its own disk.`);
 
-function post(path) {
-  const token = sessionStorage.getItem(TOKEN);
-  return fetch(path, { method: 'POST', headers: token ? { Authorization: `Bearer ${token}` } : {} });
-}
-
-/** Sends a request, and shows what it does and then what it has done. */
-async function act(path, doing, done) {
-  $('nodes-say').textContent = doing;
-  try {
-    let response = await post(path);
-    if (response.status === 401 && await askForToken()) {
-      response = await post(path);
-    }
-    const answer = response.status === 202 || response.status === 204 ? {} : await response.json();
-    $('nodes-say').textContent = response.ok ? done(answer) : answer.detail;
-  } catch {
-    $('nodes-say').textContent = 'The ticket office does not answer.';
+export function drawNodes({ nodes, failover }, leader) {
+  const hasQuorum = nodes.filter((node) => node.state !== 'down').length > nodes.length / 2;
+  const leadership = leader ? `${leader.id} leads in term ${leader.term}` : 'Electing a leader';
+  text($('headline'), hasQuorum ? leadership : 'No quorum: start a node');
+  $('headline').classList.toggle('leaderless', !leader || !hasQuorum);
+  drawNextAction(nodes.find((node) => node.state !== 'up'), leader);
+  for (const node of nodes) {
+    draw(cards.get(node.id) ?? create(node.id), node);
   }
-  poll();
+  drawShards(nodes, failover);
 }
 
-const kill = (id) => act(`/demo/nodes/${id}/kill`, `${id} is being killed.`,
-  ({ led }) => `${id} was killed. It led ${groups(led)}.`);
+/** The main button never takes the quorum away: while a node is down, it starts that node. */
+function drawNextAction(stopped, leader) {
+  const button = $('next-action');
+  text(button, stopped ? `Start ${stopped.id} again` : 'Kill the leader');
+  button.disabled = stopped ? stopped.state === 'starting' : !leader;
+  button.onclick = () => (stopped ? start(button, stopped.id) : kill(button, leader.id));
+}
 
-const start = (id) => act(`/demo/nodes/${id}/start`, `${id} is being started.`, () => `${id} has restarted with its data.`);
-
-const add = () => act('/demo/nodes', 'A node is being added.', ({ id }) => `${id} was added. It takes its share of the replicas.`);
-
-const remove = (id) => act(`/demo/nodes/${id}/remove`, `${id} is being removed.`,
-  () => `${id} stops when its replicas have moved to the other nodes.`);
-
-const groups = (count) => `${count} ${count === 1 ? 'group' : 'groups'}`;
-
-function card(id) {
-  const item = document.createElement('li');
-  item.className = 'node';
-  item.dataset.node = id;
-  item.innerHTML = '<div><span class="name"></span><span class="what"></span> <a hidden>Console</a></div>'
-    + '<div class="buttons"><button type="button"></button><button type="button" class="remove" hidden>Remove</button></div>'
-    + '<p class="then" hidden></p>';
-  item.querySelector('.name').textContent = id;
-  const [button, then] = [item.querySelector('button'), item.querySelector('.then')];
-  let confirmation = null; // The timer of a pending confirmation.
-  const stopConfirming = () => {
-    clearTimeout(confirmation);
-    confirmation = null;
-    button.classList.remove('sure');
-    then.hidden = true;
-    paint(item, item.seen);
+function create(id) {
+  const figure = (label, value) => el('div', {}, el('dt', {}, label), value);
+  const card = {
+    role: el('span'),
+    console: el('a', { target: '_blank', 'aria-label': `Console of ${id}` }, 'Console'),
+    power: el('button', { type: 'button' }),
+    term: el('dd', { class: 'term' }),
+    commit: el('dd', { class: 'commit' }),
+    count: el('dd'),
+    shards: el('ul', { class: 'shards', 'aria-label': `Shards of ${id}` }),
   };
-  button.onclick = () => {
-    const isConfirmed = confirmation !== null; // The node may be busy by now, and can still be killed.
-    if (item.seen.state === 'up' && !isConfirmed) {
-      confirmation = setTimeout(stopConfirming, CONFIRM_MILLIS);
-      button.classList.add('sure');
-      then.textContent = item.seen.ifKilled;
-      then.hidden = false;
-      button.textContent = 'Kill it';
-    } else {
-      stopConfirming();
-      (isConfirmed ? kill : start)(id);
+  card.item = el('li', { class: 'card node', 'data-node': id },
+    el('div', { class: 'card-head' }, el('h2', {}, id), card.role, card.console, card.power),
+    el('dl', { class: 'figures' }, figure('Term', card.term), figure('Commit index', card.commit), figure('Shards', card.count)),
+    card.shards);
+  $('nodes').append(card.item);
+  cards.set(id, card);
+  return card;
+}
+
+function draw(card, node) {
+  const role = node.state === 'down' ? 'down' : roleOf(node) ?? 'starting';
+  const [label, action] = node.state === 'up' ? ['Kill', kill] : ['Start', start];
+  attribute(card.item, 'data-role', role);
+  attribute(card.role, 'class', `role ${['leader', 'follower', 'down'].includes(role) ? role : 'transitional'}`);
+  text(card.role, role);
+  card.console.hidden = !node.console;
+  attribute(card.console, 'href', node.console ?? '');
+  text(card.power, label);
+  attribute(card.power, 'aria-label', `${label} ${node.id}`);
+  card.power.disabled = node.state === 'starting';
+  card.power.onclick = () => action(card.power, node.id);
+  text(card.term, number(node.term));
+  text(card.commit, number(node.commitIndex));
+  text(card.count, number(node.shards.length));
+}
+
+/** A shard that runs nowhere stays on its last node, marked as lost. */
+function drawShards(nodes, failover) {
+  const running = new Map(nodes.flatMap((node) => node.shards.map((shard) => [shard.id, { ...shard, node: node.id }])));
+  for (const { id, shows, node } of running.values()) {
+    const chip = chips.get(id) ?? el('li', { class: 'shard', title: `Shard ${id}` }, el('b', {}, id), el('span'));
+    chips.set(id, chip);
+    if (shows.length > 0) {
+      text(chip.lastChild, shows.join(', '));
     }
-  };
-  const removal = item.querySelector('.remove');
-  removal.ariaLabel = `Remove ${id}`;
-  removal.onclick = () => remove(id);
-  $('nodes').insertBefore(item, [...cards.values()].find((other) => other.dataset.node > id) ?? null);
-  return item;
+    chip.classList.toggle('moved', failover?.movedShards[id] === node);
+    move(chip, cards.get(node).shards);
+  }
+  chips.forEach((chip, id) => chip.classList.toggle('lost', !running.has(id)));
 }
 
-/** Pekko Cluster needs some seconds to notice a killed node, and more to remove it. */
-function describeDown(member) {
-  if (member === 'unknown') {
-    return 'is down';
-  }
-  if (member === 'none') {
-    return 'is down; Pekko Cluster has removed it';
-  }
-  return `is down; Pekko Cluster has not ${/unreachable|down/.test(member) ? 'removed it' : 'noticed'} yet`;
-}
-
-function describe(node) {
-  if (node.state !== 'up') {
-    return node.state === 'starting' ? 'is starting' : describeDown(node.member);
-  }
-  return `${node.replicas} replicas, leads ${groups(node.leads)}`
-    + (node.withoutLeader > 0 ? `; ${node.withoutLeader} without a known leader` : '')
-    + (node.member === 'up' ? '' : `; in Pekko Cluster: ${node.member}`);
-}
-
-function paint(item, node) {
-  item.seen = node;
-  item.dataset.state = node.state;
-  item.querySelector('.what').textContent = describe(node);
-  const link = item.querySelector('a');
-  link.hidden = !node.console || node.state !== 'up';
-  link.href = `${node.console}/console`;
-  link.ariaLabel = `Console of ${node.id}`;
-  const button = item.querySelector('button');
-  if (!button.classList.contains('sure')) {
-    button.disabled = node.state === 'starting';
-    button.textContent = node.state === 'up' ? 'Kill' : 'Start';
-    button.ariaLabel = `${button.textContent} ${node.id}`;
-  }
-}
-
-async function poll() {
-  try {
-    const { nodes, moving, balanced } = await (await fetch('/demo/nodes')).json();
-    for (const node of nodes) {
-      if (!cards.has(node.id)) {
-        cards.set(node.id, card(node.id));
-      }
-      paint(cards.get(node.id), node);
+/** Lets a shard slide from its previous node to the new one. */
+function move(chip, list) {
+  const { parentElement: previous, offsetLeft: x, offsetTop: y } = chip;
+  if (previous !== list) {
+    list.append(chip);
+    if (previous && !calm.matches) {
+      chip.animate({ translate: [`${x - chip.offsetLeft}px ${y - chip.offsetTop}px`, '0 0'] }, MOVE);
     }
-    const up = nodes.filter((node) => node.state === 'up').map((node) => node.id);
-    for (const [id, item] of cards) {
-      item.querySelector('.remove').hidden = up.length <= MIN_NODES || !up.includes(id);
-      if (!nodes.some((node) => node.id === id)) {
-        item.remove();
-        cards.delete(id);
-      }
-    }
-    if (balanced) {
-      $('moving').textContent = '';
-    } else if (moving) { // Between two moves, the text stays.
-      $('moving').textContent = `${moving} ${moving === 1 ? 'replica is' : 'replicas are'} moving`;
-    }
-  } catch {
-    // The seat map reports that the server does not answer.
   }
-}
-
-export function watchNodes() {
-  $('add-node').onclick = add;
-  poll();
-  setInterval(poll, 1000);
 }

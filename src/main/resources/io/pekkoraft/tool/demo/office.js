@@ -1,123 +1,95 @@
-// The page: the show, the customer, the variant, and the live state of the seats.
+// The page: the seats of the chosen show and, if this process runs all nodes, the cluster.
 
+import { getJson } from '../console/api.js';
+import { $, el, number, text } from '../console/dom.js';
+import { initTheme } from '../console/theme.js';
+import { millis } from '../console/units.js';
+import { drawFailover } from './failover.js';
+import { drawHistory } from './history.js';
+import { drawNodes } from './nodes.js';
 import { seatMap } from './seats.js';
-import { watchNodes } from './nodes.js';
-import { watchSales } from './sales.js';
 
-const $ = (id) => document.getElementById(id);
+const CLUSTER_POLL_MILLIS = 200;
+const SALES_POLL_MILLIS = 1000;
 
-const ABOUT = {
-  replicated: 'Each change is on the disks of a quorum of the three peers before you see the answer.',
-  plain: 'Each show is an event-sourced actor on one of the nodes. Its events are in the replicated journal.',
-};
+const me = sessionStorage.getItem('customer') ?? `guest-${Math.floor(Math.random() * 100_000)}`;
+const map = seatMap($('seats'), buyOrCancel);
+let seatEvents = null;
 
-let variant = 'replicated';
-let source = null;
-let silentSince = null;
-let hasState = false;
-const map = seatMap($('seats'), sellOrCancel);
-
-const prefix = () => (variant === 'plain' ? '/plain' : '');
-const showPath = () => `${prefix()}/shows/${encodeURIComponent($('show').value)}`;
-const me = () => $('customer').value;
-
-function showMessage(text, warning = false) {
-  $('says').textContent = text;
+function say(message, warning = false) {
+  text($('says'), message);
   $('says').classList.toggle('warning', warning);
 }
 
-async function sellOrCancel(seat) {
-  const method = map.holder(seat) === me() ? 'DELETE' : 'POST';
-  const path = `${showPath()}/seats/${seat}?customer=${encodeURIComponent(me())}`;
+async function buyOrCancel(seat) {
+  const method = map.holder(seat) === me ? 'DELETE' : 'POST';
   const began = performance.now();
   map.busy(seat, true);
   try {
-    const response = await fetch(path, { method });
+    const response = await fetch(`shows/${$('show').value}/seats/${seat}?customer=${me}`, { method });
     const answer = await response.json();
-    const took = `${Math.round(performance.now() - began)} ms`;
-    if (response.status === 409) {
-      showMessage(`${seat} belongs to ${answer.customer} (${took}).`, true);
-    } else if (response.ok) {
-      showMessage(`${seat} is ${answer.customer ? 'yours' : 'free again'} (${took}).`);
+    if (response.ok) {
+      say(`${seat} is ${answer.customer ? 'yours' : 'free again'}, confirmed in ${millis(performance.now() - began)}.`);
     } else {
-      showMessage(`${answer.detail} (${took})`, true);
+      say(response.status === 409 ? `${seat} belongs to ${answer.customer}.` : answer.detail, true);
     }
   } catch {
-    showMessage('The ticket office does not answer.', true);
+    say('The ticket office does not answer.', true);
   }
   map.busy(seat, false);
 }
 
-function paint(taken) {
+/** Without `taken`, the seats stay as they were last seen, and fade. */
+function drawSeats(taken) {
+  $('seats').classList.toggle('silent', !taken);
+  text($('count'), taken ? `${Object.keys(taken).length} of ${map.size} sold` : 'waiting for the show');
   if (taken) {
-    map.paint(taken, me());
-    const sold = Object.keys(taken).length;
-    $('count').textContent = `${sold} of ${map.size} sold`;
-  } else {
-    map.repaint(me());
+    map.paint(taken, me);
   }
 }
 
-function setSilent(isSilent) {
-  silentSince = isSilent ? silentSince ?? performance.now() : null;
-  document.body.classList.toggle('is-silent', isSilent);
-  $('silent').hidden = !isSilent;
-  countSilence();
+function followShow() {
+  seatEvents?.close();
+  map.paint({}, me);
+  drawSeats(null);
+  seatEvents = new EventSource(`shows/${$('show').value}/events`);
+  seatEvents.onmessage = ({ data }) => data && drawSeats(JSON.parse(data).taken);
+  seatEvents.addEventListener('no-reply', () => drawSeats(null));
+  seatEvents.onerror = () => drawSeats(null);
 }
 
-function countSilence() {
-  if (silentSince !== null) {
-    const seconds = Math.round((performance.now() - silentSince) / 1000);
-    const seen = hasState ? 'The displayed seats may be outdated.' : 'The state of the seats is not known.';
-    $('silent').textContent = `This show has not answered for ${seconds} s. ${seen}`;
+function drawSales(sales) {
+  const { sold, cancelled } = sales?.shows.find((row) => row.show === $('show').value) ?? { sold: 0, cancelled: 0 };
+  text($('sales'), sales ? `Projection: ${number(sold)} sold, ${number(cancelled)} cancelled.` : 'The projection does not answer.');
+}
+
+function drawCluster(state) {
+  document.body.dataset.connection = state ? 'live' : 'lost';
+  $('banner').hidden = Boolean(state);
+  if (state) {
+    const [leader] = state.nodes.filter((node) => node.role === 'LEADER').sort((a, b) => b.term - a.term);
+    drawNodes(state, leader);
+    drawFailover(state.failover);
+    drawHistory(state, leader);
   }
 }
 
-function listen() {
-  source?.close();
-  setSilent(false);
-  hasState = false;
-  paint({});
-  $('count').textContent = '\u00a0';
-  source = new EventSource(`${showPath()}/events`);
-  source.onmessage = (event) => {
-    if (event.data) {
-      hasState = true;
-      setSilent(false);
-      paint(JSON.parse(event.data).taken);
-    }
-  };
-  source.addEventListener('no-reply', () => setSilent(true));
-  source.onerror = () => setSilent(true);
-}
-
-function chooseVariant(chosen) {
-  variant = chosen;
-  document.body.dataset.variant = chosen;
-  $('about').textContent = ABOUT[chosen];
-  showMessage('');
-  listen();
-}
-
-async function begin() {
-  $('customer').value = sessionStorage.getItem('customer') ?? `guest-${Math.floor(Math.random() * 1000)}`;
-  $('who').onsubmit = (event) => event.preventDefault();
-  $('show').onchange = listen;
-  $('customer').oninput = () => {
-    sessionStorage.setItem('customer', me());
-    paint();
-  };
-  for (const option of document.querySelectorAll('input[name=variant]')) {
-    option.onchange = () => chooseVariant(option.value);
+/** Draws the JSON of a path again and again while the page is visible; null if there is no answer. */
+async function poll(path, pause, draw) {
+  if (!document.hidden) {
+    draw(await getJson(path).catch(() => null));
   }
-  setInterval(countSilence, 500);
-  chooseVariant(document.querySelector('input[name=variant]:checked').value);
-  watchSales();
-  const offered = await (await fetch('/office')).json();
-  if (offered.nodes) {
-    document.querySelectorAll('[data-node-control]').forEach((card) => { card.hidden = false; });
-    watchNodes();
-  }
+  setTimeout(poll, pause, path, pause, draw);
 }
 
-begin();
+sessionStorage.setItem('customer', me);
+initTheme();
+const features = await getJson('office');
+$('show').append(...features.shows.map((show) => el('option', {}, show)));
+$('show').onchange = followShow;
+followShow();
+poll('sales', SALES_POLL_MILLIS, drawSales);
+if (features.nodes) {
+  document.querySelectorAll('[data-cluster]').forEach((part) => part.removeAttribute('hidden'));
+  poll('demo/nodes', CLUSTER_POLL_MILLIS, drawCluster);
+}

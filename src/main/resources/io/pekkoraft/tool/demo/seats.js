@@ -1,32 +1,29 @@
 // The seats of a show, ten rows of ten. One seat is in the tab order; arrow keys move between seats.
 
+import { el } from '../console/dom.js';
+
 const ROWS = [...'ABCDEFGHIJ'];
 const COLUMNS = 10;
-
-function element(tag, properties = {}) {
-  return Object.assign(document.createElement(tag), properties);
-}
 
 export function seatMap(container, onPress) {
   const seats = new Map();
   let taken = {};
 
   for (const row of ROWS) {
-    const line = element('div', { className: 'row' });
-    line.append(element('b', { textContent: row, ariaHidden: 'true' }));
+    const line = el('div', { class: 'row' });
+    line.append(el('b', { 'aria-hidden': 'true' }, row));
     for (let column = 1; column <= COLUMNS; column++) {
       if (column === COLUMNS / 2 + 1) {
-        line.append(element('i'));
+        line.append(el('i'));
       }
       const seat = row + column;
-      const button = element('button', { type: 'button', className: 'seat', textContent: seat, tabIndex: -1 });
-      button.dataset.seat = seat;
+      const button = el('button', { type: 'button', class: 'seat', 'data-seat': seat, tabindex: -1 }, column);
       button.onclick = () => onPress(seat);
       button.onfocus = () => enter(button);
       seats.set(seat, button);
       line.append(button);
     }
-    line.append(element('b', { textContent: row, ariaHidden: 'true' }));
+    line.append(el('b', { 'aria-hidden': 'true' }, row));
     container.append(line);
   }
   seats.get('A1').tabIndex = 0;
@@ -60,7 +57,6 @@ export function seatMap(container, onPress) {
 
   return {
     size: seats.size,
-    repaint,
     holder: (seat) => taken[seat],
     busy: (seat, isBusy) => {
       seats.get(seat).ariaBusy = String(isBusy);

@@ -45,7 +45,7 @@ class AdminTokenTest {
             RaftRoutes.of(group, group.admin()::spawnPeer),
             RaftManagement.route(kit.system()),
             // The token check precedes any use of the null arguments.
-            new NodesRoute(null).route(),
+            new NodesRoute(null, null).route(),
             new PeersRoute(group.admin(), FaultInjection.get(kit.system())).route());
     http = HttpTestClient.serve(kit.system(), Directives.pathPrefix("orders", () -> routes));
   }
@@ -80,10 +80,8 @@ class AdminTokenTest {
         "/demo/peers/p1/restart",
         "/demo/peers/p1/isolate",
         "/demo/peers/p1/heal",
-        "/demo/nodes",
         "/demo/nodes/n1/kill",
-        "/demo/nodes/n1/start",
-        "/demo/nodes/n1/remove"
+        "/demo/nodes/n1/start"
       })
   void needsToken(String path) {
     http.send("POST", "/orders" + path, BodyPublishers.ofString("{}")).isProblem(401);

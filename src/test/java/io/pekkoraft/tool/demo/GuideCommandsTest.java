@@ -54,9 +54,7 @@ class GuideCommandsTest {
     assertThat(command).startsWith(JAR_COMMAND + "demo");
     var arguments = new ArrayList<>(List.of(command.substring(JAR_COMMAND.length()).split(" ")));
     arguments.addAll(List.of("--port", "0", "--data", data.toString()));
-    var options = new ArrayList<>(List.of(DemoProcess.LONG_TIMEOUTS));
-    options.add("-Dpekko-raft.event-store.min-groups=4");
-    return DemoProcess.of(options, arguments);
+    return DemoProcess.of(List.of(DemoProcess.LONG_TIMEOUTS), arguments);
   }
 
   private static int portOf(DemoProcess demo) {

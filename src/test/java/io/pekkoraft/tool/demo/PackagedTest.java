@@ -1,7 +1,6 @@
 package io.pekkoraft.tool.demo;
 
 import static io.pekkoraft.Futures.awaitUntil;
-import static io.pekkoraft.Futures.awaitValue;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -59,11 +58,9 @@ class PackagedTest {
       var banner =
           demo.awaitLine(Pattern.compile("ticket office listens on http://127\\.0\\.0\\.1:(\\d+)"));
       var http = new HttpTestClient(Integer.parseInt(banner.group(1)));
-      for (var show : List.of("/shows/hamlet", "/shows/lear")) {
-        awaitUntil(() -> http.postAsync(show + "/seats/A1?customer=ann").join().status() == 200);
-      }
-      assertThat(awaitValue(() -> http.get("/sales"), sales -> sales.status() == 200).text())
-          .contains("hamlet", "lear");
+      awaitUntil(() -> http.get("/demo/nodes").is(200).json().get("confirmed").intValue() > 0);
+      awaitUntil(() -> http.get("/sales").text().contains("hamlet"));
+      http.get("/office/failover.js").is(200);
     }
   }
 

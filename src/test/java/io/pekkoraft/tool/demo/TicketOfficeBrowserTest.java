@@ -1,14 +1,18 @@
 package io.pekkoraft.tool.demo;
 
+import static io.pekkoraft.Futures.awaitUntil;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.Browser;
 import io.pekkoraft.FullTier;
 import io.pekkoraft.HttpTestClient;
+import io.pekkoraft.internal.placement.plan.Eviction;
+import java.net.URI;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -25,6 +29,8 @@ import org.openqa.selenium.Keys;
 @Timeout(180)
 @FullTier
 class TicketOfficeBrowserTest {
+  private static final String LEADER = "[data-role=leader]";
+
   private Browser browser;
   private TicketOfficeDemo demo;
 
@@ -34,17 +40,10 @@ class TicketOfficeBrowserTest {
     demo =
         TicketOfficeDemo.start(
             ConfigFactory.parseMap(
-                    Map.of(
-                        "pekko-raft.demo.port",
-                        0,
-                        "pekko-raft.event-store.min-groups",
-                        4,
-                        "pekko-raft.data-dir",
-                        data.toString()))
+                    Map.of("pekko-raft.demo.port", 0, "pekko-raft.data-dir", data.toString()))
+
                 // On a busy machine, a pause must not look like a failed leader.
-                .withFallback(
-                    ConfigFactory.parseString(
-                        "pekko-raft.election-timeout { min = 800ms, max = 1600ms }"))
+                .withFallback(ConfigFactory.parseResources("long-timeouts.conf"))
                 .withFallback(ConfigFactory.load()));
   }
 
@@ -61,8 +60,6 @@ class TicketOfficeBrowserTest {
   @BeforeEach
   void visit() {
     browser.resize(1280, 900);
-    browser.visit("http://127.0.0.1:" + demo.port() + "/");
-    browser.run("sessionStorage.setItem('customer', 'ann')");
     browser.visit("http://127.0.0.1:" + demo.port() + "/");
     browser.await(
         "the page shows the number of sold seats", () -> browser.text("#count").endsWith("sold"));
@@ -82,27 +79,23 @@ class TicketOfficeBrowserTest {
     return browser.find(seatSelector(seat)).getAttribute("class").contains(state);
   }
 
-  private void chooseVariant(String variant) {
-    browser.click("input[value=" + variant + "]");
-  }
-
   @Test
   @DisplayName(
       "a click buys a seat, a second click cancels it, and another customer's seat is shown as"
           + " taken")
   void sells() {
     assertThat(browser.count(".seat")).isEqualTo(100);
-    browser.click(seatSelector("C4"));
-    browser.await("C4 is mine", () -> isMarked("C4", "mine"));
+    browser.click(seatSelector("A4"));
+    browser.await("A4 is mine", () -> isMarked("A4", "mine"));
     browser.await(
-        "the page confirms the sale", () -> browser.text("#says").startsWith("C4 is yours"));
-    new HttpTestClient(demo.port()).postAsync("/shows/hamlet/seats/C5?customer=bob").join().is(200);
-    browser.await("C5 is shown as taken without a reload", () -> isMarked("C5", "taken"));
-    browser.click(seatSelector("C5"));
+        "the page confirms the sale", () -> browser.text("#says").startsWith("A4 is yours"));
+    new HttpTestClient(demo.port()).postAsync("/shows/hamlet/seats/A5?customer=bob").join().is(200);
+    browser.await("A5 is shown as taken without a reload", () -> isMarked("A5", "taken"));
+    browser.click(seatSelector("A5"));
     browser.await(
-        "the page names the customer", () -> browser.text("#says").startsWith("C5 belongs to bob"));
-    browser.click(seatSelector("C4"));
-    browser.await("C4 is free", () -> !isMarked("C4", "mine"));
+        "the page names the customer", () -> browser.text("#says").startsWith("A5 belongs to bob"));
+    browser.click(seatSelector("A4"));
+    browser.await("A4 is free", () -> !isMarked("A4", "mine"));
   }
 
   @Test
@@ -111,9 +104,10 @@ class TicketOfficeBrowserTest {
     browser.run("document.querySelector('[data-seat=A1]').focus()");
     browser.find(seatSelector("A1")).sendKeys(Keys.ARROW_RIGHT);
     browser.find(seatSelector("A2")).sendKeys(Keys.ARROW_DOWN);
-    browser.find(seatSelector("B2")).sendKeys(Keys.ENTER);
-    browser.await("B2 is mine", () -> isMarked("B2", "mine"));
-    assertThat(browser.find(seatSelector("B2")).getAttribute("aria-label")).isEqualTo("B2, yours");
+    browser.find(seatSelector("B2")).sendKeys(Keys.ARROW_UP);
+    browser.find(":focus").sendKeys(Keys.ENTER);
+    browser.await("A2 is mine", () -> isMarked("A2", "mine"));
+    assertThat(browser.find(seatSelector("A2")).getAttribute("aria-label")).isEqualTo("A2, yours");
     assertThat(browser.find(seatSelector("A1")).getAttribute("tabindex")).isEqualTo("-1");
   }
 
@@ -121,55 +115,60 @@ class TicketOfficeBrowserTest {
   @DisplayName("the page fits the screen of a phone")
   void fitsPhone() {
     browser.resize(360, 740);
+    browser.await("the nodes are shown", () -> browser.count(".node") == 3);
     assertThat(browser.run("return document.documentElement.scrollWidth")).isEqualTo(360L);
   }
 
   @Test
-  @DisplayName("the plain shows have their own seats, and the page shows the outage after a kill")
-  void showsOutageAfterKill() {
-    chooseVariant("plain");
-    browser.await(
-        "the seats of the plain show are counted", () -> browser.text("#count").endsWith("sold"));
-    browser.click(seatSelector("J10"));
-    browser.await("J10 is mine", () -> isMarked("J10", "mine"));
-    browser.await(
-        "the table has the sale", () -> browser.text("#sales").contains("hamlet plain 1 0 1"));
-    chooseVariant("replicated");
-    browser.await("J10 is not sold in the replicated show", () -> !isMarked("J10", "mine"));
+  @DisplayName(
+      "a kill of the leader shows an election, the shards that move and the audit; the node gets"
+          + " shards again after its start")
+  void showsFailover() throws Exception {
+    awaitBalancedShards();
+    browser.await("a node leads", () -> browser.count(LEADER) == 1);
+    var killed = "[data-node=" + browser.find(LEADER).getAttribute("data-node") + "]";
+    var term = number(killed + " .term");
+    browser.click(seatSelector("A7"));
+    browser.await("A7 is mine", () -> isMarked("A7", "mine"));
 
-    browser.click("[data-node=n2] button");
-    assertThat(browser.text("[data-node=n2] .then")).contains("quorum");
-    browser.click("[data-node=n2] button.sure");
-    browser.await(
-        "n2 is down",
-        () -> "down".equals(browser.find("[data-node=n2]").getAttribute("data-state")));
-    assertThat(browser.text("#nodes")).doesNotContain("is starting");
-    browser.await(
-        "the outage of the replicated shows is over",
-        () ->
-            "ended"
-                .equals(browser.find(".bar[data-variant=replicated]").getAttribute("data-state")));
-    assertThat(browser.text(".bar[data-variant=replicated] .long")).matches("\\d+\\.\\d+ s *");
-    browser.click(seatSelector("D5"));
-    browser.await("D5 is mine", () -> isMarked("D5", "mine"));
+    browser.click("#next-action");
+
+    browser.await("all steps are completed", () -> browser.count("#steps .done") == 5);
+    assertThat(browser.text("#steps"))
+        .contains("won the election", "moved 3 shards", "No confirmed sale is missing");
+    assertThat(browser.text(killed + " .role")).isEqualTo("down");
+    assertThat(browser.count(killed + " .shard")).isZero();
+    assertThat(browser.count(".shard.moved")).isPositive();
+    browser.await("the leader has a later term", () -> number(LEADER + " .term") > term);
+    browser.await("the show answers", () -> browser.text("#count").endsWith("sold"));
+    assertThat(isMarked("A7", "mine")).isTrue();
     browser.saveScreenshot("ticket-office");
-    browser.click("[data-node=n2] button");
-    browser.await(
-        "n2 is up", () -> "up".equals(browser.find("[data-node=n2]").getAttribute("data-state")));
+    // The shards have not waited for the lease of the killed node.
+    var console =
+        new HttpTestClient(URI.create(browser.find(LEADER + " a").getAttribute("href")).getPort());
+    awaitUntil(
+        () ->
+            console
+                .get("/raft/cluster")
+                .text()
+                .contains(Eviction.Reason.PROCESS_ENDED.description()));
+    var commitIndex = number(LEADER + " .commit");
+
+    browser.click(killed + " button");
+
+    browser.await("the node has caught up", () -> number(killed + " .commit") > commitIndex);
+    awaitBalancedShards();
   }
 
-  @Test
-  @DisplayName(
-      "a click adds a node, the page shows the node's number of replicas, and another click removes"
-          + " the node")
-  void addsNode() {
-    browser.click("#add-node");
+  private void awaitBalancedShards() {
     browser.await(
-        "n4 has replicas",
-        () -> browser.text("[data-node=n4] .what").matches("[3-9] replicas, leads .*"));
-    browser.click(seatSelector("E6"));
-    browser.await("E6 is mine", () -> isMarked("E6", "mine"));
-    browser.click("[data-node=n4] .remove");
-    browser.await("n4 is removed", () -> browser.count("[data-node=n4]") == 0);
+        "each node runs three shards",
+        () ->
+            Stream.of("n1", "n2", "n3")
+                .allMatch(id -> browser.count("[data-node=" + id + "] .shard:not(.lost)") == 3));
+  }
+
+  private long number(String css) {
+    return Long.parseLong(browser.text(css).replace(",", ""));
   }
 }

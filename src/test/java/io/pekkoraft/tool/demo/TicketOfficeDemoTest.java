@@ -8,24 +8,20 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.typesafe.config.ConfigFactory;
-import io.pekkoraft.FourEventLoops;
 import io.pekkoraft.FullTier;
 import io.pekkoraft.HttpTestClient;
 import io.pekkoraft.HttpTestClient.Response;
-import io.pekkoraft.RaftException.OutcomeUnknown;
-import io.pekkoraft.internal.placement.plan.Eviction;
 import io.pekkoraft.tool.demo.TicketOffice.Buy;
-import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.TreeMap;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.function.Supplier;
-import java.util.stream.StreamSupport;
 import org.apache.pekko.Done;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.DisplayName;
@@ -36,7 +32,6 @@ import org.junit.jupiter.api.io.TempDir;
 /** The ticket office demo with all its nodes in the process of the test. */
 @Timeout(300)
 @FullTier
-@FourEventLoops
 class TicketOfficeDemoTest {
 
   @TempDir private Path data;
@@ -60,13 +55,7 @@ class TicketOfficeDemoTest {
     var demo =
         TicketOfficeDemo.start(
             ConfigFactory.parseMap(
-                    Map.of(
-                        "pekko-raft.demo.port",
-                        0,
-                        "pekko-raft.event-store.min-groups",
-                        4,
-                        "pekko-raft.data-dir",
-                        data.toString()))
+                    Map.of("pekko-raft.demo.port", 0, "pekko-raft.data-dir", data.toString()))
                 .withFallback(settings)
                 .withFallback(ConfigFactory.load()));
     stopActions.add(demo::stop);
@@ -85,118 +74,60 @@ class TicketOfficeDemoTest {
     return withRetries(() -> post(http, path));
   }
 
-  private static Response getWithRetries(HttpTestClient http, String path) throws Exception {
-    return withRetries(() -> http.get(path));
-  }
-
   private static Response withRetries(Supplier<Response> request) throws Exception {
     return awaitValue(request::get, response -> response.status() < 503);
   }
 
-  private static JsonNode node(HttpTestClient http, String id) {
-    return StreamSupport.stream(
-            http.get("/demo/nodes").is(200).json().get("nodes").spliterator(), false)
-        .filter(node -> node.get("id").textValue().equals(id))
-        .findFirst()
-        .orElseThrow();
-  }
+  @Test
+  @DisplayName(
+      "the demo keeps all confirmed sales over a kill of all its nodes, and over its own restart")
+  void killAllNodes() throws Exception {
+    var demo = start();
+    var http = new HttpTestClient(demo.port());
+    sell(http, "/shows/cats/seats/A1?customer=ann").is(200);
+    sell(http, "/shows/cats/seats/A2?customer=bob").is(200);
+    withRetries(() -> http.delete("/shows/cats/seats/A2?customer=bob")).is(200);
+    post(http, "/demo/nodes/n1/start").isProblem(409);
+    post(http, "/demo/nodes/n9/start").isProblem(404);
+    assertThatThrownBy(this::start).hasStackTraceContaining("in use");
 
-  private static String nodeWithMostLeaders(HttpTestClient http) {
-    var nodes = http.get("/demo/nodes").is(200).json().get("nodes");
-    return StreamSupport.stream(nodes.spliterator(), false)
-        .max((a, b) -> a.get("leads").intValue() - b.get("leads").intValue())
-        .orElseThrow()
-        .get("id")
-        .textValue();
+    var nodes = List.of("/demo/nodes/n1", "/demo/nodes/n2", "/demo/nodes/n3");
+    nodes.forEach(node -> post(http, node + "/kill").is(204));
+    post(http, "/demo/nodes/n1/kill").isProblem(409);
+    http.get("/shows/cats").isProblem(503);
+    var confirmed = http.get("/demo/nodes").json().get("confirmed").intValue();
+    nodes.forEach(node -> post(http, node + "/start").is(204));
+
+    var audit =
+        awaitValue(() -> http.get("/demo/nodes").json().at("/failover/audit"), JsonNode::isObject);
+    assertThat(audit.get("checked").intValue()).isGreaterThan(confirmed);
+    assertThat(audit.get("missing").intValue()).isZero();
+    assertThat(audit.get("soldTwice").intValue()).isZero();
+
+    await(demo.stop());
+    var restarted = new HttpTestClient(start().port());
+    sell(restarted, "/shows/cats/seats/A1?customer=eve").is(409);
+    assertThat(withRetries(() -> restarted.get("/sales")).text())
+        .contains("{\"show\":\"cats\",\"sold\":2,\"cancelled\":1}");
   }
 
   @Test
-  @DisplayName(
-      "after a kill of the node with the most leaders, the demo measures the outage, and keeps all"
-          + " sales, also over its own restart")
-  void killNode() throws Exception {
-    var demo = start();
-    var http = new HttpTestClient(demo.port());
-    sell(http, "/shows/hamlet/seats/A1?customer=ann").is(200);
-    sell(http, "/shows/hamlet/seats/A2?customer=bob").is(200);
-    withRetries(() -> http.delete("/shows/hamlet/seats/A2?customer=bob")).is(200);
-    post(http, "/demo/nodes/n1/remove").isProblem(409);
-    assertThatThrownBy(this::start).hasStackTraceContaining("in use");
-
-    var victim = nodeWithMostLeaders(http);
-    var response = post(http, "/demo/nodes/" + victim + "/kill").is(200).json();
-    assertThat(response.get("then").textValue()).contains("quorum");
-    post(http, "/demo/nodes/" + victim + "/kill").isProblem(409);
-    assertSales(http);
-
-    var other = victim.equals("n1") ? "n2" : "n1";
-    var console =
-        new HttpTestClient(URI.create(node(http, other).get("console").textValue()).getPort());
-    // The shards have not waited for the victim's lease.
-    awaitValue(
-        () -> console.get("/raft/cluster").text(),
-        cluster -> cluster.contains(Eviction.Reason.PROCESS_ENDED.description()));
-
-    post(http, "/demo/nodes/" + victim + "/start").is(204);
-    post(http, "/demo/nodes/" + victim + "/start").isProblem(409);
-    post(http, "/demo/nodes/n9/start").isProblem(404);
-    awaitUntil(
-        () ->
-            node(http, victim).get("state").textValue().equals("up")
-                && node(http, victim).path("withoutLeader").asInt(-1) == 0
-                && node(http, victim).get("member").textValue().equals("up"));
-    await(demo.stop());
-    assertSales(new HttpTestClient(start().port()));
-  }
-
-  private static void assertSales(HttpTestClient http) throws Exception {
-    sell(http, "/shows/hamlet/seats/A1?customer=eve").is(409);
-    awaitValue(() -> sales(http), Map.of("hamlet", "2-1")::equals);
-  }
-
-  /** The sales and cancellations of each show, except the shows that measure the outage. */
-  private static Map<String, String> sales(HttpTestClient http) throws Exception {
-    var sales = new TreeMap<String, String>();
-    for (var row : getWithRetries(http, "/sales").is(200).json().get("shows")) {
-      var show = row.get("show").textValue();
-      sales.put(show, row.get("sold") + "-" + row.get("cancelled"));
-    }
-    return sales;
+  @DisplayName("the demo refuses a data directory with more nodes than it runs")
+  void refusesAddedNodes() throws Exception {
+    Files.createDirectory(data.resolve("n4"));
+    assertThatThrownBy(this::start).hasMessageContaining("runs only [n1, n2, n3]");
+    assertThat(data.resolve("n1")).doesNotExist();
   }
 
   private TicketOfficeNodes startFirstNode() throws Exception {
     var config =
         ConfigFactory.parseMap(
-                Map.of(
-                    "pekko-raft.data-dir",
-                    data.toString(),
-                    "pekko-raft.demo.port",
-                    0,
-                    "pekko-raft.event-store.min-groups",
-                    2,
-                    "pekko-raft.event-store.regrouping.automatic",
-                    false))
+                Map.of("pekko-raft.data-dir", data.toString(), "pekko-raft.demo.port", 0))
             .withFallback(ConfigFactory.load());
     var nodes = new TicketOfficeNodes(config, Runnable::run);
     stopActions.add(nodes::terminate);
     await(nodes.start("n1"));
     return nodes;
-  }
-
-  @Test
-  @DisplayName("the removal of a node that was killed continues when the node restarts")
-  void continuesRemovalAfterRestart() throws Exception {
-    var nodes = startFirstNode();
-    await(nodes.start("n2"));
-    await(nodes.start("n3"));
-    await(nodes.add());
-    nodes.remove("n4");
-    nodes.kill("n4");
-
-    await(nodes.start("n4"));
-
-    awaitUntil(() -> !Files.exists(data.resolve("n4")));
-    assertThat(nodes.ids()).containsExactly("n1", "n2", "n3");
   }
 
   @Test
@@ -217,11 +148,11 @@ class TicketOfficeDemoTest {
   void allNodesKilled() throws Exception {
     var nodes = startFirstNode();
     var sold =
-        new RetryingShows(nodes)
+        new RetryingShows(nodes, new SalesLedger())
             .<TicketOffice.Reply>ask(
                 "hamlet", to -> new Buy("A1", "ann", to), Duration.ofMinutes(1));
     nodes.kill("n1");
-    assertThat(sold).isCompletedExceptionally();
-    assertThatThrownBy(sold.toCompletableFuture()::get).hasCauseInstanceOf(OutcomeUnknown.class);
+    assertThatThrownBy(() -> sold.toCompletableFuture().get(1, TimeUnit.MINUTES))
+        .hasCauseInstanceOf(TimeoutException.class);
   }
 }

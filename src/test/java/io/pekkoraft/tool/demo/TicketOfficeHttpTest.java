@@ -1,9 +1,14 @@
 package io.pekkoraft.tool.demo;
 
+import static io.pekkoraft.Futures.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.internal.http.RaftHttp;
+import io.pekkoraft.tool.demo.SalesLedger.Audit;
+import io.pekkoraft.tool.demo.SalesLedger.Sale;
+import io.pekkoraft.tool.demo.TicketOffice.Event;
+import io.pekkoraft.tool.demo.TicketOffice.SeatSold;
 import java.io.BufferedReader;
 import java.io.InputStreamReader;
 import java.net.URI;
@@ -15,10 +20,13 @@ import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.http.javadsl.ServerBinding;
+import org.apache.pekko.japi.Pair;
+import org.apache.pekko.stream.javadsl.Source;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.DisplayName;
@@ -83,6 +91,36 @@ include "long-timeouts"
   }
 
   @Test
+  @DisplayName("an audit reports a confirmed sale that the journal lacks, but no cancelled one")
+  void auditFindsMissingSale() throws Exception {
+    send("POST", "/shows/audited/seats/A1?customer=ann");
+    send("DELETE", "/shows/audited/seats/A1?customer=ann");
+    send("POST", "/shows/audited/seats/A1?customer=bob");
+    var ledger = new SalesLedger();
+    for (var customer : List.of("ann", "bob", "eve")) {
+      ledger.confirm(new Sale("audited", "A1", customer), 0, 0);
+    }
+
+    var audit = ledger.audit(new SalesProjection(kit.system())::storedEvents, kit.system());
+
+    assertThat(await(audit)).isEqualTo(new Audit(3, 1, 0));
+  }
+
+  @Test
+  @DisplayName("an audit reports a seat that was sold twice")
+  void auditFindsDoubleSale() throws Exception {
+    List<Pair<String, Event>> journal =
+        List.of(
+            Pair.create("hamlet", new SeatSold("A1", "ann")),
+            Pair.create("lear", new SeatSold("A1", "ann")),
+            Pair.create("hamlet", new SeatSold("A1", "bob")));
+
+    var audit = new SalesLedger().audit(() -> Source.from(journal), kit.system());
+
+    assertThat(await(audit)).isEqualTo(new Audit(0, 0, 1));
+  }
+
+  @Test
   @DisplayName("an invalid seat or name is rejected with a message that describes valid ones")
   void rejectsInvalidNames() throws Exception {
     var noSeat = send("POST", "/shows/hamlet/seats/Z9?customer=ann");
@@ -101,14 +139,15 @@ include "long-timeouts"
   void page() throws Exception {
     assertThat(send("GET", "/").body()).contains("Ticket office");
     assertThat(send("GET", "/office/office.js").statusCode()).isEqualTo(200);
+    assertThat(send("GET", "/dashboard/timeline.js").statusCode()).isEqualTo(200);
+    assertThat(send("GET", "/console/base.css").statusCode()).isEqualTo(200);
     assertThat(send("GET", "/office/other.js").statusCode()).isEqualTo(404);
   }
 
   @Test
-  @DisplayName("a server without plain shows and node control neither lists nor serves them")
+  @DisplayName("a server of a single node offers no control of nodes")
   void withoutOptionalRoutes() throws Exception {
-    assertThat(send("GET", "/office").body()).isEqualTo("{\"nodes\":false}");
-    assertThat(send("GET", "/plain/shows/hamlet").statusCode()).isEqualTo(404);
+    assertThat(send("GET", "/office").body()).contains("\"nodes\":false");
     assertThat(send("GET", "/demo/nodes").statusCode()).isEqualTo(404);
   }
 

@@ -1,0 +1,51 @@
+// The steps from the kill of a node to the audit of the journal, each with the time since the kill.
+
+import { $, el, number, redraw, text } from '../console/dom.js';
+import { plural } from '../console/units.js';
+
+const list = (names) => new Intl.ListFormat('en').format([...new Set(names)].sort());
+
+/** Each step has a text for the time before it is completed, and one for its result. */
+const STEPS = {
+  leader: {
+    expected: 'The other nodes elect a leader.',
+    result: ({ leader }) => (leader.elected ? `${leader.id} won the election for term ${leader.term}.` : `${leader.id} still leads, so there was no election.`),
+  },
+  removed: {
+    expected: 'The Raft quorum downs the node, and Pekko Cluster removes it.',
+    result: ({ killed }) => `${killed.id} was downed and removed from the Pekko Cluster.`,
+  },
+  shards: {
+    expected: 'Cluster Sharding moves its shards to the other nodes.',
+    result: ({ killed, movedShards }) => (killed.shards.length > 0
+      ? `Cluster Sharding moved ${plural(killed.shards.length, 'shard')} to ${list(Object.values(movedShards))}.`
+      : `${killed.id} had no shards.`),
+  },
+  selling: {
+    expected: 'The shows recover from the journal, and sell seats again.',
+    result: () => 'Every show has sold a seat again.',
+  },
+  audited: {
+    expected: 'An audit searches the journal for each confirmed sale.',
+    result: ({ audit }) => (hasFailed(audit)
+      ? `The journal lacks ${number(audit.missing)} of ${number(audit.checked)} confirmed sales, and has ${plural(audit.soldTwice, 'seat')} sold twice.`
+      : `No confirmed sale is missing: the journal has all ${number(audit.checked)} made until then, and no seat sold twice.`),
+  },
+};
+
+const hasFailed = (audit) => audit.missing > 0 || audit.soldTwice > 0;
+
+export function drawFailover(failover) {
+  text($('failover-of'), failover ? `since the kill of ${failover.killed.id}` : 'what happens after a kill');
+  redraw($('steps'), failover, () => Object.keys(STEPS).map((name) => step(name, failover)));
+}
+
+function step(name, failover) {
+  const after = failover?.steps[name];
+  if (after === undefined) {
+    return el('li', { 'data-step': name, class: failover ? 'waiting' : '' }, el('span', {}, STEPS[name].expected));
+  }
+  return el('li', { 'data-step': name, class: name === 'audited' && hasFailed(failover.audit) ? 'failed' : 'done' },
+    el('span', {}, STEPS[name].result(failover)),
+    el('span', { class: 'after' }, `${(after / 1000).toFixed(1)} s`));
+}
