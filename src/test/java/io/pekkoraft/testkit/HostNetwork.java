@@ -173,11 +173,6 @@ final class HostNetwork {
     }
 
     @Override
-    public boolean isReady(Address to) {
-      return true;
-    }
-
-    @Override
     public void reconnect(Address to) {}
   }
 }

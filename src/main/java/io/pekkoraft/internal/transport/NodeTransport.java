@@ -68,12 +68,6 @@ public interface NodeTransport {
    */
   void send(Address node, NodeMessage message, int bytes);
 
-  /**
-   * Whether a small request to the node would be accepted now: there is a connection, and its send
-   * buffer has capacity.
-   */
-  boolean isReady(Address node);
-
   /** Whether there is a connection to the node; true if the transport does not know. */
   default boolean isConnected(Address node) {
     return true;

@@ -28,10 +28,5 @@ public record StubTransport(String self, long uid, BiConsumer<Address, NodeMessa
   }
 
   @Override
-  public boolean isReady(Address node) {
-    return true;
-  }
-
-  @Override
   public void reconnect(Address node) {}
 }

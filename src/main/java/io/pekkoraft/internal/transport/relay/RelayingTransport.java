@@ -73,11 +73,6 @@ public final class RelayingTransport implements NodeTransport {
   }
 
   @Override
-  public boolean isReady(Address node) {
-    return direct.isReady(nextHop(node));
-  }
-
-  @Override
   public boolean isConnected(Address node) {
     return direct.isConnected(nextHop(node));
   }

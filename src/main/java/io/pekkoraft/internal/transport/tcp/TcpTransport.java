@@ -213,8 +213,8 @@ public final class TcpTransport implements NodeTransport {
     }
   }
 
-  @Override
-  public boolean isReady(Address node) {
+  /** Whether a request to the node would be sent at once. For tests. */
+  boolean isReady(Address node) {
     var connection = outbound.get(node);
     return connection != null && connection.isReady(Lane.REQUESTS, false);
   }

@@ -134,11 +134,6 @@ class RelayingTransportTest {
     }
 
     @Override
-    public boolean isReady(Address node) {
-      return true;
-    }
-
-    @Override
     public void reconnect(Address node) {}
 
     @Override
