@@ -112,11 +112,11 @@ class ConfigLayoutsTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"pekko-raft", "pekko-raft-tls"})
-  @DisplayName("an include sets no list, which could replace one of Pekko's")
+  @DisplayName("an include sets no list of Pekko's, which it could replace")
   void noLists(String name) {
     var settings = ConfigFactory.parseResources(name + ".conf").resolve();
 
-    assertThat(settings.entrySet())
+    assertThat(settings.withoutPath("pekko-raft").entrySet())
         .isNotEmpty()
         .noneMatch(it -> it.getValue().valueType() == ConfigValueType.LIST);
   }
