@@ -190,8 +190,9 @@ final class Host {
   }
 
   private Behavior<RaftEvent> onEvent(RaftEvent event) {
-    var text = this + " " + event.group() + "/" + event.peer() + " " + event.description();
-    hosts.record(text);
+    var text = event.group() + "/" + event.peer() + " " + event.description();
+    hosts.note(process, () -> text); // Checksums cover the random uuids of Pekko's writers.
+
     if (event instanceof RaftEvent.RoleChanged change && change.role() == RaftStatus.Role.LEADER) {
       hosts.elected(event.group(), change.term(), this);
     }
@@ -201,7 +202,7 @@ final class Host {
     }
     if (event instanceof RaftEvent.PeerFailed && !disk().hasFailedWriteBy(process)
         || event instanceof RaftEvent.StateDiverged) {
-      hosts.world().fail(new AssertionError(text));
+      hosts.fail(this + " " + text);
     }
     return Behaviors.same();
   }
