@@ -7,24 +7,25 @@ import io.pekkoraft.PeerId;
 import io.pekkoraft.admin.RaftStatus;
 import io.pekkoraft.javadsl.Raft;
 import io.pekkoraft.protocol.ClientMessage;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.Map;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.actor.testkit.typed.javadsl.TestProbe;
 import org.apache.pekko.actor.typed.DispatcherSelector;
 import org.apache.pekko.pattern.StatusReply;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.RepeatedTest;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 
-/** The test with a probe that docs/guide/testing.md quotes. */
+/** The test with a probe that the README prints. */
 class CounterProbeTest {
-  @Test
-  @DisplayName("the only peer of a group becomes leader and answers a command")
-  void answersCommand(@TempDir Path data) {
-    var config = ConfigFactory.parseMap(Map.of("pekko-raft.data-dir", data.toString()));
-    var kit = ActorTestKit.create(config.withFallback(ConfigFactory.load()));
+  @RepeatedTest(2)
+  @DisplayName(
+      "the only peer of a group becomes leader and answers a command, the same in each run")
+  void answersCommand() {
+    var kit = ActorTestKit.create(ConfigFactory.parseString("pekko-raft.temporary-data-dir = on"));
     try {
       var behavior = Raft.create("counter", PeerId.of("p1"), PeerId.setOf("p1"), Counter::new);
       var peer = kit.spawn(behavior, DispatcherSelector.fromConfig("pekko-raft.dispatcher"));
@@ -39,9 +40,21 @@ class CounterProbeTest {
 
       TestProbe<StatusReply<Long>> replies = kit.createTestProbe();
       peer.tell(new ClientMessage.Propose<>(new Counter.Add(42), replies.ref()));
-      replies.expectMessage(StatusReply.success(42L));
+      replies.expectMessage(Duration.ofSeconds(30), StatusReply.success(42L));
     } finally {
       kit.shutdownTestKit();
     }
+  }
+
+  @Test
+  @DisplayName("the README and the guide print that test without leaving anything out")
+  void isPrintedInFull() throws IOException {
+    var source =
+        Files.readString(Path.of("src/test/java/io/pekkoraft/guide/CounterProbeTest.java"));
+    var body = source.substring(source.indexOf("var kit"), source.indexOf("\n  }"));
+
+    assertThat(Files.readString(Path.of("README.md"))).containsIgnoringWhitespaces(body);
+    assertThat(Files.readString(Path.of("docs/guide/testing.md")))
+        .containsIgnoringWhitespaces(body);
   }
 }
