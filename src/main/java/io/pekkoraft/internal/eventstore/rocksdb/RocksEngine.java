@@ -81,7 +81,7 @@ public final class RocksEngine implements StorageEngine {
           mode == Mode.READ_ONLY
               ? RocksDB.openReadOnly(created.database, directory.toString())
               : RocksDB.open(created.database, directory.toString());
-    } catch (IOException | RocksDBException | Damaged e) {
+    } catch (IOException | RocksDBException | Failure e) {
       var failure = files.failure(e);
       Optional.ofNullable(created).ifPresent(RocksOptions::close);
       lock.ifPresent(DirectoryLock::close);
