@@ -119,7 +119,12 @@ abstract class HttpCommand extends CliCommand {
 
   private Endpoints newEndpoints(Duration defaultTimeout) {
     var requestTimeout = timeoutSeconds == null ? defaultTimeout : validTimeout(timeoutSeconds);
-    var client = HttpClient.newBuilder().connectTimeout(min(requestTimeout, MAX_CONNECT_TIMEOUT));
+    // By default, the JDK offers an upgrade to HTTP/2, with which some servers fail a request that
+    // has a body.
+    var client =
+        HttpClient.newBuilder()
+            .version(HttpClient.Version.HTTP_1_1)
+            .connectTimeout(min(requestTimeout, MAX_CONNECT_TIMEOUT));
     if (Stream.of(caCertificate, certificate, privateKey).anyMatch(file -> file != null)) {
       client.sslContext(sslContext());
     }

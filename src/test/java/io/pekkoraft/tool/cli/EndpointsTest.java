@@ -115,4 +115,14 @@ class EndpointsTest {
     var proxy = serve(200, PROXY_PAGE);
     assertThat(send(Method.GET, proxy, follower).status()).isEqualTo(503);
   }
+
+  @Test
+  @DisplayName("ctl offers no upgrade to HTTP/2, so it works whether or not a server has that on")
+  void noUpgrade() throws IOException {
+    var endpoint = serve(200, "{\"deleted\": \"1\"}").toString();
+
+    Shell.run("ctl", "-e", endpoint, "delete-entity", "Cart", "1", "--yes").exits(ExitCode.OK);
+
+    assertThat(servers.get(0).lastHeaders().getFirst("Upgrade")).isNull();
+  }
 }

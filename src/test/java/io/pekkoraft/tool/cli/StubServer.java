@@ -1,5 +1,6 @@
 package io.pekkoraft.tool.cli;
 
+import com.sun.net.httpserver.Headers;
 import com.sun.net.httpserver.HttpServer;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -11,6 +12,7 @@ import java.util.function.Supplier;
 /** An HTTP server on the loopback address that returns canned responses. */
 final class StubServer implements AutoCloseable {
   private final HttpServer server;
+  private volatile Headers lastHeaders;
 
   private StubServer(HttpServer server) {
     this.server = server;
@@ -28,9 +30,11 @@ final class StubServer implements AutoCloseable {
   /** Like {@link #start(IntSupplier, String)}, with a body for each response. */
   static StubServer start(IntSupplier statuses, Supplier<String> contents) throws IOException {
     var server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+    var stub = new StubServer(server);
     server.createContext(
         "/",
         exchange -> {
+          stub.lastHeaders = exchange.getRequestHeaders();
           exchange.getRequestBody().readAllBytes();
           var status = statuses.getAsInt();
           var bytes =
@@ -40,7 +44,11 @@ final class StubServer implements AutoCloseable {
           exchange.close();
         });
     server.start();
-    return new StubServer(server);
+    return stub;
+  }
+
+  Headers lastHeaders() {
+    return lastHeaders;
   }
 
   String endpoint() {
