@@ -78,6 +78,7 @@
     <junit.version>5.13.4</junit.version>
     <assertj.version>3.27.4</assertj.version>
     <archunit.version>1.4.1</archunit.version>
+    <opentelemetry.version>1.56.0</opentelemetry.version>
     <selenium.version>4.39.0</selenium.version>
     <snakeyaml.version>2.4</snakeyaml.version>
     <h2.version>2.3.232</h2.version>
@@ -297,6 +298,12 @@
       <groupId>org.assertj</groupId>
       <artifactId>assertj-core</artifactId>
       <version>${assertj.version}</version>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.opentelemetry</groupId>
+      <artifactId>opentelemetry-context</artifactId>
+      <version>${opentelemetry.version}</version>
       <scope>test</scope>
     </dependency>
     <dependency>

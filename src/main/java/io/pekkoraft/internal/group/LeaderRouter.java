@@ -4,6 +4,7 @@ import io.pekkoraft.PeerId;
 import io.pekkoraft.RaftException;
 import io.pekkoraft.RaftException.NotLeader;
 import io.pekkoraft.RaftException.OutcomeUnknown;
+import io.pekkoraft.internal.common.pekko.TraceContext;
 import io.pekkoraft.internal.common.settings.InternalLimits;
 import io.pekkoraft.internal.common.settings.PeerSettings;
 import io.pekkoraft.internal.common.util.Ask;
@@ -209,7 +210,13 @@ public final class LeaderRouter {
       Function<ActorRef<StatusReply<R>>, Request<R>> request,
       Duration requestTimeout) {
     var result = new CompletableFuture<R>();
-    ask(target, retry, request, requestTimeout, clientDispatcher(), Ask.completing(result));
+    ask(
+        target,
+        retry,
+        request,
+        requestTimeout,
+        clientDispatcher(),
+        TraceContext.wrap(Ask.completing(result)));
     return result;
   }
 

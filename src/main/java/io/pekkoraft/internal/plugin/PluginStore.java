@@ -1,6 +1,8 @@
 package io.pekkoraft.internal.plugin;
 
 import com.typesafe.config.Config;
+import io.pekkoraft.internal.common.pekko.TraceContext;
+import io.pekkoraft.internal.common.util.Ask;
 import io.pekkoraft.internal.common.util.Causes;
 import io.pekkoraft.internal.common.util.ClusterClock;
 import io.pekkoraft.internal.common.util.Namespace;
@@ -138,17 +140,25 @@ public final class PluginStore {
     return executor;
   }
 
+  /** Completes on the executor and in the caller's trace, for callbacks of the application. */
+  public <R> CompletionStage<R> forCaller(CompletionStage<R> stage) {
+    var result = new CompletableFuture<R>();
+    stage.whenCompleteAsync(TraceContext.wrap(Ask.completing(result)), executor);
+    return result;
+  }
+
   /** Unlike Scala's own conversion, this one unwraps a {@code CompletionException}. */
   public static <R> scala.concurrent.Future<R> toScala(CompletionStage<R> stage) {
     var promise = scala.concurrent.Promise.<R>apply();
     stage.whenComplete(
-        (result, failure) -> {
-          if (failure == null) {
-            promise.success(result);
-          } else {
-            promise.failure(Causes.unwrapped(failure));
-          }
-        });
+        TraceContext.wrap(
+            (result, failure) -> {
+              if (failure == null) {
+                promise.success(result);
+              } else {
+                promise.failure(Causes.unwrapped(failure));
+              }
+            }));
     return promise.future();
   }
 }

@@ -9,6 +9,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
+import io.opentelemetry.context.Context;
+import io.opentelemetry.context.ContextKey;
 import io.pekkoraft.PersistenceSystems;
 import io.pekkoraft.admin.RaftStatus;
 import io.pekkoraft.admin.ReaderLag;
@@ -28,6 +30,8 @@ import java.util.List;
 import java.util.NoSuchElementException;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Supplier;
 import org.apache.pekko.NotUsed;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.persistence.Persistence;
@@ -45,6 +49,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import scala.concurrent.ExecutionContext;
 import scala.jdk.javaapi.FutureConverters;
 
 /** Pekko's query interfaces, on the plugins in one JVM. */
@@ -284,5 +289,32 @@ class ReadJournalTest {
         .filter(reader -> reader.query().equals(query))
         .map(ReaderLag::lagMillis)
         .findFirst();
+  }
+
+  @Test
+  @DisplayName("the results of plugins and groups arrive in the trace of their caller")
+  void traceContext() throws Exception {
+    ScalaDurableStateStore states =
+        DurableStateStoreRegistry.get(system).durableStateStoreFor("pekko-raft.persistence.state");
+    var caller = Context.root().with(ContextKey.named("user"), "ann");
+    List<Supplier<CompletionStage<?>>> calls =
+        List.of(
+            () -> states.store().getObject("Traced|1"),
+            journal::currentOffset,
+            RaftStore.get(system).groups().get(0).admin()::members);
+
+    for (var call : calls) {
+      var seen = caller.wrapSupplier(() -> call.get().thenApply(result -> Context.current())).get();
+      assertThat(await(seen)).isSameAs(caller);
+    }
+
+    var reply = new CompletableFuture<String>();
+    var seenByPekko =
+        caller
+            .wrapSupplier(() -> PluginStore.toScala(reply))
+            .get()
+            .map(result -> Context.current(), ExecutionContext.fromExecutor(Runnable::run));
+    reply.complete("a snapshot");
+    assertThat(seenByPekko.value().get().get()).isSameAs(caller);
   }
 }

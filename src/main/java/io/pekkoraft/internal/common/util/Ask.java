@@ -1,6 +1,7 @@
 package io.pekkoraft.internal.common.util;
 
 import io.pekkoraft.internal.common.pekko.AskableRef;
+import io.pekkoraft.internal.common.pekko.TraceContext;
 import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -92,7 +93,12 @@ public final class Ask implements Extension {
       Executor executor) {
     var future = new CompletableFuture<R>();
     var ask = in(system);
-    ask.ask(actor, message, ask.deadlineAfter(timeout), executor, completing(future));
+    ask.ask(
+        actor,
+        message,
+        ask.deadlineAfter(timeout),
+        executor,
+        TraceContext.wrap(completing(future)));
     return future;
   }
 

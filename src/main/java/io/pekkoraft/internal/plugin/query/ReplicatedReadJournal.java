@@ -114,11 +114,13 @@ final class ReplicatedReadJournal implements RaftReadJournal {
   @Override
   public CompletionStage<Optional<Long>> currentLastSequenceNumberByPersistenceId(
       String persistenceId) {
-    return store
-        .ask(new Describe(store.namespace().qualify(persistenceId)))
-        .thenApply(
-            id -> Optional.of(id.highestSequenceNr()).filter(highest -> id.exists() && highest > 0))
-        .whenCompleteAsync((result, failure) -> {}, store.executor());
+    return store.forCaller(
+        store
+            .ask(new Describe(store.namespace().qualify(persistenceId)))
+            .thenApply(
+                id ->
+                    Optional.of(id.highestSequenceNr())
+                        .filter(highest -> id.exists() && highest > 0)));
   }
 
   @Override
@@ -155,11 +157,7 @@ final class ReplicatedReadJournal implements RaftReadJournal {
 
   @Override
   public CompletionStage<Sequence> currentOffset() {
-    return store
-        .readers()
-        .currentOffset()
-        .thenApply(Sequence::new)
-        .whenCompleteAsync((result, failure) -> {}, store.executor());
+    return store.forCaller(store.readers().currentOffset().thenApply(Sequence::new));
   }
 
   private Source<Entry, NotUsed> entryAt(String persistenceId, long sequenceNr) {

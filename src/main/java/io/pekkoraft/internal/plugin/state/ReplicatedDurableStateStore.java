@@ -205,11 +205,8 @@ public final class ReplicatedDurableStateStore
             });
   }
 
-  /** Completes on the executor, because the caller's callbacks may run application code. */
   private <R> CompletionStage<R> run(String persistenceId, Supplier<CompletionStage<R>> call) {
-    return order
-        .run(persistenceId, call)
-        .whenCompleteAsync((result, failure) -> {}, store.executor());
+    return store.forCaller(order.run(persistenceId, call));
   }
 
   /** A class of its own, which Pekko 1.0 never loads. */

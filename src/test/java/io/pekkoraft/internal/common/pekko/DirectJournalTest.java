@@ -3,6 +3,8 @@ package io.pekkoraft.internal.common.pekko;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.typesafe.config.ConfigFactory;
+import io.opentelemetry.context.Context;
+import io.opentelemetry.context.ContextKey;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -12,7 +14,9 @@ import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.actor.testkit.typed.javadsl.TestProbe;
+import org.apache.pekko.actor.typed.DispatcherSelector;
 import org.apache.pekko.actor.typed.javadsl.Adapter;
+import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.persistence.AtomicWrite;
 import org.apache.pekko.persistence.JournalProtocol;
 import org.apache.pekko.persistence.NonPersistentRepr;
@@ -20,6 +24,7 @@ import org.apache.pekko.persistence.Persistence;
 import org.apache.pekko.persistence.PersistentEnvelope;
 import org.apache.pekko.persistence.PersistentRepr;
 import org.apache.pekko.persistence.journal.WriteEventAdapter;
+import org.apache.pekko.testkit.CallingThreadDispatcher;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
@@ -50,6 +55,13 @@ class DirectJournalTest {
 
   /** Does what the first event of each write says. */
   static final class ScriptedJournal extends DirectJournal {
+    static volatile ScriptedJournal instance;
+    final CompletableFuture<Void> remoteReply = new CompletableFuture<>();
+
+    ScriptedJournal() {
+      instance = this;
+    }
+
     @Override
     protected CompletionStage<List<Optional<Exception>>> write(List<AtomicWrite> writes) {
       var rejections = new ArrayList<Optional<Exception>>();
@@ -62,6 +74,9 @@ class DirectJournalTest {
           case "assert" -> throw NON_FATAL;
           case "wait" -> {
             return RELEASE.thenApply(released -> List.of(Optional.empty()));
+          }
+          case "remote" -> {
+            return remoteReply.thenApply(replied -> List.of(Optional.empty()));
           }
           case "reject" -> rejections.add(Optional.of(ERROR));
           default -> rejections.add(Optional.empty());
@@ -194,5 +209,33 @@ class DirectJournalTest {
             new JournalProtocol.WriteMessageSuccess(event("wait"), INSTANCE),
             SUCCESSFUL,
             DEFERRED);
+  }
+
+  @Test
+  @DisplayName("a reply is sent in the trace of its request, not in that of the completing thread")
+  void traceContext() {
+    var user = ContextKey.<String>named("user");
+    var seen = KIT.<String>createTestProbe();
+    var actor =
+        KIT.spawn(
+            Behaviors.receiveMessage(
+                reply -> {
+                  seen.ref().tell("" + Context.current().get(user));
+                  return Behaviors.same();
+                }),
+            DispatcherSelector.fromConfig(CallingThreadDispatcher.Id()));
+    assertReplies(List.of(DEFER), SUCCESSFUL, DEFERRED); // Starts the journal.
+    var journal = ScriptedJournal.instance;
+    var request =
+        new JournalProtocol.WriteMessages(
+            CollectionConverters.asScala(List.<PersistentEnvelope>of(write("remote"))).toList(),
+            Adapter.toClassic(actor),
+            INSTANCE);
+
+    // The agent would handle the message in the context of its sender.
+    Context.root().with(user, "ann").wrap(() -> journal.aroundReceive(null, request)).run();
+    Context.root().with(user, "bob").wrapConsumer(journal.remoteReply::complete).accept(null);
+
+    assertThat(seen.receiveSeveralMessages(2)).containsOnly("ann");
   }
 }
