@@ -16,6 +16,7 @@ import io.pekkoraft.internal.common.util.ApplicationCode;
 import io.pekkoraft.internal.common.util.ApplicationCode.ApplicationFailure;
 import io.pekkoraft.store.javadsl.RaftStore;
 import io.pekkoraft.store.javadsl.StoredEntities;
+import java.time.Duration;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.TreeSet;
@@ -35,7 +36,7 @@ import org.apache.pekko.http.javadsl.server.Route;
  *   POST /raft/entities/list          {"type", "after"?, "limit"?}           a page of ids
  *   POST /raft/entities/events        {"type", "entity", "from"?, "limit"?}  a page of events
  *   POST /raft/entities/delete        {"type", "entity"}                     404 if there is no such entity
- *   POST /raft/entities/remove-type   {"type", "after"?}                     409 if this node runs the type
+ *   POST /raft/entities/remove-type   {"type", "after"?, "minIdleSeconds"?}  409 if the type is in use
  * </pre>
  */
 final class EntitiesRoute extends AdminDirectives {
@@ -116,7 +117,10 @@ final class EntitiesRoute extends AdminDirectives {
   }
 
   private CompletionStage<RemovalPage> removeType(RemovalRequest request) {
-    var removal = entitiesOf(request.type()).removeSome(request.after());
+    var minIdle =
+        request.minIdleSeconds().map(Duration::ofSeconds).orElse(StoredEntities.DEFAULT_MIN_IDLE);
+    require(!minIdle.isNegative(), "\"minIdleSeconds\" must not be negative.");
+    var removal = entitiesOf(request.type()).removeSome(request.after(), minIdle);
     return failingWith(StatusCodes.CONFLICT, IllegalStateException.class, removal)
         .thenApply(step -> new RemovalPage(step.removed(), step.last()));
   }

@@ -71,7 +71,7 @@ public final class Node implements Extension {
   private final Placement placement;
   private final EventClient client;
   private final EventWriters writers;
-  private final RunningTypes runningTypes;
+  private final RemovalGuard removalGuard;
 
   private final Optional<Scrub> scrub;
   private final ClusterErasure erasure;
@@ -149,7 +149,7 @@ public final class Node implements Extension {
             placement::evictions);
     this.client = new EventRouter(system, placement, raft, writers);
     EventServer.start(system, placement, writers);
-    this.runningTypes = new RunningTypes(placement);
+    this.removalGuard = new RemovalGuard(system, placement, client);
     system.systemActorOf(
         LeadershipLog.create(placement), "raft-leadership-log", RaftDispatchers.PEERS);
 
@@ -370,8 +370,8 @@ public final class Node implements Extension {
     return writers;
   }
 
-  public RunningTypes runningTypes() {
-    return runningTypes;
+  public RemovalGuard removalGuard() {
+    return removalGuard;
   }
 
   /** Empty on a node without a data directory. */

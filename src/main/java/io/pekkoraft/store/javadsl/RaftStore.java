@@ -125,7 +125,7 @@ public final class RaftStore implements Extension {
               + "\".");
     }
     var node = Node.get(system);
-    return new StoredEntities(system, node.client(), node.runningTypes(), typeName);
+    return new StoredEntities(system, node.client(), node.removalGuard(), typeName);
   }
 
   /**

@@ -21,7 +21,7 @@ import io.pekkoraft.internal.eventstore.client.EventClient;
 import io.pekkoraft.internal.eventstore.client.IdListing;
 import io.pekkoraft.internal.eventstore.client.PayloadCodec;
 import io.pekkoraft.internal.eventstore.client.StoredEventValue;
-import io.pekkoraft.internal.node.RunningTypes;
+import io.pekkoraft.internal.node.RemovalGuard;
 import io.pekkoraft.internal.placement.Placement;
 import java.time.Duration;
 import java.util.List;
@@ -52,23 +52,26 @@ public final class StoredEntities {
   /** The maximum {@code limit} of a page. */
   public static final int MAX_PAGE_SIZE = 10_000;
 
+  /** The time for which a type must not have been written before its removal: one hour. */
+  public static final Duration DEFAULT_MIN_IDLE = Duration.ofHours(1);
+
   private static final int REMOVALS_PER_STEP = 500;
   private static final int DELETE_ATTEMPTS = 10;
 
   private final String type;
   private final String prefix;
   private final EventClient client;
-  private final RunningTypes runningTypes;
+  private final RemovalGuard removalGuard;
   private final Duration timeout;
   private final Executor callbacks;
   private final PayloadCodec codec;
 
   StoredEntities(
-      ActorSystem<?> system, EventClient client, RunningTypes runningTypes, String type) {
+      ActorSystem<?> system, EventClient client, RemovalGuard removalGuard, String type) {
     this.type = type;
     this.prefix = PersistenceIds.of(type, "");
     this.client = client;
-    this.runningTypes = runningTypes;
+    this.removalGuard = removalGuard;
     this.timeout = system.settings().config().getDuration("pekko-raft.client.timeout");
     this.callbacks = RaftDispatchers.clients(system);
     this.codec = new PayloadCodec(system);
@@ -158,24 +161,33 @@ public final class StoredEntities {
                                     : CompletableFuture.failedStage(failure)));
   }
 
-  /**
-   * Removes everything that a retired type has stored, permanently, entity by entity. No node may
-   * still use the type. A persistent actor that still runs fails at its next write, and recovers
-   * empty.
-   *
-   * @return the number of removed entities. Fails with an {@link IllegalStateException} if this
-   *     node, or a reachable node with replicas, has called {@code RaftSharding.init} for the type
-   */
+  /** Like {@link #removeAll(Duration)}, with {@link #DEFAULT_MIN_IDLE}. */
   public CompletionStage<Long> removeAll() {
-    return removeFrom(Optional.empty(), 0);
+    return removeAll(DEFAULT_MIN_IDLE);
   }
 
-  private CompletionStage<Long> removeFrom(Optional<String> after, long before) {
-    return removeSome(after)
+  /**
+   * Removes everything that a retired type has stored, permanently, entity by entity. Before each
+   * step, it checks that the type is not in use. An idle persistent actor outside Cluster Sharding
+   * is not noticed: it fails at its next write, and recovers empty.
+   *
+   * @param minIdle the type must have no event or durable state that is younger; zero omits this
+   *     check
+   * @return the number of removed entities. Fails with an {@link IllegalStateException} if Cluster
+   *     Sharding runs the type on any node, if a member of the cluster does not answer, or if the
+   *     type was written within {@code minIdle}
+   * @throws IllegalArgumentException if {@code minIdle} is negative
+   */
+  public CompletionStage<Long> removeAll(Duration minIdle) {
+    return removeFrom(Optional.empty(), minIdle, 0);
+  }
+
+  private CompletionStage<Long> removeFrom(Optional<String> after, Duration minIdle, long before) {
+    return removeSome(after, minIdle)
         .thenCompose(
             step ->
                 step.last().isPresent()
-                    ? removeFrom(step.last(), before + step.removed())
+                    ? removeFrom(step.last(), minIdle, before + step.removed())
                     : CompletableFuture.completedStage(before));
   }
 
@@ -192,15 +204,19 @@ public final class StoredEntities {
   private record RemovalStepValue(long removed, Optional<String> last) implements RemovalStep {}
 
   /**
-   * One step of {@link #removeAll}, for a caller that shows progress.
+   * One step of {@link #removeAll(Duration)}, for a caller that shows progress.
    *
    * @param after empty for the first step
    */
-  public CompletionStage<RemovalStep> removeSome(Optional<String> after) {
+  public CompletionStage<RemovalStep> removeSome(Optional<String> after, Duration minIdle) {
+    if (minIdle.isNegative()) {
+      throw new IllegalArgumentException("minIdle must not be negative, but was " + minIdle + ".");
+    }
     return forCaller(
         list(id -> true, after, REMOVALS_PER_STEP)
             .thenCompose(
-                page -> runningTypes.requireRetired(type, timeout).thenApply(retired -> page))
+                page ->
+                    removalGuard.requireRetired(type, minIdle, timeout).thenApply(retired -> page))
             .thenCompose(
                 page -> {
                   RemovalStep step =

@@ -237,14 +237,24 @@ final class EntityCommands {
   @Command(
       name = "remove-type",
       description = {
-        "Deletes all entities of a type permanently. No node may still use the type.",
+        "Deletes all entities of a type permanently.",
+        "Refused while Cluster Sharding runs the type, or if it was written lately.",
         "If the command is interrupted, run it again."
       })
   static final class RemoveType extends Destructive {
+    @Option(
+        names = "--min-idle",
+        paramLabel = "SECONDS",
+        description = "Time for which the type must not have been written. Default: 3600.")
+    private Long minIdleSeconds;
+
     private long removed;
 
     @Override
     public Integer call() {
+      if (minIdleSeconds != null && minIdleSeconds < 0) {
+        throw new CommandException(ExitCode.USAGE, "--min-idle must not be negative.");
+      }
       confirm(() -> "every entity of type " + type + " (now " + ids(ctl, type).count() + ")");
       pages(this::removeSome, RemovalPage::next).forEach(this::showProgress);
       record Result(String type, long removed) {}
@@ -252,7 +262,8 @@ final class EntityCommands {
     }
 
     private RemovalPage removeSome(Optional<String> after) {
-      return post(ctl, "remove-type", new RemovalRequest(type, after), RemovalPage.class);
+      var request = new RemovalRequest(type, after, Optional.ofNullable(minIdleSeconds));
+      return post(ctl, "remove-type", request, RemovalPage.class);
     }
 
     private void showProgress(RemovalPage page) {

@@ -11,6 +11,7 @@ import io.pekkoraft.FourEventLoops;
 import io.pekkoraft.FreePorts;
 import io.pekkoraft.FullTier;
 import io.pekkoraft.PeerId;
+import io.pekkoraft.admin.NodeInfo;
 import io.pekkoraft.admin.RaftEvent.PeerFailed;
 import io.pekkoraft.admin.health.Health;
 import io.pekkoraft.admin.management.RaftManagement;
@@ -264,5 +265,28 @@ class PlacementOverNodesTest {
     nodes.kill("n1");
     assertThatThrownBy(() -> await(ready))
         .hasMessageContaining("terminated before the event store");
+  }
+
+  @Test
+  @DisplayName("a type is not removed while a member without a disk runs it")
+  void removalOfShardedType() throws Exception {
+    nodes = new ClusterNodes(directory, ONE_REPLICA + ", " + ClusterNodes.LONG_LEASE);
+    var store = RaftStore.get(nodes.start("n1"));
+    nodes.startWithoutDisk("web");
+    await(nodes.init("web"));
+    awaitUntil(
+        () ->
+            Node.get(nodes.system("n1")).placement().roster().values().stream()
+                    .filter(node -> node.info().membership() == NodeInfo.Membership.MEMBER)
+                    .count()
+                == 2);
+    writeFirstEvent("n1", "Account|ann");
+    writeFirstEvent("n1", "Old|1");
+    var accounts = store.storedEntities("Account");
+
+    assertThatThrownBy(() -> await(accounts.removeAll(Duration.ZERO)))
+        .hasMessageContaining("Cluster Sharding runs Account on node");
+    assertThat(await(store.storedEntities("Old").removeAll(Duration.ZERO))).isOne();
+    assertThat(await(accounts.ids(Optional.empty(), 9))).containsExactly("ann");
   }
 }

@@ -19,6 +19,7 @@ import io.pekkoraft.internal.transport.node.RaftNode;
 import io.pekkoraft.persistence.javadsl.RaftReadJournal;
 import io.pekkoraft.store.javadsl.RaftStore;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
@@ -173,7 +174,7 @@ class ClusterPersistenceTest {
     assertThat(ids).hasSize(ENTITIES);
     assertThat(await(notes.events(ids.get(0), 1, 2))).hasSize(2);
     assertThat(await(notes.delete(ids.get(0)))).isTrue();
-    assertThat(await(notes.removeAll())).isEqualTo(ENTITIES - 1);
+    assertThat(await(notes.removeAll(Duration.ZERO))).isEqualTo(ENTITIES - 1);
   }
 
   /** Writes 20 000 events at once, an event of 16 MiB and a snapshot of 64 MiB, and reads them. */

@@ -20,6 +20,7 @@ import io.pekkoraft.internal.plugin.state.ReplicatedDurableStateStore;
 import io.pekkoraft.store.javadsl.RaftStore;
 import io.pekkoraft.store.javadsl.StoredEntities;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -280,7 +281,7 @@ class ReplicatedPersistenceTest {
     listed.sort(Comparator.comparing(Integer::valueOf));
     assertThat(listed).isEqualTo(ids.subList(1, 4000));
 
-    assertThat(await(old.removeAll())).isEqualTo(3999);
+    assertThat(await(old.removeAll(Duration.ZERO))).isEqualTo(3999);
     assertThat(await(old.ids(Optional.empty(), 1))).isEmpty();
     assertThat(await(store.ask(new Describe("Old|0"))).highestSequenceNr()).isZero();
     assertThat(await(stored("Older").ids(Optional.empty(), 9))).containsExactly("1");

@@ -193,7 +193,7 @@ class EntityCommandsTest {
   }
 
   @Test
-  @DisplayName("a retired type is shown without its classes and removed with --yes")
+  @DisplayName("a type is shown without its classes, and removed unless it was written lately")
   void removesType() throws Exception {
     var client = Node.get(kit.system()).client();
     for (var written :
@@ -212,7 +212,12 @@ class EntityCommandsTest {
     assertThat(ctl("types", "--count").exits(ExitCode.OK).out()).containsPattern("Old +1200");
     assertThat(ctl("remove-type", "Old").exits(ExitCode.FAILED).err()).contains("now 1200");
 
-    assertThat(ctl("remove-type", "Old", "--yes").exits(ExitCode.OK).out()).contains("1200");
+    assertThat(ctl("remove-type", "Old", "--yes").exits(ExitCode.FAILED).err())
+        .contains("was written at", "--min-idle");
+    ctl("remove-type", "Old", "--yes", "--min-idle=-1").exits(ExitCode.USAGE);
+
+    assertThat(ctl("remove-type", "Old", "--yes", "--min-idle=0").exits(ExitCode.OK).out())
+        .contains("1200");
 
     assertThat(ctl("entities", "Old").exits(ExitCode.OK).out()).isEmpty();
     assertThat(ctl("types").exits(ExitCode.OK).out()).doesNotContain("Old");

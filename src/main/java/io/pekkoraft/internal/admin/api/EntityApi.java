@@ -62,7 +62,7 @@ public interface EntityApi {
   record DeletedEntity(String deleted) {}
 
   @JsonInclude(NON_ABSENT)
-  record RemovalRequest(String type, Optional<String> after) {}
+  record RemovalRequest(String type, Optional<String> after, Optional<Long> minIdleSeconds) {}
 
   @JsonInclude(NON_ABSENT)
   record RemovalPage(@JsonProperty(required = true) long removed, Optional<String> next) {}

@@ -1,0 +1,21 @@
+package io.pekkoraft.internal.placement.cluster;
+
+import org.apache.pekko.actor.ExtensionId;
+import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.cluster.sharding.ClusterSharding;
+import scala.reflect.ClassTag;
+
+/** Asks Cluster Sharding without starting it. The application need not have that module. */
+public final class ShardRegions {
+  private static final String SHARDING = "org.apache.pekko.cluster.sharding.ClusterSharding";
+
+  private ShardRegions() {}
+
+  /** Whether this node has started a region, typed or classic. A proxy does not count. */
+  public static boolean hasRegion(ActorSystem<?> system, String typeName) {
+    var id = system.dynamicAccess().getObjectFor(SHARDING, ClassTag.Object());
+    return id.isSuccess()
+        && system.classicSystem().hasExtension((ExtensionId<?>) id.get())
+        && ClusterSharding.get(system.classicSystem()).getShardTypeNames().contains(typeName);
+  }
+}
