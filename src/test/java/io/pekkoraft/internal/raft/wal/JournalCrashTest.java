@@ -237,7 +237,10 @@ public class JournalCrashTest {
       uncertain.clear();
     }
 
-    /** Shortens or deletes the newest segment. */
+    /**
+     * Shortens or deletes the newest segment. The only one keeps its header: a log that has lost
+     * more than its end is refused.
+     */
     private void loseEnd() throws IOException {
       disk.syncDirectory(); // Settles which segment is the newest.
       long number =
@@ -246,11 +249,13 @@ public class JournalCrashTest {
       if (!disk.names().contains(name)) {
         return;
       }
-      if (random.nextInt(4) == 0) {
+      var isOnly = Manifest.read(disk.directory()).orElseThrow().segments().size() == 1;
+      if (random.nextInt(4) == 0 && !isOnly) {
         disk.delete(name);
         disk.syncDirectory();
       } else {
-        disk.file(name).truncate(random.nextInt(disk.file(name).size() + 1));
+        var size = random.nextInt(disk.file(name).size() + 1);
+        disk.file(name).truncate(Math.max(size, isOnly ? Segment.HEADER_BYTES : 0));
       }
     }
   }
