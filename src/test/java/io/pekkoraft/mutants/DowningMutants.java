@@ -15,6 +15,11 @@ final class DowningMutants {
   static Stream<Mutant> all() {
     return Stream.of(
         mutant(
+            "downing: a node only logs that it downs itself",
+            ONE_SIDE,
+            Story.FAILOVER,
+            edit("internal/downing/ClusterEnvironment.java", "cluster.down(cluster.self());", "")),
+        mutant(
             "downing: a member stays without a lease",
             ONE_SIDE,
             Story.FAILED_MEMBER,

@@ -25,7 +25,7 @@ final class OrderMutants {
                 PROMISE,
                 Story.SKEWED_CLOCKS,
                 edit(WATERMARK, "Math.min(kept, Math.max(lastCommitted, ceiling))", "kept"))
-            .withFirstSeed(6),
+            .withFirstSeed(4),
         mutant(
             "a successor begins below the ceiling of the watermarks",
             PROMISE,

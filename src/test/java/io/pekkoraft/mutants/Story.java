@@ -101,6 +101,7 @@ enum Story implements LongFunction<String> {
   FOUNDING_STEPS(1, new UnitTests("placement.cluster.ClusterFounderTest")),
   RESTARTED_MAJORITY(2, FoundingStories::majorityRestarts),
 
+  FAILOVER(2, JournalStories::failover),
   FAILED_MEMBER(100, DowningStories::failures),
   NO_FIRST_LEASE(5, DowningStories::withoutFirstLease),
   HARMLESS_FAULTS(20, DowningStories::harmlessFaults),

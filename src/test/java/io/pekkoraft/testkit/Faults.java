@@ -10,6 +10,14 @@ import org.apache.pekko.actor.Address;
 
 /** Injects each {@link Fault} into {@link Hosts}, and ends it again. Faults may overlap. */
 final class Faults {
+  private static final List<String> SETTINGS =
+      List.of(
+          "quiescence.after = off",
+          "quiescence.after = 2s",
+          "reads.lease = on",
+          "election-timeout { min = 400ms, max = 800ms }",
+          "snapshots.max-entries = 10");
+
   private final Hosts hosts;
   private final List<Open> open = new ArrayList<>();
   private Optional<Host> damaged = Optional.empty();
@@ -60,6 +68,7 @@ final class Faults {
       case NEW_ADDRESS ->
           stop(victim, () -> victim.moveTo(new Address("pekko", "sim", "moved", ++lastPort)));
       case SWAPPED_ADDRESS -> swapAddresses(victim, hosts.anyOf(hosts.all()));
+      case CHANGED_SETTINGS -> stop(victim, () -> victim.reconfigure(hosts.anyOf(SETTINGS)));
       case PAUSE -> once(() -> victim.pause(duration));
       case BUSY_ACTORS -> once(() -> victim.keepBusy(duration));
       case LEADERSHIP_TRANSFER -> once(victim::transferLeaderships);

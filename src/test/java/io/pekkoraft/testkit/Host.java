@@ -1,6 +1,7 @@
 package io.pekkoraft.testkit;
 
 import com.typesafe.config.Config;
+import com.typesafe.config.ConfigFactory;
 import com.typesafe.config.ConfigValueFactory;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.admin.RaftEvent;
@@ -79,6 +80,7 @@ final class Host {
   private int copies;
   private PekkoClusterModel cluster;
   private io.pekkoraft.internal.node.Node node;
+  private Config ownSettings = ConfigFactory.empty();
   private boolean savesTables = true;
   private Duration clockSkew = Duration.ZERO;
   private long stoodStillUntil = Long.MIN_VALUE;
@@ -127,8 +129,8 @@ final class Host {
     process.wallClockSkew(clockSkew);
     cluster = new PekkoClusterModel(hosts, this);
     var config =
-        hosts
-            .settings()
+        ownSettings
+            .withFallback(hosts.settings())
             .withValue(
                 "pekko-raft.event-store.node-name", ConfigValueFactory.fromAnyRef(name.value()));
     hosts
@@ -241,6 +243,12 @@ final class Host {
     losePower();
     hosts.record(this + " loses its disk");
     volume = new Volume();
+  }
+
+  /** Stops the host, which then starts with these settings of {@code pekko-raft}. */
+  void reconfigure(String settings) {
+    kill();
+    ownSettings = ConfigFactory.parseString(settings).atPath("pekko-raft");
   }
 
   /** Stops the host, which then finds no snapshots of its peers. */

@@ -23,6 +23,19 @@ class JournalSimulationTest {
   }
 
   @Test
+  @DisplayName("a deposed leader serves no outdated recovery")
+  void deposedLeader() {
+    JournalStories.deposedLeader(1);
+  }
+
+  @Test
+  @FullTier
+  @DisplayName("a failed leader's member is downed within seconds, and only after it has stopped")
+  void failover() {
+    JournalStories.failover(1);
+  }
+
+  @Test
   @FullTier
   @DisplayName("lost replies and elections fail no command")
   void lostReplies() {

@@ -1,6 +1,9 @@
 package io.pekkoraft.testkit;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import io.pekkoraft.internal.placement.Placement;
+import io.pekkoraft.internal.placement.plan.Eviction;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.Consumer;
@@ -56,6 +59,51 @@ public final class JournalStories {
         });
   }
 
+  /**
+   * Actors recover beside a leader whose clock is so slow that it has not noticed its successor.
+   */
+  static void deposedLeader(long seed) {
+    run(
+        seed,
+        1,
+        load -> {
+          var hosts = load.hosts;
+          var old = hosts.lastLeaderOf(Placement.groupName(0));
+          load.expectFaults();
+          old.process().clockRate(0.05);
+          strike(load, Fault.ISOLATION, Duration.ofSeconds(3));
+          for (var i = 0; i < 3 * ROUNDS; i++) {
+            load.burst();
+            hosts.runFor(Duration.ofMillis(100));
+          }
+          old.kill(); // Its timers would stay slow.
+        });
+  }
+
+  /**
+   * The others down a killed leader within 2 s, and a silent one within 8 s, after it has stopped.
+   */
+  public static void failover(long seed) {
+    run(
+        seed,
+        1,
+        load -> {
+          var hosts = load.hosts;
+          load.expectFaults();
+          hosts.runFor(Duration.ofSeconds(35)); // New members have longer leases.
+          for (var fault : List.of(Fault.ISOLATION, Fault.KILL)) {
+            var member = hosts.lastLeaderOf(Placement.groupName(0)).cluster();
+            var limit = Duration.ofSeconds(fault == Fault.KILL ? 2 : 8);
+            strike(load, fault, limit);
+            hosts.await("the leader's member is down", limit, member::isDown);
+            hosts.settle();
+          }
+          assertThat(hosts.table().evictions())
+              .extracting(Eviction::reason)
+              .containsExactly(Eviction.Reason.LEASE_EXPIRED, Eviction.Reason.PROCESS_ENDED);
+        });
+  }
+
   /** One fault after the other hits the leader of the only group. */
   static void eachFault(long seed) {
     run(
@@ -87,7 +135,10 @@ public final class JournalStories {
         });
   }
 
-  /** Leaders of three groups are cut off, while the clocks differ too little to be corrected. */
+  /**
+   * Leaders of three groups are cut off or stand still, while the clocks differ too little to be
+   * corrected.
+   */
   public static void skewedClocks(long seed) {
     run(
         seed,
@@ -96,7 +147,7 @@ public final class JournalStories {
           for (var host : load.hosts.all()) {
             host.setClockSkew(load.hosts.upTo(Duration.ofMillis(400)));
           }
-          strikeAtRandom(load, List.of(Fault.ISOLATION, Fault.ISOLATION, Fault.CLOCK_DRIFT));
+          strikeAtRandom(load, List.of(Fault.ISOLATION, Fault.PAUSE, Fault.BUSY_ACTORS));
         });
   }
 
