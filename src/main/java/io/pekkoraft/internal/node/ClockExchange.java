@@ -90,7 +90,7 @@ final class ClockExchange {
         .dataDirs()
         .forEach(
             (number, dataDir) -> {
-              if (!dataDir.state().isLost()) {
+              if (!dataDir.state().isLost() && !hasLeftWithoutReplicas(table, number)) {
                 var address = placement.nodeOf(PlacementTable.peerOn(number));
                 others.merge(dataDir.node(), address, (one, other) -> one.or(() -> other));
               }
@@ -100,6 +100,18 @@ final class ClockExchange {
     self.ifPresent(others::remove);
     clock.setVoters(others.keySet(), isVoter);
     others.forEach((name, address) -> address.ifPresent(known -> ask(name, known)));
+  }
+
+  /**
+   * Three finished jobs beside three storing nodes would leave no majority. A node that this one
+   * has never seen keeps its vote, or the first nodes to start could agree on a wrong time.
+   */
+  private boolean hasLeftWithoutReplicas(PlacementTable table, int dataDir) {
+    var node = placement.roster().get(table.dataDirs().get(dataDir).node());
+    return node != null
+        && node.uid().isPresent()
+        && node.hasStopped()
+        && table.groupsOn(dataDir).isEmpty();
   }
 
   private void ask(String voter, Address address) {

@@ -1,6 +1,5 @@
 package io.pekkoraft.internal.node;
 
-import io.pekkoraft.admin.NodeInfo.Membership;
 import io.pekkoraft.internal.common.util.ClusterClock;
 import io.pekkoraft.internal.common.util.Namespace;
 import io.pekkoraft.internal.common.util.SettingsReader;
@@ -15,7 +14,6 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.apache.pekko.actor.Address;
@@ -27,8 +25,6 @@ import org.apache.pekko.actor.typed.ActorSystem;
  * without Cluster Sharding, or under another type name. Thread-safe.
  */
 public final class RemovalGuard {
-  private static final Set<Membership> STOPPED = Set.of(Membership.NONE, Membership.EVICTED);
-
   private final Placement placement;
   private final EventClient client;
   private final ClusterClock clock;
@@ -68,7 +64,7 @@ public final class RemovalGuard {
     var checks = new ArrayList<CompletionStage<Void>>();
     nodes.forEach(
         (name, node) -> {
-          if (node.info().downSince().isEmpty() || !STOPPED.contains(node.info().membership())) {
+          if (!node.hasStopped()) {
             checks.add(requireNoRegionOn(name, node.address(), type, timeout));
           }
         });

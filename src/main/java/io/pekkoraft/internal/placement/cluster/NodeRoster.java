@@ -32,7 +32,13 @@ public final class NodeRoster {
   /**
    * @param uid in Pekko Cluster; empty if no process of the node is known
    */
-  public record Entry(Address address, Optional<Long> uid, NodeInfo info) {}
+  public record Entry(Address address, Optional<Long> uid, NodeInfo info) {
+    /** Whether the node is down and no member, as opposed to a member that does not answer. */
+    public boolean hasStopped() {
+      return info.downSince().isPresent()
+          && (info.membership() == Membership.NONE || info.membership() == Membership.EVICTED);
+    }
+  }
 
   private record Sighting(Address address, Optional<Long> uid, Label label, boolean isUp) {}
 
