@@ -8,6 +8,7 @@ import io.pekkoraft.internal.common.settings.InternalLimits;
 import io.pekkoraft.internal.common.settings.PeerSettings;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
 import io.pekkoraft.internal.common.util.SettingsReader;
+import io.pekkoraft.internal.common.util.Timers;
 import java.util.Collection;
 import java.util.Optional;
 import java.util.SortedMap;
@@ -101,10 +102,11 @@ public final class CatchUpWait {
               + " leader.");
       return;
     }
-    system
-        .scheduler()
-        .scheduleOnce(
-            InternalLimits.RETRY_BACKOFF, () -> poll(target), RaftDispatchers.clients(system));
+    Timers.once(
+        system.scheduler(),
+        InternalLimits.RETRY_BACKOFF,
+        () -> poll(target),
+        RaftDispatchers.clients(system));
   }
 
   private void fail(String reason) {

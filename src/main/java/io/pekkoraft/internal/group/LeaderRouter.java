@@ -10,6 +10,7 @@ import io.pekkoraft.internal.common.settings.PeerSettings;
 import io.pekkoraft.internal.common.util.Ask;
 import io.pekkoraft.internal.common.util.Ask.Deadline;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
+import io.pekkoraft.internal.common.util.Timers;
 import io.pekkoraft.internal.group.client.ClientEvent.PeerReply;
 import io.pekkoraft.internal.group.client.ClientSetup;
 import io.pekkoraft.internal.group.client.PeerTransport;
@@ -152,14 +153,8 @@ public final class LeaderRouter {
       return;
     }
     isTickScheduled = true;
-    try {
-      peers
-          .system()
-          .scheduler()
-          .scheduleOnce(InternalLimits.RETRY_BACKOFF, this::tick, clientDispatcher());
-    } catch (RuntimeException e) {
-      // The actor system is terminating, which ends all requests.
-    }
+    Timers.once(
+        peers.system().scheduler(), InternalLimits.RETRY_BACKOFF, this::tick, clientDispatcher());
   }
 
   private void tick() {

@@ -7,6 +7,7 @@ import io.pekkoraft.internal.admin.status.ClockStatus;
 import io.pekkoraft.internal.common.util.ClusterClock;
 import io.pekkoraft.internal.common.util.LogicalClock;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
+import io.pekkoraft.internal.common.util.Timers;
 import io.pekkoraft.internal.eventstore.writer.HybridClock;
 import io.pekkoraft.internal.placement.ClusterPlacement;
 import io.pekkoraft.internal.placement.Placement;
@@ -68,12 +69,13 @@ final class ClockExchange {
     var isUrgent =
         !clock.isInformed()
             || clock.withoutMajority().filter(time -> time.compareTo(HURRY) < 0).isPresent();
-    try {
-      system
-          .scheduler()
-          .scheduleOnce(
-              isUrgent ? SHORT_INTERVAL : INTERVAL, this::tick, RaftDispatchers.peers(system));
-    } catch (IllegalStateException e) {
+    var timer =
+        Timers.once(
+            system.scheduler(),
+            isUrgent ? SHORT_INTERVAL : INTERVAL,
+            this::tick,
+            RaftDispatchers.peers(system));
+    if (timer.isCancelled()) {
       return; // The actor system terminates.
     }
     new HybridClock(LogicalClock.get(system), clock).keepLead();

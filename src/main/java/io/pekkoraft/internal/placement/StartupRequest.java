@@ -4,6 +4,7 @@ import io.pekkoraft.RaftException;
 import io.pekkoraft.internal.common.util.Ask;
 import io.pekkoraft.internal.common.util.Causes;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
+import io.pekkoraft.internal.common.util.Timers;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -42,16 +43,15 @@ public final class StartupRequest {
     var unanswered = new AtomicInteger(requests.size());
     IntConsumer giveUpIfStill =
         count ->
-            system
-                .scheduler()
-                .scheduleOnce(
-                    patience,
-                    () -> {
-                      if (unanswered.get() == count) {
-                        result.complete(count);
-                      }
-                    },
-                    RaftDispatchers.clients(system));
+            Timers.once(
+                system.scheduler(),
+                patience,
+                () -> {
+                  if (unanswered.get() == count) {
+                    result.complete(count);
+                  }
+                },
+                RaftDispatchers.clients(system));
     giveUpIfStill.accept(requests.size());
     for (var request : requests) {
       request.whenComplete(
@@ -79,12 +79,11 @@ public final class StartupRequest {
         .whenComplete(
             (reply, failure) -> {
               if (Causes.unwrapped(failure) instanceof RaftException) {
-                system
-                    .scheduler()
-                    .scheduleOnce(
-                        RETRY_INTERVAL,
-                        () -> attempt(system, request, result),
-                        RaftDispatchers.clients(system));
+                Timers.once(
+                    system.scheduler(),
+                    RETRY_INTERVAL,
+                    () -> attempt(system, request, result),
+                    RaftDispatchers.clients(system));
               } else {
                 Ask.completing(result).accept(reply, failure);
               }

@@ -2,6 +2,7 @@ package io.pekkoraft.internal.admin.status;
 
 import io.pekkoraft.admin.Problem;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
+import io.pekkoraft.internal.common.util.Timers;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -39,7 +40,7 @@ public final class RolloutLatch {
   }
 
   private void checkLater() {
-    system.scheduler().scheduleOnce(INTERVAL, this::check, RaftDispatchers.clients(system));
+    Timers.once(system.scheduler(), INTERVAL, this::check, RaftDispatchers.clients(system));
   }
 
   private void check() {

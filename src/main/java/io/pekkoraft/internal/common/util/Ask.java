@@ -189,16 +189,11 @@ public final class Ask implements Extension {
       scheduleTimeoutCheck(deadline);
       return;
     }
-    try {
-      system
-          .scheduler()
-          .scheduleOnce(
-              Duration.ofNanos(Math.max(0, deadline - nanoTime())),
-              () -> checkTimeouts(newCheck),
-              RaftDispatchers.timers(system));
-    } catch (IllegalStateException e) {
-      // The actor system is terminating, which ends all requests.
-    }
+    Timers.once(
+        system.scheduler(),
+        Duration.ofNanos(Math.max(0, deadline - nanoTime())),
+        () -> checkTimeouts(newCheck),
+        RaftDispatchers.timers(system));
   }
 
   private void checkTimeouts(TimeoutCheck check) {

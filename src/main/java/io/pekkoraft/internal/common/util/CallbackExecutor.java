@@ -132,11 +132,7 @@ final class CallbackExecutor implements ExecutionContextExecutor, Extension {
   }
 
   private void scheduleBacklogCheck() {
-    try {
-      system.scheduler().scheduleOnce(MAX_WAIT, this::checkBacklog, RaftDispatchers.timers(system));
-    } catch (IllegalStateException e) {
-      // The actor system is terminating; terminated() runs the remaining callbacks.
-    }
+    Timers.once(system.scheduler(), MAX_WAIT, this::checkBacklog, RaftDispatchers.timers(system));
   }
 
   private void checkBacklog() {

@@ -4,6 +4,7 @@ import io.pekkoraft.RaftException;
 import io.pekkoraft.RaftException.NotLeader;
 import io.pekkoraft.internal.common.util.Causes;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
+import io.pekkoraft.internal.common.util.Timers;
 import io.pekkoraft.internal.eventstore.writer.EventWriters;
 import io.pekkoraft.internal.eventstore.writer.WriterRequest;
 import io.pekkoraft.internal.placement.Placement;
@@ -41,7 +42,7 @@ public final class EventServer implements NodeService {
             this::submit,
             MemoryBudget.get(system).bytesFor(MemoryBudget.Share.TRANSFERS),
             RaftDispatchers.blocking(system),
-            (delay, task) -> system.scheduler().scheduleOnce(delay, task, dispatcher));
+            (delay, task) -> Timers.once(system.scheduler(), delay, task, dispatcher));
   }
 
   /** Serves once the groups are placed. Until then, this node only guesses their slices. */

@@ -3,6 +3,7 @@ package io.pekkoraft.internal.eventstore.reader;
 import io.pekkoraft.internal.common.util.MessageBatcher;
 import io.pekkoraft.internal.common.util.MessageBatcher.Batch;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
+import io.pekkoraft.internal.common.util.Timers;
 import java.time.Duration;
 import java.util.function.LongSupplier;
 import org.apache.pekko.actor.DeadLetterSuppression;
@@ -52,7 +53,7 @@ public final class ActorHost implements ReaderHost {
 
   @Override
   public void schedule(Duration delay, Runnable task) {
-    system.scheduler().scheduleOnce(delay, () -> execute(task), RaftDispatchers.peers(system));
+    Timers.once(system.scheduler(), delay, () -> execute(task), RaftDispatchers.peers(system));
   }
 
   @Override

@@ -9,6 +9,7 @@ import io.pekkoraft.internal.common.util.LogicalClock;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
 import io.pekkoraft.internal.common.util.ShutdownPhases;
 import io.pekkoraft.internal.common.util.SystemClock;
+import io.pekkoraft.internal.common.util.Timers;
 import io.pekkoraft.internal.raft.persistence.DiskState;
 import io.pekkoraft.internal.raft.protocol.Envelope;
 import io.pekkoraft.internal.transport.LocalPeers;
@@ -241,7 +242,7 @@ public final class RaftNode implements Extension {
   }
 
   private Cancellable scheduleOnce(Duration delay, Runnable task) {
-    return scheduler.scheduleOnce(delay, task, dispatcher);
+    return Timers.once(scheduler, delay, task, dispatcher);
   }
 
   /**
@@ -256,18 +257,18 @@ public final class RaftNode implements Extension {
   }
 
   private void completeWhenRequestsAnswered(CompletableFuture<Done> done, long startNanos) {
-    try {
-      scheduleOnce(
-          SHUTDOWN_CHECK_INTERVAL,
-          () -> {
-            if (inboundRequests.hasRequestsInFlight()
-                && systemClock.nanoTime() - startNanos < settings.shutdownTimeout().toNanos()) {
-              completeWhenRequestsAnswered(done, startNanos);
-            } else {
-              done.complete(Done.done());
-            }
-          });
-    } catch (IllegalStateException e) { // The scheduler has already stopped.
+    var timer =
+        scheduleOnce(
+            SHUTDOWN_CHECK_INTERVAL,
+            () -> {
+              if (inboundRequests.hasRequestsInFlight()
+                  && systemClock.nanoTime() - startNanos < settings.shutdownTimeout().toNanos()) {
+                completeWhenRequestsAnswered(done, startNanos);
+              } else {
+                done.complete(Done.done());
+              }
+            });
+    if (timer.isCancelled()) { // The scheduler has already stopped.
       done.complete(Done.done());
     }
   }
@@ -286,13 +287,9 @@ public final class RaftNode implements Extension {
         nodeTransport.reconnect(unreachable.node());
       }
     } else if (event instanceof NodeEvent.Leaving leaving) {
-      try {
-        scheduleOnce(
-            settings.shutdownTimeout(),
-            () -> outboundRequests.failRequestsTo(leaving.node(), latestRequestNumber));
-      } catch (IllegalStateException e) {
-        // This actor system is terminating, which ends all requests.
-      }
+      scheduleOnce(
+          settings.shutdownTimeout(),
+          () -> outboundRequests.failRequestsTo(leaving.node(), latestRequestNumber));
     }
   }
 

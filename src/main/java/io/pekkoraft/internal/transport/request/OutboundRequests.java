@@ -180,6 +180,10 @@ public final class OutboundRequests {
     var timer =
         scheduler.scheduleOnce(
             nodeRequest.timeout(), () -> timeOut(number, request, nodeRequest.timeout()));
+    if (timer.isCancelled()) { // The actor system is terminating.
+      timeOut(number, request, Duration.ZERO);
+      return reply;
+    }
     reply.whenComplete(
         (received, failure) -> { // Also runs if the requester cancels the future.
           timer.cancel();

@@ -94,6 +94,19 @@ class RaftNodeTest {
     }
   }
 
+  @Test
+  @DisplayName("a request that finds the scheduler stopped times out at once, and throws nothing")
+  void requestAfterTermination() throws Exception {
+    try (var nodes = new ConnectedNodes(ONE_THREAD_AND_ABRUPT_STOP, "p1")) {
+      var node = RaftNode.get(nodes.system("p1"));
+      var other = new Address("pekko", "nodes", "127.0.0.1", FreePorts.next());
+      nodes.stop("p1");
+
+      var reply = node.call(other, "service", new byte[0], Duration.ofHours(1));
+      assertThatThrownBy(() -> await(reply)).hasMessageContaining("No reply from");
+    }
+  }
+
   @ParameterizedTest
   @DisplayName(
       "a node with an unsuitable configuration refuses to start, and the error says what to change")

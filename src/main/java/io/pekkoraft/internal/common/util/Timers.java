@@ -1,0 +1,24 @@
+package io.pekkoraft.internal.common.util;
+
+import java.time.Duration;
+import org.apache.pekko.actor.Cancellable;
+import org.apache.pekko.actor.typed.Scheduler;
+import scala.concurrent.ExecutionContext;
+
+/**
+ * Starts timers outside of actors. Network threads and callbacks outlive the scheduler of a
+ * terminating actor system, which then throws an exception that would be logged as a fault.
+ */
+public final class Timers {
+  private Timers() {}
+
+  /** Runs a task after a delay. If the scheduler has stopped, the timer is already cancelled. */
+  public static Cancellable once(
+      Scheduler scheduler, Duration delay, Runnable task, ExecutionContext executor) {
+    try {
+      return scheduler.scheduleOnce(delay, task, executor);
+    } catch (IllegalStateException e) {
+      return Cancellable.alreadyCancelled();
+    }
+  }
+}
