@@ -255,6 +255,13 @@ public final class ClusterNodes implements AutoCloseable {
     await(system.getWhenTerminated());
   }
 
+  /** Waits until a node has shut itself down, with the reason that ends a downed node's process. */
+  public void awaitShutdown(String id) throws Exception {
+    await(system(id).getWhenTerminated());
+    assertThat(CoordinatedShutdown.get(systems.remove(id)).getShutdownReason())
+        .contains(CoordinatedShutdown.clusterDowningReason());
+  }
+
   @Override
   public void close() {
     systems.values().forEach(ActorSystem::terminate);

@@ -201,6 +201,16 @@ public final class ClusterPlacement implements Placement {
   }
 
   @Override
+  public boolean isInUnverifiedCluster() {
+    return !placementView.clusterVerified().isDone() && !cluster.members().isEmpty();
+  }
+
+  @Override
+  public CompletionStage<Done> clusterVerified() {
+    return placementView.clusterVerified();
+  }
+
+  @Override
   public CompletionStage<Throwable> refused() {
     return placementView.refused();
   }
@@ -283,11 +293,22 @@ public final class ClusterPlacement implements Placement {
     return placementView
         .problem()
         .or(this::notFormedProblem)
+        .or(this::unverifiedClusterProblem)
         .map(List::of)
         .orElseGet(
             () ->
                 Stream.concat(unreachableGroupProblem().stream(), notStartedProblems().stream())
                     .toList());
+  }
+
+  private Optional<Problem> unverifiedClusterProblem() {
+    return isInUnverifiedCluster()
+        ? Optional.of(
+            Problem.notReady(
+                "This node holds its requests until the oldest storing member of the Pekko Cluster"
+                    + " reports the same placement table. If this lasts, one of the two has the"
+                    + " data directory of another cluster."))
+        : Optional.empty();
   }
 
   /** The placement group needs all of its founders to form. */

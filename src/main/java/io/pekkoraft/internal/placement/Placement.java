@@ -89,6 +89,19 @@ public interface Placement extends GroupingSource {
    */
   CompletionStage<Done> opened();
 
+  /**
+   * Whether this node has joined a Pekko Cluster that may belong to another store. It may then get
+   * that cluster's shards, whose events must not go to its own store.
+   */
+  default boolean isInUnverifiedCluster() {
+    return false;
+  }
+
+  /** Completes when {@link #isInUnverifiedCluster} has become false for good. */
+  default CompletionStage<Done> clusterVerified() {
+    return CompletableFuture.completedStage(Done.done());
+  }
+
   /** Completes with the reason if this node must not use the groups until it is restarted. */
   CompletionStage<Throwable> refused();
 

@@ -17,7 +17,6 @@ import io.pekkoraft.admin.health.Health;
 import io.pekkoraft.admin.management.RaftManagement;
 import io.pekkoraft.internal.common.files.FormatMarker;
 import io.pekkoraft.internal.eventstore.TestEvents;
-import io.pekkoraft.internal.group.Explanations;
 import io.pekkoraft.internal.node.Node;
 import io.pekkoraft.store.javadsl.PlacementAdmin;
 import io.pekkoraft.store.javadsl.RaftStore;
@@ -35,6 +34,8 @@ import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * What the placement does on real nodes, and the simulator can't show: refusals, readiness, nodes
@@ -45,6 +46,9 @@ import org.junit.jupiter.api.io.TempDir;
 class PlacementOverNodesTest {
   private static final String TWO_GROUPS = "pekko-raft.event-store.min-groups = 2";
   private static final String ONE_REPLICA = TWO_GROUPS + ", pekko-raft.event-store.replicas = 1";
+  private static final String SPLIT_BRAIN_RESOLVER =
+      "pekko.cluster.downing-provider-class ="
+          + " org.apache.pekko.cluster.sbr.SplitBrainResolverProvider";
 
   @TempDir private Path directory;
   @AutoClose private ClusterNodes nodes;
@@ -65,10 +69,7 @@ class PlacementOverNodesTest {
     return RaftStore.get(nodes.system(node)).placement();
   }
 
-  /**
-   * Writes past Cluster Sharding, which starts no shard while a member is unreachable, and also
-   * gives shards to a member that the store has refused.
-   */
+  /** Writes past Cluster Sharding, which starts no shard while a member is unreachable. */
   private void writeFirstEvent(String node, String persistenceId) throws Exception {
     var client = Node.get(nodes.system(node)).client();
     await(client.ask(TestEvents.append(persistenceId, 1, 1), Duration.ofMinutes(1)));
@@ -129,29 +130,40 @@ class PlacementOverNodesTest {
     assertThat(ctl.apply("replicas 1").exits(1).err()).contains("--yes");
   }
 
-  @Test
-  @DisplayName("a node with the data of another cluster is refused, and other nodes still join")
-  void dataOfOtherCluster() throws Exception {
+  @ParameterizedTest
+  @ValueSource(strings = {"", SPLIT_BRAIN_RESOLVER})
+  @DisplayName(
+      "a node with the data of another cluster acknowledges no write as a member, and leaves after"
+          + " each start, while the cluster goes on")
+  void dataOfOtherCluster(String downing) throws Exception {
     startOne();
     nodes.kill("n1");
+    nodes.configure(downing);
     nodes.start("n2");
     nodes.initAll();
-    // The larger cluster prevails. Between two of one node, the random ids of the tables decide.
+
+    startForeignN1("Account|a");
+    nodes.depositInEachAccount("n2", 1);
     nodes.start("n3");
     nodes.initAll();
-    awaitValue(() -> await(placement("n2").status()).dataDirs(), all -> all.size() == 2);
-
-    nodes.start("n1");
-    nodes.awaitUp("n1"); // With one replica, its groups work as soon as it is up.
-    nodes.init("n1");
-    awaitProblem("n1", "two separate clusters");
+    startForeignN1("Account|b");
 
     nodes.start("n4");
     await(nodes.init("n4"));
-    writeFirstEvent("n4", "Account|a");
+    nodes.depositInEachAccount("n4", 2);
     for (var id : List.of("n2", "n3", "n4")) {
       awaitReady(id);
     }
+  }
+
+  private void startForeignN1(String persistenceId) throws Exception {
+    var system = nodes.start("n1");
+    var cluster = Cluster.get(system);
+    nodes.init("n1");
+    awaitUntil(() -> cluster.isTerminated() || cluster.state().members().nonEmpty());
+    assertThatThrownBy(() -> writeFirstEvent("n1", persistenceId))
+        .hasMessageContaining("two separate clusters");
+    nodes.awaitShutdown("n1");
   }
 
   @Test
@@ -166,7 +178,7 @@ class PlacementOverNodesTest {
     nodes.configure("pekko-raft.event-store.min-groups = 5");
     nodes.startWithoutDisk("web");
     await(nodes.init("web"));
-    writeFirstEvent("web", "Account|a");
+    nodes.depositInEachAccount("web", 1);
   }
 
   private void startCopyOfN1(String node, String... files) throws Exception {
@@ -176,9 +188,9 @@ class PlacementOverNodesTest {
       Files.createDirectories(copy.resolve(file).getParent());
       Files.copy(directory.resolve("n1").resolve(file), copy.resolve(file));
     }
-    var system = nodes.start(node);
+    nodes.start(node);
     assertThatThrownBy(() -> await(nodes.init(node))).hasMessageContaining("copy of the other");
-    assertThat(await(Explanations.ofLocalPeers(system, Duration.ofMinutes(1)))).isEmpty();
+    nodes.awaitShutdown(node);
   }
 
   @Test

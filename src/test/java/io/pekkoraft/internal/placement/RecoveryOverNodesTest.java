@@ -14,8 +14,8 @@ import io.pekkoraft.FullTier;
 import io.pekkoraft.admin.GroupId;
 import io.pekkoraft.admin.RaftStatus;
 import io.pekkoraft.admin.RecoveryPlan;
-import io.pekkoraft.admin.health.Health;
 import io.pekkoraft.admin.management.RaftManagement;
+import io.pekkoraft.internal.node.Node;
 import io.pekkoraft.internal.placement.plan.PlacementTable;
 import io.pekkoraft.store.javadsl.PlacementAdmin;
 import io.pekkoraft.store.javadsl.RaftStore;
@@ -120,12 +120,9 @@ class RecoveryOverNodesTest {
                       .as(group)
                       .isEqualTo(!recovered.contains(group)));
 
-      nodes.start("n1");
-      nodes.init("n1");
-      awaitValue(
-          () -> await(Health.get(nodes.system("n1")).ready()).problems().toString(),
-          problems -> problems.contains("was given up"));
-      nodes.kill("n1");
+      var refusal = Node.get(nodes.start("n1")).placement().refused();
+      assertThat(await(refusal)).hasMessageContaining("was given up");
+      nodes.awaitShutdown("n1");
 
       nodes.kill("n3");
       nodes.start("n6");

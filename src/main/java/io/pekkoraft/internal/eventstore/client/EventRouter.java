@@ -49,6 +49,10 @@ public final class EventRouter implements EventClient {
   /** Makes the names unique: a guessed layout may have the same numbers as the true one. */
   private int spawnedClients;
 
+  /** The calls that wait for {@link Placement#clusterVerified}, in order. Guarded by this. */
+  private final Map<Call<?>, GroupLayout> held = new LinkedHashMap<>();
+
+  private volatile boolean mayHold = true;
   private volatile GroupLayout layout;
   private volatile boolean isPlaced;
   private volatile @Nullable Throwable refusal;
@@ -62,7 +66,14 @@ public final class EventRouter implements EventClient {
     this.writers = writers;
     placement.onGrouping(this::follow);
     placement.placed().thenRun(() -> isPlaced = true);
-    placement.refused().thenAccept(reason -> refusal = reason);
+    placement.clusterVerified().thenRun(this::releaseHeld);
+    placement
+        .refused()
+        .thenAccept(
+            reason -> {
+              refusal = reason;
+              releaseHeld();
+            });
   }
 
   /** The new layout is shown before the old one is taken away, so a request always finds one. */
@@ -130,13 +141,40 @@ public final class EventRouter implements EventClient {
                         failure instanceof TimeoutException
                             ? new OutcomeUnknown(failure.getMessage())
                             : failure));
-    route(in, new Call<>(request, ask.nanoTime(), timeout, reroute, callback));
+    var call = new Call<>(request, ask.nanoTime(), timeout, reroute, callback);
+    if (mayHold && hold(in, call)) {
+      result.whenComplete((value, failure) -> forget(call));
+    } else {
+      route(in, call);
+    }
     return result;
+  }
+
+  private synchronized boolean hold(GroupLayout in, Call<?> call) {
+    var holds = mayHold && (!held.isEmpty() || placement.isInUnverifiedCluster());
+    if (holds) {
+      held.put(call, in);
+    }
+    return holds;
+  }
+
+  private synchronized void forget(Call<?> call) {
+    held.remove(call);
+  }
+
+  private synchronized void releaseHeld() {
+    while (!held.isEmpty()) {
+      var call = held.keySet().iterator().next();
+      route(held.remove(call), call);
+    }
+    mayHold = false;
   }
 
   private void route(GroupLayout in, Call<?> call) {
     var ofLayout = clients.get(in);
-    if (ofLayout == null) {
+    if (refusal != null) {
+      call.complete(null, refusal);
+    } else if (ofLayout == null) {
       reroute(call);
     } else {
       ofLayout.get(in.indexOf(in.numberOfSlice(call.request.slice()))).tell(call);

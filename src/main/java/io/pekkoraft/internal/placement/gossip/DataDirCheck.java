@@ -21,8 +21,7 @@ public final class DataDirCheck {
   /** Orders the nodes of different tables; the nodes of the greater table keep running. */
   private static final Comparator<NodeReport> BY_CLUSTER_SIZE =
       Comparator.comparingInt((NodeReport node) -> node.presentDataDirs().size())
-          .thenComparingInt(node -> node.table().expectedDataDirs())
-          .thenComparing(node -> node.table().id());
+          .thenComparingInt(node -> node.table().expectedDataDirs());
 
   private DataDirCheck() {}
 
@@ -42,12 +41,14 @@ public final class DataDirCheck {
    * @param directory its own node must have a data directory
    * @param searched for how long the node has had a table
    * @param isConfigured whether an address belongs to a seed node or a member of the Pekko Cluster
+   * @param oldest the oldest storing member of this node's Pekko Cluster, if it is known
    */
   public static Decision decide(
       NodeDirectory directory,
       Optional<PlacementTable> table,
       Duration searched,
-      Predicate<Address> isConfigured) {
+      Predicate<Address> isConfigured,
+      Optional<NodeReport> oldest) {
     var self = directory.self();
     var dataDir = self.dataDir().orElseThrow();
     if (table.filter(known -> known.isAbandoned(dataDir.id())).isPresent()) {
@@ -59,7 +60,7 @@ public final class DataDirCheck {
     }
     var hasSearched = searched.compareTo(SEARCH_TIME) >= 0;
     for (var other : directory.others()) {
-      if (hasSearched && isConfigured.test(other.address()) && prevailsOver(other, self)) {
+      if (hasSearched && isConfigured.test(other.address()) && prevailsOver(other, self, oldest)) {
         return refuseAsForeign(self, other);
       }
     }
@@ -103,13 +104,19 @@ public final class DataDirCheck {
 
   /**
    * Only a table with most of its data directories prevails, so that one foreign disk stops no
-   * cluster.
+   * cluster. Of two equally large stores in one Pekko Cluster, the one that was there first stays.
    */
-  private static boolean prevailsOver(NodeReport other, NodeReport self) {
+  private static boolean prevailsOver(
+      NodeReport other, NodeReport self, Optional<NodeReport> oldest) {
+    var first = oldest.filter(member -> self.hasMember(other)).map(NodeReport::table);
+    var order =
+        BY_CLUSTER_SIZE
+            .thenComparing(node -> first.filter(node.table()::hasSameId).isPresent())
+            .thenComparing(node -> node.table().id());
     return other.open()
         && other.table().isForeignTo(self.table())
         && 2 * other.presentDataDirs().size() > other.table().expectedDataDirs()
-        && BY_CLUSTER_SIZE.compare(other, self) > 0;
+        && order.compare(other, self) > 0;
   }
 
   private static Decision refuseAsForeign(NodeReport self, NodeReport other) {

@@ -80,6 +80,9 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
   /** How long a node without a data directory keeps a new table that no directory has confirmed. */
   private static final Duration CONFIRMATION_TIME = Duration.ofSeconds(3);
 
+  /** How long a refused node waits for a join that may be under way, so that it leaves in order. */
+  private static final Duration JOIN_TIME = Duration.ofSeconds(5);
+
   private static final int LARGE_CLUSTER_NODES = 8;
 
   private final Setup setup;
@@ -97,6 +100,7 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
   private Optional<PlacementTable> table;
   private long firstTableAtNanos;
   private long latestTableAtNanos;
+  private long refusedAtNanos;
   private boolean isOpen;
   private NodeDirectory directory;
   private SortedSet<Address> contacts;
@@ -159,6 +163,9 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
     this.table = setup.ownDataDir().flatMap(OwnDataDir::savedTable);
     this.firstTableAtNanos = nanoTime();
     table.ifPresent(this::warnOfOtherReplicas);
+    if (table.isEmpty()) {
+      view.clusterVerified().complete(Done.done()); // This node brings no store of its own.
+    }
     var events = context.getSystem().eventStream();
     events.tell(
         new EventStream.Subscribe<>(
@@ -208,7 +215,11 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
     log.tick();
     reconcile();
     gossip.send(contacts, nanoTime());
-    log.warnIfLasting(Topic.NOT_JOINED, joiner.tick(directory, table, nanoTime()));
+    if (!isRefused()) {
+      log.warnIfLasting(Topic.NOT_JOINED, joiner.tick(directory, table, nanoTime()));
+    } else if (directory.self().hasJoined() || since(refusedAtNanos).compareTo(JOIN_TIME) > 0) {
+      setup.cluster().shutDown(); // A member gets shards, whose entities could not recover here.
+    }
     table.ifPresent(
         current ->
             view.setRoster(
@@ -334,9 +345,11 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
   // The data directory.
 
   private void checkDataDir(List<ClusterMember> members, Set<Address> configured) {
+    var oldest = oldestStoringMember(members);
     var decision =
         setup.ownDataDir().isPresent()
-            ? DataDirCheck.decide(directory, table, since(firstTableAtNanos), configured::contains)
+            ? DataDirCheck.decide(
+                directory, table, since(firstTableAtNanos), configured::contains, oldest)
             : new Decision.Open();
     if (decision instanceof Decision.Refuse refuse) {
       refuse(new IllegalStateException(refuse.reason()));
@@ -348,19 +361,33 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
     } else {
       isOpen = setup.ownDataDir().isPresent();
     }
+    if (oldest.filter(member -> member.table().hasSameId(summary())).isPresent()) {
+      view.clusterVerified().complete(Done.done());
+    }
   }
 
-  /** Stops the peers and the driver of this node, and prevents them from starting again. */
+  /** Shows which store the Pekko Cluster uses. Empty until that member has reported. */
+  private Optional<NodeReport> oldestStoringMember(List<ClusterMember> members) {
+    return members.stream()
+        .filter(member -> member.mayHaveDataDir() && member.isReachable())
+        .findFirst()
+        .flatMap(member -> directory.nodeAt(member.address()));
+  }
+
+  /** Stops the peers and the driver of this node for good. A later tick shuts the node down. */
   private void refuse(IllegalStateException reason) {
     isOpen = false;
+    refusedAtNanos = nanoTime();
     setup.ownDataDir().ifPresent(OwnDataDir::stopPeers);
     setLeadership(PlacementTable.GROUP, false);
     view.setProblem(Optional.of(Problem.notStarted(reason.getMessage())));
     view.refused().complete(reason);
-    log.log(
-        Topic.DATA_DIR_STATE,
-        Level.ERROR,
-        "Node " + node.address() + " runs no peers until it is restarted. " + reason.getMessage());
+    getContext()
+        .getLog()
+        .error(
+            "Node {} shuts down, because the event store refuses it. {}",
+            node.address(),
+            reason.getMessage());
   }
 
   private void reportWaiting(String reason) {

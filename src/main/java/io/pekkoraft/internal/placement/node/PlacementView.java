@@ -39,6 +39,7 @@ public final class PlacementView implements PeerLocator {
 
   private final CompletableFuture<Done> placed = new CompletableFuture<>();
   private final CompletableFuture<Done> opened = new CompletableFuture<>();
+  private final CompletableFuture<Done> clusterVerified = new CompletableFuture<>();
   private final CompletableFuture<Throwable> refused = new CompletableFuture<>();
 
   private final CurrentGrouping grouping;
@@ -160,6 +161,11 @@ public final class PlacementView implements PeerLocator {
   /** See {@code Placement.opened}. */
   public CompletableFuture<Done> opened() {
     return opened;
+  }
+
+  /** See {@code Placement.clusterVerified}. */
+  public CompletableFuture<Done> clusterVerified() {
+    return clusterVerified;
   }
 
   /** See {@code Placement.refused}. */

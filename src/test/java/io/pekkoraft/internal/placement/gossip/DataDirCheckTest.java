@@ -12,7 +12,12 @@ import org.junit.jupiter.api.Test;
 
 class DataDirCheckTest {
   private static Decision decide(NodeDirectory directory, Duration searched) {
-    return DataDirCheck.decide(directory, Optional.of(tableWithDataDirs(3)), searched, any -> true);
+    return DataDirCheck.decide(
+        directory,
+        Optional.of(tableWithDataDirs(3)),
+        searched,
+        any -> true,
+        directory.nodeAt(node(1).report().address()));
   }
 
   private static Decision decide(NodeDirectory directory) {
@@ -66,6 +71,20 @@ class DataDirCheckTest {
   }
 
   @Test
+  @DisplayName("of two equally large stores in one Pekko Cluster, that of the oldest member stays")
+  void equalSizes() {
+    assertOnlyOldestStays(node(1), node(7).foreign(3));
+    assertOnlyOldestStays(node(1).foreign(3), node(7));
+  }
+
+  private static void assertOnlyOldestStays(SampleNode oldest, SampleNode newcomer) {
+    oldest.reaching(1, 2).inCluster(1, 7);
+    newcomer.reaching(7, 8).inCluster(1, 7);
+    assertThat(decide(oldest.seeing(newcomer))).isInstanceOf(Decision.Open.class);
+    assertThat(decide(newcomer.seeing(oldest))).isInstanceOf(Decision.Refuse.class);
+  }
+
+  @Test
   @DisplayName("a foreign node that has only taken over a saved address stops no node")
   void reusedAddress() {
     var directory = node(1).seeing(node(2).withDataDir(7).foreign(3).reaching(7, 8));
@@ -75,7 +94,8 @@ class DataDirCheckTest {
                 directory,
                 Optional.of(tableWithDataDirs(3)),
                 DataDirCheck.SEARCH_TIME,
-                any -> false))
+                any -> false,
+                Optional.empty()))
         .isInstanceOf(Decision.Open.class);
   }
 }
