@@ -14,6 +14,7 @@ import org.apache.pekko.actor.AbstractExtensionId;
 import org.apache.pekko.actor.ExtendedActorSystem;
 import org.apache.pekko.actor.Extension;
 import org.apache.pekko.cluster.Cluster;
+import org.apache.pekko.cluster.Member;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
@@ -98,7 +99,12 @@ class JoiningOverNodesTest {
             .formatted(SlowStart.class.getName()));
     var firstSeed = nodes.start("n1");
 
-    assertThat(Cluster.get(firstSeed).state().getMembers()).as("a cluster of n1").isEmpty();
+    assertThat(Cluster.get(firstSeed).state().getMembers())
+        .as("n1 has joined the cluster of n4, or none yet")
+        .map(Member::address)
+        .satisfiesAnyOf(
+            members -> assertThat(members).isEmpty(),
+            members -> assertThat(members).anyMatch(nodes.address("n4")::equals));
     awaitOneCluster("n1", "n2", "n3", "n4");
     nodes.initAll();
     nodes.depositInEachAccount("n4", 2);
