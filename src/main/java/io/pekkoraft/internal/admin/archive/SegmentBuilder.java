@@ -158,7 +158,12 @@ final class SegmentBuilder {
     while (true) {
       var last = Collections.min(cursors, Comparator.comparingLong(Cursor::horizon));
       if (last.horizon() > target) {
-        return segment(target);
+        var segment = segment(target);
+        isCutShort =
+            cursors.stream()
+                .flatMap(cursor -> cursor.tail.stamps())
+                .anyMatch(write -> write.last() > segment.to() && write.last() <= target);
+        return segment;
       } else if (bytes >= maxBytes) {
         var segment = segment(last.horizon());
         if (!segment.positions().equals(starts)) {
@@ -170,7 +175,10 @@ final class SegmentBuilder {
     }
   }
 
-  /** Whether the segment was full before it reached its target. */
+  /**
+   * Whether the segment lacks a write that ends before its target. Either it was full, or it had to
+   * end before an atomic write of another group that crosses the target.
+   */
   boolean isCutShort() {
     return isCutShort;
   }

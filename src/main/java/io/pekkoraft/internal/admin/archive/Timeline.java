@@ -66,7 +66,7 @@ record Timeline(List<Stretch> stretches, boolean isOpen, Optional<ClusterClock.R
   /**
    * What the archiver's clock has shown in a round.
    *
-   * @param began before the groups were asked; empty if the segment is full, and so may lack
+   * @param began before the groups were asked; empty if the segment was cut short, and so may lack
    *     earlier writes
    * @param endedMillis the steady time after the writes were fetched
    * @param steadySinceMillis see {@link ClusterClock#steadySinceMillis}
