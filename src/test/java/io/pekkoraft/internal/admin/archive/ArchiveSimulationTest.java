@@ -2,7 +2,7 @@ package io.pekkoraft.internal.admin.archive;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.pekkoraft.FullTier;
+import io.pekkoraft.LongRun;
 import io.pekkoraft.Seeds;
 import java.time.Duration;
 import java.util.stream.IntStream;
@@ -13,10 +13,11 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * {@code -Dsim.seeds=N} runs more seeds. Every third has one node, and the others three. Odd seeds
- * begin with one group, and even ones with three.
+ * begin with one group, and even ones with three. CI runs the four seeds in {@code
+ * failed-seeds.csv} instead.
  */
 @Tag("simulated")
-@FullTier
+@LongRun
 class ArchiveSimulationTest {
   static IntStream seeds() {
     return IntStream.rangeClosed(1, Seeds.count(3));
