@@ -15,6 +15,8 @@ import io.pekkoraft.PersistenceSystems;
 import io.pekkoraft.admin.PlacementStatus;
 import io.pekkoraft.internal.eventstore.SequenceConflict;
 import io.pekkoraft.internal.eventstore.TestEvents;
+import io.pekkoraft.internal.node.Node;
+import io.pekkoraft.internal.placement.cluster.NodeRoster;
 import io.pekkoraft.internal.transport.node.RaftNode;
 import io.pekkoraft.persistence.javadsl.RaftReadJournal;
 import io.pekkoraft.store.javadsl.RaftStore;
@@ -34,9 +36,11 @@ import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.apache.pekko.Done;
+import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.CoordinatedShutdown;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.cluster.Cluster;
 import org.apache.pekko.persistence.Recovery;
 import org.apache.pekko.persistence.journal.Tagged;
 import org.apache.pekko.persistence.query.Offset;
@@ -155,7 +159,7 @@ class ClusterPersistenceTest {
         var text = await(writers.get(entity));
         assertThat(await(write(added, id(entity)))).isEqualTo(text);
       }
-      assertAdministrationThrough(app);
+      assertAdministrationThrough(app, stores.get(1).address());
       assertLargeDataThrough(app, "Large|1");
       EvictedNode.assertFenced(app, added, "Evicted|1");
       assertThatThrownBy(() -> await(query)).hasMessageContaining("evicted");
@@ -163,7 +167,8 @@ class ClusterPersistenceTest {
     }
   }
 
-  private static void assertAdministrationThrough(ActorSystem<?> node) throws Exception {
+  private static void assertAdministrationThrough(ActorSystem<?> node, Address killed)
+      throws Exception {
     var store = PluginStore.get(node);
 
     assertThatThrownBy(() -> await(store.ask(TestEvents.append(id(0), 1, 1))))
@@ -174,6 +179,10 @@ class ClusterPersistenceTest {
     assertThat(ids).hasSize(ENTITIES);
     assertThat(await(notes.events(ids.get(0), 1, 2))).hasSize(2);
     assertThat(await(notes.delete(ids.get(0)))).isTrue();
+    assertThatThrownBy(() -> await(notes.removeAll(Duration.ZERO)))
+        .hasMessageContaining("n2 has not said whether it runs Note");
+    Cluster.get(node).down(killed);
+    awaitValue(() -> Node.get(node).placement().roster().get("n2"), NodeRoster.Entry::hasStopped);
     assertThat(await(notes.removeAll(Duration.ZERO))).isEqualTo(ENTITIES - 1);
   }
 

@@ -149,12 +149,7 @@ class SelfHealingTest {
 
     for (var node : nodes.keySet()) {
       awaitUntil(
-          () ->
-              !scrub(node)
-                  && ScrubStatus.get(nodes.get(node))
-                      .damage()
-                      .toString()
-                      .contains("events-0 differ"));
+          () -> !scrub(node) && ScrubStatus.get(nodes.get(node)).disputed().contains("events-0"));
     }
     assertThat(engineOf("n1")).isEqualTo(engine);
     transferTo("n2");
