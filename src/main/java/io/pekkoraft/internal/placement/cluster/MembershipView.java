@@ -68,7 +68,7 @@ public record MembershipView(PekkoCluster cluster, NodeDirectory directory, Plac
   static String seedAdvice(PekkoCluster cluster) {
     if (cluster.usesBootstrap()) {
       return "Check that Cluster Bootstrap is started, and its new-cluster-enabled and"
-                 + " required-contact-point-nr.";
+          + " required-contact-point-nr.";
     }
     return cluster.seedNodes().isEmpty()
         ? "Set pekko.cluster.seed-nodes, use Cluster Bootstrap, or join in the application's code."
