@@ -325,10 +325,16 @@ public final class Disk {
     history.add(write.records());
     for (var record : write.records()) {
       synced.computeIfAbsent(record.persistenceId(), id -> new ArrayList<>()).add(record);
-      if (isObserved) {
+      if (isObserved && !isFromBeforeLoss(record.event())) {
         oracles.ifPresent(checks -> checks.synced(peer, record.event()));
       }
     }
+  }
+
+  /** A compaction repeats the record of the last repair, which says nothing about a later loss. */
+  private boolean isFromBeforeLoss(Object event) {
+    return event instanceof PeerEvent.Completeness recorded
+        && recorded.journalLoss() != detectedLosses;
   }
 
   /**
