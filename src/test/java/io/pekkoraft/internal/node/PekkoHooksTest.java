@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.pekkoraft.LongRun;
 import io.pekkoraft.PersistenceSystems;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
@@ -24,11 +26,16 @@ class PekkoHooksTest {
 
   @Test
   @DisplayName("a node does not start if Pekko's recovery permitter lacks the library's mailbox")
-  void recoveryPermitter() {
+  void recoveryPermitter() throws IOException {
     var settings =
         "pekko.actor { creation-timeout = 1s, deployment.\"/recoveryPermitter\".mailbox = \"\" }";
 
-    assertThatThrownBy(() -> systems.start("one", settings))
+    // The refused system still closes its store after the test, so its files can't be deleted then.
+    var kept =
+        new PersistenceSystems(
+            Files.createTempDirectory(Path.of("target").toAbsolutePath(), "refused"));
+
+    assertThatThrownBy(() -> kept.start("one", settings))
         .hasMessageContaining("has not used the RecoveryPermitMailbox");
   }
 
