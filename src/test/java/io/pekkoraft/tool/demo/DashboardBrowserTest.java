@@ -78,7 +78,19 @@ class DashboardBrowserTest {
     browser.resize(1280, 900);
     browser.visit("http://127.0.0.1:" + binding.localAddress().getPort() + "/");
     browser.run("sessionStorage.setItem('pekko-raft-token', arguments[0])", TOKEN);
+    browser.run(
+        """
+        window.shownMessages = '';
+        const toasts = document.getElementById('toasts');
+        new MutationObserver(() => (window.shownMessages += toasts.textContent))
+          .observe(toasts, { childList: true });
+        """);
     awaitLeader();
+  }
+
+  /** All messages so far. The page shows each for only 4 s, which a busy machine may miss. */
+  private String shownMessages() {
+    return (String) browser.run("return window.shownMessages");
   }
 
   @AfterEach
@@ -156,8 +168,7 @@ class DashboardBrowserTest {
     assertThat(newLeader).isNotEqualTo(oldLeader);
     browser.await("the ring shows two peers", () -> browser.text("#ring-svg").contains("2 of 3"));
     browser.await(
-        "the page confirms the stop",
-        () -> browser.text("#toasts").contains(oldLeader + " has stopped"));
+        "the page confirms the stop", () -> shownMessages().contains(oldLeader + " has stopped"));
     press(oldLeader, "power");
     browser.await(oldLeader + " follows", () -> hasRole(oldLeader, "follower"));
     browser.await("the ring shows three peers", () -> browser.text("#ring-svg").contains("3 of 3"));
@@ -183,7 +194,7 @@ class DashboardBrowserTest {
                   == 1);
     }
     browser.await(
-        "a message confirms the change", () -> browser.text("#toasts").contains("seat-12A is new"));
+        "a message confirms the change", () -> shownMessages().contains("seat-12A is new"));
   }
 
   @Test
@@ -223,7 +234,7 @@ class DashboardBrowserTest {
     press(leader, "snapshot");
     browser.await(
         "the page confirms the snapshot",
-        () -> browser.text("#toasts").contains(leader + " has a snapshot"));
+        () -> shownMessages().contains(leader + " has a snapshot"));
     browser.await(
         "the log shows the end of the snapshot",
         () -> browser.count("#log tr[data-peer=" + leader + "] td.snapend") == 1);
@@ -261,8 +272,7 @@ class DashboardBrowserTest {
     browser.find("#token").sendKeys(TOKEN);
     browser.click("#token-form .primary");
     browser.await(
-        "the page confirms the restart",
-        () -> browser.text("#toasts").contains(peer + " has restarted"));
+        "the page confirms the restart", () -> shownMessages().contains(peer + " has restarted"));
     assertThat(browser.run("return sessionStorage.getItem('pekko-raft-token')")).isEqualTo(TOKEN);
   }
 
