@@ -35,7 +35,11 @@ class ShopFoundingTest {
           .isEqualTo(stock);
       var status = cluster.node(2).ctl("status").out();
       cluster.report("%s", status);
-      assertThat(status).containsPattern("n1 .* a new one replaces it");
+      assertThat(status)
+          .contains("1 of 3 nodes is down: n1")
+          .containsPattern("n1 +none ")
+          .containsPattern("n2 +member ")
+          .doesNotContain("a new one replaces it");
       cluster.start(1);
       cluster.poll(
           () -> cluster.node(1).ctl("status").out(),
