@@ -42,11 +42,10 @@ class RollingUpgradeTest {
       cluster.poll(() -> NextRelease.hasNewEvent(rolling.dataDir()), found -> found);
 
       // The old build runs neither as a new node nor on its former directory.
-      cluster.node(4).launch();
-      cluster.poll(
-          () -> cluster.node(4).admin("/health/ready").body(),
-          body -> body.contains("The cluster " + REFUSAL));
-      cluster.node(4).stop();
+      var added = cluster.node(4);
+      added.launch();
+      assertThat(added.awaitExit()).isNotZero();
+      assertThat(added.log()).content().contains("refuses it. The cluster " + REFUSAL);
       rolling.stop();
       rolling.classPath();
       rolling.launch();
