@@ -31,6 +31,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import org.apache.pekko.Done;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.Behavior;
@@ -163,7 +164,7 @@ public final class Recovering extends AbstractBehavior<RaftMessage> {
           new Peer(getContext(), timers, setup, memory, persistence, workers, journal, state);
       if (snapshotFailure.isPresent()
           && journal.isComplete()
-          && peer.state().otherVoters().isEmpty()) {
+          && peer.state().configuration().allVoters().equals(Set.of(setup.id()))) {
         // No other peer can lead and send a snapshot. A restart tries the file again.
         return onFailed("recovery", new SnapshotException(snapshotFailure.get()));
       }
