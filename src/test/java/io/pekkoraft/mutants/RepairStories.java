@@ -155,6 +155,35 @@ final class RepairStories {
             });
   }
 
+  /** A new peer loses its snapshot before its log has reached the first configuration. */
+  static void lostSnapshotOfNewPeer(long seed) {
+    simulation(3, seed)
+        .settings("replication { max-batch-size = 1, max-in-flight-messages = 1 }")
+        .run(
+            cluster -> {
+              for (var i = 0; i < 40; i++) {
+                cluster.replicate(new Mark("x" + i), 3);
+              }
+              var added = PeerId.of("new");
+              cluster.join(added);
+              cluster.settings(added, "snapshots { min-entries = 5, max-entries = 5 }");
+              cluster.restart(added);
+              cluster
+                  .admin()
+                  .change(
+                      cluster.awaitLeader(),
+                      cluster.members().orElseThrow().change().addLearner(added));
+              cluster.await("it has applied some entries", () -> cluster.applied(added).size() > 5);
+              cluster.isolate(added);
+              runForMillis(cluster, 100);
+
+              cluster.loseSnapshots(added);
+              cluster.start(added);
+              cluster.heal();
+              cluster.await("the peer is repaired", () -> isIntact(cluster, added));
+            });
+  }
+
   /** The leader is down, and the only other peer with a committed entry has lost its snapshot. */
   static void onlyLogWithoutState(long seed) {
     simulation(3, seed)

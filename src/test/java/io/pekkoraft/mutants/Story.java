@@ -123,6 +123,7 @@ enum Story implements LongFunction<String> {
   CRASH_DURING_REPAIR(10, RepairStories::crashDuringRepair),
   REPAIR_WHILE_IDLE(10, RepairStories::quiescentGroup),
   ONLY_LOG_WITHOUT_STATE(10, RepairStories::onlyLogWithoutState),
+  LOST_SNAPSHOT_OF_NEW_PEER(10, RepairStories::lostSnapshotOfNewPeer),
   LOST_SNAPSHOTS(10, RepairStories::lostSnapshots),
   QUIESCENT_IDLE(10, QuiescenceStories::idle),
   QUIESCENT_CRASHED_LEADER(10, QuiescenceStories::crashedLeader),
