@@ -140,10 +140,24 @@ public final class SimulatedEngine {
         @Override
         public void scan(
             int range, byte[] from, Optional<byte[]> to, BiPredicate<byte[], byte[]> visitor) {
+          visit(keys(range).tailMap(from), to, visitor);
+        }
+
+        @Override
+        public void scanBackward(
+            int range, byte[] from, byte[] to, BiPredicate<byte[], byte[]> visitor) {
+          visit(
+              keys(range).subMap(from, true, to, false).descendingMap(), Optional.empty(), visitor);
+        }
+
+        private void visit(
+            Map<byte[], NavigableMap<Long, Optional<byte[]>>> part,
+            Optional<byte[]> to,
+            BiPredicate<byte[], byte[]> visitor) {
           run(
               failsRead,
               () -> {
-                for (var entry : keys(range).tailMap(from).entrySet()) {
+                for (var entry : part.entrySet()) {
                   var key = entry.getKey().clone();
                   if (to.isPresent() && Arrays.compareUnsigned(key, to.get()) >= 0
                       || !valueAt(entry.getValue(), write)

@@ -2,6 +2,16 @@ package io.pekkoraft.internal.eventstore;
 
 import io.pekkoraft.internal.common.util.ClusterClock;
 import io.pekkoraft.internal.common.util.Slices;
+import io.pekkoraft.internal.eventstore.ProjectionRequests.Backfill;
+import io.pekkoraft.internal.eventstore.ProjectionRequests.Clear;
+import io.pekkoraft.internal.eventstore.ProjectionRequests.Commit;
+import io.pekkoraft.internal.eventstore.ProjectionRequests.FindDeletions;
+import io.pekkoraft.internal.eventstore.ProjectionRequests.ListProjections;
+import io.pekkoraft.internal.eventstore.ProjectionRequests.ReadProjection;
+import io.pekkoraft.internal.eventstore.ProjectionRequests.ReadRows;
+import io.pekkoraft.internal.eventstore.ProjectionRequests.Register;
+import io.pekkoraft.internal.eventstore.ProjectionRequests.ScanRows;
+import io.pekkoraft.internal.eventstore.ProjectionRequests.SetPaused;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -21,6 +31,23 @@ public sealed interface EventRequest<R> {
     return false;
   }
 
+  /** Whether a deposed writer may answer. Such a request does not wake a quiescent group. */
+  default boolean mayBeStale() {
+    return false;
+  }
+
+  /**
+   * Whether it is refused while the disk is nearly full. A deletion passes, because it frees space.
+   */
+  default boolean addsData() {
+    return false;
+  }
+
+  /** The size of the payloads that it carries, in bytes. */
+  default long payloadBytes() {
+    return 0;
+  }
+
   /** A request that concerns one persistence id. */
   sealed interface IdRequest<R> extends EventRequest<R> {
     String persistenceId();
@@ -31,11 +58,39 @@ public sealed interface EventRequest<R> {
     }
   }
 
-  /** A request that adds data. It is refused while the disk is nearly full. */
+  /** A request that adds data to an entity. */
   sealed interface Insertion extends IdRequest<Done> {
-    /** The size of the payloads, in bytes. */
-    long payloadBytes();
+    @Override
+    default boolean addsData() {
+      return true;
+    }
   }
+
+  /** A change of one projection. */
+  sealed interface ProjectionWrite<R> extends IdRequest<R>
+      permits Register, Commit, Backfill, SetPaused, Clear {
+    String name();
+
+    @Override
+    default String persistenceId() {
+      return ProjectionRequests.idOf(name());
+    }
+  }
+
+  /** A read of one projection. It is no {@link IdRequest}, so it waits for no other request. */
+  sealed interface ProjectionRead<R> extends EventRequest<R>
+      permits ReadProjection, ReadRows, ScanRows {
+    String name();
+
+    @Override
+    default int slice() {
+      return Slices.sliceOf(ProjectionRequests.idOf(name()));
+    }
+  }
+
+  /** A question to a whole group, for the operation of projections. */
+  sealed interface ProjectionSurvey<R> extends EventRequest<R>
+      permits ListProjections, FindDeletions {}
 
   /**
    * Stores all of the events or none. A repetition succeeds if the same writer has already stored
@@ -343,7 +398,8 @@ public sealed interface EventRequest<R> {
   record Import(int slice, int source, CopyPosition from, List<Exported.Step> steps)
       implements CopyRequest<CopyPosition> {
 
-    public long bytes() {
+    @Override
+    public long payloadBytes() {
       return steps.stream().mapToLong(step -> step.changes().size()).sum();
     }
   }

@@ -44,6 +44,15 @@ public record Feed(Kind kind, String name, int minSlice, int maxSlice) {
     return minSlice <= slice && slice <= maxSlice;
   }
 
+  /** Whether the other feed has some of the same entries, but another range of slices. */
+  public boolean isResliced(Feed other) {
+    return !equals(other)
+        && kind == other.kind
+        && name.equals(other.name)
+        && minSlice <= other.maxSlice
+        && other.minSlice <= maxSlice;
+  }
+
   public boolean isOfStates() {
     return kind == Kind.STATES_BY_TYPE || kind == Kind.STATES_BY_TAG;
   }

@@ -46,7 +46,8 @@ public enum Workload {
         || request instanceof LoadSnapshot
         || request instanceof LoadState
         || request instanceof Recover
-        || request instanceof Replay) {
+        || request instanceof Replay
+        || request instanceof ProjectionRequests.ReadRows) {
       return RECOVERY;
     } else if (request instanceof DeleteEvents
         || request instanceof DeleteSnapshots

@@ -6,7 +6,6 @@ import io.pekkoraft.RaftException.OutcomeUnknown;
 import io.pekkoraft.RaftException.Overloaded;
 import io.pekkoraft.internal.common.util.SettingsReader;
 import io.pekkoraft.internal.eventstore.EventRequest;
-import io.pekkoraft.internal.eventstore.EventRequest.Insertion;
 import io.pekkoraft.internal.eventstore.EventRequest.LoadSnapshot;
 import io.pekkoraft.internal.eventstore.EventRequest.LoadState;
 import io.pekkoraft.internal.eventstore.EventRequest.Recover;
@@ -62,17 +61,12 @@ public final class Call<R> implements WriterClient.Message {
   }
 
   private static long bytesOf(EventRequest<?> request) {
-    if (request instanceof Insertion insertion) {
-      return insertion.payloadBytes();
-    } else if (request instanceof EventRequest.Import part) {
-      return part.bytes();
-    }
     var isLoad =
         request instanceof Replay
             || request instanceof Recover
             || request instanceof LoadSnapshot
             || request instanceof LoadState;
-    return isLoad ? ASSUMED_LOAD_BYTES : 0;
+    return isLoad ? ASSUMED_LOAD_BYTES : request.payloadBytes();
   }
 
   /**

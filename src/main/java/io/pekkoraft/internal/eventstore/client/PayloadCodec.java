@@ -101,7 +101,7 @@ public final class PayloadCodec {
   }
 
   /** Scala's own conversion would run all dependent stages in the common pool. */
-  private static <R> CompletionStage<R> toJava(scala.concurrent.Future<R> future) {
+  public static <R> CompletionStage<R> toJava(scala.concurrent.Future<R> future) {
     var result = new CompletableFuture<R>();
     future.onComplete(
         outcome -> outcome.fold(result::completeExceptionally, result::complete),

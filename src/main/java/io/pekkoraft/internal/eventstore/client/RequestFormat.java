@@ -40,6 +40,16 @@ import io.pekkoraft.internal.eventstore.EventRequest.SaveState;
 import io.pekkoraft.internal.eventstore.EventRequest.Undelete;
 import io.pekkoraft.internal.eventstore.EventRequest.Watch;
 import io.pekkoraft.internal.eventstore.Payload;
+import io.pekkoraft.internal.eventstore.ProjectionRequests.Backfill;
+import io.pekkoraft.internal.eventstore.ProjectionRequests.Clear;
+import io.pekkoraft.internal.eventstore.ProjectionRequests.Commit;
+import io.pekkoraft.internal.eventstore.ProjectionRequests.FindDeletions;
+import io.pekkoraft.internal.eventstore.ProjectionRequests.ListProjections;
+import io.pekkoraft.internal.eventstore.ProjectionRequests.ReadProjection;
+import io.pekkoraft.internal.eventstore.ProjectionRequests.ReadRows;
+import io.pekkoraft.internal.eventstore.ProjectionRequests.Register;
+import io.pekkoraft.internal.eventstore.ProjectionRequests.ScanRows;
+import io.pekkoraft.internal.eventstore.ProjectionRequests.SetPaused;
 import io.pekkoraft.internal.eventstore.RecordInput;
 import io.pekkoraft.internal.eventstore.RecordOutput;
 import io.pekkoraft.internal.eventstore.Sender;
@@ -128,6 +138,16 @@ public final class RequestFormat {
           new Kind<>("delete-state/1", DeleteState.class, DONE),
           new Kind<>("list-ids/1", ListIds.class),
           new Kind<>("list-types/1", ListTypes.class),
+          new Kind<>("register-projection/1", Register.class),
+          new Kind<>("commit-projection/1", Commit.class),
+          new Kind<>("backfill-indexes/1", Backfill.class),
+          new Kind<>("pause-projection/1", SetPaused.class),
+          new Kind<>("clear-projection/1", Clear.class, DONE),
+          new Kind<>("read-projection/1", ReadProjection.class),
+          new Kind<>("list-projections/1", ListProjections.class),
+          new Kind<>("find-deletions/1", FindDeletions.class),
+          new Kind<>("read-rows/1", ReadRows.class),
+          new Kind<>("scan-rows/1", ScanRows.class),
           new Kind<>("read-state/1", ReadState.class),
           new Kind<>("keep-batches/1", KeepBatches.class, DONE),
           new Kind<>("export/1", Export.class),

@@ -65,6 +65,15 @@ final class ReplicaView implements StoreView, AutoCloseable {
   }
 
   @Override
+  public void scanBackward(byte[] from, byte[] to, BiPredicate<byte[], byte[]> visitor) {
+    try {
+      view.scanBackward(stored.range(), from, to, visitor);
+    } catch (StorageEngine.Failure e) {
+      throw report(e);
+    }
+  }
+
+  @Override
   public boolean tryScan(
       byte[] from, byte[] to, int maxSkipped, BiPredicate<byte[], byte[]> visitor) {
     try {

@@ -26,6 +26,9 @@ public interface StoreView {
    */
   void scan(byte[] from, byte[] to, BiPredicate<byte[], byte[]> visitor);
 
+  /** Like {@link #scan}, in descending order. */
+  void scanBackward(byte[] from, byte[] to, BiPredicate<byte[], byte[]> visitor);
+
   /**
    * Like {@link #scan}, but may give up after {@code maxSkipped} deleted keys in a row, and then
    * returns false.

@@ -370,6 +370,14 @@ public final class RocksEngine implements StorageEngine {
     }
 
     @Override
+    public void scanBackward(
+        int range, byte[] from, byte[] to, BiPredicate<byte[], byte[]> visitor) {
+      scan(
+          new RocksScan(key(range, from), key(range, to), true, RocksScan.NO_LIMIT).backward(),
+          visitor);
+    }
+
+    @Override
     public boolean tryScan(
         int range, byte[] from, byte[] to, int maxSkipped, BiPredicate<byte[], byte[]> visitor) {
       return scan(new RocksScan(key(range, from), key(range, to), true, maxSkipped), visitor);

@@ -9,20 +9,36 @@ import org.rocksdb.Slice;
 import org.rocksdb.Status;
 
 /** One pass of an iterator. The bounds include the number of the range; the visited keys do not. */
-record RocksScan(byte[] from, byte[] to, boolean fillsCache, int maxSkipped) {
+record RocksScan(byte[] from, byte[] to, boolean fillsCache, int maxSkipped, boolean isBackward) {
   static final int NO_LIMIT = 0;
+
+  RocksScan(byte[] from, byte[] to, boolean fillsCache, int maxSkipped) {
+    this(from, to, fillsCache, maxSkipped, false);
+  }
+
+  RocksScan backward() {
+    return new RocksScan(from, to, fillsCache, maxSkipped, true);
+  }
 
   /** Returns false if it has given up after {@link #maxSkipped} keys. */
   boolean run(RocksDB db, ReadOptions read, BiPredicate<byte[], byte[]> visitor)
       throws RocksDBException {
-    try (var end = new Slice(to);
+    try (var start = new Slice(from);
+        var end = new Slice(to);
         var bounded =
             new ReadOptions(read)
+                .setIterateLowerBound(start)
                 .setIterateUpperBound(end)
                 .setFillCache(fillsCache)
                 .setMaxSkippableInternalKeys(maxSkipped);
         var iterator = db.newIterator(bounded)) {
-      for (iterator.seek(from); iterator.isValid(); iterator.next()) {
+      if (isBackward) {
+        iterator.seekToLast();
+      } else {
+        iterator.seek(from);
+      }
+      Runnable step = isBackward ? iterator::prev : iterator::next;
+      for (; iterator.isValid(); step.run()) {
         var key = iterator.key();
         if (!visitor.test(Arrays.copyOfRange(key, Integer.BYTES, key.length), iterator.value())) {
           return true;

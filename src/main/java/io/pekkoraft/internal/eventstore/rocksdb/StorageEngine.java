@@ -105,6 +105,9 @@ public interface StorageEngine extends AutoCloseable {
      */
     void scan(int range, byte[] from, Optional<byte[]> to, BiPredicate<byte[], byte[]> visitor);
 
+    /** Like {@link #scan}, in descending order. */
+    void scanBackward(int range, byte[] from, byte[] to, BiPredicate<byte[], byte[]> visitor);
+
     /**
      * Like {@link #scan}, but may give up, and then returns false.
      *

@@ -20,6 +20,7 @@ final class Deletion {
   private final Head before;
   private final StoreView view;
   private final Garbage garbage = new Garbage();
+  private final DeletionMarks deleted;
   private final boolean isMarked;
 
   /** Becomes the new head while the deletion is decided. */
@@ -31,6 +32,7 @@ final class Deletion {
     this.before = head;
     this.head = head;
     this.view = view;
+    this.deleted = new DeletionMarks(persistenceId);
     this.isMarked = view.get(keys.sweepMark()).isPresent();
   }
 
@@ -102,8 +104,11 @@ final class Deletion {
   }
 
   private boolean collectEvent(byte[] key, byte[] value) {
-    var accepted = garbage.offer(key, value.length, Events.Stored.decode(value).dependentKeys(id));
-    if (!accepted) {
+    var event = Events.Stored.decode(value);
+    var accepted = garbage.offer(key, value.length, event.dependentKeys(id));
+    if (accepted) {
+      deleted.add(event.event());
+    } else {
       head = head.withSweptTo(Keys.numberOf(key) - 1);
     }
     return accepted;
@@ -111,6 +116,7 @@ final class Deletion {
 
   private void write(MutationBuilder change) {
     garbage.deleteIn(change);
+    deleted.putIn(change);
     change.putHead(keys, head);
     if (garbage.hasMore()) {
       change.put(keys.sweepMark(), new byte[0]);

@@ -6,6 +6,7 @@ import io.pekkoraft.internal.eventstore.EventRequest.Sweep;
 import io.pekkoraft.internal.eventstore.replica.Mutations;
 import io.pekkoraft.internal.eventstore.replica.StoreView;
 import java.util.Arrays;
+import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.TreeMap;
@@ -63,7 +64,16 @@ public final class InMemoryEventGroup implements StoreView {
 
   @Override
   public void scan(byte[] from, byte[] to, BiPredicate<byte[], byte[]> visitor) {
-    for (var entry : data.subMap(from, to).entrySet()) {
+    visit(data.subMap(from, to), visitor);
+  }
+
+  @Override
+  public void scanBackward(byte[] from, byte[] to, BiPredicate<byte[], byte[]> visitor) {
+    visit(data.subMap(from, true, to, false).descendingMap(), visitor);
+  }
+
+  private static void visit(Map<byte[], byte[]> part, BiPredicate<byte[], byte[]> visitor) {
+    for (var entry : part.entrySet()) {
       if (!visitor.test(entry.getKey(), entry.getValue())) {
         return;
       }

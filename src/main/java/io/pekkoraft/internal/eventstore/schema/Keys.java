@@ -23,6 +23,9 @@ import java.util.stream.IntStream;
  * d slice id              the durable state
  * p slice blob index      a piece of a {@link Blob}
  * g slice id              the id has deleted keys that are still to be swept
+ * j slice name            the header of a projection
+ * w slice name ...        its other keys: see {@link ProjectionKeys}
+ * x slice topic           events of the topic were deleted: see {@link DeletionMarks}
  * index name offset       persistence id and sequence number: see {@link Index}
  * l ~offset slice         the gap after the offset, from that slice on: see {@link OffsetGaps}
  * r slice offset          an offset that was refused
@@ -138,6 +141,10 @@ final class Keys {
         .array();
   }
 
+  static byte[] deletionMark(int slice, int topic) {
+    return begin('x', slice, Integer.BYTES).putInt(topic).array();
+  }
+
   static byte[] refusedOffset(long offset) {
     return begin('r', Offsets.sliceOf(offset), Long.BYTES).putLong(offset).array();
   }
@@ -184,13 +191,13 @@ final class Keys {
     return begin(kind, slice, id.length).put(id).array();
   }
 
-  private static ByteBuffer begin(char kind, int sliceOrLength, int furtherBytes) {
+  static ByteBuffer begin(char kind, int sliceOrLength, int furtherBytes) {
     return ByteBuffer.allocate(ID_START + furtherBytes)
         .put((byte) kind)
         .putShort((short) sliceOrLength);
   }
 
-  private static byte[] name(String name) {
+  static byte[] name(String name) {
     var bytes = RecordOutput.utf8(name);
     if (bytes.length > MAX_NAME_BYTES) {
       throw new CommandRefused(

@@ -85,6 +85,15 @@ public final class MutationBuilder {
     followUp = next;
   }
 
+  /** How many bytes of mutations the last step has room for. */
+  int room() {
+    return maxBytes - atomic.size();
+  }
+
+  void addAll(Mutations mutations) {
+    atomic.addAll(mutations);
+  }
+
   long nextOffset() {
     lastOffset = Offsets.next(lastOffset, slice);
     return lastOffset;

@@ -138,6 +138,11 @@ public final class RequestRules {
     }
 
     @Override
+    public void scanBackward(byte[] from, byte[] to, BiPredicate<byte[], byte[]> visitor) {
+      view.scanBackward(from, to, metered(visitor));
+    }
+
+    @Override
     public boolean tryScan(
         byte[] from, byte[] to, int maxSkipped, BiPredicate<byte[], byte[]> visitor) {
       var isComplete = view.tryScan(from, to, maxSkipped, metered(visitor));
@@ -158,6 +163,10 @@ public final class RequestRules {
   static Decided decide(EventRequest<?> request, StoreView view) {
     try {
       SizeLimit.check(request);
+      var ofProjection = ProjectionRules.decide(request, view);
+      if (ofProjection.isPresent()) {
+        return new Decided(ofProjection.get(), Optional.empty());
+      }
       if (request instanceof IdRequest<?> ofId) {
         var head = Head.require(view, ofId.persistenceId());
         return new Decided(
@@ -255,7 +264,7 @@ public final class RequestRules {
     return ids;
   }
 
-  private static Decision<?> result(Object result) {
+  static Decision<?> result(Object result) {
     return change -> result;
   }
 }

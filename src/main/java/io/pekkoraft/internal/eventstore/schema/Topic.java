@@ -5,6 +5,7 @@ import io.pekkoraft.internal.eventstore.EventRequest.IdRequest;
 import io.pekkoraft.internal.eventstore.EventRequest.Undelete;
 import io.pekkoraft.internal.eventstore.Feed;
 import io.pekkoraft.internal.eventstore.Feed.Kind;
+import io.pekkoraft.internal.eventstore.ProjectionRequests;
 import java.util.TreeSet;
 import java.util.function.Consumer;
 
@@ -25,6 +26,9 @@ public record Topic(Kind kind, String name) {
   /** Visits each topic of a write once. */
   public static void forEachOf(IdRequest<?> write, Consumer<Topic> visitor) {
     var id = write.persistenceId();
+    if (ProjectionRequests.nameOf(id).isPresent()) {
+      return; // Rows and offsets are in no feed.
+    }
     var type = Index.typeOf(id);
     if (write instanceof Undelete undelete && !undelete.history().events().isEmpty()) {
       forEachOf(

@@ -1,7 +1,6 @@
 package io.pekkoraft.internal.eventstore.writer;
 
 import io.pekkoraft.internal.eventstore.EventRequest;
-import io.pekkoraft.internal.eventstore.EventRequest.Insertion;
 import io.pekkoraft.internal.eventstore.Sender;
 import io.pekkoraft.internal.eventstore.Workload;
 import io.pekkoraft.internal.eventstore.replica.StoreView;
@@ -55,12 +54,6 @@ public final class WriterRequest {
     this.reservation = reservation;
     this.callback = (BiConsumer<Object, Throwable>) callback;
     // Idle readers must not fill the queue. A watch is held for a limited time.
-    this.bytes =
-        request.waits()
-            ? 0
-            : OVERHEAD_BYTES
-                + (request instanceof Insertion insertion
-                    ? insertion.payloadBytes()
-                    : request instanceof EventRequest.Import part ? part.bytes() : 0);
+    this.bytes = request.waits() ? 0 : OVERHEAD_BYTES + request.payloadBytes();
   }
 }

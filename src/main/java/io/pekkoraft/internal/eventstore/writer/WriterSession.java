@@ -9,7 +9,6 @@ import io.pekkoraft.internal.common.util.ClusterClock;
 import io.pekkoraft.internal.eventstore.EventRequest.CopyRequest;
 import io.pekkoraft.internal.eventstore.EventRequest.Fetch;
 import io.pekkoraft.internal.eventstore.EventRequest.IdRequest;
-import io.pekkoraft.internal.eventstore.EventRequest.Insertion;
 import io.pekkoraft.internal.eventstore.EventRequest.SaveSnapshot;
 import io.pekkoraft.internal.eventstore.EventRequest.Watch;
 import io.pekkoraft.internal.eventstore.FeedPage;
@@ -384,8 +383,7 @@ final class WriterSession {
       if (steps.isEmpty()) {
         return new Answer(result);
       }
-      // A deletion passes, because it frees the disk.
-      if (job.request instanceof Insertion) {
+      if (job.request.addsData()) {
         requireDiskSpace();
       }
       return new Write(result, change, steps, floor, time, format);
@@ -399,7 +397,8 @@ final class WriterSession {
    * it has asked for is final, and need not wait.
    */
   void answer(WriterRequest job, Object result) {
-    if (job.request instanceof Fetch fetch && fetch.to() <= ((FeedPage) result).end()) {
+    if (job.request.mayBeStale()
+        || job.request instanceof Fetch fetch && fetch.to() <= ((FeedPage) result).end()) {
       jobs.end(job, result, null);
     } else {
       confirmations.waiting.add(new Reply(job, result, null));

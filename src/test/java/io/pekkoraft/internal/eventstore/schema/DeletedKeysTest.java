@@ -24,6 +24,11 @@ class DeletedKeysTest {
   /** Fails if a scan passes more deleted keys than a step may. */
   private record BoundedView(StorageEngine.View view) implements StoreView {
     @Override
+    public void scanBackward(byte[] from, byte[] to, BiPredicate<byte[], byte[]> visitor) {
+      throw new AssertionError("No feed reads backward.");
+    }
+
+    @Override
     public long lastBatch() {
       return 1;
     }

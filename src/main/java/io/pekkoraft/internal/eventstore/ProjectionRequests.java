@@ -1,0 +1,221 @@
+package io.pekkoraft.internal.eventstore;
+
+import io.pekkoraft.internal.common.util.Bytes;
+import io.pekkoraft.internal.eventstore.EventRequest.ProjectionRead;
+import io.pekkoraft.internal.eventstore.EventRequest.ProjectionWrite;
+import io.pekkoraft.internal.eventstore.ProjectionState.Pause;
+import io.pekkoraft.internal.eventstore.ProjectionState.StoredOffset;
+import io.pekkoraft.internal.eventstore.ViewState.Indexes;
+import io.pekkoraft.internal.eventstore.ViewState.Reservation;
+import java.util.List;
+import java.util.Optional;
+import org.apache.pekko.Done;
+
+/**
+ * The requests for projections and their views. Any attempt of a request may arrive twice or late,
+ * so each write names the state that it is based on.
+ */
+public final class ProjectionRequests {
+  /** No namespace qualifies a name like this, so it is no persistence id of an application. */
+  private static final String ID_PREFIX = "@:projection/";
+
+  private ProjectionRequests() {}
+
+  /** The id that gives a projection its slice, and lets its writes run one at a time. */
+  public static String idOf(String name) {
+    return ID_PREFIX + name;
+  }
+
+  /** The projection that an id stands for, if any. */
+  public static Optional<String> nameOf(String persistenceId) {
+    return persistenceId.startsWith(ID_PREFIX)
+        ? Optional.of(persistenceId.substring(ID_PREFIX.length()))
+        : Optional.empty();
+  }
+
+  /**
+   * Records an instance. It fails with a {@link SequenceConflict} if the instance would make the
+   * view miss or repeat events.
+   *
+   * @param generation the request does nothing in any other
+   * @param indexes the sorted ids of the view's indexes; empty if there is no view
+   * @param sources none keeps the recorded ones
+   */
+  public record Register(
+      String name, long generation, String key, Optional<List<String>> indexes, List<Feed> sources)
+      implements ProjectionWrite<Registration> {}
+
+  /**
+   * @param run a number that no other registration gets
+   * @param maxBytes of one commit
+   */
+  public record Registration(long run, int maxBytes) {}
+
+  /**
+   * Changes offsets and rows atomically, if those that the caller has read are still the same.
+   *
+   * @param offsets each must have the revision after the stored one, or {@link #ANY_REVISION}
+   * @param transaction empty if only offsets change
+   */
+  public record Commit(
+      String name, long generation, List<StoredOffset> offsets, Optional<Transaction> transaction)
+      implements ProjectionWrite<Outcome> {
+    public static final long ANY_REVISION = -1;
+
+    public List<RowChange> changes() {
+      return transaction.map(Transaction::changes).orElse(List.of());
+    }
+
+    @Override
+    public long payloadBytes() {
+      return transaction.map(Transaction::bytes).orElse(0L);
+    }
+
+    @Override
+    public boolean addsData() {
+      return changes().stream().anyMatch(change -> change.value().isPresent());
+    }
+  }
+
+  /**
+   * @param instance whose pause refuses the changes; empty for an operator
+   * @param indexes for which the changes have entries
+   * @param changes at most one for a key
+   * @param reservation is made after a conflict, unless its duration is 0
+   */
+  public record Transaction(
+      Optional<String> instance,
+      List<String> indexes,
+      List<RowRead> reads,
+      List<RowChange> changes,
+      Reservation reservation) {
+    long bytes() {
+      return reads.stream().mapToLong(read -> RowRead.bytesOf(read.key())).sum()
+          + changes.stream().mapToLong(RowChange::bytes).sum();
+    }
+  }
+
+  /**
+   * @param revision 0 if the row was absent
+   */
+  public record RowRead(String key, long revision) {
+    /** About what it adds to a request. */
+    public static int bytesOf(String key) {
+      return key.length() + 24;
+    }
+  }
+
+  /**
+   * @param value empty to delete the row
+   * @param indexKeys each is the id of an index and the row's value in it
+   */
+  public record RowChange(String key, Optional<Payload> value, List<Bytes> indexKeys) {
+    /** About what it adds to a batch. */
+    public int bytes() {
+      var keyBytes = key.length() + 40;
+      return keyBytes
+          + value.map(row -> row.manifest().length() + row.bytes().size()).orElse(0)
+          + indexKeys.stream().mapToInt(index -> 2 * (keyBytes + index.size())).sum();
+    }
+  }
+
+  /** Only the first has changed offsets or rows. */
+  public enum Outcome {
+    COMMITTED,
+    /** A row has changed since it was read. */
+    CONFLICT,
+    /** Another run has a {@link Reservation}. */
+    BLOCKED,
+    TOO_LARGE,
+    /** Another run of the instance, or an operator, has changed an offset. */
+    OFFSET_MOVED,
+    /** The projection was paused, rebuilt or dropped. */
+    INTERRUPTED
+  }
+
+  /**
+   * Replaces the index entries of the next rows, as many as fit one batch. It leaves a row alone
+   * that was written meanwhile. The result is false if the state of the indexes has changed.
+   *
+   * @param basedOn see {@link Indexes#changedAt}
+   * @param next the key at which the backfill goes on; empty after the last row
+   */
+  public record Backfill(
+      String name, long generation, long basedOn, List<IndexedRow> rows, Optional<Bytes> next)
+      implements ProjectionWrite<Boolean> {
+    @Override
+    public long payloadBytes() {
+      return rows.stream()
+          .mapToLong(row -> new RowChange(row.key(), Optional.empty(), row.indexKeys()).bytes())
+          .sum();
+    }
+
+    @Override
+    public boolean addsData() {
+      return true;
+    }
+  }
+
+  public record IndexedRow(String key, long revision, List<Bytes> indexKeys) {}
+
+  /**
+   * Pauses or resumes an instance, or all. The result is whether they are paused afterwards.
+   *
+   * @param basedOn the request does nothing unless this is the {@link Pause#at} that counts
+   */
+  public record SetPaused(String name, Optional<String> key, boolean isPaused, long basedOn)
+      implements ProjectionWrite<Boolean> {}
+
+  /** Ends a generation with all its rows and offsets, unless it has ended already. */
+  public record Clear(String name, long generation, boolean drops)
+      implements ProjectionWrite<Done> {}
+
+  /**
+   * Reads the state of a projection, with one instance and the offsets that it may use, or with
+   * all.
+   */
+  public record ReadProjection(String name, Optional<String> key, boolean mayBeStale)
+      implements ProjectionRead<ProjectionState> {}
+
+  /**
+   * Reads the states of a group's projections.
+   *
+   * @param slice any slice of the group
+   */
+  public record ListProjections(int slice, boolean mayBeStale)
+      implements EventRequest.ProjectionSurvey<List<ProjectionState>> {}
+
+  /**
+   * Whether a group has ever deleted events of any of these feeds. In doubt, it has.
+   *
+   * @param slice the first slice
+   * @param lastSlice the last slice, in the same group
+   */
+  public record FindDeletions(int slice, int lastSlice, List<Feed> feeds)
+      implements EventRequest.ProjectionSurvey<Boolean> {}
+
+  /** Reads the rows of the first keys, as many as fit one page. */
+  public record ReadRows(String name, List<String> keys) implements ProjectionRead<List<Row>> {}
+
+  /**
+   * @param revision the offset of the commit that has written it; 0 if it is absent
+   */
+  public record Row(String key, long revision, Optional<Payload> value) {}
+
+  /**
+   * Reads a page of the rows in a range of positions. A position is the row's key in UTF-8, which
+   * in an index follows its index key. It fails with a {@link SequenceConflict} if the index is not
+   * complete.
+   *
+   * @param index its id; empty for the order of the keys
+   * @param to exclusive
+   */
+  public record ScanRows(
+      String name, Optional<String> index, Bytes from, Bytes to, boolean isDescending, int limit)
+      implements ProjectionRead<RowPage> {}
+
+  /**
+   * @param next the position of the first row that the page has no room for
+   */
+  public record RowPage(long generation, List<Row> rows, Optional<Bytes> next) {}
+}

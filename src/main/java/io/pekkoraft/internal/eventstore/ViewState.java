@@ -1,0 +1,66 @@
+package io.pekkoraft.internal.eventstore;
+
+import io.pekkoraft.internal.common.util.Bytes;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * The numbers of a view, which change in one commit with its rows.
+ *
+ * @param bytes of its rows and index entries, with their keys and before compression
+ */
+public record ViewState(long rows, long bytes, Indexes indexes, Optional<Reservation> reservation) {
+  public static final ViewState EMPTY =
+      new ViewState(0, 0, new Indexes(List.of(), List.of(), Optional.empty(), 0), Optional.empty());
+
+  /**
+   * Which secondary indexes can be trusted. Only the application can compute index entries, and
+   * during a rollout its nodes declare different indexes. An index is therefore complete only if
+   * every row was last written by a node that declares it.
+   *
+   * @param declared the sorted ids of the indexes with which rows are written now
+   * @param backfillFrom the rows from this key on may have the entries of other declarations
+   * @param changedAt the offset of the last write that has changed any of this
+   */
+  public record Indexes(
+      List<String> declared, List<String> complete, Optional<Bytes> backfillFrom, long changedAt) {}
+
+  /**
+   * Lets one run commit next, because it keeps losing to other instances that change the same rows.
+   * Of several such runs, the one that has waited longest goes first. Times are in milliseconds;
+   * wrong clocks make it less fair, and no less safe.
+   *
+   * @param duration after which the others go on, because the run may have died
+   */
+  public record Reservation(long run, long waitingSince, long madeAt, long duration) {
+    public boolean blocks(Reservation other, long now) {
+      return run != other.run
+          && waitingSince <= other.waitingSince
+          && Math.abs(now - madeAt) < duration;
+    }
+  }
+
+  /** The state in which rows are written with these indexes, from the write at an offset on. */
+  public ViewState declaring(List<String> ids, long offset) {
+    if (ids.equals(indexes.declared())) {
+      return this;
+    }
+    var stillComplete = ids.stream().filter(indexes.complete()::contains).toList();
+    return withIndexes(
+        rows == 0
+            ? new Indexes(ids, ids, Optional.empty(), offset)
+            : new Indexes(ids, stillComplete, Optional.of(Bytes.EMPTY), offset));
+  }
+
+  public ViewState withIndexes(Indexes next) {
+    return new ViewState(rows, bytes, next, reservation);
+  }
+
+  public ViewState withReservation(Optional<Reservation> next) {
+    return new ViewState(rows, bytes, indexes, next);
+  }
+
+  public ViewState plus(long moreRows, long moreBytes) {
+    return new ViewState(rows + moreRows, bytes + moreBytes, indexes, reservation);
+  }
+}

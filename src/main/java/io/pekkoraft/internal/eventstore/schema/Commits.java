@@ -1,0 +1,214 @@
+package io.pekkoraft.internal.eventstore.schema;
+
+import io.pekkoraft.internal.common.util.Bytes;
+import io.pekkoraft.internal.eventstore.ProjectionRequests.Backfill;
+import io.pekkoraft.internal.eventstore.ProjectionRequests.Commit;
+import io.pekkoraft.internal.eventstore.ProjectionRequests.IndexedRow;
+import io.pekkoraft.internal.eventstore.ProjectionRequests.Outcome;
+import io.pekkoraft.internal.eventstore.ProjectionRequests.RowChange;
+import io.pekkoraft.internal.eventstore.ProjectionRequests.RowRead;
+import io.pekkoraft.internal.eventstore.ProjectionRequests.Transaction;
+import io.pekkoraft.internal.eventstore.ProjectionState.StoredOffset;
+import io.pekkoraft.internal.eventstore.RecordOutput;
+import io.pekkoraft.internal.eventstore.ViewState;
+import io.pekkoraft.internal.eventstore.ViewState.Indexes;
+import io.pekkoraft.internal.eventstore.ViewState.Reservation;
+import io.pekkoraft.internal.eventstore.replica.Mutations;
+import io.pekkoraft.internal.eventstore.replica.StoreView;
+import io.pekkoraft.internal.eventstore.schema.Rows.Stored;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/**
+ * Validates and applies the transactions of a projection, by optimistic concurrency control (Kung
+ * and Robinson, 1981). A handler runs on its own node without locks. Its commit passes only if the
+ * offsets and the rows that it has read are unchanged, so the view is as if the handlers had run
+ * one after the other, each event once.
+ */
+final class Commits {
+  private final ProjectionKeys keys;
+
+  /** Those of the request's rows that exist. */
+  private final Map<String, Stored> stored = new LinkedHashMap<>();
+
+  private Commits(ProjectionKeys keys, Stream<String> rowKeys, StoreView store) {
+    this.keys = keys;
+    new Rows(keys, store)
+        .lookUp(
+            rowKeys.distinct().toList(),
+            (key, value) -> {
+              value.ifPresent(it -> stored.put(key, Stored.decode(it)));
+              return true;
+            });
+  }
+
+  static Decision<Outcome> decide(
+      Commit commit, ProjectionKeys keys, Optional<ViewState> view, StoreView store) {
+    var offsets = Mutations.builder();
+    var repeated = 0;
+    for (var offset : commit.offsets()) {
+      var key = keys.offset(offset.key(), offset.isOfPartition());
+      var before =
+          store
+              .get(key)
+              .map(ProjectionRecords::offset)
+              .orElse(StoredOffset.initial(offset.key(), offset.isOfPartition()));
+      if (offset.equals(before)) {
+        repeated++;
+      } else if (offset.revision() != before.revision() + 1
+          && offset.revision() != Commit.ANY_REVISION) {
+        return change -> Outcome.OFFSET_MOVED;
+      }
+      offsets.put(key, ProjectionRecords.encode(before.next(offset.run(), offset.value())));
+    }
+    if (repeated > 0) {
+      // An earlier attempt was committed, and its reply was lost.
+      var outcome = repeated == commit.offsets().size() ? Outcome.COMMITTED : Outcome.OFFSET_MOVED;
+      return change -> outcome;
+    } else if (commit.transaction().isEmpty()) {
+      return change -> addIfItFits(offsets, change);
+    }
+    var transaction = commit.transaction().get();
+    var rows =
+        new Commits(
+            keys,
+            Stream.concat(
+                transaction.reads().stream().map(RowRead::key),
+                transaction.changes().stream().map(RowChange::key)),
+            store);
+    return change ->
+        rows.commit(transaction, offsets.build(), view.orElse(ViewState.EMPTY), change);
+  }
+
+  private Outcome commit(
+      Transaction transaction, Mutations offsets, ViewState before, MutationBuilder change) {
+    var own = transaction.reservation();
+    var now = change.timestampFor(0);
+    if (before.reservation().filter(other -> other.blocks(own, now)).isPresent()) {
+      return Outcome.BLOCKED;
+    }
+    if (transaction.reads().stream().anyMatch(read -> read.revision() != revisionOf(read.key()))) {
+      if (own.duration() > 0) {
+        var made = new Reservation(own.run(), own.waitingSince(), now, own.duration());
+        change.put(
+            keys.view(), ProjectionRecords.encode(before.withReservation(Optional.of(made))));
+      }
+      return Outcome.CONFLICT;
+    }
+    var revision = change.nextOffset();
+    var view = before.withReservation(before.reservation().filter(it -> it.run() != own.run()));
+    var batch = Mutations.builder().addAll(offsets);
+    transaction.changes().stream()
+        .map(RowChange::key)
+        .filter(stored::containsKey)
+        .findFirst()
+        .ifPresent(key -> markForErasure(key, batch));
+    for (var row : transaction.changes()) {
+      if (row.value().isPresent()) {
+        view = view.declaring(transaction.indexes(), revision);
+      }
+      view =
+          replace(
+              row.key(),
+              row.value().map(it -> new Stored(revision, it, row.indexKeys())),
+              view,
+              batch);
+    }
+    if (!view.equals(before)) {
+      batch.put(keys.view(), ProjectionRecords.encode(view));
+    }
+    return addIfItFits(batch, change);
+  }
+
+  /**
+   * A put alone leaves the old value in the files. One deleted key makes a replica erase them all.
+   */
+  private void markForErasure(String key, Mutations.Builder batch) {
+    batch.delete(keys.row(key));
+  }
+
+  static Decision<Boolean> decide(
+      Backfill backfill, ProjectionKeys keys, ViewState view, StoreView store) {
+    if (backfill.basedOn() != view.indexes().changedAt()) {
+      return change -> false;
+    }
+    var rows = new Commits(keys, backfill.rows().stream().map(IndexedRow::key), store);
+    return change -> rows.backfill(backfill, view, change);
+  }
+
+  /** A row keeps its revision, so the backfill makes no handler run again. */
+  private boolean backfill(Backfill request, ViewState before, MutationBuilder change) {
+    var view = before;
+    var next = request.next();
+    var half = change.room() / 2;
+    var used = 0;
+    for (var row : request.rows()) {
+      if (row.revision() != revisionOf(row.key())
+          || row.indexKeys().equals(stored.get(row.key()).indexKeys())) {
+        continue;
+      }
+      var batch = Mutations.builder();
+      var indexed = new Stored(row.revision(), stored.get(row.key()).value(), row.indexKeys());
+      var changed = replace(row.key(), Optional.of(indexed), view, batch);
+      if (used > 0 && used + batch.size() > half) {
+        next = Optional.of(Bytes.wrap(RecordOutput.utf8(row.key())));
+        break;
+      }
+      used += batch.size();
+      view = changed;
+      change.addAll(batch.build());
+    }
+    var declared = view.indexes().declared();
+    var complete = next.isEmpty() ? declared : view.indexes().complete();
+    change.put(
+        keys.view(),
+        ProjectionRecords.encode(
+            view.withIndexes(new Indexes(declared, complete, next, change.nextOffset()))));
+    return true;
+  }
+
+  private long revisionOf(String key) {
+    return stored.containsKey(key) ? stored.get(key).revision() : 0;
+  }
+
+  /** Writes or deletes a row with its index entries, and returns the view's new numbers. */
+  private ViewState replace(
+      String key, Optional<Stored> row, ViewState view, Mutations.Builder batch) {
+    var old = Optional.ofNullable(stored.get(key));
+    var oldIndexKeys = old.map(Stored::indexKeys).orElse(List.of());
+    var newIndexKeys = row.map(Stored::indexKeys).orElse(List.of());
+    for (var indexKey : oldIndexKeys) {
+      if (!newIndexKeys.contains(indexKey)) {
+        batch.delete(keys.indexEntry(indexKey, key));
+      }
+    }
+    for (var indexKey : newIndexKeys) {
+      if (!oldIndexKeys.contains(indexKey)) {
+        batch.put(keys.indexEntry(indexKey, key), RecordOutput.utf8(key));
+      }
+    }
+    if (row.isPresent()) {
+      batch.put(keys.row(key), row.get().encode());
+    } else if (old.isPresent()) {
+      batch.delete(keys.row(key));
+    }
+    return view.plus(
+        Boolean.compare(row.isPresent(), old.isPresent()), bytesOf(key, row) - bytesOf(key, old));
+  }
+
+  private static int bytesOf(String key, Optional<Stored> row) {
+    return row.map(it -> new RowChange(key, Optional.of(it.value()), it.indexKeys()).bytes())
+        .orElse(0);
+  }
+
+  private static Outcome addIfItFits(Mutations.Builder batch, MutationBuilder change) {
+    if (batch.size() > change.room()) {
+      return Outcome.TOO_LARGE;
+    }
+    change.addAll(batch.build());
+    return Outcome.COMMITTED;
+  }
+}

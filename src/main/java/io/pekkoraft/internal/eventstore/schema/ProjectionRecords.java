@@ -1,0 +1,102 @@
+package io.pekkoraft.internal.eventstore.schema;
+
+import io.pekkoraft.internal.eventstore.Feed;
+import io.pekkoraft.internal.eventstore.ProjectionState.Header;
+import io.pekkoraft.internal.eventstore.ProjectionState.Instance;
+import io.pekkoraft.internal.eventstore.ProjectionState.Origin;
+import io.pekkoraft.internal.eventstore.ProjectionState.Pause;
+import io.pekkoraft.internal.eventstore.ProjectionState.StoredOffset;
+import io.pekkoraft.internal.eventstore.RecordInput;
+import io.pekkoraft.internal.eventstore.RecordOutput;
+import io.pekkoraft.internal.eventstore.ViewState;
+import io.pekkoraft.internal.eventstore.ViewState.Indexes;
+import io.pekkoraft.internal.eventstore.ViewState.Reservation;
+
+/** The values of a projection's keys. This is part of the format on disk. */
+final class ProjectionRecords {
+  private ProjectionRecords() {}
+
+  static byte[] encode(Header header) {
+    return write(
+            new RecordOutput().number(header.generation()).number(header.origin().ordinal()),
+            header.pause())
+        .toArray();
+  }
+
+  static Header header(byte[] value) {
+    var in = new RecordInput(value);
+    return new Header(in.number(), Origin.values()[in.integer()], pause(in));
+  }
+
+  static byte[] encode(Instance instance) {
+    return write(new RecordOutput().text(instance.key()), instance.pause())
+        .list(instance.sources(), ProjectionRecords::write)
+        .toArray();
+  }
+
+  static Instance instance(byte[] value) {
+    var in = new RecordInput(value);
+    return new Instance(in.text(), pause(in), in.list(ProjectionRecords::feed));
+  }
+
+  static byte[] encode(StoredOffset offset) {
+    return new RecordOutput()
+        .text(offset.key())
+        .flag(offset.isOfPartition())
+        .number(offset.revision())
+        .number(offset.run())
+        .optional(offset.value(), RecordOutput::payload)
+        .toArray();
+  }
+
+  static StoredOffset offset(byte[] value) {
+    var in = new RecordInput(value);
+    return new StoredOffset(
+        in.text(), in.flag(), in.number(), in.number(), in.optional(RecordInput::payload));
+  }
+
+  static byte[] encode(ViewState view) {
+    return new RecordOutput()
+        .number(view.rows())
+        .number(view.bytes())
+        .list(view.indexes().declared(), RecordOutput::text)
+        .list(view.indexes().complete(), RecordOutput::text)
+        .optional(view.indexes().backfillFrom(), RecordOutput::bytes)
+        .number(view.indexes().changedAt())
+        .optional(view.reservation(), ProjectionRecords::write)
+        .toArray();
+  }
+
+  static ViewState view(byte[] value) {
+    var in = new RecordInput(value);
+    return new ViewState(
+        in.number(),
+        in.number(),
+        new Indexes(
+            in.list(RecordInput::text),
+            in.list(RecordInput::text),
+            in.optional(RecordInput::bytes),
+            in.number()),
+        in.optional(it -> new Reservation(it.number(), it.number(), it.number(), it.number())));
+  }
+
+  private static RecordOutput write(RecordOutput out, Pause pause) {
+    return out.flag(pause.isPaused()).number(pause.at());
+  }
+
+  private static void write(RecordOutput out, Feed feed) {
+    out.text(feed.kind().name()).text(feed.name()).number(feed.minSlice()).number(feed.maxSlice());
+  }
+
+  private static void write(RecordOutput out, Reservation it) {
+    out.number(it.run()).number(it.waitingSince()).number(it.madeAt()).number(it.duration());
+  }
+
+  private static Pause pause(RecordInput in) {
+    return new Pause(in.flag(), in.number());
+  }
+
+  private static Feed feed(RecordInput in) {
+    return new Feed(Feed.Kind.valueOf(in.text()), in.text(), in.integer(), in.integer());
+  }
+}

@@ -1,0 +1,286 @@
+package io.pekkoraft.internal.eventstore.schema;
+
+import static io.pekkoraft.internal.eventstore.schema.RequestRules.result;
+
+import io.pekkoraft.internal.eventstore.EventRequest;
+import io.pekkoraft.internal.eventstore.EventRequest.ProjectionRead;
+import io.pekkoraft.internal.eventstore.EventRequest.ProjectionWrite;
+import io.pekkoraft.internal.eventstore.EventRequest.Sweep;
+import io.pekkoraft.internal.eventstore.ProjectionRequests;
+import io.pekkoraft.internal.eventstore.ProjectionRequests.Backfill;
+import io.pekkoraft.internal.eventstore.ProjectionRequests.Clear;
+import io.pekkoraft.internal.eventstore.ProjectionRequests.Commit;
+import io.pekkoraft.internal.eventstore.ProjectionRequests.FindDeletions;
+import io.pekkoraft.internal.eventstore.ProjectionRequests.ListProjections;
+import io.pekkoraft.internal.eventstore.ProjectionRequests.Outcome;
+import io.pekkoraft.internal.eventstore.ProjectionRequests.ReadProjection;
+import io.pekkoraft.internal.eventstore.ProjectionRequests.ReadRows;
+import io.pekkoraft.internal.eventstore.ProjectionRequests.Register;
+import io.pekkoraft.internal.eventstore.ProjectionRequests.Registration;
+import io.pekkoraft.internal.eventstore.ProjectionRequests.ScanRows;
+import io.pekkoraft.internal.eventstore.ProjectionRequests.SetPaused;
+import io.pekkoraft.internal.eventstore.ProjectionRequests.Transaction;
+import io.pekkoraft.internal.eventstore.ProjectionState;
+import io.pekkoraft.internal.eventstore.ProjectionState.Header;
+import io.pekkoraft.internal.eventstore.ProjectionState.Instance;
+import io.pekkoraft.internal.eventstore.ProjectionState.Origin;
+import io.pekkoraft.internal.eventstore.ProjectionState.Pause;
+import io.pekkoraft.internal.eventstore.SequenceConflict;
+import io.pekkoraft.internal.eventstore.ViewState;
+import io.pekkoraft.internal.eventstore.replica.StoreView;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Function;
+import java.util.stream.Stream;
+import org.apache.pekko.Done;
+
+/** Decides the requests of one projection. {@link Commits} and {@link Rows} have those for rows. */
+final class ProjectionRules {
+  private final String name;
+  private final StoreView store;
+  private final Header header;
+  private final ProjectionKeys keys;
+
+  private ProjectionRules(String name, StoreView store) {
+    this.name = name;
+    this.store = store;
+    this.header =
+        store.get(ProjectionKeys.header(name)).map(ProjectionRecords::header).orElse(Header.NONE);
+    this.keys = new ProjectionKeys(name, header.generation());
+  }
+
+  /** Empty if the request does not concern projections. */
+  static Optional<Decision<?>> decide(EventRequest<?> request, StoreView store) {
+    if (request instanceof ProjectionWrite<?> write) {
+      return Optional.of(new ProjectionRules(write.name(), store).decide(write));
+    } else if (request instanceof ProjectionRead<?> read) {
+      return Optional.of(result(new ProjectionRules(read.name(), store).answer(read)));
+    } else if (request instanceof ListProjections) {
+      return Optional.of(result(list(store)));
+    } else if (request instanceof FindDeletions find) {
+      return Optional.of(result(DeletionMarks.find(find, store)));
+    } else if (request instanceof Sweep sweep) {
+      return ProjectionRequests.nameOf(sweep.persistenceId())
+          .map(it -> new ProjectionRules(it, store).sweep());
+    }
+    return Optional.empty();
+  }
+
+  private Decision<?> decide(ProjectionWrite<?> write) {
+    if (write instanceof Commit commit) {
+      var instance = commit.transaction().flatMap(Transaction::instance);
+      var isPaused = instance.isPresent() && state(instance).pauseOf(instance).isPaused();
+      return isPaused || commit.generation() != header.generation()
+          ? result(Outcome.INTERRUPTED)
+          : Commits.decide(commit, keys, view(), store);
+    } else if (write instanceof Backfill backfill) {
+      return backfill.generation() == header.generation()
+          ? Commits.decide(backfill, keys, view().orElseThrow(), store)
+          : result(false);
+    } else if (write instanceof Register register) {
+      return register(register);
+    }
+    return write instanceof SetPaused pause ? setPaused(pause) : clear((Clear) write);
+  }
+
+  private Object answer(ProjectionRead<?> read) {
+    if (read instanceof ReadRows rows) {
+      return new Rows(keys, store).read(rows.keys());
+    } else if (read instanceof ScanRows scan) {
+      scan.index().ifPresent(this::requireComplete);
+      return new Rows(keys, store).scan(scan, header.generation());
+    }
+    return state(((ReadProjection) read).key());
+  }
+
+  private void requireComplete(String index) {
+    if (view()
+        .filter(view -> view.rows() > 0 && !view.indexes().complete().contains(index))
+        .isPresent()) {
+      throw new SequenceConflict(
+          "Index "
+              + index
+              + " of view "
+              + name
+              + " does not have all rows yet. The view's projection fills it"
+              + " once all nodes that run the projection declare the index. Try again then.");
+    }
+  }
+
+  private static List<ProjectionState> list(StoreView store) {
+    var names = new ArrayList<String>();
+    store.scan(
+        ProjectionKeys.HEADERS,
+        Keys.endOf(ProjectionKeys.HEADERS),
+        (key, value) -> names.add(Keys.idOf(key)));
+    return names.stream()
+        .map(it -> new ProjectionRules(it, store).state(Optional.empty()))
+        .filter(state -> state.header().exists())
+        .toList();
+  }
+
+  private Optional<ViewState> view() {
+    return store.get(keys.view()).map(ProjectionRecords::view);
+  }
+
+  private ProjectionState state(Optional<String> key) {
+    var offsets =
+        Stream.concat(
+            values(key, it -> keys.offset(it, false)),
+            values(Optional.empty(), it -> keys.offset(it, true)));
+    return new ProjectionState(
+        name,
+        header,
+        view(),
+        values(key, keys::instance).map(ProjectionRecords::instance).toList(),
+        offsets.map(ProjectionRecords::offset).toList());
+  }
+
+  /** The value of one key of a kind, or those of all. */
+  private Stream<byte[]> values(Optional<String> key, Function<String, byte[]> kind) {
+    if (key.isPresent()) {
+      return store.get(kind.apply(key.get())).stream();
+    }
+    var all = new ArrayList<byte[]>();
+    store.scan(kind.apply(""), Keys.endOf(kind.apply("")), (it, value) -> all.add(value));
+    return all.stream();
+  }
+
+  private Decision<Registration> register(Register request) {
+    if (request.generation() != header.generation()) {
+      return change -> new Registration(0, change.room()); // Its first commit is refused.
+    }
+    var state = state(Optional.empty());
+    requireExactView(request, state);
+    var before = instanceOrNew(state, request.key());
+    var sources = request.sources().isEmpty() ? before.sources() : request.sources();
+    return change -> {
+      var registration = new Registration(change.nextOffset(), change.room());
+      if (!header.exists()) {
+        put(new Header(header.generation(), Origin.CREATED, header.pause()), change);
+      }
+      put(new Instance(request.key(), before.pause(), sources), change);
+      if (request.indexes().isPresent()) {
+        // An index that the instance lacks stays complete until the instance writes a row.
+        var ids = request.indexes().get();
+        var view = state.view().orElse(ViewState.EMPTY);
+        var next =
+            view.indexes().complete().containsAll(ids)
+                ? view
+                : view.declaring(ids, registration.run());
+        change.put(keys.view(), ProjectionRecords.encode(next));
+      }
+      return registration;
+    };
+  }
+
+  private void requireExactView(Register request, ProjectionState state) {
+    var remedy =
+        " Give the projection another name, or run `pekko-raft ctl rebuild "
+            + name
+            + "` when all nodes have this version.";
+    var hasView = request.indexes().isPresent();
+    if (hasView ? state.view().isEmpty() && !state.offsets().isEmpty() : state.view().isPresent()) {
+      throw new SequenceConflict(
+          "Projection "
+              + name
+              + " can't continue "
+              + (hasView ? "with" : "without")
+              + " a view, because the view would lack events before its offsets."
+              + remedy);
+    }
+    for (var other : hasView ? state.instances() : List.<Instance>of()) {
+      if (other.sources().stream()
+          .anyMatch(old -> request.sources().stream().anyMatch(old::isResliced))) {
+        throw new SequenceConflict(
+            "Instance "
+                + request.key()
+                + " of projection "
+                + name
+                + " divides the slices differently than instance "
+                + other.key()
+                + " did, so the view would get events twice or not at all."
+                + remedy);
+      }
+    }
+  }
+
+  private Decision<Boolean> setPaused(SetPaused request) {
+    var state = state(request.key());
+    var before = state.pauseOf(request.key());
+    return change -> {
+      if (before.at() != request.basedOn()) {
+        return before.isPaused();
+      }
+      var pause = new Pause(request.isPaused(), change.nextOffset());
+      request
+          .key()
+          .ifPresentOrElse(
+              key -> put(new Instance(key, pause, instanceOrNew(state, key).sources()), change),
+              () -> put(new Header(header.generation(), header.origin(), pause), change));
+      return pause.isPaused();
+    };
+  }
+
+  private static Instance instanceOrNew(ProjectionState state, String key) {
+    return state.instance(key).orElse(new Instance(key, Pause.NEVER, List.of()));
+  }
+
+  /** The new header hides the old keys at once. They are swept afterwards, batch by batch. */
+  private Decision<Done> clear(Clear request) {
+    var sweepFrom = store.get(sweepMark()).orElse(keys.prefix);
+    return change -> {
+      if (request.generation() == header.generation()) {
+        var next = header.generation() + 1;
+        put(
+            request.drops()
+                ? new Header(next, Origin.NONE, Pause.NEVER)
+                : new Header(next, Origin.REBUILT, header.pause()),
+            change);
+        change.delete(keys.view()); // The deadline of an erasure counts from the first deleted key.
+        change.put(sweepMark(), sweepFrom);
+        change.followWith(MutationBuilder.FollowUp.SWEEP);
+      }
+      return Done.done();
+    };
+  }
+
+  /**
+   * The mark has the next key to delete, so that no batch passes the keys that are deleted already.
+   */
+  private Decision<Done> sweep() {
+    var garbage = new Garbage();
+    var visited = new ArrayDeque<byte[]>();
+    store.scan(
+        store.get(sweepMark()).orElse(keys.prefix),
+        keys.prefix,
+        (key, value) -> {
+          visited.add(key);
+          return garbage.offer(key, value.length, List.of());
+        });
+    return change -> {
+      garbage.deleteIn(change);
+      if (garbage.hasMore()) {
+        change.put(sweepMark(), visited.getLast());
+        change.followWith(MutationBuilder.FollowUp.SWEEP);
+      } else {
+        change.delete(sweepMark());
+      }
+      return Done.done();
+    };
+  }
+
+  private byte[] sweepMark() {
+    return new Keys(ProjectionRequests.idOf(name)).sweepMark();
+  }
+
+  private void put(Header next, MutationBuilder change) {
+    change.put(ProjectionKeys.header(name), ProjectionRecords.encode(next));
+  }
+
+  private void put(Instance instance, MutationBuilder change) {
+    change.put(keys.instance(instance.key()), ProjectionRecords.encode(instance));
+  }
+}

@@ -1,0 +1,112 @@
+package io.pekkoraft.internal.eventstore.schema;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.pekkoraft.internal.common.util.Bytes;
+import io.pekkoraft.internal.eventstore.Payload;
+import io.pekkoraft.internal.eventstore.ProjectionRequests.Row;
+import io.pekkoraft.internal.eventstore.ProjectionRequests.RowPage;
+import io.pekkoraft.internal.eventstore.ProjectionRequests.RowRead;
+import io.pekkoraft.internal.eventstore.ProjectionRequests.ScanRows;
+import io.pekkoraft.internal.eventstore.RecordInput;
+import io.pekkoraft.internal.eventstore.RecordOutput;
+import io.pekkoraft.internal.eventstore.replica.StoreView;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.BiPredicate;
+
+/** Reads the rows of a view for one request. */
+final class Rows {
+  /** A page ends after the row that exceeds it. */
+  private static final int PAGE_BYTES = 128 << 10;
+
+  /** How many rows are looked up together. */
+  private static final int MAX_LOOKUPS = 64;
+
+  private final ProjectionKeys keys;
+  private final StoreView store;
+  private final List<Row> page = new ArrayList<>();
+  private int bytes;
+  private Optional<Bytes> next = Optional.empty();
+
+  /** The value of a row's key. It has the index keys, so that their entries can be removed. */
+  record Stored(long revision, Payload value, List<Bytes> indexKeys) {
+    static Stored decode(byte[] value) {
+      var in = new RecordInput(value);
+      return new Stored(in.number(), in.payload(), in.list(RecordInput::bytes));
+    }
+
+    byte[] encode() {
+      return new RecordOutput()
+          .number(revision)
+          .payload(value)
+          .list(indexKeys, RecordOutput::bytes)
+          .toArray();
+    }
+  }
+
+  Rows(ProjectionKeys keys, StoreView store) {
+    this.keys = keys;
+    this.store = store;
+  }
+
+  /** Visits the stored value of each key, while the visitor returns true. */
+  void lookUp(List<String> rowKeys, BiPredicate<String, Optional<byte[]>> visitor) {
+    for (var from = 0; from < rowKeys.size(); from += MAX_LOOKUPS) {
+      var some = rowKeys.subList(from, Math.min(rowKeys.size(), from + MAX_LOOKUPS));
+      var values = store.multiGet(some.stream().map(keys::row).toList());
+      for (var i = 0; i < some.size(); i++) {
+        if (!visitor.test(some.get(i), values.get(i))) {
+          return;
+        }
+      }
+    }
+  }
+
+  List<Row> read(List<String> rowKeys) {
+    lookUp(
+        rowKeys,
+        (key, value) -> {
+          add(key, value);
+          return bytes < PAGE_BYTES;
+        });
+    return page;
+  }
+
+  RowPage scan(ScanRows request, long generation) {
+    var from = keys.at(request.from(), request.index().isPresent());
+    var to = keys.at(request.to(), request.index().isPresent());
+    if (Arrays.compareUnsigned(from, to) < 0) {
+      if (request.isDescending()) {
+        store.scanBackward(from, to, (key, value) -> visit(request, key, value));
+      } else {
+        store.scan(from, to, (key, value) -> visit(request, key, value));
+      }
+    }
+    return new RowPage(generation, page, next);
+  }
+
+  private boolean visit(ScanRows request, byte[] key, byte[] value) {
+    if (page.size() >= request.limit() || bytes >= PAGE_BYTES) {
+      next = Optional.of(Bytes.wrap(keys.positionOf(key)));
+    } else if (request.index().isPresent()) {
+      var rowKey = new String(value, UTF_8);
+      var row =
+          store
+              .get(keys.row(rowKey))
+              .orElseThrow(() -> MissingData.of("A row of view " + request.name()));
+      add(rowKey, Optional.of(row));
+    } else {
+      add(new String(keys.positionOf(key), UTF_8), Optional.of(value));
+    }
+    return next.isEmpty();
+  }
+
+  private void add(String key, Optional<byte[]> value) {
+    var row = value.map(Stored::decode);
+    bytes += RowRead.bytesOf(key) + value.map(it -> it.length).orElse(0);
+    page.add(new Row(key, row.map(Stored::revision).orElse(0L), row.map(Stored::value)));
+  }
+}
