@@ -170,6 +170,13 @@
       <artifactId>pekko-cluster-sharding-typed_${scala.binary.version}</artifactId>
       <optional>true</optional>
     </dependency>
+    <dependency>
+      <!-- For RaftProjection. The library needs only its core module; the demo also uses its sources. -->
+      <groupId>org.apache.pekko</groupId>
+      <artifactId>pekko-projection-eventsourced_${scala.binary.version}</artifactId>
+      <version>${pekko-projection.version}</version>
+      <optional>true</optional>
+    </dependency>
 
     <!-- Dependencies of optional features. Applications add them: see docs/guide/getting-started.md. -->
     <dependency>
@@ -324,7 +331,7 @@
     </dependency>
     <dependency>
       <groupId>org.apache.pekko</groupId>
-      <artifactId>pekko-projection-eventsourced_${scala.binary.version}</artifactId>
+      <artifactId>pekko-projection-testkit_${scala.binary.version}</artifactId>
       <version>${pekko-projection.version}</version>
       <scope>test</scope>
     </dependency>

@@ -101,6 +101,8 @@ class ArchitectureTest {
           List.of("..placement.cluster", "..internal.downing"),
           "org.apache.pekko.http..",
           List.of("..internal.http..", "..management"),
+          "org.apache.pekko.projection..",
+          List.of("..plugin.projection", "io.pekkoraft.projection.*"),
           "org.pcollections..",
           List.of(),
           "java.sql..",
@@ -188,7 +190,7 @@ class ArchitectureTest {
   /** The public records that are complete by their meaning, and never gain a component. */
   private static final String FIXED_VALUES =
       ".*[.](LogIndex|Term|LogPosition|PeerId|GroupId|Incarnation|Effect|IndexedResult|ReadConsistency[$].*"
-          + "|Configuration|VersionedConfiguration|MembershipChange|RestorableRange)";
+          + "|Configuration|VersionedConfiguration|MembershipChange|RestorableRange|ViewRow|ViewPage)";
 
   static final ArchRule PUBLIC_RECORDS_ARE_FIXED_OR_MARKED =
       classes()
@@ -413,6 +415,7 @@ class ArchitectureTest {
   /** Class files do not show Scala's {@code private[pekko]}, so such classes are listed by name. */
   private static final DescribedPredicate<JavaClass> INTERNAL_TO_PEKKO =
       resideInAPackage("org.apache.pekko..")
+          .and(not(resideInAPackage("org.apache.pekko.projection..")))
           .and(
               resideInAPackage("..internal..")
                   .or(annotatedWith(InternalApi.class))
@@ -426,6 +429,15 @@ class ArchitectureTest {
           .resideOutsideOfPackages("io.pekkoraft.internal.common.pekko", "io.pekkoraft.tool..")
           .should()
           .dependOnClassesThat(INTERNAL_TO_PEKKO);
+
+  static final ArchRule ONLY_ONE_PACKAGE_USES_INTERNAL_CLASSES_OF_PEKKO_PROJECTION =
+      noClasses()
+          .that()
+          .resideOutsideOfPackage("io.pekkoraft.internal.plugin.projection")
+          .should()
+          .dependOnClassesThat(
+              nameMatching(
+                  "org[.]apache[.]pekko[.]projection[.](internal[.]|Running|.*Internal).*"));
 
   static final ArchRule A_PEER_IS_DETERMINISTIC =
       noClasses()

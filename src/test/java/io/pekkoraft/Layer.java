@@ -13,7 +13,7 @@ enum Layer {
   STORE(10, "store"),
   NODE(9, "internal.node"),
   ADMIN(8, "internal.admin"),
-  PLUGIN(7, "internal.plugin", "persistence"),
+  PLUGIN(7, "internal.plugin", "persistence", "projection"),
   EVENT_STORE(6, "internal.eventstore"),
   DOWNING(6, "internal.downing"),
   PLACEMENT(5, "internal.placement"),

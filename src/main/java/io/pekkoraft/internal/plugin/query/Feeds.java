@@ -44,8 +44,12 @@ public record Feeds(PluginStore store) {
     LIVE
   }
 
-  /** One of the values of an entry. */
-  public record Element<T>(Offset offset, Entry entry, T value) {
+  /**
+   * One of the values of an entry.
+   *
+   * @param isPlaceToResume whether a query from its offset begins with the next value
+   */
+  public record Element<T>(Offset offset, Entry entry, T value, boolean isPlaceToResume) {
     public String persistenceId() {
       return Namespace.local(entry.persistenceId());
     }
@@ -65,7 +69,8 @@ public record Feeds(PluginStore store) {
             local.minSlice(),
             local.maxSlice());
     return decoded(
-        entries().from(feed, start, mode == Mode.LIVE), decode, FeedEntries.numberOf(start));
+            entries().from(feed, start, mode == Mode.LIVE), decode, FeedEntries.numberOf(start))
+        .via(new QueryObserver.Notifier<>(feed));
   }
 
   /** An unreadable entry fails the stream only when its turn comes, after all entries before it. */
@@ -166,8 +171,10 @@ public record Feeds(PluginStore store) {
   static <T> List<Element<T>> elements(Entry entry, List<T> values, long start) {
     var elements = new ArrayList<Element<T>>(values.size());
     for (var part = Offsets.partsUpTo(start, entry.offset()); part < values.size(); part++) {
-      var offset = Offset.sequence(Offsets.ofPart(entry.offset(), part, values.size()));
-      elements.add(new Element<>(offset, entry, values.get(part)));
+      var offset = Offsets.ofPart(entry.offset(), part, values.size());
+      var isExact =
+          offset == entry.offset() || Offsets.partsUpTo(offset, entry.offset()) == part + 1;
+      elements.add(new Element<>(Offset.sequence(offset), entry, values.get(part), isExact));
     }
     return elements;
   }

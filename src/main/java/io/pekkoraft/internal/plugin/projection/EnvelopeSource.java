@@ -1,0 +1,119 @@
+package io.pekkoraft.internal.plugin.projection;
+
+import io.pekkoraft.internal.eventstore.client.PayloadCodec;
+import io.pekkoraft.internal.plugin.PluginStore;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import java.util.function.ToLongFunction;
+import org.apache.pekko.NotUsed;
+import org.apache.pekko.projection.OffsetVerification;
+import org.apache.pekko.projection.javadsl.SourceProvider;
+import org.apache.pekko.projection.javadsl.VerifiableSourceProvider;
+import org.apache.pekko.stream.javadsl.Source;
+import scala.Function0;
+import scala.Option;
+import scala.concurrent.Future;
+import scala.jdk.javaapi.OptionConverters;
+
+/**
+ * A source provider of either language.
+ *
+ * @param open gets a function that reads the stored offset
+ * @param initialOffset where an instance begins that has never stored an offset
+ */
+public record EnvelopeSource<O, E>(
+    Function<Supplier<CompletionStage<Optional<O>>>, CompletionStage<Source<E, NotUsed>>> open,
+    Function<E, O> offsetOf,
+    ToLongFunction<E> creationTimeOf,
+    Function<O, OffsetVerification> verify,
+    Supplier<CompletionStage<Optional<O>>> initialOffset) {
+
+  @SuppressWarnings("unchecked") // A provider verifies its own type of offset.
+  public static <O, E> EnvelopeSource<O, E> ofJava(SourceProvider<O, E> provider) {
+    if (provider instanceof WithInitialOffset<O, E> wrapped) {
+      return wrapped.source;
+    }
+    return new EnvelopeSource<>(
+        provider::source,
+        provider::extractOffset,
+        provider::extractCreationTime,
+        provider instanceof VerifiableSourceProvider<?, ?> it
+            ? ((VerifiableSourceProvider<O, E>) it)::verifyOffset
+            : EnvelopeSource::accept,
+        EnvelopeSource::none);
+  }
+
+  public static <O, E> EnvelopeSource<O, E> ofScala(
+      org.apache.pekko.projection.scaladsl.SourceProvider<O, E> provider) {
+    if (provider instanceof WithInitialOffset<O, E> wrapped) {
+      return wrapped.source;
+    }
+    return new EnvelopeSource<>(
+        offset ->
+            PayloadCodec.toJava(
+                    provider.source(
+                        () ->
+                            PluginStore.toScala(offset.get().thenApply(OptionConverters::toScala))))
+                .thenApply(Source::fromGraph),
+        provider::extractOffset,
+        provider::extractCreationTime,
+        provider instanceof org.apache.pekko.projection.scaladsl.VerifiableSourceProvider<O, E> it
+            ? offset -> it.verifyOffset(offset)
+            : EnvelopeSource::accept,
+        EnvelopeSource::none);
+  }
+
+  private static OffsetVerification accept(Object offset) {
+    return OffsetVerification.verificationSuccess();
+  }
+
+  private static <O> CompletionStage<Optional<O>> none() {
+    return CompletableFuture.completedStage(Optional.empty());
+  }
+
+  public WithInitialOffset<O, E> withInitialOffset(Supplier<CompletionStage<Optional<O>>> offset) {
+    return new WithInitialOffset<>(
+        new EnvelopeSource<>(open, offsetOf, creationTimeOf, verify, offset));
+  }
+
+  /**
+   * Carries an initial offset to the projection, which alone can tell a new instance from a cleared
+   * one.
+   */
+  public static final class WithInitialOffset<O, E> extends SourceProvider<O, E>
+      implements org.apache.pekko.projection.scaladsl.SourceProvider<O, E> {
+    private static final String MISUSE =
+        "Pass the result of withInitialOffset directly to a factory of RaftProjection.";
+
+    private final EnvelopeSource<O, E> source;
+
+    private WithInitialOffset(EnvelopeSource<O, E> source) {
+      this.source = source;
+    }
+
+    @Override
+    public CompletionStage<Source<E, NotUsed>> source(
+        Supplier<CompletionStage<Optional<O>>> offset) {
+      throw new IllegalStateException(MISUSE);
+    }
+
+    @Override
+    public Future<org.apache.pekko.stream.scaladsl.Source<E, NotUsed>> source(
+        Function0<Future<Option<O>>> offset) {
+      throw new IllegalStateException(MISUSE);
+    }
+
+    @Override
+    public O extractOffset(E envelope) {
+      return source.offsetOf.apply(envelope);
+    }
+
+    @Override
+    public long extractCreationTime(E envelope) {
+      return source.creationTimeOf.applyAsLong(envelope);
+    }
+  }
+}

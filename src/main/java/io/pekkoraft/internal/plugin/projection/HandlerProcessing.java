@@ -1,0 +1,146 @@
+package io.pekkoraft.internal.plugin.projection;
+
+import io.pekkoraft.internal.common.util.Causes;
+import io.pekkoraft.internal.eventstore.client.PayloadCodec;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.apache.pekko.Done;
+import org.apache.pekko.NotUsed;
+import org.apache.pekko.projection.internal.ActorHandlerInit;
+import org.apache.pekko.projection.internal.HandlerAdapter;
+import org.apache.pekko.projection.internal.SingleHandlerStrategy;
+import org.apache.pekko.projection.scaladsl.Handler;
+import org.apache.pekko.stream.javadsl.Flow;
+import scala.Function0;
+import scala.Option;
+
+/**
+ * Calls a handler whose effects are outside of the store.
+ *
+ * @param <A> what the handler takes: an envelope, or a group of them
+ */
+public final class HandlerProcessing<E, A> extends Processing<E> {
+  /** When the offset is stored. */
+  public enum Mode {
+    AT_LEAST_ONCE,
+    AT_MOST_ONCE,
+    GROUPED
+  }
+
+  private final Mode mode;
+  private final Function<List<E>, A> argumentOf;
+
+  /** Creates a handler for each run, and passes the actor of an {@code ActorHandler} on to it. */
+  private final SingleHandlerStrategy<A> handlers;
+
+  public HandlerProcessing(
+      Mode mode, Function0<Handler<A>> factory, Function<List<E>, A> argumentOf) {
+    this.mode = mode;
+    this.argumentOf = argumentOf;
+    this.handlers = new SingleHandlerStrategy<>(factory);
+  }
+
+  public static <E> Processing<E> ofSingle(Mode mode, Function0<Handler<E>> factory) {
+    return new HandlerProcessing<E, E>(mode, factory, envelopes -> envelopes.get(0));
+  }
+
+  public static <A> Function0<Handler<A>> adapt(
+      Supplier<? extends org.apache.pekko.projection.javadsl.Handler<A>> factory) {
+    return () -> HandlerAdapter.apply(factory.get());
+  }
+
+  @Override
+  boolean mayRepeat() {
+    return mode != Mode.AT_MOST_ONCE;
+  }
+
+  @Override
+  <T> Option<ActorHandlerInit<T>> actorHandlerInit() {
+    return handlers.actorHandlerInit();
+  }
+
+  @Override
+  synchronized Started<E> create(Run<?, E> run, boolean isStepwise) {
+    var handler = handlers.handler();
+    handlers.recreateHandlerOnNextAccess();
+    return new Calls(run, handler);
+  }
+
+  private final class Calls implements Started<E> {
+    final Run<?, E> run;
+    final Handler<A> handler;
+    final Recovery<E> recovery;
+
+    Calls(Run<?, E> run, Handler<A> handler) {
+      this.run = run;
+      this.handler = handler;
+      this.recovery = new Recovery<>(run, mayRepeat());
+    }
+
+    @Override
+    public CompletionStage<Done> start() {
+      return PayloadCodec.toJava(handler.start());
+    }
+
+    @Override
+    public CompletionStage<Done> stop() {
+      return PayloadCodec.toJava(handler.stop());
+    }
+
+    @Override
+    public Flow<Received<E>, Done, NotUsed> flow() {
+      var envelopes = Flow.<Received<E>>create();
+      return switch (mode) {
+        case AT_LEAST_ONCE ->
+            envelopes
+                .mapAsync(1, one -> run.awaited(process(List.of(one))).thenApply(done -> one))
+                .via(savingOffsets(run));
+        case AT_MOST_ONCE ->
+            envelopes
+                .map(List::of)
+                .mapAsync(
+                    1, one -> run.awaited(run.saveAfter(one).thenCompose(done -> process(one))));
+        case GROUPED ->
+            envelopes
+                .via(run.options.groups(run.system).flow())
+                .mapAsync(
+                    1,
+                    group -> run.awaited(process(group).thenCompose(done -> run.saveAfter(group))));
+      };
+    }
+
+    /**
+     * A group is not skipped as a whole: its halves are tried, down to the envelopes that fail
+     * alone.
+     */
+    CompletionStage<Done> process(List<Received<E>> group) {
+      return recovery
+          .apply(group.get(0), () -> call(group))
+          .thenCompose(
+              isProcessed -> {
+                if (isProcessed) {
+                  group.forEach(
+                      it -> run.tell(observer -> observer.afterProcess(run.id, it.envelope())));
+                } else if (group.size() == 1) {
+                  recovery.logSkip(group.get(0));
+                } else {
+                  var half = group.size() / 2;
+                  return process(group.subList(0, half))
+                      .thenCompose(done -> process(group.subList(half, group.size())));
+                }
+                return CompletableFuture.completedFuture(Done.done());
+              });
+    }
+
+    CompletionStage<Optional<Throwable>> call(List<Received<E>> group) {
+      var argument = argumentOf.apply(group.stream().map(Received::envelope).toList());
+      return CompletableFuture.completedFuture(argument)
+          .thenCompose(it -> PayloadCodec.toJava(handler.process(it)))
+          .handle((done, failure) -> Optional.ofNullable(Causes.unwrapped(failure)));
+    }
+  }
+}

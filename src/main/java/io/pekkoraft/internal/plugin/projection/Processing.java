@@ -1,0 +1,81 @@
+package io.pekkoraft.internal.plugin.projection;
+
+import io.pekkoraft.internal.eventstore.ProjectionState;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import org.apache.pekko.Done;
+import org.apache.pekko.NotUsed;
+import org.apache.pekko.japi.Pair;
+import org.apache.pekko.projection.ProjectionContext;
+import org.apache.pekko.projection.internal.ActorHandlerInit;
+import org.apache.pekko.stream.javadsl.Flow;
+import org.apache.pekko.stream.javadsl.FlowWithContext;
+import scala.Option;
+
+/** How a kind of projection passes envelopes to its handler, and when it stores their offsets. */
+public abstract class Processing<E> {
+  /** The handler and the stages of one run. */
+  interface Started<E> {
+    /** Emits an element for each commit, or for each envelope of a view. */
+    Flow<Received<E>, Done, NotUsed> flow();
+
+    default CompletionStage<Done> start() {
+      return CompletableFuture.completedStage(Done.done());
+    }
+
+    default CompletionStage<Done> stop() {
+      return CompletableFuture.completedStage(Done.done());
+    }
+
+    /** Gets the stored state regularly. */
+    default void observe(ProjectionState state) {}
+  }
+
+  Processing() {}
+
+  abstract Started<E> create(Run<?, E> run, boolean isStepwise);
+
+  /** Whether an envelope may take effect twice. */
+  boolean mayRepeat() {
+    return true;
+  }
+
+  /** The ids of the view's indexes; empty without a view. */
+  Optional<List<String>> indexes() {
+    return Optional.empty();
+  }
+
+  <T> Option<ActorHandlerInit<T>> actorHandlerInit() {
+    return Option.empty();
+  }
+
+  /** At least once, with a flow as the handler. */
+  @SuppressWarnings("unchecked") // The flow can only pass on the contexts that it has got.
+  public static <E> Processing<E> ofFlow(
+      FlowWithContext<E, ProjectionContext, Done, ProjectionContext, ?> handler) {
+    return new Processing<>() {
+      @Override
+      Started<E> create(Run<?, E> run, boolean isStepwise) {
+        return () ->
+            Flow.<Received<E>>create()
+                .map(received -> Pair.<E, ProjectionContext>create(received.envelope(), received))
+                .via(handler.asFlow())
+                .map(
+                    result -> {
+                      var received = (Received<E>) result.second();
+                      run.tell(observer -> observer.afterProcess(run.id, received.envelope()));
+                      return received;
+                    })
+                .via(savingOffsets(run));
+      }
+    };
+  }
+
+  static <E> Flow<Received<E>, Done, NotUsed> savingOffsets(Run<?, E> run) {
+    return run.<Received<E>>endingOnFailure()
+        .via(run.options.saves(run.system).flow())
+        .mapAsync(1, run::saveAfter);
+  }
+}

@@ -1,0 +1,167 @@
+package io.pekkoraft.internal.plugin.projection;
+
+import io.pekkoraft.internal.plugin.PluginStore;
+import java.time.Duration;
+import java.util.Optional;
+import org.apache.pekko.Done;
+import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.projection.HandlerRecoveryStrategy;
+import org.apache.pekko.projection.ProjectionId;
+import org.apache.pekko.projection.RunningProjection;
+import org.apache.pekko.projection.StatusObserver;
+import org.apache.pekko.projection.StrictRecoveryStrategy;
+import org.apache.pekko.projection.internal.ActorHandlerInit;
+import org.apache.pekko.projection.javadsl.AtLeastOnceFlowProjection;
+import org.apache.pekko.projection.javadsl.AtLeastOnceProjection;
+import org.apache.pekko.projection.javadsl.AtMostOnceProjection;
+import org.apache.pekko.projection.javadsl.ExactlyOnceProjection;
+import org.apache.pekko.projection.javadsl.GroupedProjection;
+import org.apache.pekko.stream.RestartSettings;
+import scala.Option;
+import scala.concurrent.Future;
+import scala.concurrent.duration.FiniteDuration;
+
+/**
+ * The description of a projection, which Pekko's {@code ProjectionBehavior} runs. It has the
+ * builders of all kinds and both languages; a factory's return type shows those that apply.
+ * Immutable.
+ */
+public final class StoreProjection<O, E>
+    implements ExactlyOnceProjection<O, E>,
+        AtLeastOnceProjection<O, E>,
+        AtLeastOnceFlowProjection<O, E>,
+        AtMostOnceProjection<O, E>,
+        GroupedProjection<O, E>,
+        org.apache.pekko.projection.scaladsl.ExactlyOnceProjection<O, E>,
+        org.apache.pekko.projection.scaladsl.AtLeastOnceProjection<O, E>,
+        org.apache.pekko.projection.scaladsl.AtLeastOnceFlowProjection<O, E>,
+        org.apache.pekko.projection.scaladsl.AtMostOnceProjection<O, E>,
+        org.apache.pekko.projection.scaladsl.GroupedProjection<O, E> {
+  /** As in the offset tables of Pekko's modules. */
+  private static final int MAX_NAME_LENGTH = 255;
+
+  final EnvelopeSource<O, E> source;
+  final Processing<E> processing;
+  final Options<E> options;
+  private final ProjectionId id;
+
+  public StoreProjection(ProjectionId id, EnvelopeSource<O, E> source, Processing<E> processing) {
+    this(id, source, processing, Options.none());
+    if (id.name().length() > MAX_NAME_LENGTH || id.key().length() > MAX_NAME_LENGTH) {
+      throw new IllegalArgumentException(
+          "The name and the key of " + id + " may each have " + MAX_NAME_LENGTH + " characters.");
+    }
+  }
+
+  private StoreProjection(
+      ProjectionId id, EnvelopeSource<O, E> source, Processing<E> processing, Options<E> options) {
+    this.id = id;
+    this.source = source;
+    this.processing = processing;
+    this.options = options;
+  }
+
+  @Override
+  public RunningProjection run(ActorSystem<?> system) {
+    return new Supervisor<>(system, this);
+  }
+
+  /** For Projection's test kit: one run, without restarts. */
+  @Override
+  public org.apache.pekko.stream.scaladsl.Source<Done, Future<Done>> mappedSource(
+      ActorSystem<?> system) {
+    return new Run<>(system, this, new Progress(id, system))
+        .stream(state -> true, true).mapMaterializedValue(PluginStore::toScala).asScala();
+  }
+
+  @Override
+  public <T> Option<ActorHandlerInit<T>> actorHandlerInit() {
+    return processing.actorHandlerInit();
+  }
+
+  @Override
+  public ProjectionId projectionId() {
+    return id;
+  }
+
+  @Override
+  public StatusObserver<E> statusObserver() {
+    return options.observer();
+  }
+
+  @Override
+  public StoreProjection<O, E> withStatusObserver(StatusObserver<E> observer) {
+    return with(new Options<>(observer, options.restarts(), options.recovery(), options.batch()));
+  }
+
+  @Override
+  public StoreProjection<O, E> withRecoveryStrategy(HandlerRecoveryStrategy strategy) {
+    return with(
+        new Options<>(
+            options.observer(), options.restarts(), Optional.of(strategy), options.batch()));
+  }
+
+  @Override
+  public StoreProjection<O, E> withRecoveryStrategy(StrictRecoveryStrategy strategy) {
+    return withRecoveryStrategy((HandlerRecoveryStrategy) strategy);
+  }
+
+  @Override
+  public StoreProjection<O, E> withRestartBackoff(Duration min, Duration max, double random) {
+    return withRestartBackoff(min, max, random, -1);
+  }
+
+  @Override
+  public StoreProjection<O, E> withRestartBackoff(
+      Duration min, Duration max, double random, int maxRestarts) {
+    return with(RestartSettings.create(min, max, random).withMaxRestarts(maxRestarts, min));
+  }
+
+  @Override
+  public StoreProjection<O, E> withRestartBackoff(
+      FiniteDuration min, FiniteDuration max, double random) {
+    return withRestartBackoff(min, max, random, -1);
+  }
+
+  @Override
+  public StoreProjection<O, E> withRestartBackoff(
+      FiniteDuration min, FiniteDuration max, double random, int maxRestarts) {
+    return with(RestartSettings.apply(min, max, random).withMaxRestarts(maxRestarts, min));
+  }
+
+  @Override
+  public StoreProjection<O, E> withSaveOffset(int envelopes, Duration duration) {
+    return with(new Options.Batch(envelopes, duration));
+  }
+
+  @Override
+  public StoreProjection<O, E> withSaveOffset(int envelopes, FiniteDuration duration) {
+    return with(new Options.Batch(envelopes, duration));
+  }
+
+  @Override
+  public StoreProjection<O, E> withGroup(int envelopes, Duration duration) {
+    return with(new Options.Batch(envelopes, duration));
+  }
+
+  @Override
+  public StoreProjection<O, E> withGroup(int envelopes, FiniteDuration duration) {
+    return with(new Options.Batch(envelopes, duration));
+  }
+
+  private StoreProjection<O, E> with(RestartSettings restarts) {
+    return with(
+        new Options<>(
+            options.observer(), Optional.of(restarts), options.recovery(), options.batch()));
+  }
+
+  private StoreProjection<O, E> with(Options.Batch batch) {
+    return with(
+        new Options<>(
+            options.observer(), options.restarts(), options.recovery(), Optional.of(batch)));
+  }
+
+  private StoreProjection<O, E> with(Options<E> next) {
+    return new StoreProjection<>(id, source, processing, next);
+  }
+}

@@ -1,0 +1,178 @@
+package io.pekkoraft.internal.plugin.projection;
+
+import io.pekkoraft.internal.eventstore.ProjectionState;
+import io.pekkoraft.internal.eventstore.ProjectionState.StoredOffset;
+import io.pekkoraft.internal.plugin.view.HandlerCall;
+import io.pekkoraft.internal.plugin.view.HandlerCall.Step;
+import io.pekkoraft.internal.plugin.view.ViewWriter;
+import io.pekkoraft.projection.View;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Function;
+import java.util.stream.Stream;
+import org.apache.pekko.Done;
+import org.apache.pekko.NotUsed;
+import org.apache.pekko.projection.ProjectionId;
+import org.apache.pekko.stream.javadsl.Flow;
+
+/**
+ * Commits the changes of a view's handler together with their offset. A transaction takes the
+ * envelopes that have arrived during the last one, so no timer delays a row, and a rebuild has
+ * large commits.
+ */
+public final class ViewProcessing<E, R> extends Processing<E> {
+  private final View<R> view;
+  private final Function<E, Step<R>> handler;
+
+  /**
+   * @throws IllegalArgumentException if the projection is not named after the view
+   */
+  public ViewProcessing(ProjectionId id, View<R> view, Function<E, Step<R>> handler) {
+    if (!id.name().equals(view.name())) {
+      throw new IllegalArgumentException(
+          "A projection must have the name of its view, because their offsets and rows belong"
+              + " together. Use ProjectionId.of(\""
+              + view
+              + "\", key) instead of "
+              + id
+              + ".");
+    }
+    this.view = view;
+    this.handler = handler;
+  }
+
+  @Override
+  boolean mayRepeat() {
+    return false;
+  }
+
+  @Override
+  Optional<List<String>> indexes() {
+    return Optional.of(ViewWriter.indexIdsOf(view));
+  }
+
+  @Override
+  Started<E> create(Run<?, E> run, boolean isStepwise) {
+    return new Transactions(run, isStepwise);
+  }
+
+  /** Envelopes between which no commit may end. It is one, unless an adapter has split an event. */
+  private final class Indivisible implements Step<R> {
+    final List<Received<E>> envelopes = new ArrayList<>(1);
+
+    @Override
+    public void run(HandlerCall<R> call) throws Exception {
+      for (var received : envelopes) {
+        handler.apply(received.envelope()).run(call);
+      }
+    }
+  }
+
+  private final class Transactions implements Started<E> {
+    final Run<?, E> run;
+    final boolean isStepwise;
+    final ViewWriter<R> writer;
+    final Recovery<E> recovery;
+    final AtomicBoolean isBackfilling = new AtomicBoolean();
+    Indivisible open = new Indivisible();
+
+    Transactions(Run<?, E> run, boolean isStepwise) {
+      this.run = run;
+      this.isStepwise = isStepwise;
+      this.writer = new ViewWriter<>(run.system, run.instance(), view);
+      this.recovery = new Recovery<>(run, true);
+    }
+
+    @Override
+    public Flow<Received<E>, Done, NotUsed> flow() {
+      return Flow.<Received<E>>create()
+          .mapConcat(this::collect)
+          .batch(
+              isStepwise ? 1 : ViewWriter.MAX_STEPS,
+              first -> new ArrayList<>(List.of(first)),
+              (steps, next) -> {
+                steps.add(next);
+                return steps;
+              })
+          .mapAsync(
+              1, steps -> run.awaited(run.sourcesRecorded().thenCompose(done -> commitAll(steps))));
+    }
+
+    List<Indivisible> collect(Received<E> received) {
+      var step = open;
+      step.envelopes.add(received);
+      open = received.isPlaceToResume() ? new Indivisible() : step;
+      return step == open ? List.of() : List.of(step);
+    }
+
+    /** Removes each step from the list when it is committed. */
+    CompletionStage<Done> commitAll(List<Indivisible> steps) {
+      if (steps.isEmpty() || run.isStopping()) {
+        return CompletableFuture.completedStage(Done.done());
+      }
+      var first = steps.get(0).envelopes.get(0);
+      return recovery
+          .apply(first, () -> commitSome(steps))
+          .thenCompose(
+              isCommitted -> {
+                if (isCommitted) {
+                  return commitAll(steps);
+                }
+                recovery.logSkip(first);
+                return run.saveAfter(steps.remove(0).envelopes)
+                    .thenCompose(done -> commitAll(steps));
+              });
+    }
+
+    CompletionStage<Optional<Throwable>> commitSome(List<Indivisible> steps) {
+      return writer
+          .commitSome(steps, count -> offsetsAfter(steps.subList(0, count)))
+          .thenApply(
+              result -> {
+                var committed = steps.subList(0, result.steps());
+                offsetsAfter(committed).forEach(run.offsets::put);
+                envelopesOf(committed)
+                    .forEach(
+                        received -> {
+                          run.tell(observer -> observer.afterProcess(run.id, received.envelope()));
+                          run.committed(1, received);
+                        });
+                committed.clear();
+                return result.failure();
+              });
+    }
+
+    List<StoredOffset> offsetsAfter(List<Indivisible> steps) {
+      return run.offsets.after(
+          envelopesOf(steps).map(Received::offset), run.instance().registration().run());
+    }
+
+    Stream<Received<E>> envelopesOf(List<Indivisible> steps) {
+      return steps.stream().flatMap(step -> step.envelopes.stream());
+    }
+
+    @Override
+    public void observe(ProjectionState state) {
+      if (state.view().filter(writer::needsBackfill).isPresent()
+          && !isBackfilling.getAndSet(true)) {
+        backfill();
+      }
+    }
+
+    void backfill() {
+      run.failingRun(writer.backfillSome())
+          .thenAccept(
+              goesOn -> {
+                if (goesOn && !run.isStopping()) {
+                  backfill();
+                } else {
+                  isBackfilling.set(false);
+                }
+              });
+    }
+  }
+}

@@ -1,0 +1,51 @@
+package io.pekkoraft.internal.plugin.view;
+
+import io.pekkoraft.internal.eventstore.ProjectionRequests.Commit;
+import io.pekkoraft.internal.eventstore.ProjectionRequests.Outcome;
+import io.pekkoraft.internal.eventstore.ProjectionRequests.Registration;
+import io.pekkoraft.internal.eventstore.ProjectionRequests.Transaction;
+import io.pekkoraft.internal.eventstore.ProjectionState.StoredOffset;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletionStage;
+
+/**
+ * An instance of a projection as the store knows it, from a start until the next restart.
+ *
+ * @param generation in which it has started; it can't write in another
+ */
+public record InstanceRun(
+    StoredProjection stored, String key, long generation, Registration registration) {
+  /**
+   * Ends a run because the projection was stopped, paused, rebuilt or dropped. That is no failure.
+   */
+  public static final class Interrupted extends RuntimeException {
+    private static final long serialVersionUID = 1L;
+
+    public Interrupted() {
+      super("The projection was stopped, paused, rebuilt or dropped.", null, false, false);
+    }
+  }
+
+  /** Fails if the run must end. */
+  public CompletionStage<Outcome> commit(
+      List<StoredOffset> offsets, Optional<Transaction> transaction) {
+    return stored
+        .write(new Commit(stored.name(), generation, offsets, transaction))
+        .thenApply(
+            outcome -> {
+              if (outcome == Outcome.INTERRUPTED) {
+                throw new Interrupted();
+              } else if (outcome == Outcome.OFFSET_MOVED) {
+                throw new IllegalStateException(
+                    "Another instance has moved the offset, so this one continues from there. If"
+                        + " that repeats, check that each ProjectionId runs only once in the"
+                        + " cluster.");
+              } else if (outcome == Outcome.TOO_LARGE && transaction.isEmpty()) {
+                throw new IllegalArgumentException(
+                    "The offset is too large for pekko-raft.proposals.max-command-size.");
+              }
+              return outcome;
+            });
+  }
+}

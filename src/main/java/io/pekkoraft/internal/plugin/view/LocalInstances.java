@@ -1,0 +1,56 @@
+package io.pekkoraft.internal.plugin.view;
+
+import io.pekkoraft.internal.common.util.ExtensionKey;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CopyOnWriteArraySet;
+import java.util.function.Supplier;
+import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.actor.typed.Extension;
+
+/**
+ * The instances of projections that were started on this node and not stopped, for the status.
+ * Their failures are kept only here: the text may have personal data, and the store may be the
+ * cause. Thread-safe.
+ */
+public final class LocalInstances implements Extension {
+  private static final ExtensionKey<LocalInstances> ID =
+      new ExtensionKey<>(system -> new LocalInstances());
+
+  private final Set<Supplier<Report>> instances = new CopyOnWriteArraySet<>();
+
+  /**
+   * @param hasEnded whether its source has completed, it has used up its restarts, or it was
+   *     dropped
+   * @param failuresInARow of its runs and its handler, since it last made progress
+   * @param committed how many envelopes it has committed
+   * @param pendingSince the creation time of the oldest envelope that it has received and not
+   *     committed
+   */
+  public record Report(
+      String name,
+      String key,
+      boolean hasEnded,
+      int failuresInARow,
+      Optional<Failure> lastFailure,
+      long committed,
+      Optional<Instant> pendingSince) {}
+
+  public record Failure(Instant at, String text) {}
+
+  public static LocalInstances get(ActorSystem<?> system) {
+    return ID.apply(system);
+  }
+
+  /** Returns what removes it again. */
+  public Runnable add(Supplier<Report> instance) {
+    instances.add(instance);
+    return () -> instances.remove(instance);
+  }
+
+  public List<Report> reports() {
+    return instances.stream().map(Supplier::get).toList();
+  }
+}

@@ -1,0 +1,89 @@
+package io.pekkoraft.internal.plugin.view;
+
+import io.pekkoraft.internal.common.util.Bytes;
+import io.pekkoraft.internal.common.util.Causes;
+import io.pekkoraft.internal.eventstore.EventRequest.ProjectionRead;
+import io.pekkoraft.internal.eventstore.EventRequest.ProjectionWrite;
+import io.pekkoraft.internal.eventstore.ProjectionRequests.ReadProjection;
+import io.pekkoraft.internal.eventstore.ProjectionRequests.ReadRows;
+import io.pekkoraft.internal.eventstore.ProjectionRequests.Row;
+import io.pekkoraft.internal.eventstore.ProjectionRequests.RowPage;
+import io.pekkoraft.internal.eventstore.ProjectionRequests.ScanRows;
+import io.pekkoraft.internal.eventstore.ProjectionRequests.SetPaused;
+import io.pekkoraft.internal.eventstore.ProjectionState;
+import io.pekkoraft.internal.eventstore.SequenceConflict;
+import io.pekkoraft.internal.eventstore.client.EventClient;
+import io.pekkoraft.internal.plugin.PluginStore;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import org.apache.pekko.Done;
+
+/**
+ * One projection in the event store, as its instances, its readers and an operator use it. Each
+ * request is repeated as {@link EventClient#ask} says. Callbacks must not block. Thread-safe.
+ */
+public record StoredProjection(String name, EventClient client, Duration timeout) {
+  public static StoredProjection of(PluginStore store, String name) {
+    return new StoredProjection(name, store.client(), store.timeout());
+  }
+
+  public <R> CompletionStage<R> write(ProjectionWrite<R> request) {
+    return client.ask(request, timeout);
+  }
+
+  public <R> CompletionStage<R> read(ProjectionRead<R> request) {
+    return client.inOneLayout(layout -> client.ask(layout, request, timeout));
+  }
+
+  /**
+   * @param key of an instance; empty for all
+   */
+  public CompletionStage<ProjectionState> state(Optional<String> key) {
+    return read(new ReadProjection(name, key, false));
+  }
+
+  public CompletionStage<Row> row(String key) {
+    return read(new ReadRows(name, List.of(key))).thenApply(rows -> rows.get(0));
+  }
+
+  /** Fails with an {@link IllegalStateException} if the page could lack rows. */
+  public CompletionStage<RowPage> scan(RowRange range, int limit) {
+    return read(new ScanRows(
+            name,
+            range.index(),
+            Bytes.wrap(range.from()),
+            Bytes.wrap(range.to()),
+            range.isDescending(),
+            limit))
+        .exceptionallyCompose(
+            failure ->
+                CompletableFuture.failedStage(
+                    Causes.unwrapped(failure) instanceof SequenceConflict incomplete
+                        ? new IllegalStateException(incomplete.getMessage())
+                        : failure))
+        .thenApply(
+            page -> {
+              if (page.generation() != range.generation().orElse(page.generation())) {
+                throw new IllegalStateException(
+                    "View " + name + " was rebuilt or dropped during the query. Begin it again.");
+              }
+              return page;
+            });
+  }
+
+  /**
+   * @param key of an instance; empty for all
+   */
+  public CompletionStage<Done> setPaused(Optional<String> key, boolean isPaused) {
+    return state(key)
+        .thenCompose(state -> write(new SetPaused(name, key, isPaused, state.pauseOf(key).at())))
+        .thenCompose(
+            result ->
+                result == isPaused
+                    ? CompletableFuture.completedStage(Done.done())
+                    : setPaused(key, isPaused));
+  }
+}

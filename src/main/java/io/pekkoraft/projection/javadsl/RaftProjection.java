@@ -1,0 +1,142 @@
+package io.pekkoraft.projection.javadsl;
+
+import io.pekkoraft.internal.plugin.projection.EnvelopeSource;
+import io.pekkoraft.internal.plugin.projection.HandlerProcessing;
+import io.pekkoraft.internal.plugin.projection.HandlerProcessing.Mode;
+import io.pekkoraft.internal.plugin.projection.Processing;
+import io.pekkoraft.internal.plugin.projection.StoreProjection;
+import io.pekkoraft.internal.plugin.projection.ViewProcessing;
+import io.pekkoraft.projection.View;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Supplier;
+import org.apache.pekko.Done;
+import org.apache.pekko.projection.ProjectionContext;
+import org.apache.pekko.projection.ProjectionId;
+import org.apache.pekko.projection.javadsl.AtLeastOnceFlowProjection;
+import org.apache.pekko.projection.javadsl.AtLeastOnceProjection;
+import org.apache.pekko.projection.javadsl.AtMostOnceProjection;
+import org.apache.pekko.projection.javadsl.ExactlyOnceProjection;
+import org.apache.pekko.projection.javadsl.GroupedProjection;
+import org.apache.pekko.projection.javadsl.Handler;
+import org.apache.pekko.projection.javadsl.SourceProvider;
+import org.apache.pekko.stream.javadsl.FlowWithContext;
+
+/**
+ * Creates projections that keep their offsets, and optionally a {@link View}, in the event store.
+ * They take the place of {@code JdbcProjection} and {@code CassandraProjection}, and run under
+ * Pekko's {@code ProjectionBehavior} on any node:
+ *
+ * <pre>{@code
+ * RaftProjection.exactlyOnce(
+ *     ProjectionId.of("balances", tag),
+ *     EventSourcedProvider.<Deposited>eventsByTag(system, RaftReadJournal.Identifier(), tag),
+ *     View.of("balances", Long.class),
+ *     (rows, envelope) ->
+ *         rows.update(envelope.persistenceId(), 0L, cents -> cents + envelope.event().cents()));
+ * }</pre>
+ *
+ * <p>The application adds {@code pekko-projection-core}. Any source works whose offsets Pekko can
+ * serialize, and so does a {@code MergeableOffset} of those. The settings under {@code
+ * pekko.projection} apply; {@code max-restarts} counts the restarts since the last stored offset.
+ * The name and the key of an id may each have 255 characters.
+ */
+public final class RaftProjection {
+  private RaftProjection() {}
+
+  /**
+   * Fills a view. The rows and the offset change in one commit, so each envelope takes effect
+   * exactly once, also if a node dies or two instances with the same id run at once. Instances with
+   * different keys may change the same rows. Envelopes that are waiting share a commit, so there is
+   * nothing to group.
+   *
+   * @param id its name must be that of the view
+   * @param source each envelope must have an offset of its own
+   * @throws IllegalArgumentException if the names differ
+   */
+  public static <O, E, R> ExactlyOnceProjection<O, E> exactlyOnce(
+      ProjectionId id, SourceProvider<O, E> source, View<R> view, ViewHandler<E, R> handler) {
+    return create(
+        id,
+        source,
+        new ViewProcessing<E, R>(
+            id, view, envelope -> call -> handler.process(new ViewTransaction<>(call), envelope)));
+  }
+
+  /**
+   * Calls a handler for each envelope, and stores the offset afterwards: by default after 100
+   * envelopes or 500 ms ({@code withSaveOffset}). After a crash, the envelopes since then are
+   * processed again.
+   *
+   * @param handler creates a handler for each start and restart
+   */
+  public static <O, E> AtLeastOnceProjection<O, E> atLeastOnce(
+      ProjectionId id, SourceProvider<O, E> source, Supplier<Handler<E>> handler) {
+    return create(
+        id,
+        source,
+        HandlerProcessing.ofSingle(Mode.AT_LEAST_ONCE, HandlerProcessing.adapt(handler)));
+  }
+
+  /**
+   * Calls a handler for groups of envelopes, by default of 20 or of 500 ms ({@code withGroup}), at
+   * least once. The offset is stored after each group. A recovery strategy that skips divides a
+   * failing group, and skips only the envelopes that fail alone.
+   *
+   * @param handler creates a handler for each start and restart
+   */
+  public static <O, E> GroupedProjection<O, E> groupedWithin(
+      ProjectionId id, SourceProvider<O, E> source, Supplier<Handler<List<E>>> handler) {
+    return create(
+        id,
+        source,
+        new HandlerProcessing<E, List<E>>(
+            Mode.GROUPED, HandlerProcessing.adapt(handler), group -> group));
+  }
+
+  /**
+   * Passes the envelopes through a flow, at least once. The offset of an element that leaves the
+   * flow counts for all earlier ones, so the flow may drop elements, but must not reorder or
+   * duplicate them.
+   */
+  public static <O, E> AtLeastOnceFlowProjection<O, E> atLeastOnceFlow(
+      ProjectionId id,
+      SourceProvider<O, E> source,
+      FlowWithContext<E, ProjectionContext, Done, ProjectionContext, ?> handler) {
+    return create(id, source, Processing.ofFlow(handler));
+  }
+
+  /**
+   * Stores the offset of each envelope before it calls the handler. An envelope is lost if the
+   * handler or its node fails.
+   *
+   * @param handler creates a handler for each start and restart
+   */
+  public static <O, E> AtMostOnceProjection<O, E> atMostOnce(
+      ProjectionId id, SourceProvider<O, E> source, Supplier<Handler<E>> handler) {
+    return create(
+        id,
+        source,
+        HandlerProcessing.ofSingle(Mode.AT_MOST_ONCE, HandlerProcessing.adapt(handler)));
+  }
+
+  /**
+   * Lets a new instance begin after an offset, such as the one in its former offset table. The
+   * offset is stored at once, so the table is needed only for the first start. After a rebuild or
+   * {@code clearOffset}, the instance begins with the first envelope.
+   *
+   * @param offset is called only while the instance has never stored one. If it fails, the instance
+   *     restarts; if it is empty, the instance begins with the first envelope
+   * @return a source for the factories of this class
+   */
+  public static <O, E> SourceProvider<O, E> withInitialOffset(
+      SourceProvider<O, E> source, Supplier<CompletionStage<Optional<O>>> offset) {
+    return EnvelopeSource.ofJava(source).withInitialOffset(offset);
+  }
+
+  private static <O, E> StoreProjection<O, E> create(
+      ProjectionId id, SourceProvider<O, E> source, Processing<E> processing) {
+    return new StoreProjection<>(id, EnvelopeSource.ofJava(source), processing);
+  }
+}

@@ -1,0 +1,126 @@
+package io.pekkoraft.projection.scaladsl;
+
+import io.pekkoraft.internal.eventstore.client.PayloadCodec;
+import io.pekkoraft.internal.plugin.projection.EnvelopeSource;
+import io.pekkoraft.internal.plugin.projection.HandlerProcessing;
+import io.pekkoraft.internal.plugin.projection.HandlerProcessing.Mode;
+import io.pekkoraft.internal.plugin.projection.Processing;
+import io.pekkoraft.internal.plugin.projection.StoreProjection;
+import io.pekkoraft.internal.plugin.projection.ViewProcessing;
+import io.pekkoraft.projection.View;
+import org.apache.pekko.Done;
+import org.apache.pekko.projection.ProjectionContext;
+import org.apache.pekko.projection.ProjectionId;
+import org.apache.pekko.projection.scaladsl.AtLeastOnceFlowProjection;
+import org.apache.pekko.projection.scaladsl.AtLeastOnceProjection;
+import org.apache.pekko.projection.scaladsl.AtMostOnceProjection;
+import org.apache.pekko.projection.scaladsl.ExactlyOnceProjection;
+import org.apache.pekko.projection.scaladsl.GroupedProjection;
+import org.apache.pekko.projection.scaladsl.Handler;
+import org.apache.pekko.projection.scaladsl.SourceProvider;
+import org.apache.pekko.stream.scaladsl.FlowWithContext;
+import scala.Function0;
+import scala.Option;
+import scala.collection.immutable.Seq;
+import scala.concurrent.Future;
+import scala.jdk.javaapi.CollectionConverters;
+import scala.jdk.javaapi.OptionConverters;
+
+/**
+ * Creates projections that keep their offsets, and optionally a {@link View}, in the event store.
+ * It is the Scala twin of {@link io.pekkoraft.projection.javadsl.RaftProjection}.
+ */
+public final class RaftProjection {
+  private RaftProjection() {}
+
+  /**
+   * Fills a view. The rows and the offset change in one commit, so each envelope takes effect
+   * exactly once, also if a node dies or two instances with the same id run at once. Instances with
+   * different keys may change the same rows. Envelopes that are waiting share a commit, so there is
+   * nothing to group.
+   *
+   * @param id its name must be that of the view
+   * @param source each envelope must have an offset of its own
+   * @throws IllegalArgumentException if the names differ
+   */
+  public static <O, E, R> ExactlyOnceProjection<O, E> exactlyOnce(
+      ProjectionId id, SourceProvider<O, E> source, View<R> view, ViewHandler<E, R> handler) {
+    return create(
+        id,
+        source,
+        new ViewProcessing<E, R>(
+            id, view, envelope -> call -> handler.process(new ViewTransaction<>(call), envelope)));
+  }
+
+  /**
+   * Calls a handler for each envelope, and stores the offset afterwards: by default after 100
+   * envelopes or 500 ms ({@code withSaveOffset}). After a crash, the envelopes since then are
+   * processed again.
+   *
+   * @param handler creates a handler for each start and restart
+   */
+  public static <O, E> AtLeastOnceProjection<O, E> atLeastOnce(
+      ProjectionId id, SourceProvider<O, E> source, Function0<Handler<E>> handler) {
+    return create(id, source, HandlerProcessing.ofSingle(Mode.AT_LEAST_ONCE, handler));
+  }
+
+  /**
+   * Calls a handler for groups of envelopes, by default of 20 or of 500 ms ({@code withGroup}), at
+   * least once. The offset is stored after each group. A recovery strategy that skips divides a
+   * failing group, and skips only the envelopes that fail alone.
+   *
+   * @param handler creates a handler for each start and restart
+   */
+  public static <O, E> GroupedProjection<O, E> groupedWithin(
+      ProjectionId id, SourceProvider<O, E> source, Function0<Handler<Seq<E>>> handler) {
+    return create(
+        id,
+        source,
+        new HandlerProcessing<E, Seq<E>>(
+            Mode.GROUPED, handler, group -> CollectionConverters.asScala(group).toVector()));
+  }
+
+  /**
+   * Passes the envelopes through a flow, at least once. The offset of an element that leaves the
+   * flow counts for all earlier ones, so the flow may drop elements, but must not reorder or
+   * duplicate them.
+   */
+  public static <O, E> AtLeastOnceFlowProjection<O, E> atLeastOnceFlow(
+      ProjectionId id,
+      SourceProvider<O, E> source,
+      FlowWithContext<E, ProjectionContext, Done, ProjectionContext, ?> handler) {
+    return create(id, source, Processing.ofFlow(handler.asJava()));
+  }
+
+  /**
+   * Stores the offset of each envelope before it calls the handler. An envelope is lost if the
+   * handler or its node fails.
+   *
+   * @param handler creates a handler for each start and restart
+   */
+  public static <O, E> AtMostOnceProjection<O, E> atMostOnce(
+      ProjectionId id, SourceProvider<O, E> source, Function0<Handler<E>> handler) {
+    return create(id, source, HandlerProcessing.ofSingle(Mode.AT_MOST_ONCE, handler));
+  }
+
+  /**
+   * Lets a new instance begin after an offset, such as the one in its former offset table. The
+   * offset is stored at once, so the table is needed only for the first start. After a rebuild or
+   * {@code clearOffset}, the instance begins with the first envelope.
+   *
+   * @param offset is called only while the instance has never stored one. If it fails, the instance
+   *     restarts; if it is empty, the instance begins with the first envelope
+   * @return a source for the factories of this class
+   */
+  public static <O, E> SourceProvider<O, E> withInitialOffset(
+      SourceProvider<O, E> source, Function0<Future<Option<O>>> offset) {
+    return EnvelopeSource.ofScala(source)
+        .withInitialOffset(
+            () -> PayloadCodec.toJava(offset.apply()).thenApply(OptionConverters::toJava));
+  }
+
+  private static <O, E> StoreProjection<O, E> create(
+      ProjectionId id, SourceProvider<O, E> source, Processing<E> processing) {
+    return new StoreProjection<>(id, EnvelopeSource.ofScala(source), processing);
+  }
+}
