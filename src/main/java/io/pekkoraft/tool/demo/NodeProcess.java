@@ -39,7 +39,7 @@ public final class NodeProcess {
       """
         {url}/               the seats of a show, in a browser
         {url}/shows/{show}   the sold seats; POST, DELETE on /seats/{seat}?customer=NAME
-        {url}/sales          the sales of all shows, from a projection
+        {url}/sales          the sales of all shows, from a view
         {url}/console        the nodes, groups and entities of the cluster, in a browser
       """;
 
@@ -144,7 +144,7 @@ public final class NodeProcess {
     launcher.printEvents(RaftEventPrinter::leaderLine);
     printIfDowned(CoordinatedShutdown.get(system));
     var shows = Shows.start(system);
-    var sales = new SalesProjection(system);
+    var sales = SalesProjection.start(system);
     var office = new TicketOfficeRoutes(system, shows, /* controlsNodes= */ false).route();
     return running(office.orElse(SalesRoute.of(() -> Stream.of(sales))), TICKET_OFFICE_USAGE);
   }

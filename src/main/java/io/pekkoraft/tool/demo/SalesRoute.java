@@ -14,14 +14,15 @@ import org.apache.pekko.http.javadsl.model.HttpResponse;
 import org.apache.pekko.http.javadsl.server.Directives;
 import org.apache.pekko.http.javadsl.server.Route;
 
-/** {@code GET /sales} returns the table of a {@link SalesProjection}. */
+/** {@code GET /sales} returns the view of a {@link SalesProjection}. */
 final class SalesRoute {
   private static final int TIMEOUT_SECONDS = 10;
 
   private SalesRoute() {}
 
   /**
-   * @param projections those of the nodes that run in this process; the first with a table answers
+   * @param projections those of the nodes that run in this process. All are asked, because any may
+   *     be killed meanwhile
    */
   static Route of(Supplier<Stream<SalesProjection>> projections) {
     return Directives.path(
@@ -31,11 +32,14 @@ final class SalesRoute {
 
   private static CompletionStage<HttpResponse> firstTable(Stream<SalesProjection> projections) {
     var first = new CompletableFuture<List<Row>>();
-    projections.forEach(projection -> projection.table().thenAccept(first::complete));
+    projections.forEach(
+        projection ->
+            CompletableFuture.completedStage(projection)
+                .thenCompose(SalesProjection::table)
+                .thenAccept(first::complete));
     var unavailable =
         HttpProblem.unavailable(
-            "No running node has read all stored events yet. Check that most nodes are running,"
-                + " and try again.");
+            "No node can read the view. Check that most nodes are running, and try again.");
     return first
         .thenApply(rows -> RaftJson.ok(Map.of("shows", rows)))
         .completeOnTimeout(unavailable.response(), TIMEOUT_SECONDS, TimeUnit.SECONDS);

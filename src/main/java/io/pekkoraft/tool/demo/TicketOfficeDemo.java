@@ -37,7 +37,7 @@ public final class TicketOfficeDemo {
 
         {url}/                        open this in a browser, and kill the leader
         {url}/shows/{show}            the sold seats; POST, DELETE on /seats/{seat}?customer=NAME
-        {url}/sales                   the sales of all shows, from a projection
+        {url}/sales                   the sales of all shows, from a view
         {url}/demo/nodes/n1/kill      POST kills n1, as a crash would; POST n1/start restarts it
         {url}/demo/nodes              the role and the shards of each node, and the last failover
       """;

@@ -48,13 +48,13 @@ final class TicketOfficeNode {
     try {
       ready = RaftStore.get(system).ready();
       shows = Shows.start(system);
+      sales = SalesProjection.start(system);
       adminUrl = serveConsole(adminPort).toCompletableFuture();
     } catch (RuntimeException e) {
       system.terminate();
       throw e;
     }
 
-    sales = new SalesProjection(system);
     Cluster.get(system).registerOnMemberUp(() -> joined.complete(Done.done()));
   }
 

@@ -124,6 +124,7 @@ class PackagedTest {
               Stream.of(
                   "pekko-raft.election-timeout.min",
                   "pekko.http.server.idle-timeout",
+                  "pekko.projection.restart-backoff.min-backoff",
                   "pekko.persistence.journal.plugin"))
           .allMatch(config::hasPath);
     }
@@ -207,8 +208,8 @@ class PackagedTest {
     var optional =
         Pattern.compile(
             "pekko-(cluster|coordination|distributed-data|http|management|parsing|pki|remote)"
-                + "|pekko-(persistence-|stream-typed|.*testkit)|agrona|asn-one|jdk18on|pcollections"
-                + "|micrometer|netty|prometheus|picocli|rocksdb|slick|h2-");
+                + "|pekko-(persistence-|projection|stream-typed|.*testkit)|agrona|asn-one|jdk18on"
+                + "|pcollections|micrometer|netty|prometheus|picocli|rocksdb|slick|h2-");
     var classPath =
         Arrays.stream(System.getProperty("java.class.path").split(File.pathSeparator))
             .filter(element -> !optional.matcher(new File(element).getName()).find())

@@ -67,8 +67,11 @@ class TicketOfficeBrowserTest {
 
   @AfterEach
   void noUnexpectedErrors() {
-    // The browser logs the 409 response to a click on another customer's seat as an error.
-    assertThat(browser.drainErrors()).filteredOn(line -> !line.contains("409")).isEmpty();
+    // The browser logs the 409 response to a click on another customer's seat as an error, and
+    // the 503 for a read of the view during a slow election.
+    assertThat(browser.drainErrors())
+        .filteredOn(line -> !line.contains("409") && !line.matches("(?s).*/sales .*503.*"))
+        .isEmpty();
   }
 
   private static String seatSelector(String seat) {
@@ -142,6 +145,13 @@ class TicketOfficeBrowserTest {
     browser.await("the leader has a later term", () -> number(LEADER + " .term") > term);
     browser.await("the show answers", () -> browser.text("#count").endsWith("sold"));
     assertThat(isMarked("A7", "mine")).isTrue();
+    var sales = browser.text("#sales");
+    browser.await(
+        "the view counts further sales",
+        () -> {
+          var now = browser.text("#sales");
+          return now.startsWith("Projection:") && !now.equals(sales);
+        });
     browser.saveScreenshot("ticket-office");
     // The shards have not waited for the lease of the killed node.
     var console =

@@ -107,8 +107,10 @@ class TicketOfficeDemoTest {
     await(demo.stop());
     var restarted = new HttpTestClient(start().port());
     sell(restarted, "/shows/cats/seats/A1?customer=eve").is(409);
-    assertThat(withRetries(() -> restarted.get("/sales")).text())
-        .contains("{\"show\":\"cats\",\"sold\":2,\"cancelled\":1}");
+    sell(restarted, "/shows/cats/seats/A3?customer=eve").is(200);
+    awaitValue(
+        () -> restarted.get("/sales").text(),
+        sales -> sales.contains("{\"show\":\"cats\",\"sold\":3,\"cancelled\":1}"));
   }
 
   @Test
