@@ -68,21 +68,11 @@
       <version>1.3.0</version>
     </dependency>
 
-    <!-- The projection, and the embedded database of its view. -->
+    <!-- The projection. Pekko Raft stores its offsets and its view. -->
     <dependency>
       <groupId>org.apache.pekko</groupId>
       <artifactId>pekko-projection-eventsourced_2.13</artifactId>
       <version>1.0.0</version>
-    </dependency>
-    <dependency>
-      <groupId>org.apache.pekko</groupId>
-      <artifactId>pekko-projection-jdbc_2.13</artifactId>
-      <version>1.0.0</version>
-    </dependency>
-    <dependency>
-      <groupId>com.h2database</groupId>
-      <artifactId>h2</artifactId>
-      <version>2.3.232</version>
     </dependency>
 
     <!-- The shop's routes and the console, the metrics, and the log. -->
@@ -112,6 +102,12 @@
     <dependency>
       <groupId>org.apache.pekko</groupId>
       <artifactId>pekko-actor-testkit-typed_2.13</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.apache.pekko</groupId>
+      <artifactId>pekko-projection-testkit_2.13</artifactId>
+      <version>1.0.0</version>
       <scope>test</scope>
     </dependency>
 

@@ -2,21 +2,23 @@ package shop;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.pekkoraft.admin.RaftEvent.ReceivingSnapshot;
+import io.pekkoraft.persistence.javadsl.RaftReadJournal;
+import io.pekkoraft.projection.View;
+import io.pekkoraft.projection.ViewRow;
+import io.pekkoraft.projection.javadsl.RaftProjection;
+import io.pekkoraft.projection.javadsl.ViewReader;
 import io.pekkoraft.store.javadsl.RaftStore;
 import java.lang.management.ManagementFactory;
-import java.sql.SQLException;
-import java.time.Duration;
 import java.util.Base64;
-import java.util.HashMap;
-import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.Behavior;
-import org.apache.pekko.actor.typed.DispatcherSelector;
 import org.apache.pekko.actor.typed.Props;
 import org.apache.pekko.actor.typed.eventstream.EventStream;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
@@ -37,22 +39,16 @@ import org.apache.pekko.persistence.typed.javadsl.EventSourcedBehavior;
 import org.apache.pekko.persistence.typed.javadsl.RetentionCriteria;
 import org.apache.pekko.projection.ProjectionBehavior;
 import org.apache.pekko.projection.ProjectionId;
-import org.apache.pekko.projection.eventsourced.EventEnvelope;
 import org.apache.pekko.projection.eventsourced.javadsl.EventSourcedProvider;
-import org.apache.pekko.projection.jdbc.javadsl.JdbcHandler;
-import org.apache.pekko.projection.jdbc.javadsl.JdbcProjection;
+import org.apache.pekko.stream.javadsl.StreamConverters;
 
 /**
  * The shop, changed so that two cores store and project millions of events in minutes: a request
- * reaches many products, a delivery is one write with a tagged event for each unit, and the
- * projection commits many events at once.
+ * reaches many products, and a delivery is one write with a tagged event for each unit. The view
+ * has the stock of each product.
  */
 public final class BulkShop extends AllDirectives {
-  /** The projection needs this table in {@code shop.database}. */
-  public static final String CREATE_VIEW =
-      "CREATE TABLE stock (product INT PRIMARY KEY, units BIGINT)";
-
-  private static final String ADD = "UPDATE stock SET units = units + ? WHERE product = ?";
+  private static final View<Long> STOCK = View.of("stock", Long.class);
   private static final String TAG = "deliveries";
 
   /** A note has 100 characters. */
@@ -73,9 +69,7 @@ public final class BulkShop extends AllDirectives {
     sharding.init(Entity.of(Product.KEY, context -> new BulkProduct(context.getEntityId())));
     ClusterSingleton.get(system)
         .init(
-            SingletonActor.of(
-                    Behaviors.<ProjectionBehavior.Command>setup(context -> projection()), "stock")
-                .withProps(DispatcherSelector.blocking())
+            SingletonActor.of(projection(), STOCK.name())
                 .withStopMessage(ProjectionBehavior.stopMessage()));
     var config = system.settings().config();
     Http.get(system)
@@ -88,6 +82,7 @@ public final class BulkShop extends AllDirectives {
                 path(
                     PathMatchers.segment("receive").slash(PathMatchers.integerSegment()),
                     this::receiveAll),
+                path("view", () -> onSuccess(view(), this::json)),
                 path("copied-percent", () -> json(copiedPercent)),
                 path("live-heap", () -> json(liveHeap()))));
   }
@@ -146,39 +141,25 @@ public final class BulkShop extends AllDirectives {
   }
 
   private Behavior<ProjectionBehavior.Command> projection() {
-    var config = system.settings().config();
-    var url = config.getString("shop.database");
-    JdbcProjection.createTablesIfNotExists(() -> Transaction.begin(url), system)
-        .toCompletableFuture()
-        .join();
     return ProjectionBehavior.create(
-        JdbcProjection.groupedWithin(
-                ProjectionId.of("stock", TAG),
-                EventSourcedProvider.<Product.Received>eventsByTag(
-                    system, config.getString("shop.read-journal"), TAG),
-                () -> Transaction.begin(url),
-                () ->
-                    JdbcHandler.<List<EventEnvelope<Product.Received>>, Transaction>fromFunction(
-                        BulkShop::project),
-                system)
-            .withGroup(2000, Duration.ofMillis(500)));
+        RaftProjection.exactlyOnce(
+            ProjectionId.of(STOCK.name(), TAG),
+            EventSourcedProvider.<Product.Received>eventsByTag(
+                system, RaftReadJournal.Identifier(), TAG),
+            STOCK,
+            (rows, envelope) ->
+                rows.update(
+                    PersistenceId.extractEntityId(envelope.persistenceId()),
+                    0L,
+                    units -> units + envelope.event().units())));
   }
 
-  /** It does not compare sequence numbers, so an event that comes twice counts twice. */
-  private static void project(
-      Transaction transaction, List<EventEnvelope<Product.Received>> envelopes) {
-    var units = new HashMap<String, Integer>();
-    envelopes.forEach(it -> units.merge(it.persistenceId(), it.event().units(), Integer::sum));
-    try (var add = transaction.connection().prepareStatement(ADD)) {
-      for (var product : units.entrySet()) {
-        add.setLong(1, product.getValue());
-        add.setString(2, PersistenceId.extractEntityId(product.getKey()));
-        add.addBatch();
-      }
-      add.executeBatch();
-    } catch (SQLException e) {
-      throw new IllegalStateException(e);
-    }
+  private CompletionStage<Map<String, Long>> view() {
+    return ViewReader.of(system, STOCK).stream(STOCK.byKey())
+        .runWith(
+            StreamConverters.javaCollector(
+                () -> Collectors.toMap(ViewRow<Long>::key, ViewRow::value)),
+            system);
   }
 
   private static final class BulkProduct

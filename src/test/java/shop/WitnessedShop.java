@@ -3,6 +3,7 @@ package shop;
 import static java.nio.file.StandardOpenOption.APPEND;
 import static java.nio.file.StandardOpenOption.CREATE;
 
+import io.pekkoraft.internal.plugin.view.LocalInstances;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -12,10 +13,13 @@ import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.cluster.typed.ClusterSingleton;
 import org.apache.pekko.cluster.typed.SingletonActor;
+import org.apache.pekko.stream.javadsl.Source;
 
 /**
  * The shop with one more singleton, which keeps appending its node's number and its own id to the
- * file {@code shop.witness}. The lines of two instances that run at once are interleaved.
+ * file {@code shop.witness}. The lines of two instances that run at once are interleaved. A node
+ * also appends its number to {@code shop.projection-witness} whenever its instances of the
+ * projection have committed events.
  */
 public final class WitnessedShop {
   private WitnessedShop() {}
@@ -26,6 +30,18 @@ public final class WitnessedShop {
     var witness = witness(Path.of(config.getString("shop.witness")), config.getInt("NODE"));
     ClusterSingleton.get(system).init(SingletonActor.of(witness, "witness"));
     Shop.start(system);
+    witnessCommits(
+        system, Path.of(config.getString("shop.projection-witness")), config.getInt("NODE"));
+  }
+
+  private static void witnessCommits(ActorSystem<?> system, Path file, int node) {
+    Source.tick(Duration.ZERO, Duration.ofMillis(100), LocalInstances.get(system))
+        .map(
+            instances ->
+                instances.reports().stream().mapToLong(LocalInstances.Report::committed).sum())
+        .sliding(2, 1)
+        .filter(committed -> committed.get(1) > committed.get(0))
+        .runForeach(committed -> Files.writeString(file, node + "\n", CREATE, APPEND), system);
   }
 
   private static Behavior<String> witness(Path file, int node) {

@@ -1,4 +1,4 @@
 package shop;
 
-/** Marks the messages, events and states that Jackson serializes; see application.conf. */
+/** Marks the messages, events, states and rows that Jackson serializes; see application.conf. */
 public interface CborSerializable {}

@@ -4,6 +4,7 @@ import static org.apache.pekko.http.javadsl.server.PathMatchers.integerSegment;
 import static org.apache.pekko.http.javadsl.server.PathMatchers.segment;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.pekkoraft.RaftException;
 import java.util.Map;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeoutException;
@@ -16,6 +17,7 @@ import org.apache.pekko.http.javadsl.model.StatusCodes;
 import org.apache.pekko.http.javadsl.server.AllDirectives;
 import org.apache.pekko.http.javadsl.server.ExceptionHandler;
 import org.apache.pekko.http.javadsl.server.Route;
+import org.apache.pekko.http.javadsl.unmarshalling.StringUnmarshallers;
 import org.apache.pekko.http.javadsl.unmarshalling.Unmarshaller;
 import org.apache.pekko.pattern.StatusReply;
 
@@ -44,7 +46,15 @@ final class Routes extends AllDirectives {
         () ->
             concat(
                 pathPrefix(segment("products").slash(segment()), this::product),
-                path("sales", () -> get(() -> respond(sales.sold())))));
+                path("sales", () -> get(() -> respond(sales.sold()))),
+                path("bestsellers", () -> get(this::bestsellers))));
+  }
+
+  private Route bestsellers() {
+    return parameterOptional(
+        StringUnmarshallers.LONG,
+        "at-least",
+        units -> respond(sales.bestsellers(units.orElse(1L))));
   }
 
   private Route product(String id) {
@@ -86,6 +96,8 @@ final class Routes extends AllDirectives {
         .match(IllegalArgumentException.class, e -> error(StatusCodes.BAD_REQUEST, e))
         .match(StatusReply.ErrorMessage.class, e -> error(StatusCodes.CONFLICT, e))
         .match(AskLimit.Exceeded.class, e -> error(StatusCodes.SERVICE_UNAVAILABLE, e))
+        // Only a read of the view fails in this way.
+        .match(RaftException.class, e -> error(StatusCodes.SERVICE_UNAVAILABLE, e))
         .match(TimeoutException.class, e -> error(StatusCodes.GATEWAY_TIMEOUT, e))
         .build();
   }

@@ -1,76 +1,95 @@
 package shop;
 
-import java.sql.SQLException;
-import java.time.Duration;
+import io.pekkoraft.persistence.javadsl.RaftReadJournal;
+import io.pekkoraft.projection.View;
+import io.pekkoraft.projection.ViewIndex;
+import io.pekkoraft.projection.ViewRow;
+import io.pekkoraft.projection.javadsl.RaftProjection;
+import io.pekkoraft.projection.javadsl.ViewReader;
+import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 import java.util.concurrent.CompletionStage;
-import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.ActorSystem;
-import org.apache.pekko.actor.typed.Behavior;
-import org.apache.pekko.actor.typed.DispatcherSelector;
-import org.apache.pekko.actor.typed.SupervisorStrategy;
-import org.apache.pekko.actor.typed.javadsl.ActorContext;
-import org.apache.pekko.actor.typed.javadsl.AskPattern;
-import org.apache.pekko.actor.typed.javadsl.Behaviors;
-import org.apache.pekko.cluster.typed.ClusterSingleton;
-import org.apache.pekko.cluster.typed.SingletonActor;
+import org.apache.pekko.cluster.sharding.typed.javadsl.ShardedDaemonProcess;
+import org.apache.pekko.persistence.typed.PersistenceId;
+import org.apache.pekko.projection.Projection;
 import org.apache.pekko.projection.ProjectionBehavior;
 import org.apache.pekko.projection.ProjectionId;
+import org.apache.pekko.projection.eventsourced.EventEnvelope;
 import org.apache.pekko.projection.eventsourced.javadsl.EventSourcedProvider;
-import org.apache.pekko.projection.jdbc.javadsl.JdbcProjection;
+import org.apache.pekko.stream.javadsl.Sink;
+import org.apache.pekko.stream.javadsl.Source;
 
 /**
- * The units sold of each product. A cluster singleton runs the projection, and answers from its
- * table. The table and the offset change in one transaction, so the view is exact on any node: with
- * an empty database, the projection begins at the first event.
+ * The units sold of each product, in a view that the nodes store beside the events. The rows and
+ * the projection's offset change in one commit, so each sale counts once, even if a node dies. Any
+ * node reads the view. It lacks the sales that the projection has not reached yet.
  */
-final class Sales {
-  record Get(ActorRef<Report> replyTo) implements CborSerializable {}
+public final class Sales {
+  /** A row of the view. Its key is the product. */
+  public record Total(String product, long units) implements CborSerializable {
+    Total plus(int sold) {
+      return new Total(product, units + sold);
+    }
+  }
 
-  record Report(Map<String, Long> sold) implements CborSerializable {}
+  public static final ViewIndex<Total, Number> UNITS = ViewIndex.number("units", Total::units);
+  public static final View<Total> SALES = View.of("sales", Total.class).withIndex(UNITS);
+
+  private static final int MAX_BESTSELLERS = 100;
 
   private final ActorSystem<?> system;
-  private final ActorRef<Get> singleton;
+  private final ViewReader<Total> reader;
 
-  Sales(ActorSystem<?> system) {
+  public Sales(ActorSystem<?> system) {
     this.system = system;
-    var restart =
-        SupervisorStrategy.restartWithBackoff(Duration.ofSeconds(1), Duration.ofSeconds(30), 0.2);
-    var view = Behaviors.supervise(Behaviors.setup(Sales::view)).onFailure(restart);
-    singleton =
-        ClusterSingleton.get(system)
-            .init(SingletonActor.of(view, "sales").withProps(DispatcherSelector.blocking()));
+    this.reader = ViewReader.of(system, SALES);
   }
 
-  /** Reads the view, from any node. It lacks the sales that the projection has not reached. */
-  CompletionStage<Map<String, Long>> sold() {
-    return AskPattern.ask(singleton, Get::new, Shop.TIMEOUT, system.scheduler())
-        .thenApply(Report::sold);
+  /** Each node calls this. Pekko spreads the instances over the nodes, one for each tag. */
+  void startProjection() {
+    ShardedDaemonProcess.get(system)
+        .init(
+            ProjectionBehavior.Command.class,
+            SALES.name(),
+            Product.TAGS.size(),
+            number -> ProjectionBehavior.create(projection(Product.TAGS.get(number))),
+            ProjectionBehavior.stopMessage());
   }
 
-  private static Behavior<Get> view(ActorContext<Get> context) throws SQLException {
-    var system = context.getSystem();
-    var url = system.settings().config().getString("shop.database");
-    var readJournal = system.settings().config().getString("shop.read-journal");
-    SalesTable.create(url);
-    JdbcProjection.createTablesIfNotExists(() -> Transaction.begin(url), system)
-        .toCompletableFuture()
-        .join();
-
-    var projection =
-        JdbcProjection.exactlyOnce(
-            ProjectionId.of("sales", "0-1023"),
-            EventSourcedProvider.<Product.Event>eventsBySlices(
-                system, readJournal, Product.KEY.name(), 0, 1023),
-            () -> Transaction.begin(url),
-            SalesTable::new,
-            system);
-    context.spawn(ProjectionBehavior.create(projection), "projection");
-
-    return Behaviors.receiveMessage(
-        get -> {
-          get.replyTo().tell(new Report(SalesTable.read(url)));
-          return Behaviors.same();
+  /** The handler may be called again for an event, so it changes only rows. */
+  Projection<EventEnvelope<Product.Event>> projection(String tag) {
+    return RaftProjection.exactlyOnce(
+        ProjectionId.of(SALES.name(), tag),
+        EventSourcedProvider.eventsByTag(system, RaftReadJournal.Identifier(), tag),
+        SALES,
+        (rows, envelope) -> {
+          if (envelope.event() instanceof Product.Sold sold) {
+            var product = PersistenceId.extractEntityId(envelope.persistenceId());
+            rows.update(product, new Total(product, 0), total -> total.plus(sold.units()));
+          }
         });
+  }
+
+  /** The units of all products that have sales. A large shop would read them in pages. */
+  public CompletionStage<Map<String, Long>> sold() {
+    return collect(reader.stream(SALES.byKey()))
+        .thenApply(
+            totals -> {
+              var sold = new TreeMap<String, Long>();
+              totals.forEach(total -> sold.put(total.product(), total.units()));
+              return sold;
+            });
+  }
+
+  /** Looks up to 100 products up in the index on their units, the best first. */
+  public CompletionStage<List<Total>> bestsellers(long minUnits) {
+    var bestsellers = reader.stream(SALES.by(UNITS).atLeast(minUnits).descending());
+    return collect(bestsellers.take(MAX_BESTSELLERS));
+  }
+
+  private CompletionStage<List<Total>> collect(Source<ViewRow<Total>, ?> rows) {
+    return rows.map(ViewRow::value).runWith(Sink.seq(), system);
   }
 }

@@ -30,6 +30,8 @@ public final class Shop {
   static CompletionStage<ServerBinding> start(ActorSystem<?> system) {
     var sharding = ClusterSharding.get(system);
     sharding.init(Entity.of(Product.KEY, context -> new Product(context.getEntityId())));
+    var sales = new Sales(system);
+    sales.startProjection();
     var config = system.settings().config();
     var limit = new AskLimit(config.getInt("shop.max-asks"));
     Routes.Products products =
@@ -39,7 +41,7 @@ public final class Shop {
                     sharding.entityRefFor(Product.KEY, id).askWithStatus(command::apply, TIMEOUT));
     return Http.get(system)
         .newServerAt(config.getString("shop.host"), config.getInt("shop.port"))
-        .bind(new Routes(products, new Sales(system)).all())
+        .bind(new Routes(products, sales).all())
         .thenApply(binding -> binding.addToCoordinatedShutdown(TIMEOUT, system));
   }
 }

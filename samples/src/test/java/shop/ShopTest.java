@@ -61,6 +61,13 @@ class ShopTest {
     assertEquals("200 {\"units\":7}", request("POST", "/products/tea/sell/3"));
     assertEquals("409 {\"error\":\"Only 7 left\"}", request("POST", "/products/tea/sell/8"));
     awaitResponse("/sales", "200 {\"tea\":3}");
+
+    awaitResponse("/products/wine", "200 {\"units\":0}");
+    request("POST", "/products/wine/receive/10");
+    request("POST", "/products/wine/sell/4");
+    var wine = "{\"product\":\"wine\",\"units\":4}";
+    awaitResponse("/bestsellers", "200 [" + wine + ",{\"product\":\"tea\",\"units\":3}]");
+    assertEquals("200 [" + wine + "]", request("GET", "/bestsellers?at-least=4"));
   }
 
   @Test

@@ -12,7 +12,6 @@ import org.apache.pekko.projection.ProjectionId;
 import org.apache.pekko.projection.eventsourced.javadsl.EventSourcedProvider;
 import org.apache.pekko.projection.jdbc.javadsl.JdbcHandler;
 import org.apache.pekko.projection.jdbc.javadsl.JdbcProjection;
-import shop.Transaction;
 
 /** Keeps the balance of each {@link Account} in a table of PostgreSQL. */
 final class BalanceTable extends JdbcHandler<EventEnvelope<Account.Changed>, Transaction> {

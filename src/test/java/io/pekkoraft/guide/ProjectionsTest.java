@@ -26,7 +26,6 @@ import org.apache.pekko.projection.jdbc.javadsl.JdbcProjection;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import shop.Transaction;
 
 /** Runs the examples of projections.md, with the stock offset table. */
 @FullTier

@@ -3,7 +3,7 @@ package io.pekkoraft.process;
 import static io.pekkoraft.Futures.awaitValue;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.sql.SQLException;
+import com.fasterxml.jackson.databind.JsonNode;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -18,6 +18,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import java.util.stream.StreamSupport;
 import shop.BulkShop;
 
 /**
@@ -35,7 +36,6 @@ final class Deliveries implements AutoCloseable {
   private static final int PAUSE_MILLIS = 100;
 
   private final ShopCluster cluster;
-  private final SharedDatabase view;
   private final ExecutorService threads = Executors.newFixedThreadPool(CLIENTS);
   private final List<Future<?>> running = new ArrayList<>();
 
@@ -50,13 +50,10 @@ final class Deliveries implements AutoCloseable {
   private volatile long limit;
   private volatile CountDownLatch stopped = new CountDownLatch(0);
 
-  Deliveries(ShopCluster cluster, int productsPerClient) throws SQLException {
+  Deliveries(ShopCluster cluster, int productsPerClient) {
     this.cluster = cluster;
     this.known = new long[CLIENTS * productsPerClient];
     this.sent = new long[known.length];
-    this.view = new SharedDatabase(cluster);
-    view.execute(BulkShop.CREATE_VIEW);
-    view.execute("INSERT INTO stock SELECT x - 1, 0 FROM SYSTEM_RANGE(1, " + known.length + ")");
   }
 
   /** The events that are known to be stored. */
@@ -142,11 +139,19 @@ final class Deliveries implements AutoCloseable {
           }
           cluster.runFor(Duration.ofMillis(200));
           if (stored() - projected > MAX_LAG / 2) {
-            projected = view.numbers("SELECT SUM(units) FROM stock").get(0);
+            readProjected();
           }
           return condition.call();
         },
         Boolean::booleanValue);
+  }
+
+  private void readProjected() throws Exception {
+    var view = cluster.anyNode().get("/view");
+    if (view.isOk()) {
+      projected =
+          StreamSupport.stream(view.json().spliterator(), false).mapToLong(JsonNode::asLong).sum();
+    }
   }
 
   /** Stops the clients, recovers each product from the store, and requires an exact view. */
@@ -156,14 +161,15 @@ final class Deliveries implements AutoCloseable {
     cluster.poll(
         () -> {
           readProducts(); // A delivery that has timed out may still take effect.
-          var units = view.numbers("SELECT units FROM stock ORDER BY product");
+          var view =
+              cluster.poll(() -> cluster.anyNode().get("/view"), ShopNode.Response::isOk).json();
           return IntStream.range(0, known.length)
-              .filter(product -> units.get(product) != known[product])
+              .filter(product -> view.path("" + product).asLong() != known[product])
               .limit(10)
               .mapToObj(
                   product ->
-                      "%d has %d units, and %d in the view"
-                          .formatted(product, known[product], units.get(product)))
+                      "%d has %d units, and %s in the view"
+                          .formatted(product, known[product], view.get("" + product)))
               .toList();
         },
         List::isEmpty);
@@ -187,9 +193,7 @@ final class Deliveries implements AutoCloseable {
   }
 
   @Override
-  public void close() throws SQLException {
+  public void close() {
     threads.shutdownNow();
-
-    view.close();
   }
 }

@@ -3,10 +3,13 @@ package io.pekkoraft.process;
 import static io.pekkoraft.Futures.awaitUntil;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import io.pekkoraft.internal.common.util.Slices;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -20,6 +23,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import shop.Sales.Total;
 
 /**
  * At least one client for each Raft group. Each sells its own product unit by unit through random
@@ -137,24 +141,45 @@ final class Load implements AutoCloseable {
         clients.stream().mapToLong(client -> client.sent).sum(), unanswered());
   }
 
-  /** Like {@link #auditProducts}, and requires that the projection's view becomes exact. */
+  /** Like {@link #auditProducts}, and requires that the view and its index become exact. */
   void audit() throws Exception {
     auditProducts();
     cluster.poll(
         () -> {
           readProducts(); // A sale that has timed out may still take effect.
-          var view =
-              cluster.poll(() -> cluster.anyNode().get("/sales"), ShopNode.Response::isOk).json();
-          return clients.stream()
-              .filter(client -> view.path(client.product).asLong() != client.sold)
-              .map(
-                  client ->
-                      "%s: %d sold, %s in the view"
-                          .formatted(client.product, client.sold, view.get(client.product)))
-              .toList();
+          return totals();
         },
-        List::isEmpty);
-    cluster.report("the view is exact");
+        Totals::agree);
+    cluster.report("the view and its index are exact");
+  }
+
+  /** The sales as the products, the view and its index have them, each with the best first. */
+  private record Totals(List<Total> sold, List<Total> view, List<Total> index) {
+    boolean agree() {
+      return view.equals(sold) && index.equals(sold);
+    }
+  }
+
+  private Totals totals() throws Exception {
+    var view = new HashMap<String, Long>();
+    query("/sales").properties().forEach(row -> view.put(row.getKey(), row.getValue().asLong()));
+    var index = new ArrayList<Total>();
+    query("/bestsellers")
+        .forEach(
+            row -> index.add(new Total(row.get("product").asText(), row.get("units").asLong())));
+    return new Totals(ranked(sold()), ranked(view), index);
+  }
+
+  private JsonNode query(String path) throws Exception {
+    return cluster.poll(() -> cluster.anyNode().get(path), ShopNode.Response::isOk).json();
+  }
+
+  /** The units of each product in the order of the shop's bestsellers. */
+  static List<Total> ranked(Map<String, Long> units) {
+    return units.entrySet().stream()
+        .map(product -> new Total(product.getKey(), product.getValue()))
+        .sorted(Comparator.comparingLong(Total::units).thenComparing(Total::product).reversed())
+        .toList();
   }
 
   void readProducts() throws Exception {

@@ -4,9 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.FourEventLoops;
 import io.pekkoraft.TestMatrix;
+import io.pekkoraft.internal.common.util.Slices;
+import io.pekkoraft.internal.eventstore.ProjectionRequests;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.sql.DriverManager;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -16,17 +17,17 @@ import java.util.List;
 import java.util.Random;
 import java.util.Set;
 import java.util.stream.IntStream;
-import org.h2.tools.Server;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
+import shop.Sales;
 import shop.WitnessedShop;
 
 /**
  * The reference application under a supervisor, on five nodes of which n4 and n5 have no disk. The
- * view is in a database that outlives the nodes, so the projection continues from stored offsets.
- * The test fails as soon as a node ends that the present fault does not concern. {@code
- * -Dprocess.minutes=10} causes a random fault every 30 s instead of a partition and a kill. It also
- * limits the time of each outage, so it needs an otherwise idle machine.
+ * test fails as soon as a node ends that the present fault does not concern. {@code
+ * -Dprocess.minutes=10} causes a random fault every 30 s instead of a partition and the kills of a
+ * node of the projection and of the leader. It also limits the time of each outage, so it needs an
+ * otherwise idle machine.
  */
 @Processes
 @FourEventLoops
@@ -45,23 +46,21 @@ class ShopFaultsTest {
   @Test
   @DisplayName(
       "kills, pauses and partitions lose no sale, end no healthy node, and leave one cluster with"
-          + " an exact view")
+          + " an exact view and index")
   void faults() throws Exception {
     Network.runIsolated(ShopFaultsTest.class);
   }
 
   public static void main(String[] args) throws Exception {
     var network = new Network();
-    var database = Server.createTcpServer("-tcpAllowOthers").start();
-    try (var view = DriverManager.getConnection("jdbc:h2:mem:view");
-        var cluster =
+    try (var cluster =
             new ShopCluster("faults", WitnessedShop.class, TestMatrix.groups(), network::addHost);
         var load = new Load(cluster)) {
       var story = new Story(network, cluster, load, cluster.directory().resolve("witness"));
-      cluster.set(
-          "shop.database = \"jdbc:h2:tcp://%s:%d/mem:view\""
-              .formatted(Network.BRIDGE, database.getPort()));
       cluster.set("shop.witness = \"%s\"".formatted(story.witness()));
+      cluster.set("shop.projection-witness = \"%s\"".formatted(story.projectionWitness()));
+      // An instance must not leave its node just before the kill that is meant for it.
+      cluster.set("pekko.cluster.sharded-daemon-process.sharding.rebalance-interval = 1h");
       cluster.set("pekko-raft.event-store.role = disk");
       cluster.nodes(1, 2, 3).forEach(node -> node.set("pekko.cluster.roles = [disk]"));
 
@@ -69,14 +68,14 @@ class ShopFaultsTest {
       var catalog = Catalog.write(cluster);
       story.harmlessFaults();
       load.audit();
-      assertThat(view.createStatement().executeQuery("SELECT * FROM sales").next()).isTrue();
 
       if (MINUTES > 0) {
         story.randomFaults(new Random(Long.getLong("process.seed", 1)));
         story.partition(1, 4, 5); // most of the members, but no quorum
       } else {
         story.partition(story.oldest());
-        story.kill(story.oldest());
+        story.killProjectionAndSingletons();
+        story.kill(story.leaderOfView());
       }
       load.audit();
 
@@ -86,8 +85,6 @@ class ShopFaultsTest {
       cluster.node(2).stop(); // Now each quorum needs n1.
       load.audit();
       story.requireOneSingleton();
-    } finally {
-      database.stop();
     }
   }
 
@@ -184,6 +181,37 @@ class ShopFaultsTest {
       cluster.node(victim).launch();
       awaitAnswers(cluster.anyNode(), OUTAGE_AFTER_KILL.minusNanos(System.nanoTime() - killed));
       recover();
+    }
+
+    /** Kills a node that is committing to the view, and the oldest node, which may be the same. */
+    void killProjectionAndSingletons() throws Exception {
+      Files.writeString(projectionWitness(), "");
+      load.awaitSales();
+      var projecting =
+          cluster
+              .poll(() -> Files.readAllLines(projectionWitness()), lines -> !lines.isEmpty())
+              .stream()
+              .map(Integer::valueOf)
+              .distinct()
+              .toList();
+      cluster.report("the nodes %s commit to the view", projecting);
+      var oldest = oldest();
+      if (!projecting.contains(oldest)) {
+        kill(projecting.get(0));
+      }
+      kill(oldest);
+    }
+
+    Path projectionWitness() {
+      return cluster.directory().resolve("projection-witness");
+    }
+
+    int leaderOfView() throws Exception {
+      var groups = cluster.admin("/raft/placement").json().at("/layout/groups");
+      var slice = Slices.sliceOf(ProjectionRequests.idOf(Sales.SALES.name()));
+      var leader = cluster.leaderOf(groups.get(Slices.groupOfSlice(slice, groups.size())).asText());
+      cluster.report("%s leads the group of the view", leader);
+      return leader.number();
     }
 
     /** A singleton that wakes up after its eviction may run briefly beside its successor. */

@@ -64,7 +64,7 @@ class ShopGrowthTest {
   }
 
   @AfterAll
-  void stop() throws Exception {
+  void stop() {
     cluster.close();
     deliveries.close();
   }

@@ -88,6 +88,10 @@ final class ShopNode {
     return "n" + number;
   }
 
+  int number() {
+    return number;
+  }
+
   Path dataDir() {
     return cluster.directory().resolve("data/" + this);
   }

@@ -21,7 +21,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import shop.Shop;
 
-/** Operations on one cluster of the reference application under load, with its embedded view. */
+/** Operations on one cluster of the reference application under load. */
 @Processes
 @FourEventLoops
 class ShopOperationsTest {

@@ -7,6 +7,8 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.pekkoraft.PersistenceSystems;
 import io.pekkoraft.admin.backup.RestoreTarget;
 import io.pekkoraft.internal.placement.plan.PlacementTable;
+import io.pekkoraft.internal.plugin.PluginStore;
+import io.pekkoraft.internal.plugin.view.StoredProjection;
 import io.pekkoraft.persistence.javadsl.RaftReadJournal;
 import io.pekkoraft.store.javadsl.Backups;
 import java.io.File;
@@ -20,6 +22,7 @@ import java.util.TreeMap;
 import java.util.concurrent.Callable;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.persistence.query.Offset;
 import org.apache.pekko.persistence.query.PersistenceQuery;
 import org.apache.pekko.persistence.query.Sequence;
@@ -33,6 +36,7 @@ import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import shop.Product;
+import shop.Sales;
 import shop.Shop;
 
 /**
@@ -45,7 +49,6 @@ class ShopRegroupingTest {
   private static final int COPY_SECONDS = 16;
 
   private ShopCluster cluster;
-  private SharedDatabase database;
   private Load load;
   private Disaster archive;
   private Catalog catalog;
@@ -61,12 +64,9 @@ class ShopRegroupingTest {
     cluster.set("pekko-raft.archive.interval = 1s");
     // The WAL may keep 11 segments, which would hide the size of a small store.
     cluster.set("pekko-raft.wal.segment-size = 128 KiB");
-    database = new SharedDatabase(cluster);
     load = new Load(cluster);
     archive = new Disaster(cluster);
     cluster.start(1, 2, 3);
-    cluster.poll(() -> cluster.anyNode().get("/sales"), ShopNode.Response::isOk);
-    database.recordOffsets();
     catalog = Catalog.write(cluster);
     load.awaitSales();
     cluster.poll(archive::shown, Instant.EPOCH::isBefore); // The first base is complete.
@@ -75,10 +75,9 @@ class ShopRegroupingTest {
   }
 
   @AfterAll
-  void stop() throws Exception {
+  void stop() {
     load.close();
     cluster.close();
-    database.close();
   }
 
   @Test
@@ -189,8 +188,8 @@ class ShopRegroupingTest {
   @Test
   @Order(4)
   @DisplayName(
-      "the projection has had each event once, and restores to times before, during and after the"
-          + " changes are exact prefixes of its order")
+      "the view has each sale once, and restores to times before, during and after the changes"
+          + " are exact prefixes of the events, with views that agree")
   void projectionAndRestores(@TempDir Path directory) throws Exception {
     load.audit();
     catalog.audit();
@@ -198,15 +197,13 @@ class ShopRegroupingTest {
     cluster.poll(archive::shown, end::isBefore);
     cluster.kill(1, 2, 3);
 
-    var all = restore(end, directory);
+    var latest = restore(end, directory);
+    var all = latest.events();
     assertThat(soldIn(all)).isEqualTo(load.sold());
-    assertThat(database.offsets())
-        .as("the changes of the offset table")
-        .isSorted()
-        .doesNotHaveDuplicates()
-        .isEqualTo(all.stream().map(Event::offset).toList());
+    assertThat(latest.view()).isEqualTo(load.sold());
+    assertThat(all.stream().map(Event::offset).toList()).isSorted().doesNotHaveDuplicates();
     for (var mark : soldBy.entrySet()) {
-      var prefix = restore(mark.getKey(), directory);
+      var prefix = restore(mark.getKey(), directory).events();
       var millis = mark.getKey().toEpochMilli();
       assertThat(prefix).isEqualTo(all.subList(0, prefix.size()));
       assertThat(all.get(prefix.size() - 1).millis()).isLessThanOrEqualTo(millis);
@@ -240,8 +237,10 @@ class ShopRegroupingTest {
         .collect(Collectors.groupingBy(Event::product, Collectors.summingLong(Event::sold)));
   }
 
-  /** Returns all events of a store in this JVM that is restored from the archive. */
-  private List<Event> restore(Instant time, Path directory) throws Exception {
+  private record Restored(List<Event> events, Map<String, Long> view) {}
+
+  /** Reads a store in this JVM that is restored from the archive. No projection runs on it. */
+  private Restored restore(Instant time, Path directory) throws Exception {
     var name = "" + time.toEpochMilli();
     var target = RestoreTarget.of(List.of(directory.resolve(name))).withCluster(false);
     var result = Backups.restoreArchive(archive.location(), Optional.of(time), target, step -> {});
@@ -262,7 +261,27 @@ class ShopRegroupingTest {
                   .map(Event::of)
                   .runWith(Sink.seq(), system));
       cluster.report("%s has %d events in %d groups", time, events.size(), result.groups());
-      return events;
+      var sales = new Sales(system);
+      var view = await(sales.sold());
+      assertThat(view).as("the view at %s", time).isEqualTo(soldIn(upToOffsets(events, system)));
+      assertThat(await(sales.bestsellers(1))).isEqualTo(Load.ranked(view));
+      return new Restored(events, view);
     }
+  }
+
+  /** The events that the projection has processed. Requires that no offset is beyond them. */
+  private static List<Event> upToOffsets(List<Event> events, ActorSystem<?> system)
+      throws Exception {
+    var store = PluginStore.get(system);
+    var state = await(StoredProjection.of(store, Sales.SALES.name()).state(Optional.empty()));
+    var processed = new ArrayList<Event>();
+    for (var stored : state.offsets()) {
+      var offset = ((Sequence) await(store.decode(stored.value().orElseThrow()))).value();
+      var tagged =
+          events.stream().filter(it -> Product.tagOf(it.product()).equals(stored.key())).toList();
+      assertThat(tagged).map(Event::offset).contains(offset);
+      tagged.stream().filter(event -> event.offset() <= offset).forEach(processed::add);
+    }
+    return processed;
   }
 }

@@ -13,6 +13,7 @@ import io.pekkoraft.FullTier;
 import io.pekkoraft.Notebook;
 import io.pekkoraft.PersistenceSystems;
 import io.pekkoraft.Postgres;
+import io.pekkoraft.guide.Transaction;
 import io.pekkoraft.internal.eventstore.TestEvents;
 import io.pekkoraft.internal.plugin.ScriptedActor;
 import io.pekkoraft.persistence.javadsl.RaftReadJournal;
@@ -61,7 +62,6 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import shop.Transaction;
 
 /** The command {@code migrate}, between applications on real PostgreSQL and on real nodes. */
 @FullTier

@@ -1,4 +1,4 @@
-package shop;
+package io.pekkoraft.guide;
 
 import java.sql.Connection;
 import java.sql.DriverManager;
