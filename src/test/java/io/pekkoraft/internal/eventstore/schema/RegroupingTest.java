@@ -123,7 +123,7 @@ class RegroupingTest {
     assertSameContent(regrouped, old);
 
     IDS.forEach(id -> regrouped.execute(new Purge(id)));
-    assertThat(regrouped.all()).allSatisfy(group -> assertThat(keyKinds(group)).matches("cfl*n"));
+    assertThat(regrouped.all()).allSatisfy(group -> assertThat(keyKinds(group)).matches("cfl*nx*"));
   }
 
   @Test

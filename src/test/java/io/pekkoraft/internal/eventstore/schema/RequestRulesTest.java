@@ -248,7 +248,7 @@ class RequestRulesTest {
 
     store.execute(new DeleteEvents(ID, 2999));
     store.execute(new DeleteSnapshots(ID, SnapshotCriteria.upTo(2999)));
-    assertThat(keyKinds(store)).isEqualTo("EITTehns");
+    assertThat(keyKinds(store)).isEqualTo("EITTehnsxxxx");
 
     store.execute(new DeleteEvents(ID, Long.MAX_VALUE));
     store.execute(append(ID, 3001, 3001));
@@ -268,7 +268,7 @@ class RequestRulesTest {
 
     assertThat(store.execute(new DeleteEntity(ID, 3000))).isEqualTo(3001);
 
-    assertThat(keyKinds(store)).isEqualTo("hn");
+    assertThat(keyKinds(store)).isEqualTo("hnxxxx");
     assertRefused(
         new Append(ID, Append.ANY, List.of(event(3001, "w", 2))),
         SequenceConflict.class,
@@ -287,7 +287,7 @@ class RequestRulesTest {
   }
 
   @Test
-  @DisplayName("a purged entity leaves no key")
+  @DisplayName("a purged entity leaves no key but the deletion marks of its feeds")
   void purge() {
     appendThousands();
     store.execute(new SaveSnapshot(ID, snapshot(9999, 100_000)));
@@ -296,7 +296,7 @@ class RequestRulesTest {
     assertThat(store.execute(new Purge(ID))).isFalse();
     assertThat(store.execute(new Purge(ID))).isTrue();
 
-    assertThat(keyKinds(store)).isEqualTo("n");
+    assertThat(keyKinds(store)).isEqualTo("nxxxx");
   }
 
   @Test

@@ -266,7 +266,7 @@ class EventWriterTest {
 
     assertThat(loaded.snapshot()).isEmpty();
     assertThat(loaded.page().events()).hasSize(1);
-    assertThat(keyKinds(group.data)).isEqualTo("EITTehllntv");
+    assertThat(keyKinds(group.data)).isEqualTo("EITTehllntvxxxx");
   }
 
   @Test

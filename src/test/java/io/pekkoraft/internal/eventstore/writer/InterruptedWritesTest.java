@@ -59,7 +59,7 @@ class InterruptedWritesTest {
   }
 
   private static String dataKeys(ScriptedGroup group) {
-    return keyKinds(group.data).replaceAll("[clntv]", "");
+    return keyKinds(group.data).replaceAll("[clntvx]", "");
   }
 
   @Test
