@@ -38,6 +38,7 @@ nav:
       - Pekko Persistence: docs/guide/persistence.md
       - docs/guide/configuration.md
       - docs/guide/projections.md
+      - docs/guide/views.md
       - docs/guide/downing.md
       - Migration: docs/guide/migration.md
       - docs/guide/scala.md
@@ -88,6 +89,7 @@ nav:
           - Archive: docs/internals/decisions/archive.md
           - Regrouping: docs/internals/decisions/regrouping.md
           - One order: docs/internals/decisions/order.md
+          - Views: docs/internals/decisions/views.md
           - Time: docs/internals/decisions/time.md
           - Downing: docs/internals/decisions/downing.md
           - Erasure: docs/internals/decisions/erasure.md

@@ -8,13 +8,21 @@ import io.pekkoraft.FreePorts;
 import io.pekkoraft.FullTier;
 import io.pekkoraft.PersistenceSystems;
 import io.pekkoraft.Postgres;
+import io.pekkoraft.internal.plugin.PluginStore;
+import io.pekkoraft.internal.plugin.view.StoredProjection;
 import io.pekkoraft.persistence.javadsl.RaftReadJournal;
 import java.nio.file.Path;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.time.Instant;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.CopyOnWriteArrayList;
+import org.apache.pekko.Done;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.Props;
 import org.apache.pekko.cluster.sharding.typed.javadsl.ClusterSharding;
@@ -23,11 +31,12 @@ import org.apache.pekko.projection.ProjectionId;
 import org.apache.pekko.projection.eventsourced.javadsl.EventSourcedProvider;
 import org.apache.pekko.projection.jdbc.javadsl.JdbcHandler;
 import org.apache.pekko.projection.jdbc.javadsl.JdbcProjection;
+import org.apache.pekko.stream.javadsl.Sink;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Runs the examples of projections.md, with the stock offset table. */
+/** Runs the examples of projections.md and views.md, with the stock offset table. */
 @FullTier
 class ProjectionsTest {
   private static final int ACCOUNTS = 20;
@@ -77,6 +86,44 @@ class ProjectionsTest {
     system.systemActorOf(ProjectionBehavior.create(projection), "count", Props.empty());
   }
 
+  /** Continues the projection that counts, and returns the sequence numbers that it will get. */
+  private static List<Long> startPublishing(ActorSystem<?> system, String url) throws Exception {
+    var id = ProjectionId.of("count", "all");
+    var source =
+        EventSourcedProvider.eventsBySlices(
+            system, RaftReadJournal.Identifier(), "Account", 0, 1023);
+    var numbers = new CopyOnWriteArrayList<Long>();
+    var projection =
+        Publisher.projection(
+            id,
+            Publisher.continuing(id, source, url),
+            envelope -> {
+              numbers.add(envelope.sequenceNr());
+              return CompletableFuture.completedFuture(Done.done());
+            });
+    system.systemActorOf(ProjectionBehavior.create(projection), "publish", Props.empty());
+    var stored = StoredProjection.of(PluginStore.get(system), id.name());
+    awaitValue(() -> await(stored.state(Optional.empty())), state -> !state.offsets().isEmpty());
+    return numbers;
+  }
+
+  private static void expectBalances(ActorSystem<?> system, long cents) throws Exception {
+    var balances = new Balances(system);
+    awaitValue(
+        () ->
+            await(
+                balances
+                    .changedSince(Instant.EPOCH)
+                    .map(row -> row.value().cents())
+                    .runWith(Sink.seq(), system)),
+        Collections.nCopies(ACCOUNTS, cents)::equals);
+    assertThat(await(balances.of("a0")).map(Balances.Balance::cents)).contains(cents);
+    var first = await(balances.richest(Optional.empty()));
+    assertThat(await(balances.richest(first.nextPageToken())).rows())
+        .hasSize(10)
+        .doesNotContainAnyElementsOf(first.rows());
+  }
+
   @Test
   @DisplayName(
       "the read sides are exact, and continue from their offsets when the application restarts")
@@ -92,11 +139,13 @@ class ProjectionsTest {
         await(
             JdbcProjection.createTablesIfNotExists(
                 () -> Transaction.begin(postgres.url()), system));
+        var published =
+            round == 2
+                ? Optional.of(startPublishing(system, postgres.url()))
+                : Optional.<List<Long>>empty();
         BalanceTable.start(system, postgres.url());
         startCounting(system, postgres.url());
-        var total = new BankTotal(system);
-        total.follow().run(system);
-        total.follow().run(system); // A second instance must not count twice.
+        Balances.start(system);
 
         for (var account = 0; account < ACCOUNTS; account++) {
           var id = "a" + account * 7919;
@@ -106,7 +155,11 @@ class ProjectionsTest {
 
         var events = round * ACCOUNTS;
         var expected = Map.of("" + events, "" + 5 * events);
-        awaitValue(() -> await(total.cents()), cents -> cents == 5 * events);
+        expectBalances(system, 5 * round);
+        if (published.isPresent()) {
+          assertThat(awaitValue(published::get, numbers -> numbers.size() >= ACCOUNTS))
+              .containsOnly(2L);
+        }
         awaitValue(
             () -> postgres.pairs("SELECT events, (SELECT sum(cents) FROM balances) FROM seen"),
             expected::equals);

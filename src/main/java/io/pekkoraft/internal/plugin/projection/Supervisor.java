@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.stream.Stream;
 import org.apache.pekko.Done;
 import org.apache.pekko.actor.Cancellable;
@@ -62,6 +63,7 @@ final class Supervisor<O, E> implements RunningProjection, RunningProjectionMana
   private final Progress progress;
   private final ExecutionContextExecutor executor;
   private final CompletableFuture<Done> stopped = new CompletableFuture<>();
+  private final CompletionStage<Done> unlisted;
 
   /** Null between two runs. */
   private @Nullable Run<O, E> run;
@@ -93,7 +95,8 @@ final class Supervisor<O, E> implements RunningProjection, RunningProjectionMana
     this.restarts = projection.options.restarts(system);
     this.progress = new Progress(id, system);
     this.executor = RaftDispatchers.clients(system);
-    stopped.thenRun(LocalInstances.get(system).add(this::report));
+    this.unlisted =
+        stopped.thenRun(LocalInstances.get(system).add(this::report)).thenApply(it -> Done.done());
     beginRun();
     schedulePoll();
   }
@@ -213,7 +216,7 @@ final class Supervisor<O, E> implements RunningProjection, RunningProjectionMana
     phase = Phase.STOPPED;
     backoff.cancel();
     Optional.ofNullable(run).ifPresentOrElse(Run::stop, () -> stopped.complete(Done.done()));
-    return PluginStore.toScala(stopped);
+    return PluginStore.toScala(unlisted);
   }
 
   @Override
