@@ -101,7 +101,7 @@ class JavadocTest {
     var entryPoints =
         """
         StateMachine Raft RaftGroup RaftClient RaftAdmin RaftSettings RaftEvent RaftMetrics Health
-        RaftManagement RaftStore PlacementAdmin Backups StoredEntities RaftReadJournal
+        RaftManagement RaftStore PlacementAdmin Backups StoredEntities ProjectionAdmin RaftReadJournal
         ArteryTls Simulation Chaos Evolution
         Linearizability
         """;

@@ -10,6 +10,7 @@ import io.pekkoraft.internal.admin.erasure.ClusterErasure;
 import io.pekkoraft.internal.admin.erasure.Erasure;
 import io.pekkoraft.internal.admin.erasure.OutvotedFiles;
 import io.pekkoraft.internal.admin.status.ClusterMonitor;
+import io.pekkoraft.internal.admin.status.ProjectionMonitor;
 import io.pekkoraft.internal.admin.status.RolloutLatch;
 import io.pekkoraft.internal.common.files.DataDirectory;
 import io.pekkoraft.internal.common.files.FormatMarker;
@@ -193,7 +194,8 @@ public final class Node implements Extension {
                 regrouper::problem,
                 placement::replicas,
                 placement::roster,
-                () -> placement.operations().flatMap(PlacementOperations::statusIfKnown)));
+                () -> placement.operations().flatMap(PlacementOperations::statusIfKnown),
+                new ProjectionMonitor(system, placement, client)));
     observeStart();
   }
 

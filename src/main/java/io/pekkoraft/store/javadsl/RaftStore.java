@@ -92,6 +92,13 @@ public final class RaftStore implements Extension {
                         + " Cluster."));
   }
 
+  /** Shows and controls the projections and views that the store keeps. */
+  public ProjectionAdmin projections() {
+    var client = Node.get(system).client();
+    return new ProjectionAdmin(
+        system, client, ClusterMonitor.get(system).projections().orElseThrow());
+  }
+
   /** Makes backups, and shows the state of the continuous archive. */
   public Backups backups() {
     return new Backups(system);

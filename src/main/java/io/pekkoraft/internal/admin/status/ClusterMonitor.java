@@ -51,7 +51,8 @@ public final class ClusterMonitor implements Extension {
       Supplier<Optional<Problem>> regrouping,
       IntSupplier replicas,
       Supplier<Map<String, NodeRoster.Entry>> roster,
-      Supplier<Optional<CompletionStage<PlacementStatus>>> placement) {}
+      Supplier<Optional<CompletionStage<PlacementStatus>>> placement,
+      ProjectionMonitor projections) {}
 
   private ClusterMonitor(ActorSystem<?> system) {
     this.system = system;
@@ -111,6 +112,11 @@ public final class ClusterMonitor implements Extension {
 
   private PlacedGroups placedNow() {
     return new PlacedGroups(placed.map(it -> it.grouping().get()));
+  }
+
+  /** Empty unless this node runs the event store. */
+  public Optional<ProjectionMonitor> projections() {
+    return placed.map(Placed::projections);
   }
 
   /** Empty unless this node runs the event store: nothing else compares the clocks. */

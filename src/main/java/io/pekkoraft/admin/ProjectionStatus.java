@@ -1,0 +1,82 @@
+package io.pekkoraft.admin;
+
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import java.util.SortedMap;
+import org.apache.pekko.annotation.ApiMayChange;
+
+/**
+ * A projection that keeps its offsets in the event store, as one node sees it.
+ *
+ * @param state of its instances' states, the one that {@link State} declares last
+ * @param view empty if it has none, if it has not run since a rebuild, or if its group does not
+ *     answer
+ * @param instances one for each key of its {@code ProjectionId}s, sorted by key
+ * @param partitionOffsets the entries of a {@code MergeableOffset}, which all instances share
+ */
+@ApiMayChange
+public record ProjectionStatus(
+    String name,
+    State state,
+    Optional<ViewSize> view,
+    List<Instance> instances,
+    SortedMap<String, String> partitionOffsets) {
+
+  /** What an instance does. A later state needs more attention. */
+  public enum State {
+    RUNNING,
+    /** An operator or {@code ProjectionManagement} has paused it. */
+    PAUSED,
+    /** Its group does not answer, or a node that may run it. */
+    UNKNOWN,
+    /** It has failed since it last made progress, and tries again. */
+    FAILING,
+    /** No node runs it, it has used up its restarts, or its source has completed. */
+    STOPPED
+  }
+
+  /**
+   * The part of a projection that has one {@code ProjectionId}.
+   *
+   * @param nodes the names of the nodes that have started it; more than one only during a move or
+   *     by mistake
+   * @param offset the stored one, as text; empty before the first
+   * @param lagMillis the age of the oldest envelope that it has not committed; 0 if there is none,
+   *     and empty if that is unknown
+   * @param failuresInARow since it last made progress
+   * @param lastFailure is forgotten when the instance leaves its node
+   */
+  public record Instance(
+      String key,
+      State state,
+      List<String> nodes,
+      Optional<String> offset,
+      Optional<Long> lagMillis,
+      int failuresInARow,
+      Optional<Failure> lastFailure) {}
+
+  /**
+   * An exception of a handler, a source or the store.
+   *
+   * @param text may have personal data, so it is empty in a response that needs no admin token
+   */
+  public record Failure(Instant time, Optional<String> text) {}
+
+  /**
+   * The size of a view.
+   *
+   * @param bytes of its rows and index entries on one replica, before compression
+   * @param incompleteIndexes the indexes that are still being filled, and answer no query yet
+   */
+  public record ViewSize(long rows, long bytes, List<String> incompleteIndexes) {}
+
+  /**
+   * All projections, sorted by name.
+   *
+   * @param silentGroups the groups that have not answered, whose projections may be missing
+   * @param silentNodes the nodes that have not said which instances they run
+   */
+  public record Listing(
+      List<ProjectionStatus> projections, List<String> silentGroups, List<String> silentNodes) {}
+}

@@ -1,0 +1,380 @@
+package io.pekkoraft.store.javadsl;
+
+import static java.util.concurrent.CompletableFuture.completedStage;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.NullNode;
+import com.fasterxml.jackson.databind.node.TextNode;
+import io.pekkoraft.RaftException.Overloaded;
+import io.pekkoraft.admin.ProjectionStatus;
+import io.pekkoraft.admin.ProjectionStatus.State;
+import io.pekkoraft.internal.admin.status.ProjectionMonitor;
+import io.pekkoraft.internal.common.util.ApplicationCode;
+import io.pekkoraft.internal.common.util.ApplicationCode.ApplicationFailure;
+import io.pekkoraft.internal.common.util.GroupLayout;
+import io.pekkoraft.internal.common.util.PrintableText;
+import io.pekkoraft.internal.common.util.RaftDispatchers;
+import io.pekkoraft.internal.common.util.Stages;
+import io.pekkoraft.internal.eventstore.Feed;
+import io.pekkoraft.internal.eventstore.Payload;
+import io.pekkoraft.internal.eventstore.ProjectionRequests;
+import io.pekkoraft.internal.eventstore.ProjectionRequests.Clear;
+import io.pekkoraft.internal.eventstore.ProjectionRequests.Commit;
+import io.pekkoraft.internal.eventstore.ProjectionRequests.FindDeletions;
+import io.pekkoraft.internal.eventstore.ProjectionRequests.Outcome;
+import io.pekkoraft.internal.eventstore.ProjectionRequests.RowChange;
+import io.pekkoraft.internal.eventstore.ProjectionRequests.RowRead;
+import io.pekkoraft.internal.eventstore.ProjectionRequests.Transaction;
+import io.pekkoraft.internal.eventstore.ProjectionState;
+import io.pekkoraft.internal.eventstore.ViewState.Reservation;
+import io.pekkoraft.internal.eventstore.client.EventClient;
+import io.pekkoraft.internal.eventstore.client.PayloadCodec;
+import io.pekkoraft.internal.plugin.view.RowRange;
+import io.pekkoraft.internal.plugin.view.StoredProjection;
+import io.pekkoraft.projection.View;
+import java.time.Duration;
+import java.util.List;
+import java.util.NoSuchElementException;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
+import org.apache.pekko.Done;
+import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.annotation.ApiMayChange;
+
+/**
+ * Shows and controls the projections that keep their offsets in the event store, and their views.
+ * It works on any node, also one that has neither their classes nor Pekko Projection. Running
+ * instances follow a change within about a second.
+ *
+ * <pre>{@code
+ * var projections = RaftStore.get(system).projections();
+ * projections.status("balances").thenAccept(status -> log.info("{}", status.state()));
+ * projections.pause("old-report").thenCompose(done -> projections.drop("old-report"));
+ * }</pre>
+ *
+ * <p>Thread-safe; callbacks may block. A stage fails with a {@link NoSuchElementException} if there
+ * is no such projection, instance or view, and with a {@link io.pekkoraft.RaftException} if a group
+ * does not answer within {@code pekko-raft.client.timeout}.
+ */
+public final class ProjectionAdmin {
+  /** The maximum {@code limit} of a page. */
+  public static final int MAX_PAGE_SIZE = 1000;
+
+  private static final int DELETE_ATTEMPTS = 20;
+
+  private final EventClient client;
+  private final ProjectionMonitor monitor;
+  private final Duration timeout;
+  private final Executor callbacks;
+  private final PayloadCodec codec;
+
+  /**
+   * A row of a view, for a person to read. The application gets its objects from a {@code
+   * ViewReader}.
+   *
+   * @param value the row, if one of Pekko's Jackson serializers has written it, and otherwise its
+   *     {@code toString} as a JSON string
+   * @param unreadable why this node can't deserialize it; the value is then JSON's null
+   */
+  @ApiMayChange
+  public record Row(String key, JsonNode value, Optional<String> unreadable) {}
+
+  /**
+   * Consecutive rows of a view.
+   *
+   * @param next the token of the next page, which contains a key; empty after the last page
+   */
+  @ApiMayChange
+  public record RowPage(List<Row> rows, Optional<String> next) {}
+
+  ProjectionAdmin(ActorSystem<?> system, EventClient client, ProjectionMonitor monitor) {
+    this.client = client;
+    this.monitor = monitor;
+    this.timeout = system.settings().config().getDuration("pekko-raft.client.timeout");
+    this.callbacks = RaftDispatchers.clients(system);
+    this.codec = new PayloadCodec(system);
+  }
+
+  /**
+   * The status of all projections. It wakes no quiescent group, and does not fail: the result names
+   * the groups and nodes that have not answered within 2 s.
+   */
+  public CompletionStage<ProjectionStatus.Listing> list() {
+    return forCaller(monitor.list(/* showsData= */ true));
+  }
+
+  /** The status of one projection, with all changes that were complete before this call. */
+  public CompletionStage<ProjectionStatus> status(String name) {
+    return forCaller(existing(name).thenCompose(monitor::status));
+  }
+
+  /**
+   * Pauses all instances, also those that start later. Afterwards no handler changes the view. A
+   * handler without a view may run until its instance notices the pause.
+   */
+  public CompletionStage<Done> pause(String name) {
+    return setPaused(name, Optional.empty(), true);
+  }
+
+  /**
+   * Pauses the instance with this key of its {@code ProjectionId}, until it is resumed or rebuilt.
+   */
+  public CompletionStage<Done> pause(String name, String instance) {
+    return setPaused(name, Optional.of(instance), true);
+  }
+
+  /**
+   * Lets all instances continue from their offsets, also those that have used up their restarts.
+   */
+  public CompletionStage<Done> resume(String name) {
+    return setPaused(name, Optional.empty(), false);
+  }
+
+  /** Resumes the instance with this key of its {@code ProjectionId}. */
+  public CompletionStage<Done> resume(String name, String instance) {
+    return setPaused(name, Optional.of(instance), false);
+  }
+
+  private CompletionStage<Done> setPaused(String name, Optional<String> key, boolean isPaused) {
+    return forCaller(
+        existing(name)
+            .thenCompose(
+                state -> {
+                  if (key.isPresent() && state.instance(key.get()).isEmpty()) {
+                    throw notFound("Projection " + name + " has no instance " + key.get());
+                  }
+                  return stored(name).setPaused(key, isPaused);
+                }));
+  }
+
+  /**
+   * Clears all rows and offsets in one commit, so that the instances process all events again. A
+   * view is incomplete until they have caught up, and other handlers repeat their effects. A paused
+   * projection stays paused.
+   *
+   * @param force whether to accept that the source may no longer have all events
+   * @return completes when rows and offsets are cleared. Unless forced, it fails with an {@link
+   *     IllegalStateException} if events of the source were deleted, or if a view has a source
+   *     other than this store
+   */
+  public CompletionStage<Done> rebuild(String name, boolean force) {
+    return forCaller(
+        existing(name)
+            .thenCompose(
+                state ->
+                    force
+                        ? clear(state, false)
+                        : requireAllEvents(state).thenCompose(done -> clear(state, false))));
+  }
+
+  private CompletionStage<Void> requireAllEvents(ProjectionState state) {
+    var hasOtherSource =
+        state.offsets().stream()
+            .anyMatch(
+                offset ->
+                    offset.isOfPartition()
+                        || state
+                            .instance(offset.key())
+                            .map(it -> it.sources().isEmpty())
+                            .orElse(true));
+    if (hasOtherSource && state.view().isPresent()) {
+      throw rebuildRefused(state, "its source is not this store, and may have deleted events");
+    }
+    var feeds = state.instances().stream().flatMap(it -> it.sources().stream()).distinct().toList();
+    return client
+        .inOneLayout(layout -> findDeletions(layout, feeds))
+        .thenAccept(
+            found -> {
+              if (found.contains(true)) {
+                throw rebuildRefused(state, "events of its source were deleted");
+              }
+            });
+  }
+
+  private CompletionStage<List<Boolean>> findDeletions(GroupLayout layout, List<Feed> feeds) {
+    return Stages.all(
+        layout.numbers().stream()
+            .map(it -> new FindDeletions(layout.firstSliceOf(it), layout.lastSliceOf(it), feeds))
+            .map(request -> client.ask(layout, request, timeout))
+            .toList());
+  }
+
+  private static IllegalStateException rebuildRefused(ProjectionState state, String reason) {
+    return new IllegalStateException(
+        "Projection "
+            + state.name()
+            + " is not rebuilt: "
+            + reason
+            + ". The result would lack them. To accept that, force the rebuild (--force).");
+  }
+
+  /**
+   * Removes a projection with its rows and offsets, permanently. Its paused instances end. If the
+   * application starts it again, it begins like a new one.
+   *
+   * @return fails with an {@link IllegalStateException} unless each instance is paused or stopped
+   */
+  public CompletionStage<Done> drop(String name) {
+    return forCaller(
+        existing(name)
+            .thenCompose(
+                state ->
+                    monitor
+                        .status(state)
+                        .thenAccept(ProjectionAdmin::requireIdle)
+                        .thenCompose(done -> clear(state, true)))
+            .thenCompose(done -> stored(name).state(Optional.empty()))
+            // A rebuild that has come first has ended the generation in its place.
+            .thenCompose(
+                after ->
+                    after.header().origin() == ProjectionState.Origin.REBUILT
+                        ? drop(name)
+                        : completedStage(Done.done())));
+  }
+
+  private static void requireIdle(ProjectionStatus status) {
+    var idle = Set.of(State.PAUSED, State.STOPPED);
+    if (!idle.contains(status.state())
+        || !status.instances().stream().allMatch(it -> idle.contains(it.state()))) {
+      throw new IllegalStateException(
+          "Projection "
+              + status.name()
+              + " is not dropped, because it runs or may run. Remove it from the application, or"
+              + " pause it first.");
+    }
+  }
+
+  private CompletionStage<Done> clear(ProjectionState state, boolean drops) {
+    return stored(state.name()).write(new Clear(state.name(), state.header().generation(), drops));
+  }
+
+  /**
+   * A page of the rows of a view, in the order of their keys. A page also ends at about 128 KiB.
+   *
+   * @param prefix of the keys; empty for all rows
+   * @param after the token of the previous page; empty for the first page
+   * @param limit from 1 to {@link #MAX_PAGE_SIZE}
+   * @return fails with an {@link IllegalStateException} if the view was rebuilt since the first
+   *     page
+   * @throws IllegalArgumentException if the limit is out of range, or the token is malformed
+   */
+  public CompletionStage<RowPage> rows(
+      String name, String prefix, Optional<String> after, int limit) {
+    if (limit < 1 || limit > MAX_PAGE_SIZE) {
+      throw new IllegalArgumentException(
+          "limit must be from 1 to " + MAX_PAGE_SIZE + ", but was " + limit + ".");
+    }
+    var query = View.of("any", Object.class).byKey().startingWith(prefix);
+    var range = RowRange.of(after.map(query::after).orElse(query));
+    return forCaller(withView(name).thenCompose(state -> stored(name).scan(range, limit)))
+        .thenApplyAsync(
+            page ->
+                new RowPage(
+                    page.rows().stream().map(it -> show(it.key(), it.value().get())).toList(),
+                    range.tokenAfter(page)),
+            callbacks);
+  }
+
+  /** The row of a view with a key, if there is one. */
+  public CompletionStage<Optional<Row>> row(String name, String key) {
+    return forCaller(withView(name).thenCompose(state -> stored(name).row(key)))
+        .thenApplyAsync(row -> row.value().map(value -> show(key, value)), callbacks);
+  }
+
+  private Row show(String key, Payload row) {
+    try {
+      var value =
+          ApplicationCode.call(
+              () -> codec.json(row).orElseGet(() -> TextNode.valueOf("" + codec.decode(row))));
+      return new Row(key, value, Optional.empty());
+    } catch (ApplicationFailure e) {
+      return new Row(key, NullNode.getInstance(), Optional.of(e.getMessage()));
+    }
+  }
+
+  /**
+   * Deletes a row with its index entries, which leave the disks within {@code
+   * pekko-raft.event-store.erase-within}. No offset changes, so a later event or a rebuild may
+   * create the row again.
+   *
+   * @return whether the row existed. Fails with {@link Overloaded} if it keeps changing
+   */
+  public CompletionStage<Boolean> deleteRow(String name, String key) {
+    return forCaller(deleteRow(name, key, 1));
+  }
+
+  private CompletionStage<Boolean> deleteRow(String name, String key, int attempt) {
+    if (attempt > DELETE_ATTEMPTS) {
+      throw new Overloaded("The row keeps changing. Pause " + name + ", and delete it again.");
+    }
+    var stored = stored(name);
+    return withView(name)
+        .thenCompose(
+            state ->
+                stored.row(key).thenApply(row -> row.value().map(exists -> deletion(state, row))))
+        .thenCompose(commit -> Stages.mapIfPresent(commit, stored::write))
+        .thenCompose(
+            outcome -> {
+              if (outcome.isEmpty()) {
+                return completedStage(attempt > 1); // The reply to an earlier attempt may be lost.
+              }
+              return outcome.get() == Outcome.COMMITTED
+                  ? completedStage(true)
+                  : deleteRow(name, key, attempt + 1);
+            });
+  }
+
+  /** It names the row's revision, so that a delayed copy of it can't delete a later row. */
+  private static Commit deletion(ProjectionState state, ProjectionRequests.Row row) {
+    var transaction =
+        new Transaction(
+            Optional.empty(),
+            List.of(),
+            List.of(new RowRead(row.key(), row.revision())),
+            List.of(new RowChange(row.key(), Optional.empty(), List.of())),
+            new Reservation(0, 0, 0, 0));
+    return new Commit(
+        state.name(), state.header().generation(), List.of(), Optional.of(transaction));
+  }
+
+  private CompletionStage<ProjectionState> existing(String name) {
+    return stored(name)
+        .state(Optional.empty())
+        .thenApply(
+            state -> {
+              if (!state.header().exists()) {
+                throw notFound("There is no projection " + name);
+              }
+              return state;
+            });
+  }
+
+  /** After a rebuild, the store learns of the view only when an instance starts. */
+  private CompletionStage<ProjectionState> withView(String name) {
+    return existing(name)
+        .thenApply(
+            state -> {
+              if (state.view().isEmpty() && !state.instances().isEmpty()) {
+                throw notFound("Projection " + name + " has no view");
+              }
+              return state;
+            });
+  }
+
+  private static NoSuchElementException notFound(String fact) {
+    return new NoSuchElementException(
+        PrintableText.line(fact) + ". `pekko-raft ctl projections` lists those that exist.");
+  }
+
+  private StoredProjection stored(String name) {
+    return new StoredProjection(
+        Objects.requireNonNull(name, "name must not be null"), client, timeout);
+  }
+
+  private <R> CompletionStage<R> forCaller(CompletionStage<R> stage) {
+    return stage.whenCompleteAsync((result, failure) -> {}, callbacks);
+  }
+}
