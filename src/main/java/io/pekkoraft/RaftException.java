@@ -152,7 +152,9 @@ public abstract sealed class RaftException extends RuntimeException {
        */
       EVICTED,
       /** The read requires an index that the group has not reached. */
-      NO_SUCH_INDEX
+      NO_SUCH_INDEX,
+      /** The write needs a newer format version: run {@code pekko-raft ctl upgrade finalize}. */
+      UPGRADE_NOT_FINALIZED
     }
 
     /** Creates the error without a cause. */

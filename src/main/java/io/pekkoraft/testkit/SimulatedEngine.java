@@ -147,7 +147,9 @@ public final class SimulatedEngine {
         public void scanBackward(
             int range, byte[] from, byte[] to, BiPredicate<byte[], byte[]> visitor) {
           visit(
-              keys(range).subMap(from, true, to, false).descendingMap(), Optional.empty(), visitor);
+              keys(range).headMap(to, false).descendingMap(),
+              Optional.empty(),
+              (key, value) -> Arrays.compareUnsigned(key, from) >= 0 && visitor.test(key, value));
         }
 
         private void visit(

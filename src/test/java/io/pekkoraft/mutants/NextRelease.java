@@ -25,18 +25,10 @@ public final class NextRelease {
               ", %d);".formatted(VERSION - 1),
               ", %d);".formatted(VERSION)),
           edit(
-              "internal/eventstore/schema/MutationBuilder.java",
-              "private long lastOffset;",
-              "private long lastOffset; public int format;"),
-          edit(
-              "internal/eventstore/writer/WriterSession.java",
-              "Object result = decision.applyTo(change);",
-              "change.format = format; Object result = decision.applyTo(change);"),
-          edit(
               EVENTS,
               "stored.encode()",
               """
-              change.format < %d ? stored.encode() : new RecordOutput().number(0).text("%s")
+              change.format() < %d ? stored.encode() : new RecordOutput().number(0).text("%s")
                   .number(stored.offset()).event(stored.event()).toArray()
               """
                   .formatted(VERSION, HEADER)),

@@ -7,6 +7,7 @@ import io.pekkoraft.internal.admin.status.ClusterMonitor;
 import io.pekkoraft.internal.common.util.ExtensionKey;
 import io.pekkoraft.internal.common.util.PrintableText;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
+import io.pekkoraft.internal.eventstore.ProjectionRequests;
 import io.pekkoraft.internal.eventstore.client.IdListing;
 import io.pekkoraft.internal.node.Node;
 import io.pekkoraft.internal.placement.Placement;
@@ -122,7 +123,8 @@ public final class RaftStore implements Extension {
    *
    * @param typeName the name of an {@code EntityTypeKey}, which is the part of a persistence id
    *     before the {@code |}
-   * @throws IllegalArgumentException if the name is empty or contains {@code |}
+   * @throws IllegalArgumentException if the name is empty, contains {@code |}, or is reserved for
+   *     projections
    */
   public StoredEntities storedEntities(String typeName) {
     if (typeName.isEmpty() || typeName.contains("|")) {
@@ -130,6 +132,10 @@ public final class RaftStore implements Extension {
           "The name of an entity type must not be empty or contain '|', but was \""
               + PrintableText.line(typeName)
               + "\".");
+    }
+    if (ProjectionRequests.nameOf(typeName).isPresent()) {
+      throw new IllegalArgumentException(
+          PrintableText.line(typeName) + " is a projection, not an entity type.");
     }
     var node = Node.get(system);
     return new StoredEntities(system, node.client(), node.removalGuard(), typeName);

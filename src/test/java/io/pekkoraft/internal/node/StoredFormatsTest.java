@@ -11,14 +11,18 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.pekkoraft.Account;
 import io.pekkoraft.FreePorts;
 import io.pekkoraft.Notebook;
+import io.pekkoraft.NumberedView;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.PersistenceSystems;
 import io.pekkoraft.SumMachine;
 import io.pekkoraft.admin.backup.RestoreTarget;
 import io.pekkoraft.internal.common.files.FormatMarker;
+import io.pekkoraft.internal.common.util.FormatVersions;
 import io.pekkoraft.internal.common.util.Sha256;
 import io.pekkoraft.javadsl.RaftGroup;
 import io.pekkoraft.persistence.javadsl.RaftReadJournal;
+import io.pekkoraft.projection.ViewRow;
+import io.pekkoraft.projection.javadsl.ViewReader;
 import io.pekkoraft.store.javadsl.Backups;
 import io.pekkoraft.store.javadsl.RaftStore;
 import io.pekkoraft.tool.cli.Shell;
@@ -31,6 +35,7 @@ import java.time.Instant;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.regex.MatchResult;
@@ -39,6 +44,7 @@ import java.util.stream.Stream;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipInputStream;
 import java.util.zip.ZipOutputStream;
+import org.apache.pekko.actor.testkit.typed.javadsl.LoggingTestKit;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.persistence.query.EventEnvelope;
 import org.apache.pekko.persistence.query.Offset;
@@ -122,6 +128,14 @@ class StoredFormatsTest {
       awaitValue(
           () -> RaftStore.get(system).backups().archive().orElseThrow(),
           it -> it.newest().filter(now::isBefore).isPresent());
+    }
+
+    Optional<String> row() throws Exception {
+      var query = NumberedView.VIEW.by(NumberedView.EMAIL).equalTo("1@example.org");
+      return await(
+          ViewReader.of(system, NumberedView.VIEW).stream(query)
+              .map(ViewRow::key)
+              .runWith(Sink.headOption(), system));
     }
 
     long deposit(String id, long amount) throws Exception {
@@ -246,6 +260,8 @@ class StoredFormatsTest {
           directory.resolve("offset"),
           Long.toString(((Sequence) app.notesAfter(Offset.noOffset()).get(2).offset()).value()));
       await(app.states().upsertObject("State|1", 1, LARGE, "states"));
+      NumberedView.fill(app.system, () -> 1);
+      awaitValue(app::row, Optional::isPresent);
       app.deposit("kept", 5);
       app.deposit("deleted", 9);
       await(RaftStore.get(app.system).storedEntities("Account").delete("deleted"));
@@ -271,6 +287,7 @@ class StoredFormatsTest {
     include "pekko-raft"
     pekko.remote.artery.canonical { hostname = 127.0.0.1, port = %d }
     pekko.cluster { seed-nodes = ["pekko://app@127.0.0.1:%d"], jmx.enabled = off }
+    pekko.projection.restart-backoff { min-backoff = 100ms, max-backoff = 1s }
     pekko.coordinated-shutdown.run-by-actor-system-terminate = off
     pekko-raft { event-store.replicas = 1, client.timeout = 60s, wal.segment-size = 64 KiB }
     """
@@ -315,6 +332,41 @@ class StoredFormatsTest {
     assertContent("new", 0); // The plain group is that of the base, which precedes all writes.
   }
 
+  @Test
+  @DisplayName(
+      "on data of 0.1.0, a projection waits for the upgrade, whose version an archive restores")
+  void upgrade() throws Exception {
+    unzip(RELEASES.resolve("0.1.0.zip"));
+    var archive = directory.resolve("next-archive");
+    try (var app = new Application(directory, "data", archive)) {
+      app.awaitArchived(); // The base has the old version.
+      LoggingTestKit.custom(event -> event.getThrowable().toString().contains("upgrade finalize"))
+          .withCheckExcess(false)
+          .expect(
+              app.system,
+              () -> {
+                NumberedView.fill(app.system, () -> 1);
+                return null;
+              });
+      assertThat(app.row()).isEmpty();
+      assertThat(versionOf("data")).isEqualTo(6);
+
+      await(Node.get(app.system).placement().upgrade().finalizeUpgrade());
+
+      awaitValue(app::row, Optional::isPresent);
+      app.awaitArchived();
+    }
+    Shell.run("backup", "restore", archive.toString(), directory + "/new").exits(0);
+    assertThat(List.of(versionOf("data"), versionOf("new")))
+        .containsOnly(FormatVersions.SUPPORTED.newest());
+    Shell.run("journal", "verify", directory + "/data").exits(0);
+    Shell.run("journal", "dump", directory + "/data").exits(0);
+  }
+
+  private int versionOf(String name) {
+    return FormatMarker.check(directory.resolve(name)).orElseThrow().version();
+  }
+
   /**
    * The backup is from release 0.1.0, where a {@code RaftEntity} had the handlers and the adapter
    * of {@link Notebook}, saved a snapshot at every second event, and deleted older events. "kept"
@@ -355,6 +407,7 @@ class StoredFormatsTest {
       assertThat(app.deposit("kept", 1)).isEqualTo(8);
       assertThat(app.deposit("deleted", 1)).isEqualTo(1);
       assertThat(await(app.sum.read(new SumMachine.Get()))).isEqualTo(sum);
+      assertThat(app.row().isPresent()).isEqualTo(versionOf(name) >= FormatVersions.PROJECTIONS);
     }
   }
 

@@ -37,6 +37,7 @@ public final class RollForward implements Increments {
   private final Point end;
   private final Index.Layout target;
   private final long bytes;
+  private final int format;
   private Optional<List<BatchPosition>> limits = Optional.empty();
   private State state;
 
@@ -61,9 +62,10 @@ public final class RollForward implements Increments {
     } catch (BackupException e) {
       throw catalog.ofBase(e, listed);
     }
-    // Only for the progress. Damage is reported when its turn comes, with the last good instant.
+    // Damage is reported when its turn comes, with the last good instant.
     var last = catalog.archive().indexIfSound(catalog.index().objectOf(end.segment()));
     this.bytes = last.orElse(catalog.index()).bytes() - listed.bytesBefore();
+    this.format = last.orElse(catalog.index()).format();
   }
 
   private Index.Layout layoutOfBase() {
@@ -88,6 +90,11 @@ public final class RollForward implements Increments {
   @Override
   public BackupDirectory base() {
     return base;
+  }
+
+  @Override
+  public int format() {
+    return format;
   }
 
   @Override

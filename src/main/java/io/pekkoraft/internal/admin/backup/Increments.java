@@ -16,6 +16,9 @@ public interface Increments {
   /** The number of event groups at the instant. A regrouping may have changed it since the base. */
   int groups();
 
+  /** The format version at the instant. An upgrade may have raised it since the base. */
+  int format();
+
   Instant time();
 
   /** Of the last write. */

@@ -112,7 +112,7 @@ public final class Restore {
         // Throws if another process has used the directory during the verification.
         DataDirectory.create(new NewDirectory(target.path(), isResumed).path());
         written.add(staged);
-        FormatMarker.raise(staged, backup.manifest().format());
+        FormatMarker.raise(staged, format());
       }
       var staged = List.copyOf(written);
       if (notes.isPresent()) {
@@ -149,6 +149,10 @@ public final class Restore {
     }
   }
 
+  private int format() {
+    return Math.max(backup.manifest().format(), increments.map(Increments::format).orElse(0));
+  }
+
   private void verify(Consumer<BackupProgress> progress) {
     var total = backup.info().bytes();
     var done = new AtomicLong();
@@ -168,7 +172,7 @@ public final class Restore {
     var store =
         plan.groups() == 0
             ? Optional.<RestoredStore>empty()
-            : Optional.of(new RestoredStore(plan, backup.manifest().format(), directories));
+            : Optional.of(new RestoredStore(plan, format(), directories));
     if (increments.isPresent()) {
       store.orElseThrow().fillStores(increments.get(), notes.orElseThrow(), progress);
     } else {

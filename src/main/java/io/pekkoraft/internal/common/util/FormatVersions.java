@@ -9,7 +9,10 @@ import java.util.Optional;
  */
 public record FormatVersions(int oldest, int newest) {
   /** The versions that this build reads and writes. */
-  public static final FormatVersions SUPPORTED = new FormatVersions(6, 6);
+  public static final FormatVersions SUPPORTED = new FormatVersions(6, 7);
+
+  /** The first version with the keys of projections, and with the marks of deleted events. */
+  public static final int PROJECTIONS = 7;
 
   /**
    * Why a build with this range must not use data, and the remedy; empty if it may.

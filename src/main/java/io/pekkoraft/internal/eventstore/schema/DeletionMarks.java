@@ -1,5 +1,6 @@
 package io.pekkoraft.internal.eventstore.schema;
 
+import io.pekkoraft.internal.common.util.FormatVersions;
 import io.pekkoraft.internal.common.util.Slices;
 import io.pekkoraft.internal.eventstore.EventRecord;
 import io.pekkoraft.internal.eventstore.Feed;
@@ -38,8 +39,9 @@ final class DeletionMarks {
         .forEach(tag -> tags.add(new Topic(Kind.EVENTS_BY_TAG, Index.name(id, tag)).hash()));
   }
 
+  /** An older format has no marks, but also no view that has seen the deleted events. */
   void putIn(MutationBuilder change) {
-    if (hasEvents) {
+    if (hasEvents && change.format() >= FormatVersions.PROJECTIONS) {
       var topics = new TreeSet<>(tags.size() > MAX_TAGS ? Set.of(ANY_TAG) : tags);
       topics.add(new Topic(Kind.EVENTS_BY_TYPE, Index.typeOf(id)).hash());
       topics.add(allEventsOf(id));

@@ -1,6 +1,7 @@
 package io.pekkoraft.internal.eventstore.schema;
 
 import io.pekkoraft.RaftException.CommandRefused;
+import io.pekkoraft.internal.common.util.FormatVersions;
 import io.pekkoraft.internal.eventstore.EventRequest.Sweep;
 import io.pekkoraft.internal.eventstore.Offsets;
 import io.pekkoraft.internal.eventstore.Payload;
@@ -16,6 +17,7 @@ public final class MutationBuilder {
   private final int slice;
   private final long now;
   private final int maxBytes;
+  private final int format;
 
   /** What makes the change visible, such as the head. It all goes into the last step. */
   private final Mutations.Builder atomic = Mutations.builder();
@@ -38,17 +40,24 @@ public final class MutationBuilder {
     REPEAT
   }
 
+  /** A change in the newest format. */
+  public MutationBuilder(long floor, int slice, long now, int maxBytes) {
+    this(floor, slice, now, maxBytes, FormatVersions.SUPPORTED.newest());
+  }
+
   /**
    * @param floor the change's offsets are above it
    * @param now in milliseconds since 1970
    * @param maxBytes the maximum size of a step
+   * @param format the newest format version that may be written
    */
-  public MutationBuilder(long floor, int slice, long now, int maxBytes) {
+  public MutationBuilder(long floor, int slice, long now, int maxBytes, int format) {
     this.floor = floor;
     this.slice = slice;
     this.lastOffset = floor;
     this.now = now;
     this.maxBytes = maxBytes;
+    this.format = format;
   }
 
   /**
@@ -79,6 +88,10 @@ public final class MutationBuilder {
 
   public FollowUp followUp() {
     return followUp;
+  }
+
+  int format() {
+    return format;
   }
 
   void followWith(FollowUp next) {

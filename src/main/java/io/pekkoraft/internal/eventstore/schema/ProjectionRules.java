@@ -2,6 +2,8 @@ package io.pekkoraft.internal.eventstore.schema;
 
 import static io.pekkoraft.internal.eventstore.schema.RequestRules.result;
 
+import io.pekkoraft.RaftException.CommandRefused;
+import io.pekkoraft.internal.common.util.FormatVersions;
 import io.pekkoraft.internal.eventstore.EventRequest;
 import io.pekkoraft.internal.eventstore.EventRequest.ProjectionRead;
 import io.pekkoraft.internal.eventstore.EventRequest.ProjectionWrite;
@@ -54,7 +56,7 @@ final class ProjectionRules {
   /** Empty if the request does not concern projections. */
   static Optional<Decision<?>> decide(EventRequest<?> request, StoreView store) {
     if (request instanceof ProjectionWrite<?> write) {
-      return Optional.of(new ProjectionRules(write.name(), store).decide(write));
+      return Optional.of(requiringFormat(new ProjectionRules(write.name(), store).decide(write)));
     } else if (request instanceof ProjectionRead<?> read) {
       return Optional.of(result(new ProjectionRules(read.name(), store).answer(read)));
     } else if (request instanceof ListProjections) {
@@ -66,6 +68,19 @@ final class ProjectionRules {
           .map(it -> new ProjectionRules(it, store).sweep());
     }
     return Optional.empty();
+  }
+
+  private static Decision<?> requiringFormat(Decision<?> write) {
+    return change -> {
+      if (change.format() < FormatVersions.PROJECTIONS) {
+        throw new CommandRefused(
+            CommandRefused.Reason.UPGRADE_NOT_FINALIZED,
+            "The event store still has the format of release 0.1.0, which can't store projections."
+                + " Run `pekko-raft ctl upgrade finalize`; after it, you can't roll back to"
+                + " 0.1.0.");
+      }
+      return write.applyTo(change);
+    };
   }
 
   private Decision<?> decide(ProjectionWrite<?> write) {

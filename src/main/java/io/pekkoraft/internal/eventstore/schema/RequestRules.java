@@ -26,6 +26,7 @@ import io.pekkoraft.internal.eventstore.EventRequest.Sweep;
 import io.pekkoraft.internal.eventstore.EventRequest.Undelete;
 import io.pekkoraft.internal.eventstore.IdSummary;
 import io.pekkoraft.internal.eventstore.Loaded;
+import io.pekkoraft.internal.eventstore.ProjectionRequests;
 import io.pekkoraft.internal.eventstore.SequenceConflict;
 import io.pekkoraft.internal.eventstore.SizeLimit;
 import io.pekkoraft.internal.eventstore.SnapshotRecord;
@@ -168,6 +169,10 @@ public final class RequestRules {
         return new Decided(ofProjection.get(), Optional.empty());
       }
       if (request instanceof IdRequest<?> ofId) {
+        if (ProjectionRequests.nameOf(ofId.persistenceId()).isPresent()) {
+          // A deletion would remove the sweep mark, and cleared rows would stay for good.
+          throw new SequenceConflict(ofId.persistenceId() + " is a projection, not an entity.");
+        }
         var head = Head.require(view, ofId.persistenceId());
         return new Decided(
             decideFromHead(ofId, head).orElseGet(() -> decide(ofId, head, view)),

@@ -375,7 +375,7 @@ final class WriterSession {
     var format = Math.max(storedFormat, activeFormat.getAsInt());
     var change =
         new MutationBuilder(
-            floor, job.request.slice(), time.reading().millis(), pipeline.maxStepBytes());
+            floor, job.request.slice(), time.reading().millis(), pipeline.maxStepBytes(), format);
     try {
       fenced.requireAbsent(job.sender);
       Object result = decision.applyTo(change);

@@ -26,12 +26,27 @@ import io.pekkoraft.internal.eventstore.EventRequest.SaveState;
 import io.pekkoraft.internal.eventstore.EventRequest.Watch;
 import io.pekkoraft.internal.eventstore.Feed;
 import io.pekkoraft.internal.eventstore.GroupProgress;
+import io.pekkoraft.internal.eventstore.ProjectionRequests.Backfill;
+import io.pekkoraft.internal.eventstore.ProjectionRequests.Clear;
+import io.pekkoraft.internal.eventstore.ProjectionRequests.Commit;
+import io.pekkoraft.internal.eventstore.ProjectionRequests.FindDeletions;
+import io.pekkoraft.internal.eventstore.ProjectionRequests.IndexedRow;
+import io.pekkoraft.internal.eventstore.ProjectionRequests.ListProjections;
+import io.pekkoraft.internal.eventstore.ProjectionRequests.ReadProjection;
+import io.pekkoraft.internal.eventstore.ProjectionRequests.ReadRows;
+import io.pekkoraft.internal.eventstore.ProjectionRequests.RowRead;
+import io.pekkoraft.internal.eventstore.ProjectionRequests.ScanRows;
+import io.pekkoraft.internal.eventstore.ProjectionRequests.SetPaused;
+import io.pekkoraft.internal.eventstore.ProjectionRequests.Transaction;
+import io.pekkoraft.internal.eventstore.ProjectionState.StoredOffset;
 import io.pekkoraft.internal.eventstore.RecordInput;
 import io.pekkoraft.internal.eventstore.RecordOutput;
 import io.pekkoraft.internal.eventstore.Sender;
 import io.pekkoraft.internal.eventstore.SnapshotCriteria;
 import io.pekkoraft.internal.eventstore.TestEvents;
+import io.pekkoraft.internal.eventstore.TestRows;
 import io.pekkoraft.internal.eventstore.TimeRanges;
+import io.pekkoraft.internal.eventstore.ViewState.Reservation;
 import io.pekkoraft.internal.eventstore.schema.InMemoryEventGroup;
 import java.util.Arrays;
 import java.util.List;
@@ -78,6 +93,32 @@ class RequestFormatTest {
         new EventRequest.FindTime(1, 2, 3, 4),
         new TimeRanges(List.of(new TimeRanges.Range(5, 6)), 7));
     assertGolden(Watch.until(1, 2), new GroupProgress(5, 4, 3, 2, Optional.of(List.of(-6))));
+  }
+
+  @Test
+  @DisplayName("the same holds for the requests of projections")
+  void goldenFilesOfProjections() {
+    var offset = new StoredOffset("k", false, 1, 2, Optional.of(TestEvents.payload(3)));
+    var transaction =
+        new Transaction(
+            Optional.of("k"),
+            TestRows.INDEXES,
+            List.of(new RowRead("a", 0)),
+            List.of(TestRows.put("a", "1", "x"), TestRows.put("b", "2", "y"), TestRows.delete("c")),
+            new Reservation(2, 3, 4, 5));
+    var indexed = new IndexedRow("a", 6, List.of(TestRows.utf8("z")));
+    Stream.<EventRequest<?>>of(
+            TestRows.register("v", TestRows.INDEXES),
+            new Commit("v", 0, List.of(offset), Optional.of(transaction)),
+            new ReadRows("v", List.of("a", "c")),
+            new ScanRows("v", Optional.of("i"), Bytes.EMPTY, TestRows.utf8("z"), true, 1),
+            new Backfill("v", 0, 7, List.of(indexed), Optional.of(TestRows.utf8("b"))),
+            new SetPaused("v", Optional.of("k"), true, 0),
+            new ReadProjection("v", Optional.of("k"), true),
+            new ListProjections(1, false),
+            new FindDeletions(1, 2, List.of(new Feed(Feed.Kind.EVENTS_BY_TAG, "a"))),
+            new Clear("v", 0, true))
+        .forEach(this::assertGolden);
   }
 
   private <R> void assertGolden(EventRequest<R> request) {

@@ -84,6 +84,37 @@ abstract class StorageEngineContract {
   }
 
   @Test
+  @DisplayName("a backward scan has the same bounds, and sees only its range and its moment")
+  void backward() {
+    put(1, "ff");
+    put(2, "", "02", "03", "80", "8000");
+    put(3, "");
+    store.flush();
+    put(2, "7f");
+    store.write(changes -> changes.delete(2, hex("03")));
+    try (var view = store.view()) {
+      put(2, "04");
+
+      assertThat(backward(view, "", "ff", 9)).containsExactly("8000", "80", "7f", "02", "");
+      assertThat(backward(view, "02", "80", 9)).containsExactly("7f", "02");
+      assertThat(backward(view, "", "8000", 2)).containsExactly("80", "7f");
+      assertThat(backward(view, "03", "7f", 9)).isEmpty();
+      assertThat(backward(view, "02", "02", 9)).isEmpty();
+      assertThat(backward(view, "80", "02", 9)).isEmpty();
+    }
+  }
+
+  private static List<String> backward(StorageEngine.View view, String from, String to, int limit) {
+    var keys = new ArrayList<String>();
+    view.scanBackward(
+        2,
+        hex(from),
+        hex(to),
+        (key, value) -> keys.add(HexFormat.of().formatHex(key)) && keys.size() < limit);
+    return keys;
+  }
+
+  @Test
   @DisplayName("the last change of a key in a write wins, and an empty value is a value")
   void lastChangeWins() {
     store.write(

@@ -30,6 +30,7 @@ import io.pekkoraft.internal.eventstore.EventRequest.Replay;
 import io.pekkoraft.internal.eventstore.EventRequest.SaveSnapshot;
 import io.pekkoraft.internal.eventstore.EventRequest.SaveState;
 import io.pekkoraft.internal.eventstore.Feed;
+import io.pekkoraft.internal.eventstore.ProjectionRequests;
 import io.pekkoraft.internal.eventstore.SequenceConflict;
 import io.pekkoraft.internal.eventstore.SizeLimit;
 import io.pekkoraft.internal.eventstore.SnapshotCriteria;
@@ -48,6 +49,10 @@ import org.junit.jupiter.api.Test;
 
 class RequestRulesTest {
   private static final String ID = "Cart|1";
+
+  /** For the two tags, the type, and all events. They name no id. */
+  private static final String DELETION_MARKS = "xxxx";
+
   private final InMemoryEventGroup store = new InMemoryEventGroup(MAX_BATCH_BYTES, () -> 42);
 
   private void appendThousands() {
@@ -248,7 +253,7 @@ class RequestRulesTest {
 
     store.execute(new DeleteEvents(ID, 2999));
     store.execute(new DeleteSnapshots(ID, SnapshotCriteria.upTo(2999)));
-    assertThat(keyKinds(store)).isEqualTo("EITTehnsxxxx");
+    assertThat(keyKinds(store)).isEqualTo("EITTehns" + DELETION_MARKS);
 
     store.execute(new DeleteEvents(ID, Long.MAX_VALUE));
     store.execute(append(ID, 3001, 3001));
@@ -268,7 +273,7 @@ class RequestRulesTest {
 
     assertThat(store.execute(new DeleteEntity(ID, 3000))).isEqualTo(3001);
 
-    assertThat(keyKinds(store)).isEqualTo("hnxxxx");
+    assertThat(keyKinds(store)).isEqualTo("hn" + DELETION_MARKS);
     assertRefused(
         new Append(ID, Append.ANY, List.of(event(3001, "w", 2))),
         SequenceConflict.class,
@@ -287,7 +292,7 @@ class RequestRulesTest {
   }
 
   @Test
-  @DisplayName("a purged entity leaves no key but the deletion marks of its feeds")
+  @DisplayName("a purged entity leaves no key of its own")
   void purge() {
     appendThousands();
     store.execute(new SaveSnapshot(ID, snapshot(9999, 100_000)));
@@ -296,7 +301,7 @@ class RequestRulesTest {
     assertThat(store.execute(new Purge(ID))).isFalse();
     assertThat(store.execute(new Purge(ID))).isTrue();
 
-    assertThat(keyKinds(store)).isEqualTo("nxxxx");
+    assertThat(keyKinds(store)).isEqualTo("n" + DELETION_MARKS);
   }
 
   @Test
@@ -334,5 +339,16 @@ class RequestRulesTest {
     assertRefused(new SaveState(ID, state(6, 7, 1)), SequenceConflict.class, "does not follow");
     assertRefused(new DeleteState(ID, 6, 7), SequenceConflict.class, "does not follow");
     store.execute(new SaveState(ID, state(6, StateRecord.MIGRATION_WRITE_ID, 1)));
+  }
+
+  @Test
+  @DisplayName("no request for an entity reaches the id of a projection")
+  void reservedId() {
+    var id = ProjectionRequests.idOf("a|b");
+    store.write(Mutations.builder().put(new Keys(id).sweepMark(), new byte[1]).build());
+
+    List.<EventRequest<?>>of(
+            new Purge(id), new DeleteEntity(id, 0), new Describe(id), append(id, 1, 1))
+        .forEach(request -> assertRefused(request, SequenceConflict.class, "not an entity"));
   }
 }

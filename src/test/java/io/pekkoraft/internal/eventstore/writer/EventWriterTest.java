@@ -14,9 +14,11 @@ import io.pekkoraft.RaftException.NotLeader;
 import io.pekkoraft.RaftException.OutcomeUnknown;
 import io.pekkoraft.RaftException.Overloaded;
 import io.pekkoraft.internal.common.util.Bytes;
+import io.pekkoraft.internal.common.util.FormatVersions;
 import io.pekkoraft.internal.eventstore.EventRequest;
 import io.pekkoraft.internal.eventstore.EventRequest.Append;
 import io.pekkoraft.internal.eventstore.EventRequest.DeleteEntity;
+import io.pekkoraft.internal.eventstore.EventRequest.DeleteEvents;
 import io.pekkoraft.internal.eventstore.EventRequest.Describe;
 import io.pekkoraft.internal.eventstore.EventRequest.Recover;
 import io.pekkoraft.internal.eventstore.EventRequest.Replay;
@@ -24,11 +26,19 @@ import io.pekkoraft.internal.eventstore.EventRequest.SaveSnapshot;
 import io.pekkoraft.internal.eventstore.EventRequest.SaveState;
 import io.pekkoraft.internal.eventstore.Feed;
 import io.pekkoraft.internal.eventstore.Offsets;
+import io.pekkoraft.internal.eventstore.ProjectionRequests.Clear;
+import io.pekkoraft.internal.eventstore.ProjectionRequests.Commit;
+import io.pekkoraft.internal.eventstore.ProjectionRequests.RowRead;
+import io.pekkoraft.internal.eventstore.ProjectionRequests.SetPaused;
+import io.pekkoraft.internal.eventstore.ProjectionRequests.Transaction;
+import io.pekkoraft.internal.eventstore.ProjectionState.StoredOffset;
 import io.pekkoraft.internal.eventstore.RecordOutput;
 import io.pekkoraft.internal.eventstore.SequenceConflict;
 import io.pekkoraft.internal.eventstore.SequenceRange;
 import io.pekkoraft.internal.eventstore.SnapshotCriteria;
 import io.pekkoraft.internal.eventstore.TestEvents;
+import io.pekkoraft.internal.eventstore.TestRows;
+import io.pekkoraft.internal.eventstore.ViewState.Reservation;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -40,6 +50,8 @@ import org.apache.pekko.Done;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class EventWriterTest {
   /** Two events of this size need two batches, so that several batches are in flight. */
@@ -354,11 +366,43 @@ class EventWriterTest {
   }
 
   @Test
-  @DisplayName("the stored keys and values match their golden file")
-  void goldenFile() {
+  @DisplayName("until the upgrade is finalized, a group gets no key that release 0.1.0 lacks")
+  void olderFormat() {
+    one.activeFormat = 6;
+    one.run(append("A|1", 1, 2)).join();
+    one.run(new DeleteEvents("A|1", 1)).join();
+    var writes =
+        List.<EventRequest<?>>of(
+            TestRows.register("v", TestRows.INDEXES),
+            TestRows.commit("v", TestRows.put("a", "b")),
+            new SetPaused("v", Optional.empty(), true, 0),
+            new Clear("other", 0, true));
+    for (var write : writes) {
+      assertThat(failureOf(one.run(write)))
+          .isInstanceOf(CommandRefused.class)
+          .hasMessageContaining("ctl upgrade finalize");
+    }
+    assertThat(keyKinds(group.data)).doesNotContain("g", "j", "w", "x");
+
+    one.activeFormat = 7;
+    one.run(new DeleteEvents("A|1", 2)).join();
+    writes.forEach(write -> one.run(write).join());
+
+    assertThat(keyKinds(group.data)).contains("j", "w", "x");
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {6, 7})
+  @DisplayName("the stored keys and values of each format version match their golden file")
+  void goldenFile(int format) {
+    one.activeFormat = format;
     one.run(append("A|1", 1, 2)).join();
     one.run(new SaveSnapshot("A|1", TestEvents.snapshot(2, 3))).join();
     one.run(new SaveState("B|1", TestEvents.state(1, 5, 3))).join();
+    if (format >= FormatVersions.PROJECTIONS) {
+      one.run(new DeleteEvents("A|1", 1)).join();
+      writeProjections();
+    }
 
     var stored = new RecordOutput();
     group.data.scan(
@@ -369,6 +413,31 @@ class EventWriterTest {
           return true;
         });
     GoldenFile.matching("store/keys/" + one.activeFormat, stored.toArray());
+  }
+
+  /** Leaves each kind of record, with a pause, a backfill and a reservation. */
+  private void writeProjections() {
+    var offsets =
+        List.of(
+            new StoredOffset("k", false, 1, 2, Optional.of(TestEvents.payload(3))),
+            new StoredOffset("p", true, 1, 2, Optional.empty()));
+    var conflict =
+        new Transaction(
+            Optional.of("k"),
+            TestRows.INDEXES,
+            List.of(new RowRead("key", 0)),
+            List.of(),
+            new Reservation(2, 3, 0, 4));
+    List.<EventRequest<?>>of(
+            TestRows.register("v", TestRows.INDEXES),
+            TestRows.commit("v", TestRows.put("key", "value", "indexed")),
+            new Commit("v", 0, offsets, Optional.empty()),
+            new Commit("v", 0, List.of(), Optional.of(conflict)),
+            TestRows.register("v", List.of("i", "new")),
+            new SetPaused("v", Optional.of("k"), true, 0),
+            new Clear("rebuilt", 0, false),
+            new Clear("dropped", 0, true))
+        .forEach(write -> one.run(write).join());
   }
 
   @Test

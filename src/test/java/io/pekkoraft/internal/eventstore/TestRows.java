@@ -1,0 +1,46 @@
+package io.pekkoraft.internal.eventstore;
+
+import io.pekkoraft.internal.common.util.Bytes;
+import io.pekkoraft.internal.eventstore.ProjectionRequests.Commit;
+import io.pekkoraft.internal.eventstore.ProjectionRequests.Register;
+import io.pekkoraft.internal.eventstore.ProjectionRequests.RowChange;
+import io.pekkoraft.internal.eventstore.ProjectionRequests.Transaction;
+import io.pekkoraft.internal.eventstore.ViewState.Reservation;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/** Requests for the first generation of a view, without a running projection. */
+public final class TestRows {
+  public static final List<String> INDEXES = List.of("i");
+
+  private TestRows() {}
+
+  public static Register register(String view, List<String> indexes) {
+    var source = new Feed(Feed.Kind.EVENTS_BY_TAG, "a");
+    return new Register(view, 0, "k", Optional.of(indexes), List.of(source));
+  }
+
+  /** Changes rows without reading them, and moves no offset. */
+  public static Commit commit(String view, RowChange... changes) {
+    var transaction =
+        new Transaction(
+            Optional.empty(), INDEXES, List.of(), List.of(changes), new Reservation(0, 0, 0, 0));
+    return new Commit(view, 0, List.of(), Optional.of(transaction));
+  }
+
+  public static RowChange put(String key, String value, String... indexKeys) {
+    return new RowChange(
+        key,
+        Optional.of(new Payload(20, "", utf8(value))),
+        Stream.of(indexKeys).map(TestRows::utf8).toList());
+  }
+
+  public static RowChange delete(String key) {
+    return new RowChange(key, Optional.empty(), List.of());
+  }
+
+  public static Bytes utf8(String text) {
+    return Bytes.wrap(RecordOutput.utf8(text));
+  }
+}

@@ -1,0 +1,31 @@
+package io.pekkoraft.internal.plugin.view;
+
+import io.pekkoraft.GoldenFile;
+import io.pekkoraft.internal.common.util.Bytes;
+import io.pekkoraft.internal.eventstore.RecordOutput;
+import io.pekkoraft.projection.ViewIndex;
+import java.math.BigDecimal;
+import java.time.Instant;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Test;
+
+/** With another encoding, a query would miss the rows that an earlier release has indexed. */
+class IndexKeyFormatTest {
+  private final RecordOutput keys = new RecordOutput();
+
+  @Test
+  @DisplayName("the index keys of texts, numbers and instants match their golden file")
+  void goldenFile() {
+    add(ViewIndex.text("t", row -> null), "", "a\0b", "Zoë");
+    add(ViewIndex.number("n", row -> null), 0, 120L, -120, 0.1, new BigDecimal("-0.0500"));
+    add(ViewIndex.instant("i", row -> null), Instant.ofEpochSecond(-1, 2), Instant.MAX);
+
+    GoldenFile.matching("store/index-keys/7", keys.toArray());
+  }
+
+  private void add(ViewIndex<?, ?> index, Object... values) {
+    for (var value : values) {
+      keys.bytes(Bytes.wrap(IndexKeys.of(index.id(), value)));
+    }
+  }
+}
