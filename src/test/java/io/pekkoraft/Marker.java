@@ -10,6 +10,7 @@ import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Locale;
 import java.util.UUID;
@@ -22,8 +23,8 @@ import org.rocksdb.SstFileReader;
 
 /**
  * A text to look for in files, also inside gzip and RocksDB's tables. A table's reader hides
- * replaced values, so the raw bytes are searched too, for any third of the text: LZ4 stores the
- * first occurrence of random text literally.
+ * replaced values and deleted keys, so the raw bytes are searched too, for any third of the text:
+ * LZ4 stores the first occurrence of random text literally.
  */
 public record Marker(String text) {
   public static Marker random() {
@@ -67,6 +68,10 @@ public record Marker(String text) {
           new GZIPInputStream(new ByteArrayInputStream(bytes, start, bytes.length - start))
               .readAllBytes());
     }
+    if (file.getFileName().toString().startsWith("LOG")) { // RocksDB logs keys in hex.
+      return isIn(bytes)
+          || new Marker(HexFormat.of().withUpperCase().formatHex(bytes())).isIn(bytes);
+    }
     return isIn(bytes) || file.toString().endsWith(".sst") && isInTable(file);
   }
 
@@ -77,7 +82,7 @@ public record Marker(String text) {
       table.open(file.toString());
       try (var values = table.newIterator(read)) {
         values.seekToFirst();
-        while (values.isValid() && !isIn(values.value())) {
+        while (values.isValid() && !isIn(values.key()) && !isIn(values.value())) {
           values.next();
         }
         return values.isValid();

@@ -19,11 +19,16 @@ public record ViewState(long rows, long bytes, Indexes indexes, Optional<Reserva
    * every row was last written by a node that declares it.
    *
    * @param declared the sorted ids of the indexes with which rows are written now
-   * @param backfillFrom the rows from this key on may have the entries of other declarations
+   * @param backfillFrom the rows from this key on may have the entries of other declarations. It is
+   *     never the key of a deleted row, which an erasure must remove
    * @param changedAt the offset of the last write that has changed any of this
    */
   public record Indexes(
-      List<String> declared, List<String> complete, Optional<Bytes> backfillFrom, long changedAt) {}
+      List<String> declared, List<String> complete, Optional<Bytes> backfillFrom, long changedAt) {
+    public Indexes withBackfillFrom(Optional<Bytes> position) {
+      return new Indexes(declared, complete, position, changedAt);
+    }
+  }
 
   /**
    * Lets one run commit next, because it keeps losing to other instances that change the same rows.

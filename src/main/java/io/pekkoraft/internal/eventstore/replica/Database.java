@@ -291,7 +291,7 @@ final class Database {
         },
         key -> {
           changes.delete(range, key);
-          if (RegroupingKeys.contains(key)) {
+          if (RegroupingKeys.contains(key) && !RegroupingKeys.isPosition(key)) {
             regrouping.accept(key, Optional.empty());
             return; // It has nothing to erase.
           }

@@ -42,6 +42,10 @@ public final class RegroupingKeys {
     return ByteBuffer.allocate(SOURCE_END).put(POSITIONS).putInt(source).array();
   }
 
+  public static boolean isPosition(byte[] key) {
+    return contains(key) && key.length == SOURCE_END && key[1] == POSITIONS[1];
+  }
+
   public static byte[] setAside(int source, byte[] key) {
     return ByteBuffer.allocate(SOURCE_END + key.length)
         .put(SET_ASIDE)

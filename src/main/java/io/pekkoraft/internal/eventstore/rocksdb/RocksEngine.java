@@ -268,7 +268,20 @@ public final class RocksEngine implements StorageEngine {
     waiter.until("a backup to end", () -> Collections.disjoint(views, older));
     flush();
     compact(ranges, options.rewrite);
-    files.awaitObsoleteTables(() -> call(this::deleteObsoleteFiles), waiter);
+    var before = files.tablesAndManifests();
+    run(this::startNewManifest);
+    files.awaitDeletion(before, () -> call(this::deleteObsoleteFiles), waiter);
+  }
+
+  /** The MANIFEST has the first and the last key of each table that has existed since its start. */
+  private void startNewManifest() throws RocksDBException {
+    try {
+      db.setDBOptions(RocksOptions.shortestManifest());
+      db.delete(options.write, FIRST); // A flush needs a change, and no range has this key.
+      db.flush(options.flush);
+    } finally {
+      db.setDBOptions(RocksOptions.usualManifest());
+    }
   }
 
   /**

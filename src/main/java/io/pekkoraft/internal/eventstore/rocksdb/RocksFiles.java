@@ -28,6 +28,8 @@ import org.rocksdb.Status;
 public final class RocksFiles {
   private static final String MARK = "DAMAGED";
   private static final String CURRENT = "CURRENT";
+  private static final String MANIFEST = "MANIFEST-\\d+";
+  private static final String TABLE = ".*[.]sst";
   private static final int READ_BYTES = 256 * 1024;
 
   private final Path directory;
@@ -44,22 +46,29 @@ public final class RocksFiles {
 
   /** Whether a directory holds flushed data. */
   public static boolean hasTables(Path directory) {
-    return !tablesIn(directory).isEmpty();
+    return !filesIn(directory, TABLE).isEmpty();
   }
 
-  private static Set<String> tablesIn(Path directory) {
-    var tables = directory.toFile().list((parent, name) -> name.endsWith(".sst"));
-    return new HashSet<>(tables == null ? List.of() : List.of(tables));
+  private static Set<String> filesIn(Path directory, String regex) {
+    var names = directory.toFile().list((parent, name) -> name.matches(regex));
+    return Set.copyOf(names == null ? List.of() : List.of(names));
   }
 
-  /** RocksDB deletes a replaced table only after the scans and compactions that began before. */
-  void awaitObsoleteTables(Supplier<Live> live, Waiter waiter) {
-    var obsolete = tablesIn(directory);
+  Set<String> tablesAndManifests() {
+    return filesIn(directory, TABLE + "|" + MANIFEST);
+  }
+
+  /**
+   * Waits until only live tables are left of some files. RocksDB deletes a replaced table only
+   * after the scans and compactions that began before.
+   */
+  void awaitDeletion(Set<String> names, Supplier<Live> live, Waiter waiter) {
+    var obsolete = new HashSet<>(names);
     waiter.until(
         "RocksDB to delete its old files",
         () -> {
           live.get().tables().forEach(table -> obsolete.remove(table.fileName().substring(1)));
-          return Collections.disjoint(tablesIn(directory), obsolete);
+          return Collections.disjoint(tablesAndManifests(), obsolete);
         });
   }
 
@@ -133,7 +142,7 @@ public final class RocksFiles {
 
   private Optional<String> currentManifest() throws IOException {
     return Optional.of(new String(read(CURRENT), UTF_8))
-        .filter(text -> text.matches("MANIFEST-\\d+\n"))
+        .filter(text -> text.matches(MANIFEST + "\n"))
         .map(String::strip)
         .filter(name -> !Files.notExists(directory.resolve(name)));
   }

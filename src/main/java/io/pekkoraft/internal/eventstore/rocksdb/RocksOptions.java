@@ -16,6 +16,7 @@ import org.rocksdb.FlushOptions;
 import org.rocksdb.IndexType;
 import org.rocksdb.InfoLogLevel;
 import org.rocksdb.LRUCache;
+import org.rocksdb.MutableDBOptions;
 import org.rocksdb.Options;
 import org.rocksdb.RocksMemEnv;
 import org.rocksdb.WriteBufferManager;
@@ -27,6 +28,11 @@ final class RocksOptions implements AutoCloseable {
 
   /** The size that the files of the store aim at. */
   private static final long FILE_BYTES = 32 * MIB;
+
+  /** RocksDB starts a new MANIFEST once it has this size, and has grown by so many percent. */
+  private static final long MANIFEST_BYTES = 4 * MIB;
+
+  private static final int MANIFEST_GROWTH_PERCENT = 500;
 
   /** The newest first, so that each is closed before those that it refers to. */
   private final Deque<AbstractNativeReference> owned = new ArrayDeque<>();
@@ -105,11 +111,38 @@ final class RocksOptions implements AutoCloseable {
             // The time to open the store must not grow with the number of its files.
             .setMaxOpenFiles(2048)
             .setSkipStatsUpdateOnDbOpen(true)
-            .setMaxManifestFileSize(4 * MIB)
+            .setMaxManifestFileSize(MANIFEST_BYTES)
+            // The level INFO logs keys, which no erasure would remove.
             .setInfoLogLevel(InfoLogLevel.WARN_LEVEL)
             .setMaxLogFileSize(MIB)
             .setKeepLogFileNum(3)
             .setStatsDumpPeriodSec(0);
+  }
+
+  /** Makes each flush start a new MANIFEST. That lists all tables, so it is too costly to keep. */
+  static MutableDBOptions shortestManifest() {
+    return manifestLimit(1, 0);
+  }
+
+  static MutableDBOptions usualManifest() {
+    return manifestLimit(MANIFEST_BYTES, MANIFEST_GROWTH_PERCENT);
+  }
+
+  /** RocksDB can change these options while it runs, but RocksJava's builder lacks their names. */
+  private static MutableDBOptions manifestLimit(long bytes, int growthPercent) {
+    try {
+      var constructor =
+          MutableDBOptions.class.getDeclaredConstructor(String[].class, String[].class);
+      constructor.setAccessible(true);
+      return constructor.newInstance(
+          new String[] {"max_manifest_file_size", "max_manifest_space_amp_pct"},
+          new String[] {Long.toString(bytes), Integer.toString(growthPercent)});
+    } catch (ReflectiveOperationException e) {
+      throw new StorageEngine.Failure(
+          "An erasure can't replace the MANIFEST with this version of RocksDB. Use the version of"
+              + " org.rocksdb:rocksdbjni that Pekko Raft declares.",
+          e);
+    }
   }
 
   private <T extends AbstractNativeReference> T own(T object) {

@@ -62,8 +62,8 @@ public interface StorageEngine extends AutoCloseable {
   void compact(Set<Integer> ranges);
 
   /**
-   * Returns when no file has a value of these ranges that was deleted or replaced before the call.
-   * Rewrites the ranges, and waits for the views that are open now.
+   * Returns when no file has a key or value of these ranges that was deleted or replaced before the
+   * call. Rewrites the ranges, and waits for the views that are open now.
    */
   void eraseDeleted(Set<Integer> ranges, Waiter waiter);
 

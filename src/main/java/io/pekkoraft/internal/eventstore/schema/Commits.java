@@ -1,5 +1,7 @@
 package io.pekkoraft.internal.eventstore.schema;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.pekkoraft.internal.common.util.Bytes;
 import io.pekkoraft.internal.eventstore.ProjectionRequests.Backfill;
 import io.pekkoraft.internal.eventstore.ProjectionRequests.Commit;
@@ -20,6 +22,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -33,6 +36,9 @@ final class Commits {
 
   /** Those of the request's rows that exist. */
   private final Map<String, Stored> stored = new LinkedHashMap<>();
+
+  /** Where the backfill stands if the request succeeds. */
+  private Optional<Bytes> backfillFrom = Optional.empty();
 
   private Commits(ProjectionKeys keys, Stream<String> rowKeys, StoreView store) {
     this.keys = keys;
@@ -79,8 +85,22 @@ final class Commits {
                 transaction.reads().stream().map(RowRead::key),
                 transaction.changes().stream().map(RowChange::key)),
             store);
+    rows.backfillFrom =
+        view.flatMap(it -> it.indexes().backfillFrom())
+            .map(position -> pastDeletedRows(position, transaction, new Rows(keys, store)));
     return change ->
         rows.commit(transaction, offsets.build(), view.orElse(ViewState.EMPTY), change);
+  }
+
+  private static Bytes pastDeletedRows(Bytes position, Transaction transaction, Rows rows) {
+    var deleted =
+        transaction.changes().stream()
+            .filter(row -> row.value().isEmpty())
+            .map(RowChange::key)
+            .collect(Collectors.toSet());
+    return deleted.contains(new String(position.toArray(), UTF_8))
+        ? rows.firstFrom(position, deleted::contains)
+        : position;
   }
 
   private Outcome commit(
@@ -100,6 +120,7 @@ final class Commits {
     }
     var revision = change.nextOffset();
     var view = before.withReservation(before.reservation().filter(it -> it.run() != own.run()));
+    view = view.withIndexes(view.indexes().withBackfillFrom(backfillFrom));
     var batch = Mutations.builder().addAll(offsets);
     transaction.changes().stream()
         .map(RowChange::key)
@@ -136,13 +157,16 @@ final class Commits {
       return change -> false;
     }
     var rows = new Commits(keys, backfill.rows().stream().map(IndexedRow::key), store);
+    // The next row may have been deleted since the request was made.
+    rows.backfillFrom =
+        backfill.next().map(next -> new Rows(keys, store).firstFrom(next, key -> false));
     return change -> rows.backfill(backfill, view, change);
   }
 
   /** A row keeps its revision, so the backfill makes no handler run again. */
   private boolean backfill(Backfill request, ViewState before, MutationBuilder change) {
     var view = before;
-    var next = request.next();
+    var next = backfillFrom;
     var half = change.room() / 2;
     var used = 0;
     for (var row : request.rows()) {

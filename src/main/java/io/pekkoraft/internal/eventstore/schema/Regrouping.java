@@ -2,6 +2,7 @@ package io.pekkoraft.internal.eventstore.schema;
 
 import io.pekkoraft.internal.common.util.GroupLayout;
 import io.pekkoraft.internal.common.util.Slices;
+import io.pekkoraft.internal.eventstore.CopyPosition;
 import io.pekkoraft.internal.eventstore.Offsets;
 import io.pekkoraft.internal.eventstore.RecordInput;
 import io.pekkoraft.internal.eventstore.replica.Mutations;
@@ -107,6 +108,12 @@ public final class Regrouping {
           "A group has a key of slice " + slice + ", which belongs to another group.");
     }
     change.accept(part);
+  }
+
+  /** Whether a position may contain the key of a row, or an indexed value. */
+  public static boolean isInProjection(CopyPosition position) {
+    var key = position.nextKey().toArray();
+    return key.length > 0 && key[0] == 'w';
   }
 
   private static boolean isOfGroup(byte[] key) {

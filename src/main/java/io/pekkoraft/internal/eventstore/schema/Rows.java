@@ -16,6 +16,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.BiPredicate;
+import java.util.function.Predicate;
 
 /** Reads the rows of a view for one request. */
 final class Rows {
@@ -24,6 +25,9 @@ final class Rows {
 
   /** How many rows are looked up together. */
   private static final int MAX_LOOKUPS = 64;
+
+  /** No text in UTF-8 has this byte. */
+  private static final Bytes END = Bytes.wrap(new byte[] {-1});
 
   private final ProjectionKeys keys;
   private final StoreView store;
@@ -63,6 +67,21 @@ final class Rows {
         }
       }
     }
+  }
+
+  /** The position of the first row from a position on that is not excluded, or one behind all. */
+  Bytes firstFrom(Bytes position, Predicate<String> isExcluded) {
+    store.scan(
+        keys.at(position, false),
+        keys.at(END, false),
+        (key, value) -> {
+          next =
+              Optional.of(keys.positionOf(key))
+                  .filter(it -> !isExcluded.test(new String(it, UTF_8)))
+                  .map(Bytes::wrap);
+          return next.isEmpty();
+        });
+    return next.orElse(END);
   }
 
   List<Row> read(List<String> rowKeys) {

@@ -9,6 +9,7 @@ import io.pekkoraft.internal.eventstore.replica.Fence;
 import io.pekkoraft.internal.eventstore.replica.Mutations;
 import io.pekkoraft.internal.eventstore.replica.RegroupingKeys;
 import io.pekkoraft.internal.eventstore.replica.RegroupingKeys.Keep;
+import io.pekkoraft.internal.eventstore.schema.Regrouping;
 import io.pekkoraft.internal.eventstore.schema.WriterHandover;
 import io.pekkoraft.internal.placement.plan.Grouping;
 import io.pekkoraft.internal.placement.plan.Grouping.Change;
@@ -171,15 +172,23 @@ final class RegroupingRules {
       }
       // A deposed leader exports the same end without its seal, on which the switch may rely.
       if (!step.to().equals(positionOf(source)) && !isOlderSeal(step.to(), positionOf(source))) {
-        steps.add(
-            Mutations.builder()
-                .addAll(COPIED)
-                .put(RegroupingKeys.position(source), step.to().encode())
-                .build());
+        steps.add(moveStep(source, step.to()));
         positions.put(source, step.to());
       }
     }
     return steps;
+  }
+
+  /**
+   * A position may name a row of another new group, whose deletion this group will never see. So it
+   * is deleted before it is replaced, which makes the replicas erase it.
+   */
+  private Mutations moveStep(int source, CopyPosition next) {
+    var step = Mutations.builder().addAll(COPIED);
+    if (Regrouping.isInProjection(positionOf(source))) {
+      step.delete(RegroupingKeys.position(source));
+    }
+    return step.put(RegroupingKeys.position(source), next.encode()).build();
   }
 
   private static boolean isOlderSeal(CopyPosition next, CopyPosition stored) {

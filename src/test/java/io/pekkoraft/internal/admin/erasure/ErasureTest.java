@@ -19,9 +19,12 @@ import io.pekkoraft.admin.management.RaftManagement;
 import io.pekkoraft.internal.common.util.Bytes;
 import io.pekkoraft.internal.eventstore.EventRequest;
 import io.pekkoraft.internal.eventstore.Payload;
+import io.pekkoraft.internal.eventstore.ProjectionRequests.Clear;
+import io.pekkoraft.internal.eventstore.ProjectionRequests.RowChange;
 import io.pekkoraft.internal.eventstore.SnapshotRecord;
 import io.pekkoraft.internal.eventstore.StateRecord;
 import io.pekkoraft.internal.eventstore.TestEvents;
+import io.pekkoraft.internal.eventstore.TestRows;
 import io.pekkoraft.internal.eventstore.replica.NodeStore;
 import io.pekkoraft.internal.node.Node;
 import io.pekkoraft.internal.placement.LocalPlacement;
@@ -48,7 +51,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.LoggerFactory;
 
-/** Searches all files of running nodes for deleted payloads. */
+/** Searches all files of running nodes for deleted payloads, rows and their keys. */
 @FullTier
 @FourEventLoops
 class ErasureTest {
@@ -107,6 +110,11 @@ class ErasureTest {
   private static EventRequest.IdRequest<?> snapshot(Marker marker) {
     return new EventRequest.SaveSnapshot(
         "Note|b", new SnapshotRecord(1, 0, payload(marker), Optional.empty()));
+  }
+
+  /** Has the secret in its key, its value and its index key. */
+  private RowChange secretRow(String suffix) {
+    return TestRows.put(secret.text() + suffix, secret.text(), secret.text());
   }
 
   private void assertErased(Path place) throws IOException {
@@ -172,6 +180,7 @@ class ErasureTest {
             n1, notebook, Collections.nCopies(1000, secret.text()).toArray(String[]::new)));
     await(Notebook.write(n1, notebook, secret.text().repeat(3000), "."));
     store(n1, state(1, secret));
+    store(n1, TestRows.commit("view", secretRow("")));
     assertThat(secret.filesIn(nextBase(n1))).isNotEmpty();
     awaitUntil(
         () ->
@@ -181,6 +190,7 @@ class ErasureTest {
     PersistenceSystems.stop(n3);
     await(Notebook.write(n1, notebook, secret.text())); // The logs retain this entry for n3.
     store(n1, state(2, kept));
+    store(n1, TestRows.commit("view", TestRows.delete(secret.text())));
     var isOver = new AtomicBoolean();
     var load =
         IntStream.range(0, 6)
@@ -257,6 +267,51 @@ class ErasureTest {
     awaitValue(() -> ctl("erase --wait 0").exits(1).out(), it -> it.contains("waits for a backup"));
     backup.close();
     awaitUntil(() -> Erasure.get(node).overdue().isZero());
+    assertErased(data);
+  }
+
+  @Test
+  @DisplayName("replaced, deleted and cleared rows are erased with their keys and index keys")
+  void rows() throws Exception {
+    var node = systems.start("one", SETTINGS);
+    store(node, TestRows.commit("view", TestRows.put("a", secret.text())));
+    assertErases(node, TestRows.commit("view", TestRows.put("a", kept.text())), ".sst");
+
+    store(node, TestRows.commit("view", TestRows.put("b", "", secret.text())));
+    assertErases(node, TestRows.commit("view", TestRows.put("b", "", "new")), "MANIFEST");
+
+    store(node, TestRows.commit("view", secretRow("")));
+    assertErases(node, TestRows.commit("view", TestRows.delete(secret.text())), "MANIFEST");
+
+    for (var view : List.of("rebuilt", "dropped")) {
+      for (var from = 0; from < 600; from += 100) { // For several sweeps.
+        var rows = IntStream.range(from, from + 100).mapToObj(i -> secretRow("-" + i));
+        store(node, TestRows.commit(view, rows.toArray(RowChange[]::new)));
+      }
+      assertErases(node, new Clear(view, 0, view.equals("dropped")), "MANIFEST");
+    }
+  }
+
+  /**
+   * @param file has the secret before. An index entry is the last key of its table, so it gets into
+   *     the MANIFEST
+   */
+  private void assertErases(ActorSystem<?> node, EventRequest.IdRequest<?> change, String file)
+      throws Exception {
+    var data = directory.resolve("one");
+    var group =
+        Node.get(node)
+            .placement()
+            .group(Node.get(node).client().layout().numberOfSlice(change.slice()));
+    assertThat(secret.filesIn(data)).anyMatch(it -> it.endsWith(".segment"));
+    await(group.admin().takeSnapshot(LocalPlacement.PEER, Notebook.TIMEOUT));
+    assertThat(secret.filesIn(data)).anyMatch(it -> it.contains(file));
+    assertThat(NodeStore.get(node).pendingErasure()).isEmpty();
+
+    store(node, change);
+    awaitValue(NodeStore.get(node)::pendingErasure, Optional::isPresent); // The deadline runs.
+    await(RaftStore.get(node).erase());
+
     assertErased(data);
   }
 }

@@ -277,4 +277,54 @@ class RocksEngineTest extends StorageEngineContract {
         .as("visible without unpacking")
         .isFalse();
   }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  @DisplayName("an erasure removes a key that was at the edge of a table, also from the MANIFEST")
+  void erasesKeys(boolean dropsRange) throws IOException {
+    var key = Marker.random();
+    put(1, "01");
+    store.write(changes -> changes.put(2, key.bytes(), hex("")));
+    store.flush();
+    if (dropsRange) {
+      store.drop(2);
+    } else {
+      store.write(changes -> changes.delete(2, key.bytes()));
+    }
+    assertThat(key.filesIn(directory))
+        .anyMatch(file -> file.startsWith("MANIFEST"))
+        .anyMatch(file -> file.endsWith(".sst"));
+
+    erase(2);
+
+    assertThat(key.filesIn(directory)).isEmpty();
+    var manifest = files(directory, "MANIFEST");
+    put(1, "02");
+    store.flush();
+    assertThat(files(directory, "MANIFEST")).as("after an ordinary flush").isEqualTo(manifest);
+    store.verify(size -> {});
+    store = crashAndOpen();
+    assertThat(store.ranges()).containsExactly(1);
+    assertThat(keys(1)).containsExactly("01", "02");
+  }
+
+  @Test
+  @DisplayName("an erasure removes a tombstone that overlaps no table, and disturbs no scrub")
+  void erasesTombstones() throws IOException {
+    var key = Marker.random();
+    store.write(changes -> changes.delete(2, key.bytes()));
+    store.flush();
+    assertThat(key.filesIn(directory)).anyMatch(file -> file.endsWith(".sst"));
+
+    store.verify(size -> erase(2));
+
+    assertThat(key.filesIn(directory)).isEmpty();
+  }
+
+  private void erase(int range) {
+    store.eraseDeleted(
+        Set.of(range),
+        (subject, condition) ->
+            assertThatCode(() -> awaitUntil(condition::getAsBoolean)).doesNotThrowAnyException());
+  }
 }

@@ -31,11 +31,15 @@ import io.pekkoraft.internal.eventstore.EventRequest.SaveSnapshot;
 import io.pekkoraft.internal.eventstore.EventRequest.SaveState;
 import io.pekkoraft.internal.eventstore.Feed;
 import io.pekkoraft.internal.eventstore.ProjectionRequests;
+import io.pekkoraft.internal.eventstore.ProjectionRequests.Backfill;
+import io.pekkoraft.internal.eventstore.ProjectionRequests.ReadProjection;
 import io.pekkoraft.internal.eventstore.SequenceConflict;
 import io.pekkoraft.internal.eventstore.SizeLimit;
 import io.pekkoraft.internal.eventstore.SnapshotCriteria;
 import io.pekkoraft.internal.eventstore.StateRecord;
 import io.pekkoraft.internal.eventstore.TestEvents;
+import io.pekkoraft.internal.eventstore.TestRows;
+import io.pekkoraft.internal.eventstore.ViewState.Indexes;
 import io.pekkoraft.internal.eventstore.replica.Mutations;
 import java.util.ArrayList;
 import java.util.HexFormat;
@@ -350,5 +354,32 @@ class RequestRulesTest {
     List.<EventRequest<?>>of(
             new Purge(id), new DeleteEntity(id, 0), new Describe(id), append(id, 1, 1))
         .forEach(request -> assertRefused(request, SequenceConflict.class, "not an entity"));
+  }
+
+  @Test
+  @DisplayName("the position of a backfill keeps no key of a deleted row, and passes no other row")
+  void backfillForgetsDeletedKeys() {
+    List.of("a", "b", "c", "d", "e")
+        .forEach(key -> store.execute(TestRows.commit("v", TestRows.put(key, ""))));
+    store.execute(TestRows.register("v", List.of("new")));
+    store.execute(TestRows.commit("v", TestRows.delete("b")));
+
+    store.execute(
+        new Backfill("v", 0, indexes().changedAt(), List.of(), Optional.of(TestRows.utf8("b"))));
+    assertThat(indexes().backfillFrom()).contains(TestRows.utf8("c"));
+
+    store.execute(TestRows.commit("v", TestRows.delete("c"), TestRows.delete("d")));
+    assertThat(indexes().backfillFrom()).contains(TestRows.utf8("e"));
+
+    store.execute(TestRows.commit("v", TestRows.delete("e")));
+    assertThat(indexes().backfillFrom().orElseThrow().toArray()).containsExactly(0xff);
+  }
+
+  private Indexes indexes() {
+    return store
+        .execute(new ReadProjection("v", Optional.empty(), false))
+        .view()
+        .orElseThrow()
+        .indexes();
   }
 }

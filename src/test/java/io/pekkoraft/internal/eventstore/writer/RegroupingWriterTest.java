@@ -3,10 +3,12 @@ package io.pekkoraft.internal.eventstore.writer;
 import static io.pekkoraft.internal.eventstore.TestEvents.append;
 import static io.pekkoraft.internal.eventstore.TestEvents.failureOf;
 import static io.pekkoraft.internal.eventstore.TestEvents.replay;
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.RaftException.CommandRefused;
 import io.pekkoraft.RaftException.NotLeader;
+import io.pekkoraft.internal.common.util.Bytes;
 import io.pekkoraft.internal.eventstore.CopyPosition;
 import io.pekkoraft.internal.eventstore.EventRequest.Describe;
 import io.pekkoraft.internal.eventstore.EventRequest.Export;
@@ -20,11 +22,13 @@ import io.pekkoraft.internal.eventstore.GroupState.Kind;
 import io.pekkoraft.internal.eventstore.Offsets;
 import io.pekkoraft.internal.eventstore.Sender;
 import io.pekkoraft.internal.eventstore.TestEvents;
+import io.pekkoraft.internal.eventstore.TestRows;
 import io.pekkoraft.internal.eventstore.replica.Mutations;
 import io.pekkoraft.internal.eventstore.replica.RegroupingKeys;
 import io.pekkoraft.internal.eventstore.schema.Regrouping;
 import io.pekkoraft.internal.eventstore.schema.WriterHandover;
 import io.pekkoraft.internal.placement.plan.Grouping;
+import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
@@ -262,5 +266,26 @@ class RegroupingWriterTest {
 
     assertThat(failureOf(keep)).isInstanceOf(NotLeader.class);
     assertThat(old.data.get(RegroupingKeys.KEEP)).isEmpty();
+  }
+
+  @Test
+  @DisplayName("a position among rows is deleted when the copy moves on, so that it is erased")
+  void deletesPositionAmongRows() {
+    var deleted = new ArrayList<String>();
+    var position = CopyPosition.START;
+    for (var key : List.of("e", "w ann@example.org", "x", "y")) {
+      var next = new CopyPosition(1, 1, 1, TestRows.utf8(key), 0);
+      fresh
+          .leader
+          .run(new Import(0, 0, position, List.of(new Exported.Step(Bytes.EMPTY, next))))
+          .join();
+      var left = new String(position.nextKey().toArray(), UTF_8);
+      fresh.log.get(fresh.log.size() - 1).forEach((put, value) -> {}, gone -> deleted.add(left));
+      assertThat(fresh.data.get(RegroupingKeys.position(0)).map(CopyPosition::decode))
+          .contains(next);
+      position = next;
+    }
+
+    assertThat(deleted).containsExactly("w ann@example.org");
   }
 }
