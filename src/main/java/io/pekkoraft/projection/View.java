@@ -18,8 +18,7 @@ import java.util.Optional;
  * }</pre>
  *
  * <p>A key is any text of up to 1024 bytes in UTF-8. Rows use Pekko's serialization, and may have
- * half of {@code pekko-raft.proposals.max-command-size}, so just under 64 KiB by default.
- * Immutable.
+ * 95 KiB with the default of {@code pekko-raft.proposals.max-command-size}. Immutable.
  *
  * @param <R> the type of the rows
  */

@@ -26,6 +26,7 @@ import org.apache.pekko.Done;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.Props;
 import org.apache.pekko.cluster.sharding.typed.javadsl.ClusterSharding;
+import org.apache.pekko.persistence.query.PersistenceQuery;
 import org.apache.pekko.projection.ProjectionBehavior;
 import org.apache.pekko.projection.ProjectionId;
 import org.apache.pekko.projection.eventsourced.javadsl.EventSourcedProvider;
@@ -108,6 +109,12 @@ class ProjectionsTest {
   }
 
   private static void expectBalances(ActorSystem<?> system, long cents) throws Exception {
+    var journal =
+        PersistenceQuery.get(system)
+            .getReadJournalFor(RaftReadJournal.class, RaftReadJournal.Identifier());
+    assertThat(await(journal.currentPersistenceIds().runWith(Sink.seq(), system)))
+        .as("A view is no entity")
+        .hasSize(ACCOUNTS);
     var balances = new Balances(system);
     awaitValue(
         () ->

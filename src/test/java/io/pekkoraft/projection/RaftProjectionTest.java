@@ -130,7 +130,7 @@ class RaftProjectionTest extends ProjectionFixture {
             id,
             new Numbers(8),
             FlowWithContext.<Long, ProjectionContext>create()
-                .filter(seen::add)
+                .map(seen::add)
                 .map(it -> Done.done())));
     awaitOffset(8L);
 

@@ -288,16 +288,16 @@ class ViewTest extends ProjectionFixture {
     var leaked = new AtomicReference<ViewTransaction<Object>>();
     Map<String, Consumer<ViewTransaction<Object>>> mistakes =
         Map.of(
-            "\"big\".* 70000 bytes; at most 6\\d{4} ", rows -> rows.put("big", new byte[70_000]),
+            "\"big\".* 100000 bytes; at most 9\\d{4} ", rows -> rows.put("big", new byte[100_000]),
             "\"k+\".* key of 1025 bytes; at most 1024 ", rows -> rows.get("k".repeat(1025)),
             "\"long\".* indexed value of 1025 bytes; at most 1024 ",
                 rows -> rows.put("long", "x".repeat(1025)),
             "\"odd\".* can't be serialized", rows -> rows.put("odd", new Object()),
             "\"null\".* must not be null", rows -> rows.put("null", null),
-            "\"new3\".* limit of 13\\d{4} bytes",
+            "\"new4\".* limit of 19\\d{4} bytes",
                 rows -> IntStream.range(0, 9).forEach(it -> rows.put("new" + it, new byte[40_000])),
             // Only the store knows the index entries that this deletes.
-            "\"old\\d+\".* limit of 13\\d{4} bytes",
+            "\"old\\d+\".* limit of 19\\d{4} bytes",
                 rows -> IntStream.range(0, 200).forEach(it -> rows.delete("old" + it)),
             "outside of its handler", rows -> leaked.get().delete("old1"));
 

@@ -8,7 +8,8 @@ import java.util.function.UnaryOperator;
 /**
  * The rows of a view as one call of a {@link ViewHandler} sees them: with the changes of all
  * earlier envelopes, and its own. No method blocks. The keys that one call reads and the rows that
- * it writes must fit {@code pekko-raft.proposals.max-command-size}.
+ * it writes must fit one Raft command: 190 KiB with the default of {@code
+ * pekko-raft.proposals.max-command-size}.
  *
  * @param <R> the type of the rows
  */

@@ -6,17 +6,21 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.apache.pekko.Done;
 import org.apache.pekko.NotUsed;
+import org.apache.pekko.actor.PoisonPill;
+import org.apache.pekko.actor.typed.Props;
+import org.apache.pekko.actor.typed.SupervisorStrategy;
+import org.apache.pekko.actor.typed.javadsl.Adapter;
+import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.projection.internal.ActorHandlerInit;
 import org.apache.pekko.projection.internal.HandlerAdapter;
-import org.apache.pekko.projection.internal.SingleHandlerStrategy;
 import org.apache.pekko.projection.scaladsl.Handler;
 import org.apache.pekko.stream.javadsl.Flow;
 import scala.Function0;
-import scala.Option;
 
 /**
  * Calls a handler whose effects are outside of the store.
@@ -31,17 +35,18 @@ public final class HandlerProcessing<E, A> extends Processing<E> {
     GROUPED
   }
 
+  private static final AtomicLong SPAWNED_ACTORS = new AtomicLong();
+
   private final Mode mode;
   private final Function<List<E>, A> argumentOf;
 
-  /** Creates a handler for each run, and passes the actor of an {@code ActorHandler} on to it. */
-  private final SingleHandlerStrategy<A> handlers;
+  private final Function0<Handler<A>> factory;
 
   public HandlerProcessing(
       Mode mode, Function0<Handler<A>> factory, Function<List<E>, A> argumentOf) {
     this.mode = mode;
     this.argumentOf = argumentOf;
-    this.handlers = new SingleHandlerStrategy<>(factory);
+    this.factory = factory;
   }
 
   public static <E> Processing<E> ofSingle(Mode mode, Function0<Handler<E>> factory) {
@@ -59,15 +64,8 @@ public final class HandlerProcessing<E, A> extends Processing<E> {
   }
 
   @Override
-  <T> Option<ActorHandlerInit<T>> actorHandlerInit() {
-    return handlers.actorHandlerInit();
-  }
-
-  @Override
-  synchronized Started<E> create(Run<?, E> run, boolean isStepwise) {
-    var handler = handlers.handler();
-    handlers.recreateHandlerOnNextAccess();
-    return new Calls(run, handler);
+  Started<E> create(Run<?, E> run, boolean isStepwise) {
+    return new Calls(run, factory.apply());
   }
 
   private final class Calls implements Started<E> {
@@ -83,12 +81,29 @@ public final class HandlerProcessing<E, A> extends Processing<E> {
 
     @Override
     public CompletionStage<Done> start() {
+      if (handler instanceof ActorHandlerInit<?> withActor) {
+        spawn(withActor);
+      }
       return PayloadCodec.toJava(handler.start());
+    }
+
+    /** Projection 1.0.0 would do this with a method that later versions of Pekko lack. */
+    <T> void spawn(ActorHandlerInit<T> withActor) {
+      var supervised =
+          Behaviors.supervise(withActor.behavior()).onFailure(SupervisorStrategy.restart());
+      var name = "raft-projection-handler-" + SPAWNED_ACTORS.incrementAndGet();
+      withActor.setActor(run.system.systemActorOf(supervised, name, Props.empty()));
     }
 
     @Override
     public CompletionStage<Done> stop() {
-      return PayloadCodec.toJava(handler.stop());
+      return PayloadCodec.toJava(handler.tryStop())
+          .whenComplete(
+              (done, failure) -> {
+                if (handler instanceof ActorHandlerInit<?> withActor) {
+                  Adapter.toClassic(withActor.getActor()).tell(PoisonPill.getInstance(), null);
+                }
+              });
     }
 
     @Override

@@ -9,10 +9,8 @@ import org.apache.pekko.Done;
 import org.apache.pekko.NotUsed;
 import org.apache.pekko.japi.Pair;
 import org.apache.pekko.projection.ProjectionContext;
-import org.apache.pekko.projection.internal.ActorHandlerInit;
 import org.apache.pekko.stream.javadsl.Flow;
 import org.apache.pekko.stream.javadsl.FlowWithContext;
-import scala.Option;
 
 /** How a kind of projection passes envelopes to its handler, and when it stores their offsets. */
 public abstract class Processing<E> {
@@ -45,10 +43,6 @@ public abstract class Processing<E> {
   /** The ids of the view's indexes; empty without a view. */
   Optional<List<String>> indexes() {
     return Optional.empty();
-  }
-
-  <T> Option<ActorHandlerInit<T>> actorHandlerInit() {
-    return Option.empty();
   }
 
   /** At least once, with a flow as the handler. */

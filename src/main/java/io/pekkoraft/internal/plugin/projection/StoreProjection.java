@@ -76,7 +76,7 @@ public final class StoreProjection<O, E>
 
   @Override
   public <T> Option<ActorHandlerInit<T>> actorHandlerInit() {
-    return processing.actorHandlerInit();
+    return Option.empty(); // Each run spawns the actor of its handler.
   }
 
   @Override
