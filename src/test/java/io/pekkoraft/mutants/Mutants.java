@@ -49,7 +49,8 @@ final class Mutants {
             DowningMutants.all(),
             FoundingMutants.all(),
             RepairMutants.all(),
-            QuiescenceMutants.all())
+            QuiescenceMutants.all(),
+            ViewMutants.all())
         .flatMap(Function.identity());
   }
 }

@@ -7,6 +7,7 @@ import io.pekkoraft.testkit.DowningStories;
 import io.pekkoraft.testkit.FoundingStories;
 import io.pekkoraft.testkit.JournalStories;
 import io.pekkoraft.testkit.RegroupingStories;
+import io.pekkoraft.testkit.ViewStories;
 import java.time.Duration;
 import java.util.function.LongConsumer;
 import java.util.function.LongFunction;
@@ -79,6 +80,12 @@ enum Story implements LongFunction<String> {
   ACTORS(5, JournalStories::withoutFaults),
   LOST_REPLIES(5, JournalStories::lostReplies),
   SKEWED_CLOCKS(10, JournalStories::skewedClocks),
+  RIVAL_INSTANCES(10, ViewStories::rivals),
+  LOST_COMMIT_REPLY(5, ViewStories::lostReply),
+  MISSED_REBUILD(10, ViewStories::missedRebuild),
+  SLOW_INSTANCE(5, ViewStories::slowInstance),
+  NEW_INDEX(10, ViewStories::newIndex),
+  VIEW_WITH_SLOW_CLOCK(5, ViewStories::skewedClocks),
   FEEDS(1, new UnitTests("eventstore.schema.FeedScanTest")),
   MISSING_DATA(1, new UnitTests("eventstore.schema.MissingDataTest")),
   REGROUPING(1, new UnitTests("eventstore.schema.RegroupingTest")),

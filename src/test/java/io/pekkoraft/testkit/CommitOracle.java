@@ -15,6 +15,7 @@ import java.util.Arrays;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 
 /**
  * Follows the batches of all event groups, each when the first replica applies it. It requires that
@@ -36,6 +37,7 @@ final class CommitOracle {
   private long floor;
 
   private long copiedBatches;
+  private Consumer<Mutations> listener = batch -> {};
 
   private final class Group {
     final int number;
@@ -60,6 +62,7 @@ final class CommitOracle {
         copiedBatches++;
         return;
       }
+      listener.accept(changes);
       for (var stamp : changes.stamps()) {
         require(stamp.first() > floor, "has assigned an offset that the old groups had passed");
         highestOffset = Math.max(highestOffset, stamp.last());
@@ -150,6 +153,11 @@ final class CommitOracle {
 
   private Group group(int number) {
     return groups.computeIfAbsent(number, Group::new);
+  }
+
+  /** Shows the listener each batch once, except the copies of a regrouping. */
+  void onBatch(Consumer<Mutations> next) {
+    listener = next;
   }
 
   void applied(int number, Batch batch) {

@@ -64,7 +64,7 @@ import org.apache.pekko.stream.SystemMaterializer;
 final class Host {
   private static final JacksonObjectMapperProviderSetup MAPPERS =
       JacksonObjectMapperProviderSetup.create(new SharedMappers());
-  private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(5);
+  static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(5);
   private static final Duration RECLAIM_INTERVAL = Duration.ofSeconds(1);
 
   /** So small that queries often lose what they have read ahead. */
@@ -292,7 +292,7 @@ final class Host {
   }
 
   /** Sends a request from this host. The result never completes if the process ends first. */
-  private <R> CompletableFuture<R> request(Supplier<CompletionStage<R>> send) {
+  <R> CompletableFuture<R> request(Supplier<CompletionStage<R>> send) {
     return CompletableFuture.supplyAsync(send, process::execute).thenCompose(reply -> reply);
   }
 

@@ -19,10 +19,11 @@ enum RandomSimulation {
   CLOCK(1, ClusterClockTest::randomFaults),
   DOWNING(1, DowningStories::chaos),
 
-  // These three run whole nodes.
+  // These four run whole nodes.
   JOURNAL(4, JournalStories::chaos),
   PLACEMENT(4, PlacementChaos::run),
   REGROUPING(4, seed -> RegroupingChaos.run(seed, 7, new Coverage())),
+  VIEWS(4, ViewChaos::run),
 
   ARCHIVE(3, seed -> ArchiveSimulation.run(seed, seed % 2 == 0 ? 3 : 1, Duration.ofHours(10))),
   TWO_ARCHIVERS(1, seed -> new ArchiveChaosTest().prefixes(seed));

@@ -1,0 +1,102 @@
+package io.pekkoraft.mutants;
+
+import static io.pekkoraft.mutants.Mutant.edit;
+import static io.pekkoraft.mutants.Mutant.mutant;
+
+import java.util.stream.Stream;
+
+/** Mutants (deliberate mistakes) in projections and their views. Simulated nodes reveal them. */
+final class ViewMutants {
+  private static final String FOLD = "own: a view is the fold of the events up to its offsets";
+  private static final String INDEX = "own: a complete index has exactly the rows of its view";
+  private static final String COMMITS = "internal/eventstore/schema/Commits.java";
+
+  private ViewMutants() {}
+
+  static Stream<Mutant> all() {
+    return Stream.of(
+        mutant(
+            "projection: a commit passes although its offset has moved",
+            FOLD,
+            Story.RIVAL_INSTANCES,
+            edit(COMMITS, "offset.revision() != before.revision() + 1", "false")),
+        mutant(
+            "projection: the commit of a rival counts as an earlier attempt",
+            FOLD,
+            Story.RIVAL_INSTANCES,
+            edit(COMMITS, "offset.equals(before)", "offset.revision() == before.revision()")),
+        mutant(
+            "projection: a commit passes although a row has changed",
+            FOLD,
+            Story.RIVAL_INSTANCES,
+            edit(
+                COMMITS,
+                "read.revision() != revisionOf(read.key())",
+                "(read.revision() == 0) != (revisionOf(read.key()) == 0)")),
+        mutant(
+            "projection: a row that was read as absent is not checked",
+            FOLD,
+            Story.RIVAL_INSTANCES,
+            edit(
+                COMMITS,
+                "read.revision() != revisionOf(read.key())",
+                "read.revision() != 0 && read.revision() != revisionOf(read.key())")),
+        mutant(
+            "projection: the changes of a failed handler are committed",
+            FOLD,
+            Story.RIVAL_INSTANCES,
+            edit(
+                "internal/plugin/view/RowBuffer.java",
+                "if (thrown.isPresent()) {",
+                "if (thrown.isPresent()) { changes.putAll(call.changes);")),
+        mutant(
+            "projection: a commit of an earlier generation passes",
+            FOLD,
+            Story.MISSED_REBUILD,
+            edit(
+                "internal/eventstore/schema/ProjectionRules.java",
+                "commit.generation() != header.generation()",
+                "false")),
+        mutant(
+            "projection: a repeated commit is decided anew",
+            FOLD,
+            Story.LOST_COMMIT_REPLY,
+            edit(COMMITS, "repeated++;", "")),
+        mutant(
+            "projection: a changed row keeps its old index entry",
+            INDEX,
+            Story.RIVAL_INSTANCES,
+            edit(
+                COMMITS,
+                "batch.delete(keys.indexEntry(indexKey, key));",
+                "if (row.isEmpty()) { batch.delete(keys.indexEntry(indexKey, key)); }")),
+        mutant(
+            "projection: a backfill indexes the former value of a rewritten row",
+            INDEX,
+            Story.NEW_INDEX,
+            edit(COMMITS, "row.revision() != revisionOf(row.key())", "revisionOf(row.key()) == 0")),
+        mutant(
+            "projection: an index stays complete when a row is written without it",
+            INDEX,
+            Story.NEW_INDEX,
+            edit(COMMITS, "view = view.declaring(transaction.indexes(), revision);", "")),
+        mutant(
+            "projection: a reservation holds no other instance back",
+            "own: each instance of a projection makes progress",
+            Story.SLOW_INSTANCE,
+            edit(COMMITS, "other.blocks(own, now)", "false")),
+        mutant(
+            "projection: a commit may precede its events in the order",
+            "own: a restored view is not ahead of the restored events",
+            Story.VIEW_WITH_SLOW_CLOCK,
+            edit("internal/transport/node/ClockedCalls.java", "node.clock().latest()", "0")),
+        mutant(
+            "projection: an offset is stored although its handler has failed",
+            "own: a projection processes each event at least once",
+            Story.RIVAL_INSTANCES,
+            edit(
+                "internal/plugin/projection/HandlerProcessing.java",
+                "Optional.ofNullable(Causes.unwrapped(failure))",
+                "Optional.empty()")));
+  }
+}

@@ -1,0 +1,261 @@
+package io.pekkoraft.testkit;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.pekkoraft.internal.common.util.GroupLayout;
+import io.pekkoraft.internal.eventstore.EventRecord;
+import io.pekkoraft.internal.eventstore.EventRequest.Append;
+import io.pekkoraft.internal.eventstore.ProjectionRequests;
+import io.pekkoraft.internal.eventstore.ProjectionRequests.Clear;
+import io.pekkoraft.internal.eventstore.client.PayloadCodec;
+import io.pekkoraft.internal.placement.Placement;
+import io.pekkoraft.persistence.javadsl.RaftReadJournal;
+import io.pekkoraft.projection.View;
+import io.pekkoraft.projection.ViewQuery;
+import io.pekkoraft.projection.ViewRow;
+import io.pekkoraft.projection.javadsl.RaftProjection;
+import io.pekkoraft.projection.javadsl.ViewReader;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SplittableRandom;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.apache.pekko.Done;
+import org.apache.pekko.persistence.query.Offset;
+import org.apache.pekko.persistence.query.Sequence;
+import org.apache.pekko.projection.HandlerRecoveryStrategy;
+import org.apache.pekko.projection.Projection;
+import org.apache.pekko.projection.ProjectionId;
+import org.apache.pekko.projection.eventsourced.javadsl.EventSourcedProvider;
+import org.apache.pekko.projection.javadsl.Handler;
+
+/**
+ * An application with projections: it writes {@link Booking}s, folds them into a view with one
+ * instance for each range of slices, and publishes them at least once.
+ */
+final class ViewLoad {
+  static final int INSTANCES = 3;
+  static final ProjectionId PUBLISHER = ProjectionId.of("publisher", "all");
+
+  private static final GroupLayout SLICE_RANGES = new GroupLayout(0, INSTANCES);
+  private static final String TYPE = "Booking";
+  private static final String TAG = "booked";
+  private static final int ROWS = 12;
+  private static final Duration MIN_BACKOFF = Duration.ofMillis(50);
+  private static final Duration MAX_BACKOFF = Duration.ofMillis(500);
+
+  final Hosts hosts;
+  final ViewOracle oracle;
+  final List<ProjectionDaemon> daemons = new ArrayList<>();
+
+  private final PayloadCodec codec;
+  private final SplittableRandom random;
+  private final Set<Host> upgraded = new HashSet<>();
+  private int lastNumber;
+  private boolean hasFailingHandlers;
+  private boolean isStopped;
+
+  /** The hosts must have settled. */
+  ViewLoad(Hosts hosts) {
+    this.hosts = hosts;
+    this.random = hosts.random();
+    this.codec = new PayloadCodec(hosts.host(1).process().system());
+    this.oracle = new ViewOracle(hosts, codec);
+  }
+
+  static IntStream instances() {
+    return IntStream.range(0, INSTANCES);
+  }
+
+  static int instanceOf(String persistenceId) {
+    return SLICE_RANGES.numberOfId(persistenceId);
+  }
+
+  // Projections.
+
+  /** Starts an instance of the view, also if it runs already. */
+  void start(int instance, Host host) {
+    daemons.add(new ProjectionDaemon(hosts, host, it -> view(instance, it)));
+  }
+
+  /** Starts each instance of the view on a host of its own. A second call chooses other hosts. */
+  void startAll() {
+    var shift = daemons.size() / INSTANCES;
+    instances().forEach(it -> start(it, hosts.host(1 + (it + shift) % hosts.all().size())));
+  }
+
+  void startPublisher() {
+    daemons.add(new ProjectionDaemon(hosts, hosts.anyOf(hosts.all()), this::publisher));
+  }
+
+  private Projection<?> view(int instance, Host host) {
+    return RaftProjection.exactlyOnce(
+            ProjectionId.of(Booking.VIEW.name(), Integer.toString(instance)),
+            EventSourcedProvider.<Booking>eventsBySlices(
+                host.process().system(),
+                RaftReadJournal.Identifier(),
+                TYPE,
+                SLICE_RANGES.firstSliceOf(instance),
+                SLICE_RANGES.lastSliceOf(instance)),
+            viewOn(host),
+            (rows, envelope) -> {
+              envelope.event().applyTo(rows);
+              envelope.event().failIfEarly(hosts.world().now());
+            })
+        .withRecoveryStrategy(anyRecovery())
+        .withRestartBackoff(MIN_BACKOFF, MAX_BACKOFF, 0.2);
+  }
+
+  private Projection<?> publisher(Host host) {
+    return RaftProjection.atLeastOnce(
+            PUBLISHER,
+            EventSourcedProvider.<Booking>eventsByTag(
+                host.process().system(), RaftReadJournal.Identifier(), TAG),
+            () -> Handler.fromFunction(envelope -> publish(envelope.event(), envelope.offset())))
+        .withRecoveryStrategy(anyRecovery())
+        .withRestartBackoff(MIN_BACKOFF, MAX_BACKOFF, 0.2);
+  }
+
+  private CompletionStage<Done> publish(Booking event, Offset offset) {
+    event.failIfEarly(hosts.world().now());
+    oracle.published(((Sequence) offset).value());
+    return CompletableFuture.completedFuture(Done.done());
+  }
+
+  private HandlerRecoveryStrategy anyRecovery() {
+    return random.nextBoolean()
+        ? HandlerRecoveryStrategy.fail()
+        : HandlerRecoveryStrategy.retryAndFail(2, MIN_BACKOFF);
+  }
+
+  private View<Long> viewOn(Host host) {
+    return upgraded.contains(host) ? Booking.UPGRADED_VIEW : Booking.VIEW;
+  }
+
+  /** Restarts the instances of a host with a further index. */
+  void upgrade(Host host) {
+    hosts.record(host + " declares the new index");
+    upgraded.add(host);
+    daemons.stream().filter(it -> it.host() == host).forEach(it -> it.moveTo(host));
+  }
+
+  void rebuild() {
+    var clear = new Clear(Booking.VIEW.name(), oracle.generation(), /* drops= */ false);
+    hosts.record("the view is rebuilt");
+    hosts.repeat(
+        "the view is cleared",
+        () -> leader().ask(clear),
+        () -> oracle.generation() > clear.generation());
+  }
+
+  /** Of the view's group. */
+  Host leader() {
+    var group =
+        hosts.table().grouping().layout().numberOfId(ProjectionRequests.idOf(Booking.VIEW.name()));
+    return hosts.lastLeaderOf(Placement.groupName(group));
+  }
+
+  Host follower() {
+    var leader = leader();
+    return hosts.anyOf(hosts.all().stream().filter(it -> it != leader).toList());
+  }
+
+  // Events.
+
+  /** From now on, the handlers fail with some events for up to 300 ms. */
+  void letHandlersFail() {
+    hasFailingHandlers = true;
+  }
+
+  /** Tries to write an event for an instance. The oracle learns whether it is stored. */
+  void write(Host host, int instance, String... keys) {
+    var id =
+        Stream.generate(() -> TYPE + "|" + Long.toHexString(random.nextLong()))
+            .filter(it -> instanceOf(it) == instance)
+            .findFirst()
+            .orElseThrow();
+    var fails = hasFailingHandlers && random.nextInt(20) == 0;
+    var booking =
+        new Booking(
+            List.of(keys),
+            hosts.anyOf(List.of(-2, -1, 1, 2)),
+            fails ? hosts.time().plus(hosts.upTo(Duration.ofMillis(300))).toNanos() : 0);
+    var event =
+        new EventRecord(
+            1, 0, "w", codec.encodeAsync(booking).join(), "", Optional.empty(), Set.of(TAG));
+    oracle.sent(id, booking);
+    host.ask(new Append(id, Append.ANY, List.of(event)));
+  }
+
+  /** If each event changed the total, the check of that row would stand in for all others. */
+  void writeAny() {
+    var row = "row-" + random.nextInt(ROWS);
+    var keys = random.nextBoolean() ? new String[] {row} : new String[] {row, Booking.TOTAL};
+    write(hosts.anyOf(hosts.all()), random.nextInt(INSTANCES), keys);
+  }
+
+  /** Lets all instances create the same row at once, and change others soon after. */
+  void burst() {
+    var absent = "new-" + ++lastNumber;
+    instances().forEach(it -> write(hosts.anyOf(hosts.all()), it, absent));
+    for (var i = 0; i < ROWS; i++) {
+      hosts.later(hosts.upTo(Duration.ofMillis(100)), this::writeAny);
+    }
+  }
+
+  /**
+   * Repeats a write until {@link #finish}.
+   *
+   * @param interval the mean time between two
+   */
+  void keepWriting(Duration interval, Runnable write) {
+    if (!isStopped) {
+      write.run();
+      hosts.later(hosts.upTo(interval.multipliedBy(2)), () -> keepWriting(interval, write));
+    }
+  }
+
+  // Checks.
+
+  void awaitCaughtUp() {
+    hosts.await("each instance of the view has all its events", oracle::hasCaughtUp);
+  }
+
+  void awaitNewIndex() {
+    hosts.await("the new index is complete", () -> oracle.isComplete(Booking.CREDIT));
+  }
+
+  /** Ends the load and the faults, and reads the view and its indexes through each host. */
+  void finish() {
+    isStopped = true;
+    hosts.settle();
+    hosts.runFor(Host.REQUEST_TIMEOUT); // No write is under way afterwards.
+    awaitCaughtUp();
+    if (!upgraded.isEmpty()) {
+      awaitNewIndex();
+    }
+    var expected = oracle.expectedRows();
+    for (var host : hosts.all()) {
+      var view = viewOn(host);
+      assertThat(read(host, view.byKey())).as("the rows on %s", host).isEqualTo(expected);
+      for (var index : view.indexes()) {
+        assertThat(read(host, view.by(index)))
+            .as("the index %s on %s", index, host)
+            .isEqualTo(Booking.inOrderOf(index, expected));
+      }
+    }
+  }
+
+  private List<ViewRow<Long>> read(Host host, ViewQuery<Long, ?> query) {
+    var system = host.process().system();
+    var page = host.request(() -> ViewReader.of(system, viewOn(host)).page(query, 10_000));
+    hosts.await(host + " has read the view", page::isDone);
+    return page.join().rows();
+  }
+}

@@ -1,0 +1,235 @@
+package io.pekkoraft.testkit;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.pekkoraft.internal.common.util.Bytes;
+import io.pekkoraft.internal.common.util.Slices;
+import io.pekkoraft.internal.eventstore.Offsets;
+import io.pekkoraft.internal.eventstore.ProjectionRequests;
+import io.pekkoraft.internal.eventstore.ProjectionRequests.ReadProjection;
+import io.pekkoraft.internal.eventstore.ProjectionRequests.ScanRows;
+import io.pekkoraft.internal.eventstore.ProjectionState;
+import io.pekkoraft.internal.eventstore.ProjectionState.StoredOffset;
+import io.pekkoraft.internal.eventstore.RecordInput;
+import io.pekkoraft.internal.eventstore.TestEvents;
+import io.pekkoraft.internal.eventstore.ViewState;
+import io.pekkoraft.internal.eventstore.client.PayloadCodec;
+import io.pekkoraft.internal.eventstore.replica.Mutations;
+import io.pekkoraft.internal.eventstore.replica.Mutations.Stamp;
+import io.pekkoraft.internal.eventstore.schema.InMemoryEventGroup;
+import io.pekkoraft.internal.plugin.view.RowRange;
+import io.pekkoraft.projection.ViewIndex;
+import io.pekkoraft.projection.ViewQuery;
+import io.pekkoraft.projection.ViewRow;
+import java.nio.ByteBuffer;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.stream.Stream;
+import org.apache.pekko.persistence.query.Sequence;
+
+/**
+ * Checks the projections of a {@link ViewLoad} after each of their writes. The view and each
+ * complete index must be the fold of the events up to the stored offsets, and the write must follow
+ * those events in the one order.
+ *
+ * <p>That covers each restore: a backup has what was committed at one instant, and the archive
+ * restores a prefix of the order.
+ */
+final class ViewOracle {
+  private static final String VIEW = Booking.VIEW.name();
+
+  private final Hosts hosts;
+  private final PayloadCodec codec;
+
+  /** The committed keys of the projections, whichever group has them. */
+  private final InMemoryEventGroup store =
+      new InMemoryEventGroup(TestEvents.MAX_BATCH_BYTES, () -> 1);
+
+  /** By persistence id, of which each event has its own. */
+  private final Map<String, Booking> sent = new HashMap<>();
+
+  /** For each instance of the view, the committed events by their offsets. */
+  private final List<TreeMap<Long, Booking>> events =
+      Stream.generate(() -> new TreeMap<Long, Booking>()).limit(ViewLoad.INSTANCES).toList();
+
+  /** The offsets of the events that the at-least-once handler has yet to process. */
+  private final TreeSet<Long> unpublished = new TreeSet<>();
+
+  private ProjectionState state = read(VIEW);
+  private Runnable onNextCommit = () -> {};
+
+  ViewOracle(Hosts hosts, PayloadCodec codec) {
+    this.hosts = hosts;
+    this.codec = codec;
+    hosts.commitOracle().onBatch(this::follow);
+  }
+
+  void sent(String persistenceId, Booking event) {
+    sent.put(persistenceId, event);
+  }
+
+  void published(long offset) {
+    unpublished.remove(offset);
+  }
+
+  /** Runs an action when the view's offsets change next, before the writer can reply. */
+  void onNextCommit(Runnable action) {
+    onNextCommit = action;
+  }
+
+  private void follow(Mutations batch) {
+    var bytes = batch.bytes().toArray();
+    var start = 0;
+    try {
+      for (var stamp : batch.stamps()) {
+        var end = batch.through(stamp.last()).size();
+        follow(new Mutations(Bytes.wrap(Arrays.copyOfRange(bytes, start, end))), stamp);
+        start = end;
+      }
+    } catch (AssertionError | RuntimeException e) {
+      hosts.world().fail(e); // The replica would take it for a failure of its own.
+    }
+  }
+
+  private void follow(Mutations write, Stamp stamp) {
+    var ofProjections = Mutations.builder();
+    write.forEach(
+        (key, value) -> {
+          if (isOfProjection(key)) {
+            ofProjections.put(key, value);
+          } else if (key[0] == 'E') {
+            addEvent(ByteBuffer.wrap(key).getLong(key.length - Long.BYTES), new RecordInput(value));
+          }
+        },
+        key -> {
+          if (isOfProjection(key)) {
+            ofProjections.delete(key);
+          }
+        });
+    if (ofProjections.size() == 0) {
+      return;
+    }
+    store.write(ofProjections.build());
+    if (Offsets.sliceOf(stamp.last()) == Slices.sliceOf(ProjectionRequests.idOf(VIEW))) {
+      viewChanged(stamp);
+    } else {
+      var published = read(ViewLoad.PUBLISHER.name());
+      var offset = offsetIn(published, ViewLoad.PUBLISHER.key());
+      assertThat(unpublished.headSet(offset, true))
+          .as("unprocessed events before a stored offset")
+          .isEmpty();
+      requireAfter(offset, stamp);
+    }
+  }
+
+  private static boolean isOfProjection(byte[] key) {
+    return key[0] == 'j' || key[0] == 'w';
+  }
+
+  private void addEvent(long offset, RecordInput indexEntry) {
+    var id = indexEntry.text();
+    if (sent.containsKey(id)) {
+      events.get(ViewLoad.instanceOf(id)).put(offset, sent.get(id));
+      unpublished.add(offset);
+    }
+  }
+
+  private void viewChanged(Stamp stamp) {
+    var before = state;
+    state = read(VIEW);
+    var expected = expectedRows();
+    assertThat(scan(Booking.VIEW.byKey())).as("the rows of the view").isEqualTo(expected);
+    assertThat(view().rows()).as("the stored number of rows").isEqualTo(expected.size());
+    for (var index : Booking.UPGRADED_VIEW.indexes()) {
+      if (isComplete(index)) {
+        assertThat(scan(Booking.UPGRADED_VIEW.by(index)))
+            .as("the rows in the index %s", index)
+            .isEqualTo(Booking.inOrderOf(index, expected));
+      }
+    }
+    ViewLoad.instances().forEach(instance -> requireAfter(offsetOf(instance), stamp));
+    if (!state.offsets().equals(before.offsets())) {
+      onNextCommit.run();
+      onNextCommit = () -> {};
+    }
+  }
+
+  private static void requireAfter(long event, Stamp commit) {
+    assertThat(commit.first())
+        .as("the offset of a commit, which must follow its events")
+        .isGreaterThan(event);
+  }
+
+  private ProjectionState read(String name) {
+    return store.execute(new ReadProjection(name, Optional.empty(), /* mayBeStale= */ false));
+  }
+
+  private List<ViewRow<Long>> scan(ViewQuery<Long, ?> query) {
+    var range = RowRange.of(query);
+    var all =
+        new ScanRows(
+            VIEW,
+            range.index(),
+            Bytes.wrap(range.from()),
+            Bytes.wrap(range.to()),
+            false,
+            Integer.MAX_VALUE);
+    return store.execute(all).rows().stream()
+        .map(row -> new ViewRow<>(row.key(), (Long) codec.decode(row.value().orElseThrow())))
+        .toList();
+  }
+
+  private static StoredOffset storedIn(ProjectionState state, String key) {
+    return state.offsets().stream()
+        .filter(it -> it.key().equals(key))
+        .findAny()
+        .orElse(StoredOffset.initial(key, false));
+  }
+
+  private long offsetIn(ProjectionState state, String key) {
+    return storedIn(state, key).value().map(it -> ((Sequence) codec.decode(it)).value()).orElse(0L);
+  }
+
+  private ViewState view() {
+    return state.view().orElse(ViewState.EMPTY);
+  }
+
+  private long offsetOf(int instance) {
+    return offsetIn(state, Integer.toString(instance));
+  }
+
+  /** The fold of the events up to the stored offsets. */
+  List<ViewRow<Long>> expectedRows() {
+    return Booking.fold(
+        ViewLoad.instances()
+            .boxed()
+            .flatMap(it -> events.get(it).headMap(offsetOf(it), true).values().stream()));
+  }
+
+  /** In this generation. */
+  long commitsOf(int instance) {
+    return storedIn(state, Integer.toString(instance)).revision();
+  }
+
+  long generation() {
+    return state.header().generation();
+  }
+
+  boolean isComplete(ViewIndex<Long, ?> index) {
+    return view().indexes().complete().contains(index.id());
+  }
+
+  /** Whether the view has all events that are committed. */
+  boolean hasCaughtUp() {
+    return ViewLoad.instances().allMatch(it -> events.get(it).higherKey(offsetOf(it)) == null);
+  }
+
+  boolean hasPublishedAll() {
+    return unpublished.isEmpty();
+  }
+}

@@ -1,0 +1,60 @@
+package io.pekkoraft.testkit;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.pekkoraft.FullTier;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** Runs projections and their views on simulated nodes. */
+@Tag("simulated")
+class ViewSimulationTest {
+  @Test
+  @DisplayName("instances that run twice, share rows and fail apply each event once")
+  void rivals() {
+    ViewStories.rivals(1);
+  }
+
+  @Test
+  @FullTier
+  @DisplayName("a commit whose reply is lost takes effect once")
+  void lostReply() {
+    ViewStories.lostReply(1);
+  }
+
+  @Test
+  @FullTier
+  @DisplayName("an instance that has missed a rebuild changes no row")
+  void missedRebuild() {
+    ViewStories.missedRebuild(1);
+  }
+
+  @Test
+  @FullTier
+  @DisplayName("a slow instance gets its turn at a row that another keeps changing")
+  void slowInstance() {
+    ViewStories.slowInstance(1);
+  }
+
+  @Test
+  @FullTier
+  @DisplayName("a new index counts as complete only while it has all rows")
+  void newIndex() {
+    ViewStories.newIndex(1);
+  }
+
+  @Test
+  @FullTier
+  @DisplayName("a commit follows its events in the one order, also if its clock is behind")
+  void skewedClocks() {
+    ViewStories.skewedClocks(1);
+  }
+
+  @Test
+  @FullTier
+  @DisplayName("under random faults a view is the fold of its events, and the seed replays the run")
+  void replays() {
+    assertThat(ViewChaos.run(1).hash()).isEqualTo(ViewChaos.run(1).hash());
+  }
+}

@@ -1,0 +1,153 @@
+package io.pekkoraft.testkit;
+
+import java.time.Duration;
+import java.util.function.BiConsumer;
+
+/**
+ * Short stories of a {@link ViewLoad} on three hosts. Each brings about the situation in which one
+ * rule is needed, so that its mutant fails with almost any seed.
+ */
+public final class ViewStories {
+  private static final Duration SHORT_INTERVAL = Duration.ofMillis(5);
+
+  private ViewStories() {}
+
+  private static void run(long seed, int groups, BiConsumer<Hosts, ViewLoad> story) {
+    Hosts.run(
+        seed,
+        3,
+        groups,
+        hosts -> {
+          hosts.settle();
+          var load = new ViewLoad(hosts);
+          story.accept(hosts, load);
+          load.finish();
+        });
+  }
+
+  private static void bursts(ViewLoad load, int count) {
+    for (var i = 0; i < count; i++) {
+      load.burst();
+      load.hosts.runFor(Duration.ofMillis(300));
+    }
+  }
+
+  /** Each instance runs twice, all change the same rows, and their handlers fail. */
+  public static void rivals(long seed) {
+    run(
+        seed,
+        1,
+        (hosts, load) -> {
+          load.startAll();
+          load.startAll();
+          load.startPublisher();
+          load.letHandlersFail();
+          bursts(load, 10);
+          hosts.await("all events are published", load.oracle::hasPublishedAll);
+        });
+  }
+
+  /** The leader is cut off between a commit and its reply, so its successor gets the commit too. */
+  public static void lostReply(long seed) {
+    run(
+        seed,
+        1,
+        (hosts, load) -> {
+          load.start(0, load.follower());
+          load.oracle.onNextCommit(
+              () -> hosts.faults().inject(Fault.ISOLATION, load.leader(), Duration.ofSeconds(2)));
+          commitOne(load);
+          hosts.faults().awaitEnd();
+          commitOne(load);
+        });
+  }
+
+  /**
+   * An instance misses a rebuild. It goes on when its successor has made as many commits, so that
+   * only the generation tells their offsets apart.
+   */
+  public static void missedRebuild(long seed) {
+    run(
+        seed,
+        1,
+        (hosts, load) -> {
+          var commits = 5;
+          var outdated = load.follower();
+          load.start(0, outdated);
+          while (load.oracle.commitsOf(0) < commits) {
+            commitOne(load);
+          }
+          outdated.pause(Duration.ofMillis(300));
+          load.rebuild();
+          load.start(0, load.leader());
+          load.awaitCaughtUp();
+          while (load.oracle.commitsOf(0) < commits) {
+            commitOne(load);
+          }
+        });
+  }
+
+  private static void commitOne(ViewLoad load) {
+    var before = load.oracle.commitsOf(0);
+    load.write(load.leader(), 0, Booking.TOTAL);
+    load.hosts.await("the event is in the view", () -> load.oracle.commitsOf(0) > before);
+  }
+
+  /**
+   * An instance behind slow links needs a row that another changes many times in each round trip.
+   */
+  public static void slowInstance(long seed) {
+    run(
+        seed,
+        1,
+        (hosts, load) -> {
+          var slow = load.follower();
+          var limit = Duration.ofSeconds(4);
+          load.start(0, load.leader());
+          load.start(1, slow);
+          commitOne(load);
+          hosts.runFor(Duration.ofMillis(100));
+          var mend = hosts.network().disturb(slow, Duration.ofMillis(80), 0);
+          load.keepWriting(SHORT_INTERVAL, () -> load.write(load.leader(), 0, Booking.TOTAL));
+          load.keepWriting(
+              Duration.ofMillis(50), () -> load.write(load.leader(), 1, Booking.TOTAL));
+          hosts.await(
+              "the slow instance makes progress", limit, () -> load.oracle.commitsOf(1) >= 3);
+          mend.run();
+        });
+  }
+
+  /** One host fills a new index, the others write rows without it, and all fill it under load. */
+  public static void newIndex(long seed) {
+    run(
+        seed,
+        1,
+        (hosts, load) -> {
+          load.startAll();
+          bursts(load, 2);
+          load.upgrade(hosts.host(1));
+          load.awaitNewIndex();
+          bursts(load, 2);
+          hosts.all().forEach(load::upgrade);
+          load.keepWriting(SHORT_INTERVAL, load::writeAny);
+          load.awaitNewIndex();
+        });
+  }
+
+  /**
+   * The events' groups have clocks that are ahead of the view's group. No query by tag runs,
+   * because its watermarks would carry their offsets to all groups.
+   */
+  public static void skewedClocks(long seed) {
+    run(
+        seed,
+        ViewLoad.INSTANCES,
+        (hosts, load) -> {
+          hosts.all().stream()
+              .filter(it -> it != load.leader())
+              .forEach(it -> it.setClockSkew(Duration.ofMillis(400)));
+          load.startAll();
+          bursts(load, 5);
+        });
+  }
+}
