@@ -10,6 +10,9 @@ import io.pekkoraft.model.Entity.State;
 import io.pekkoraft.model.Entity.Type;
 import io.pekkoraft.model.History.Stored;
 import io.pekkoraft.persistence.javadsl.RaftReadJournal;
+import io.pekkoraft.projection.ViewQuery;
+import io.pekkoraft.projection.ViewRow;
+import io.pekkoraft.projection.javadsl.ViewReader;
 import io.pekkoraft.store.javadsl.RaftStore;
 import io.pekkoraft.store.javadsl.StoredEntities;
 import java.io.IOException;
@@ -17,10 +20,12 @@ import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.function.Function;
 import org.apache.pekko.NotUsed;
 import org.apache.pekko.actor.typed.ActorSystem;
@@ -44,6 +49,8 @@ record Checks(Nodes nodes, Model model) {
     eventsBySlices();
     changesOfStates();
     listedIds();
+    awaitViewCaughtUp();
+    viewUpToItsOffsets();
     restoreDrill();
   }
 
@@ -177,6 +184,41 @@ record Checks(Nodes nodes, Model model) {
           .as("the ids of %s", type)
           .containsExactlyInAnyOrderElementsOf(expected.toList());
     }
+  }
+
+  private void awaitViewCaughtUp() throws Exception {
+    for (var tag : Entity.TAGS) {
+      var events = model.projectedEvents(tag);
+      nodes.awaitOnEach(
+          node -> events.tailMap(Tally.storedOffset(node, tag).orElse(0L), false), Map::isEmpty);
+    }
+  }
+
+  /**
+   * Requires that each stored offset is that of an event in the model, and that the view and its
+   * index are the fold up to there. The projection must have caught up, or not have started.
+   */
+  void viewUpToItsOffsets() throws Exception {
+    var rows = new TreeMap<String, Tally>();
+    for (var tag : Entity.TAGS) {
+      var events = model.projectedEvents(tag);
+      var offset = nodes.ask(node -> Tally.storedOffset(node, tag));
+      offset.ifPresent(
+          it -> assertThat(it).as("the view's offset for %s", tag).isIn(events.keySet()));
+      events
+          .headMap(offset.orElse(0L), true)
+          .values()
+          .forEach(event -> Tally.fold(rows, tag, event));
+    }
+    var expected = new ArrayList<ViewRow<Tally>>();
+    rows.forEach((key, row) -> expected.add(new ViewRow<>(key, row)));
+    assertThat(rowsOf(Tally.VIEW.byKey())).as("the rows of the view").isEqualTo(expected);
+    expected.sort(Comparator.comparingLong(row -> row.value().sum()));
+    assertThat(rowsOf(Tally.VIEW.by(Tally.SUM))).as("the rows in the index").isEqualTo(expected);
+  }
+
+  private List<ViewRow<Tally>> rowsOf(ViewQuery<Tally, ?> range) throws Exception {
+    return query(node -> ViewReader.of(node, Tally.VIEW).stream(range));
   }
 
   private void restoreDrill() throws Exception {

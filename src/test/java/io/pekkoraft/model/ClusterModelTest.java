@@ -30,7 +30,8 @@ class ClusterModelTest {
 
   @ParameterizedTest(name = "seed {0}")
   @MethodSource("seeds")
-  @DisplayName("entities, queries and files agree with the model after each fault and operation")
+  @DisplayName(
+      "entities, queries, views and files agree with the model after each fault and operation")
   void agreesWithModel(long seed, @TempDir(cleanup = CleanupMode.ON_SUCCESS) Path directory) {
     var begun = new ArrayList<String>();
     try (var run = new Run(directory, seed)) {

@@ -12,6 +12,7 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 
 /**
  * The model of one entity: all versions that it has had. One thread uses it at a time.
@@ -99,9 +100,18 @@ final class History {
 
   /** The events since the last deletion of the entity in their order, each with its time. */
   Map<Stored, Interval> events() {
+    return events(/* withDeleted= */ false);
+  }
+
+  /** All events that the entity has ever had, in their order. */
+  Set<Stored> eventsWithDeleted() {
+    return events(/* withDeleted= */ true).keySet();
+  }
+
+  private Map<Stored, Interval> events(boolean withDeleted) {
     var events = new LinkedHashMap<Stored, Interval>();
     for (var version : versions) {
-      if (version.events().isEmpty()) {
+      if (version.events().isEmpty() && !withDeleted) {
         events.clear();
       }
       var sequenceNr = version.reply().number() - version.events().size();

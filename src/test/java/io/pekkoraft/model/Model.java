@@ -12,6 +12,8 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
+import java.util.TreeMap;
 import java.util.UUID;
 import java.util.function.Predicate;
 
@@ -55,6 +57,19 @@ final class Model {
     var events = new LinkedHashMap<Stored, Interval>();
     histories(Type.LEDGER).forEach(history -> events.putAll(history.events()));
     events.keySet().removeIf(stored -> !filter.test((Event) stored.event()));
+    return events;
+  }
+
+  /**
+   * The events that an instance of the view gets, by their offsets. Deleted events count too,
+   * because the view catches up before each step, and a deletion changes no row.
+   */
+  NavigableMap<Long, Stored> projectedEvents(String tag) {
+    var events = new TreeMap<Long, Stored>();
+    histories(Type.LEDGER).stream()
+        .flatMap(history -> history.eventsWithDeleted().stream())
+        .filter(stored -> ((Event) stored.event()).tags().contains(tag))
+        .forEach(stored -> events.put(offsets.get(stored), stored));
     return events;
   }
 

@@ -73,6 +73,7 @@ final class Nodes implements AutoCloseable {
   private final List<Integer> ports = Stream.generate(FreePorts::next).limit(COUNT).toList();
   private final Map<Integer, ActorSystem<?>> running = new ConcurrentHashMap<>();
   private final AtomicInteger turn = new AtomicInteger();
+  private boolean runsProjections;
 
   Nodes(Path directory) {
     this.directory = directory;
@@ -106,6 +107,15 @@ final class Nodes implements AutoCloseable {
             .withFallback(ConfigFactory.defaultReferenceUnresolved())
             .resolve();
     running.put(node, ActorSystem.create(Behaviors.empty(), "model", config));
+    if (runsProjections) {
+      Tally.startProjections(node, running.get(node));
+    }
+  }
+
+  /** Starts them on the running nodes, and on each node that starts later. */
+  synchronized void startProjections() {
+    runsProjections = true;
+    running.forEach(Tally::startProjections);
   }
 
   void startAll() {

@@ -38,6 +38,7 @@ sealed interface Step {
     @Override
     public void apply(Run run) throws Exception {
       run.nodes().startAll();
+      run.nodes().startProjections();
       run.writeEachEntity();
     }
   }
@@ -255,6 +256,8 @@ sealed interface Step {
     @Override
     public void apply(Run run) throws Exception {
       run.restore(medium);
+      run.checks().viewUpToItsOffsets();
+      run.nodes().startProjections();
       run.checks().all();
       run.writeEachEntity();
     }
