@@ -145,7 +145,7 @@ public final class ViewStories {
         (hosts, load) -> {
           hosts.all().stream()
               .filter(it -> it != load.leader())
-              .forEach(it -> it.setClockSkew(Duration.ofMillis(400)));
+              .forEach(it -> it.setClockSkew(Duration.ofMillis(300)));
           load.startAll();
           bursts(load, 5);
         });
