@@ -30,6 +30,7 @@
 
     <pekko-raft.version>0.1.0</pekko-raft.version>
     <pekko.version>1.7.0</pekko.version>
+    <pekko-projection.version>1.0.0</pekko-projection.version>
     <pcollections.version>4.0.2</pcollections.version>
     <sofajraft.version>1.4.1</sofajraft.version>
     <jgroups-raft.version>1.1.4.Final</jgroups-raft.version>

@@ -24,6 +24,16 @@ public final class Account {
     return Base64.getEncoder().encodeToString(bytes);
   }
 
+  /** Begins with {@link System#nanoTime}, which on Linux is one clock for all processes. */
+  static String timedMemo() {
+    var time = System.nanoTime() + " ";
+    return time + randomMemo().substring(time.length());
+  }
+
+  static long nanoTimeOf(String timedMemo) {
+    return Long.parseLong(timedMemo.substring(0, timedMemo.indexOf(' ')));
+  }
+
   public sealed interface Command extends CborSerializable {}
 
   public record Deposit(long cents, String memo, boolean tagged, ActorRef<Balance> replyTo)

@@ -11,6 +11,8 @@ record Load(Kind kind, Accounts accounts, int inFlight, int perSecond, int milli
   enum Kind {
     WRITE,
     UNTAGGED_WRITE,
+    /** A tagged write whose memo tells when it was sent. */
+    TIMED_WRITE,
     /** Only for {@code EventSourcedBehavior}. */
     FILL,
     READ;
@@ -18,7 +20,7 @@ record Load(Kind kind, Accounts accounts, int inFlight, int perSecond, int milli
     /** Of one command. */
     int deposits() {
       return switch (this) {
-        case WRITE, UNTAGGED_WRITE -> 1;
+        case WRITE, UNTAGGED_WRITE, TIMED_WRITE -> 1;
         case FILL -> 50;
         case READ -> 0;
       };
@@ -29,7 +31,8 @@ record Load(Kind kind, Accounts accounts, int inFlight, int perSecond, int milli
   enum Accounts {
     ONE(1),
     TEN_THOUSAND(10_000),
-    MILLION(1_000_000);
+    MILLION(1_000_000),
+    THOUSAND(1000);
 
     final int count;
 

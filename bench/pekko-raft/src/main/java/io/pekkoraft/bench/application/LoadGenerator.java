@@ -153,8 +153,9 @@ final class LoadGenerator {
     if (load.kind() == Load.Kind.FILL) {
       return bank.ask(id, replyTo -> new Account.Fill(load.kind().deposits(), replyTo));
     }
-    var isTagged = load.kind() == Load.Kind.WRITE;
-    return bank.ask(id, replyTo -> new Account.Deposit(1, Account.randomMemo(), isTagged, replyTo));
+    var isTagged = load.kind() != Load.Kind.UNTAGGED_WRITE;
+    var memo = load.kind() == Load.Kind.TIMED_WRITE ? Account.timedMemo() : Account.randomMemo();
+    return bank.ask(id, replyTo -> new Account.Deposit(1, memo, isTagged, replyTo));
   }
 
   private void record(long beganNanos, Balance balance, Throwable failure) {

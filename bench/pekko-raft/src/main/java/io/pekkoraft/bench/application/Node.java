@@ -51,6 +51,10 @@ public final class Node {
     FOLLOW,
     /** Follows until {@code count} events have come, and answers with their delay. */
     CATCH_UP,
+    /** Runs a task of the benchmark of views. */
+    VIEWS,
+    /** Answers with the number of the node that leads the first event group, from 0. */
+    FIND_LEADER,
     /** Flushes the event stores of all nodes. */
     FLUSH,
     /** Collects the garbage. */
@@ -60,10 +64,19 @@ public final class Node {
 
   /**
    * @param load null unless the action needs one
+   * @param task likewise
    */
-  record Request(Action action, Load load, long count) {
+  record Request(Action action, Load load, long count, Views.Task task) {
+    static Request of(Action action, Load load) {
+      return new Request(action, load, 0, null);
+    }
+
+    static Request of(Views.Task task) {
+      return new Request(Action.VIEWS, null, 0, task);
+    }
+
     static Request of(Action action, long count) {
-      return new Request(action, null, count);
+      return new Request(action, null, count, null);
     }
   }
 
@@ -90,6 +103,7 @@ public final class Node {
   /**
    * @param sent null unless the request has ended a load
    * @param store null unless it was asked for
+   * @param ofTask null unless the request had a task
    * @param threads what they have used since the previous outcome
    * @param elections won by the peers of this node since then, including transfers of leadership
    * @param heapBytes in use at the end, including garbage
@@ -98,6 +112,7 @@ public final class Node {
       long pid,
       Sent sent,
       Store store,
+      Views.Result ofTask,
       long answer,
       Map<String, ThreadUsage.Used> threads,
       long elections,
@@ -130,12 +145,14 @@ public final class Node {
     var projections = new Projections(system, backend);
     var memory = ManagementFactory.getMemoryMXBean();
     var usage = ThreadUsage.now();
+    Views views = null;
     LoadGenerator running = null;
     FutureTask<Sent> result = null;
     for (var lines = new Scanner(System.in); lines.hasNextLine(); ) {
       var request = json.readValue(lines.nextLine(), Request.class);
       Sent sent = null;
       Store store = null;
+      Views.Result ofTask = null;
       var answer = 0L;
       switch (request.action()) {
         case LOAD -> sent = send(new LoadGenerator(bank, request.load(), number));
@@ -159,6 +176,11 @@ public final class Node {
         case REBUILD -> answer = projections.rebuild(request.count());
         case FOLLOW -> projections.follow();
         case CATCH_UP -> answer = projections.catchUp(request.count());
+        case VIEWS -> {
+          views = views == null ? new Views(system, backend) : views;
+          ofTask = request.task().runOn(views);
+        }
+        case FIND_LEADER -> answer = leader(system);
         case FLUSH -> flushStateStores(system);
         case COLLECT -> memory.gc();
         case NOTHING -> {}
@@ -171,6 +193,7 @@ public final class Node {
                   ProcessHandle.current().pid(),
                   sent,
                   store,
+                  ofTask,
                   answer,
                   usage.since(earlier),
                   elections.getAndSet(0),
@@ -223,6 +246,23 @@ public final class Node {
         regrouping.map(it -> it.percent()).orElse(0),
         status.balanced(),
         status.dataDirs().stream().map(it -> it.replicas()).toList());
+  }
+
+  /** The nodes are named n1, n2 and so on. */
+  private static int leader(ActorSystem<?> system) throws InterruptedException {
+    for (var attempt = 0; attempt < 300; attempt++) {
+      var leader =
+          RaftStore.get(system).status().toCompletableFuture().join().groups().stream()
+              .filter(group -> group.name().equals(RaftStore.groupName(0)))
+              .flatMap(group -> group.replicas().stream())
+              .filter(replica -> replica.leader())
+              .findFirst();
+      if (leader.isPresent()) {
+        return Integer.parseInt(leader.get().node().substring(1)) - 1;
+      }
+      TimeUnit.MILLISECONDS.sleep(100);
+    }
+    throw new IllegalStateException("The first event group has no leader.");
   }
 
   /** A snapshot of any group flushes the whole event store of its node. */

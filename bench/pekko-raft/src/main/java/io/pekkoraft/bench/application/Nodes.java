@@ -92,6 +92,17 @@ final class Nodes implements AutoCloseable {
     }
   }
 
+  /** Writes them beside the logs, if the nodes record. A node that is killed would not. */
+  void dumpFlightRecordings() throws IOException {
+    for (var node = 0; node < count; node++) {
+      var pid = Long.toString(processes.get(node).pid());
+      if (Files.readString(Path.of("/proc", pid, "cmdline")).contains("StartFlightRecording")) {
+        var file = logs.resolve("n" + (node + 1) + ".jfr").toAbsolutePath();
+        Shell.run(logs, List.of("jcmd", pid, "JFR.dump", "filename=" + file));
+      }
+    }
+  }
+
   int count() {
     return count;
   }

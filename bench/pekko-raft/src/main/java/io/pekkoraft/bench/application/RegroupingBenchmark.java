@@ -3,7 +3,6 @@ package io.pekkoraft.bench.application;
 import static io.pekkoraft.bench.application.Report.format;
 
 import io.pekkoraft.bench.application.Window.NodeCost;
-import io.pekkoraft.bench.results.Summary.Spread;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -18,7 +17,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import java.util.function.ToDoubleFunction;
 import java.util.function.ToLongFunction;
-import java.util.stream.DoubleStream;
 import java.util.stream.IntStream;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -222,10 +220,10 @@ public final class RegroupingBenchmark implements Callable<Integer> {
       report.note(
           "| %s | %s | %s | %s | %s | %s | %s |",
           trial,
-          spread("%.0f", row.stream().mapToDouble(Window::perSecond)),
-          spread("%.0f", row.stream().mapToDouble(Window::cpuMicros)),
+          Report.describe("%.0f", row.stream().mapToDouble(Window::perSecond)),
+          Report.describe("%.0f", row.stream().mapToDouble(Window::cpuMicros)),
           ratios(row, results.get(first), Window::cpuMicros),
-          spread("%.0f", row.stream().mapToDouble(own)),
+          Report.describe("%.0f", row.stream().mapToDouble(own)),
           ratios(row, results.get(first), own),
           failures(row));
     }
@@ -265,7 +263,7 @@ public final class RegroupingBenchmark implements Callable<Integer> {
     return format(
         "%.0f; %s | %.2f; %s",
         busiest(row, cost),
-        spread("%.0f", row.stream().mapToDouble(ofWindow)),
+        Report.describe("%.0f", row.stream().mapToDouble(ofWindow)),
         busiest(row, cost) / busiest(base, cost),
         ratios(row, base, ofWindow));
   }
@@ -365,14 +363,10 @@ public final class RegroupingBenchmark implements Callable<Integer> {
   /** Of the windows of the same round, because the machine's speed drifts. */
   private static String ratios(
       List<Window> row, List<Window> base, ToDoubleFunction<Window> value) {
-    return spread(
+    return Report.describe(
         "%.2f",
         IntStream.range(0, row.size())
             .mapToDouble(i -> value.applyAsDouble(row.get(i)) / value.applyAsDouble(base.get(i))));
-  }
-
-  private static String spread(String number, DoubleStream values) {
-    return Report.describe(number, Spread.of(values.sorted().toArray()));
   }
 
   private static String failures(List<Window> row) {

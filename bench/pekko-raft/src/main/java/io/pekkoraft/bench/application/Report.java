@@ -21,6 +21,7 @@ import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.function.ToDoubleFunction;
 import java.util.stream.Collectors;
+import java.util.stream.DoubleStream;
 import java.util.stream.IntStream;
 import org.jfree.data.category.DefaultCategoryDataset;
 
@@ -190,6 +191,10 @@ final class Report {
             ? Arrays.stream(starts.get(0))
             : starts.stream().mapToDouble(start -> overStarts(List.of(start)).median());
     return Spread.of(values.sorted().toArray());
+  }
+
+  static String describe(String number, DoubleStream values) {
+    return describe(number, Spread.of(values.sorted().toArray()));
   }
 
   static String describe(String number, Spread spread) {

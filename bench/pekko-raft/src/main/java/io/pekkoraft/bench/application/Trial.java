@@ -155,7 +155,7 @@ final class Trial implements AutoCloseable {
   }
 
   Window measure(Case measured, Load load) throws Exception {
-    return measure(measured, load, () -> nodes.askAll(new Request(Action.LOAD, load, 0)));
+    return measure(measured, load, () -> nodes.askAll(Request.of(Action.LOAD, load)));
   }
 
   /** The load has no gap until a condition holds, which is tested once a second. */
@@ -165,7 +165,7 @@ final class Trial implements AutoCloseable {
         measured,
         endless,
         () -> {
-          var outcomes = new ArrayList<>(nodes.askAll(new Request(Action.BEGIN_LOAD, endless, 0)));
+          var outcomes = new ArrayList<>(nodes.askAll(Request.of(Action.BEGIN_LOAD, endless)));
           do {
             TimeUnit.SECONDS.sleep(1);
           } while (!condition.call());
@@ -222,6 +222,35 @@ final class Trial implements AutoCloseable {
     costs.add(nodes.askAll(Request.of(Action.NOTHING, 0)));
     var count = nodes.count() * events;
     return costs.window(Case.REBUILD, count, 1e9 * count / nanos, new Histogram(2), 0, Map.of());
+  }
+
+  /**
+   * @param node from 0
+   */
+  Views.Result run(int node, Views.Task task) throws IOException {
+    return nodes.ask(node, Request.of(task)).ofTask();
+  }
+
+  Window measure(int node, Views.Build build) throws IOException {
+    var costs = new Costs();
+    var built = costs.add(List.of(nodes.ask(node, Request.of(build)))).get(0).ofTask();
+    costs.add(nodes.askAll(Request.of(Action.NOTHING, 0)));
+    var perSecond = 1e9 * built.events() / built.nanos();
+    return costs.window(Case.REBUILD, built.events(), perSecond, new Histogram(2), 0, Map.of());
+  }
+
+  /** The node that leads the first event group, from 0. */
+  int leader() throws IOException {
+    return (int) nodes.ask(0, Request.of(Action.FIND_LEADER, 0)).answer();
+  }
+
+  /** Moves the event stores' data from memory to files. */
+  void flush() throws IOException {
+    nodes.ask(0, Request.of(Action.FLUSH, 0));
+  }
+
+  void dumpFlightRecordings() throws IOException {
+    nodes.dumpFlightRecordings();
   }
 
   /** What the system uses from the creation of this object on. */
@@ -314,7 +343,7 @@ final class Trial implements AutoCloseable {
     for (var accounts : acknowledged.keySet()) {
       var cents =
           sum(
-              nodes.askAll(new Request(Action.LOAD, Load.onceEach(Kind.READ, accounts), 0)),
+              nodes.askAll(Request.of(Action.LOAD, Load.onceEach(Kind.READ, accounts))),
               outcome -> outcome.sent().cents());
       var surplus = cents - acknowledged.get(accounts);
       var addsUp = surplus >= 0 && surplus <= unknown.get(accounts);
@@ -352,7 +381,7 @@ final class Trial implements AutoCloseable {
 
   /** The size of one node's event store, divided by the acknowledged deposits. */
   long storedBytesPerEvent() throws IOException {
-    nodes.ask(0, Request.of(Action.FLUSH, 0));
+    flush();
     try (var files = Files.list(data.resolve("n1/state"))) {
       return files
               .filter(file -> file.toString().endsWith(".sst"))
