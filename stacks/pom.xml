@@ -1,5 +1,5 @@
 <?xml version="1.0" encoding="UTF-8"?>
-<!-- An application on several stacks; `run` selects them. It has no BOM of Pekko and no exclusions, because the library must need none. -->
+<!-- An application on several stacks; `run` selects them. It has no BOM of Pekko and excludes nothing from the library, which must need neither. -->
 <project xmlns="http://maven.apache.org/POM/4.0.0">
   <modelVersion>4.0.0</modelVersion>
   <groupId>io.pekkoraft</groupId>
@@ -13,6 +13,11 @@
     <row>default</row>
     <pekko>1.7.0</pekko>
     <scala>2.13</scala>
+    <scala-compiler>2.13.15</scala-compiler>
+    <!-- The source that this compiler can't read. -->
+    <other-scala>**/Account.scala</other-scala>
+    <projection>1.0.0</projection>
+    <optional-package>none</optional-package>
     <slf4j>2.0.17</slf4j>
     <spring-boot>3.5.16</spring-boot>
     <play>3.0.10</play>
@@ -57,10 +62,7 @@
 
   <profiles>
     <profile>
-      <id>scala-3</id>
-      <properties>
-        <scala>3</scala>
-      </properties>
+      <id>scala</id>
       <build>
         <plugins>
           <plugin>
@@ -68,7 +70,8 @@
             <artifactId>scala-maven-plugin</artifactId>
             <version>4.9.5</version>
             <configuration>
-              <scalaVersion>3.3.4</scalaVersion>
+              <scalaVersion>${scala-compiler}</scalaVersion>
+              <excludes><exclude>${other-scala}</exclude></excludes>
               <recompileMode>all</recompileMode>
               <sendJavaToScalac>false</sendJavaToScalac>
             </configuration>
@@ -78,6 +81,39 @@
           </plugin>
         </plugins>
       </build>
+    </profile>
+    <profile>
+      <id>scala-3</id>
+      <properties>
+        <scala>3</scala>
+        <scala-compiler>3.3.4</scala-compiler>
+        <other-scala>none</other-scala>
+      </properties>
+    </profile>
+    <profile>
+      <!-- Projection would bring older modules of Pekko. Its jars for Scala 2.13 also run on Pekko for Scala 3. -->
+      <id>projection</id>
+      <properties>
+        <optional-package>projection</optional-package>
+      </properties>
+      <dependencies>
+        <dependency>
+          <groupId>org.apache.pekko</groupId>
+          <artifactId>pekko-projection-core_2.13</artifactId>
+          <version>${projection}</version>
+          <exclusions>
+            <exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion>
+          </exclusions>
+        </dependency>
+        <dependency>
+          <groupId>org.apache.pekko</groupId>
+          <artifactId>pekko-projection-eventsourced_2.13</artifactId>
+          <version>${projection}</version>
+          <exclusions>
+            <exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion>
+          </exclusions>
+        </dependency>
+      </dependencies>
     </profile>
     <profile>
       <id>r2dbc</id>
@@ -188,6 +224,7 @@
           <parameters>true</parameters>
           <includes>
             <include>stacks/check/*.java</include>
+            <include>stacks/${optional-package}/*.java</include>
             <include>stacks/${launcher}Launcher.java</include>
           </includes>
         </configuration>

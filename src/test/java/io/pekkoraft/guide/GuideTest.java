@@ -111,11 +111,12 @@ class GuideTest {
   }
 
   @Test
-  @DisplayName("the program and the settings in scala.md are those that stacks/run runs")
+  @DisplayName("the programs and the settings in scala.md are those that stacks/run runs")
   void scalaCode() throws IOException {
     var page = Path.of("docs", "guide", "scala.md");
     assertThat(codeBlocks(page, "scala"))
-        .contains(Files.readString(Path.of("stacks/src/main/scala/stacks/Account.scala")));
+        .contains(Files.readString(Path.of("stacks/src/main/scala/stacks/Account.scala")))
+        .contains(Files.readString(Path.of("stacks/src/main/scala/stacks/Customers.scala")));
     assertThat(codeBlocks(page, "hocon"))
         .contains(Files.readString(Path.of("stacks/src/main/resources/account.conf")));
   }

@@ -33,17 +33,20 @@ public final class Linkage {
    * longest prefix applies.
    */
   private static final Map<String, String> LIBRARIES =
-      Map.of(
-          "scala/", "scala/Option",
-          "com/typesafe/", "com/typesafe/config/Config",
-          "com/fasterxml/", "com/fasterxml/jackson/core/JsonParser",
-          "org/slf4j/", "org/slf4j/Logger",
-          "io/micrometer/", "io/micrometer/prometheusmetrics/PrometheusConfig",
-          "io/netty/", "io/netty/channel/Channel",
-          "io/netty/channel/epoll/", "io/netty/channel/epoll/Epoll",
-          "org/apache/pekko/", "org/apache/pekko/Done",
-          "org/apache/pekko/http/", "org/apache/pekko/http/javadsl/server/Route",
-          "org/apache/pekko/management/", "org/apache/pekko/management/javadsl/PekkoManagement");
+      Map.ofEntries(
+          Map.entry("scala/", "scala/Option"),
+          Map.entry("com/typesafe/", "com/typesafe/config/Config"),
+          Map.entry("com/fasterxml/", "com/fasterxml/jackson/core/JsonParser"),
+          Map.entry("org/slf4j/", "org/slf4j/Logger"),
+          Map.entry("io/micrometer/", "io/micrometer/prometheusmetrics/PrometheusConfig"),
+          Map.entry("io/netty/", "io/netty/channel/Channel"),
+          Map.entry("io/netty/channel/epoll/", "io/netty/channel/epoll/Epoll"),
+          Map.entry("org/apache/pekko/", "org/apache/pekko/Done"),
+          Map.entry("org/apache/pekko/http/", "org/apache/pekko/http/javadsl/server/Route"),
+          Map.entry(
+              "org/apache/pekko/management/",
+              "org/apache/pekko/management/javadsl/PekkoManagement"),
+          Map.entry("org/apache/pekko/projection/", "org/apache/pekko/projection/Projection"));
 
   /** The classes that the library loads only where their dependencies exist. */
   private static final String GUARDED = ".*[/$](BootstrapDecider|SincePekko\\w+)(\\$.*)?";

@@ -36,7 +36,7 @@ import org.apache.pekko.stream.javadsl.Sink;
 import org.apache.pekko.stream.javadsl.Source;
 import stacks.check.Counter.Raise;
 
-/** Three nodes in one JVM write, lose their oldest member, restart, recover and query. */
+/** Three nodes in one JVM write, lose their oldest member, restart, recover, query and project. */
 public final class Scenario {
   private static final int ENTITIES = 12;
   private static final int RAFT_PORT_OFFSET = 50;
@@ -93,11 +93,13 @@ public final class Scenario {
     }
   }
 
-  private ActorSystem<?> run() throws IOException {
+  private ActorSystem<?> run() throws IOException, ReflectiveOperationException {
     var nodes = startAll("");
     nodes.forEach(node -> raiseAll(node, 1, 1));
     await(states(nodes.get(0)).upsertObject("State|1", 1, "kept", ""));
     overtakeStalledWrite(nodes.get(1));
+    Counts.startProjection(nodes.get(2), SHARDED.name());
+    Counts.awaitRows(nodes.get(1), ENTITIES, new Counts.Row(1));
 
     crash(nodes.subList(0, 1));
     raiseAll(nodes.get(1), 2, 2);
@@ -105,7 +107,9 @@ public final class Scenario {
 
     var restarted = startAll(EXIT_WHEN_DOWNED).get(0);
     raiseAll(restarted, 0, 2);
+    Counts.startProjection(restarted, SHARDED.name());
     query(restarted);
+    Counts.awaitRows(restarted, ENTITIES, new Counts.Row(3));
     var refusal = await(states(restarted).deleteObject("State|1", 7).handle((done, e) -> e));
     expect("a wrong revision is refused", true, refusal.getCause() instanceof Exception);
     expect(
@@ -216,7 +220,7 @@ public final class Scenario {
         .getDurableStateStoreFor(DurableStateUpdateStore.class, "pekko-raft.persistence.state");
   }
 
-  private static <T> T await(CompletionStage<T> stage) {
+  static <T> T await(CompletionStage<T> stage) {
     return stage
         .toCompletableFuture()
         .thenApply(value -> value)
@@ -224,7 +228,7 @@ public final class Scenario {
         .join();
   }
 
-  private static void expect(String what, Object expected, Object actual) {
+  static void expect(String what, Object expected, Object actual) {
     if (!expected.equals(actual)) {
       throw new AssertionError(what + ": expected " + expected + ", but was " + actual);
     }

@@ -20,6 +20,7 @@ import org.apache.pekko.projection.scaladsl.Handler;
 import org.apache.pekko.projection.scaladsl.SourceProvider;
 import org.apache.pekko.stream.scaladsl.FlowWithContext;
 import scala.Function0;
+import scala.Function1;
 import scala.Option;
 import scala.collection.immutable.Seq;
 import scala.concurrent.Future;
@@ -39,17 +40,23 @@ public final class RaftProjection {
    * different keys may change the same rows. Envelopes that are waiting share a commit, so there is
    * nothing to group.
    *
+   * <p>The handler follows like a second parameter list, so that Scala 2.13 infers its types:
+   * {@code exactlyOnce(id, source, view) { (rows, envelope) => ... }}.
+   *
    * @param id its name must be that of the view
    * @param source each envelope must have an offset of its own
    * @throws IllegalArgumentException if the names differ
    */
-  public static <O, E, R> ExactlyOnceProjection<O, E> exactlyOnce(
-      ProjectionId id, SourceProvider<O, E> source, View<R> view, ViewHandler<E, R> handler) {
-    return create(
-        id,
-        source,
-        new ViewProcessing<E, R>(
-            id, view, envelope -> call -> handler.process(new ViewTransaction<>(call), envelope)));
+  public static <O, E, R> Function1<ViewHandler<E, R>, ExactlyOnceProjection<O, E>> exactlyOnce(
+      ProjectionId id, SourceProvider<O, E> source, View<R> view) {
+    return handler ->
+        create(
+            id,
+            source,
+            new ViewProcessing<E, R>(
+                id,
+                view,
+                envelope -> call -> handler.process(new ViewTransaction<>(call), envelope)));
   }
 
   /**
