@@ -61,6 +61,7 @@ nav:
       - docs/operations/disks.md
       - docs/operations/monitoring.md
       - docs/operations/dashboard.md
+      - docs/operations/projections.md
       - docs/operations/backup.md
       - docs/operations/erasure.md
       - docs/operations/upgrades.md

@@ -326,3 +326,55 @@ tests:
         eval_time: 1m
         exp_samples:
           - {labels: '{alertname="RaftCertificateExpiring", instance="n1"}', value: 1}
+
+  - name: projections that stop, keep failing, use up their restarts, move twice, or are paused
+    interval: 1m
+    input_series:
+      - series: 'pekko_raft_projection_state{job="shop", instance="n1", projection="stops", state="stopped"}'
+        values: 1+0x10
+      - series: 'pekko_raft_projection_state{job="shop", instance="n1", projection="fails", state="failing"}'
+        values: 1+0x10
+      - series: 'pekko_raft_projection_state{job="shop", instance="n1", projection="gives-up", state="failing"}'
+        values: 1 1 1 0+0x7
+      - series: 'pekko_raft_projection_state{job="shop", instance="n1", projection="gives-up", state="stopped"}'
+        values: 0 0 0 1+0x7
+      - series: 'pekko_raft_projection_state{job="shop", instance="n1", projection="moves", state="stopped"}'
+        values: 1 1 0 0 0 1 1 0+0x3
+      - series: 'pekko_raft_projection_state{job="shop", instance="n1", projection="paused", state="paused"}'
+        values: 1+0x10
+      - series: 'pekko_raft_projection_state{job="shop", instance="n1", projection="paused", state="stopped"}'
+        values: 0+0x10
+    promql_expr_test:
+      - expr: count by (alertname, projection) (ALERTS{alertstate="firing"})
+        eval_time: 4m
+        exp_samples: []
+      - expr: count by (alertname, projection) (ALERTS{alertstate="firing"})
+        eval_time: 6m
+        exp_samples:
+          - {labels: '{alertname="RaftProjectionDown", projection="stops"}', value: 1}
+          - {labels: '{alertname="RaftProjectionDown", projection="fails"}', value: 1}
+          - {labels: '{alertname="RaftProjectionDown", projection="gives-up"}', value: 1}
+
+  - name: projections with a high lag that hang, are rebuilt, or are paused
+    interval: 1m
+    input_series:
+      - series: 'pekko_raft_projection_state{job="shop", instance="n1", projection="hangs", state="running"}'
+        values: 1+0x30
+      - series: 'pekko_raft_projection_lag_seconds{job="shop", instance="n1", projection="hangs"}'
+        values: 0+60x30
+      - series: 'pekko_raft_projection_state{job="shop", instance="n1", projection="rebuilt", state="running"}'
+        values: 1+0x30
+      - series: 'pekko_raft_projection_lag_seconds{job="shop", instance="n1", projection="rebuilt"}'
+        values: 0+0x5 90000-1000x24
+      - series: 'pekko_raft_projection_state{job="shop", instance="n1", projection="paused", state="running"}'
+        values: 0+0x30
+      - series: 'pekko_raft_projection_lag_seconds{job="shop", instance="n1", projection="paused"}'
+        values: 0+60x30
+    promql_expr_test:
+      - expr: count by (alertname, projection) (ALERTS{alertstate="firing"})
+        eval_time: 10m
+        exp_samples: []
+      - expr: count by (alertname, projection) (ALERTS{alertstate="firing"})
+        eval_time: 30m
+        exp_samples:
+          - {labels: '{alertname="RaftProjectionBehind", projection="hangs"}', value: 1}

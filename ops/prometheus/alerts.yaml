@@ -119,6 +119,23 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "More than 1% of the commands to {{ $labels.type }} take longer than 1 s."
+      - alert: RaftProjectionDown
+        # An instance is also stopped while it moves to another node, but only for seconds.
+        expr: max by (job, projection) (pekko_raft_projection_state{state=~"stopped|failing"}) > 0
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "Projection {{ $labels.projection }} has stopped or keeps failing. `ctl projections {{ $labels.projection }}` says why."
+      - alert: RaftProjectionBehind
+        # Finds a handler that hangs. During a rebuild, the lag is high too, but falls.
+        expr: >
+          max by (job, projection) (pekko_raft_projection_lag_seconds > 600)
+          > max by (job, projection) (pekko_raft_projection_lag_seconds offset 5m)
+          and on (job, projection) pekko_raft_projection_state{state="running"} == 1
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "Projection {{ $labels.projection }} is {{ $value | humanizeDuration }} behind, and falls further behind."
 
   - name: pekko-raft-nodes
     rules:

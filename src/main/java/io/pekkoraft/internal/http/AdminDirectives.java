@@ -25,12 +25,14 @@ public abstract class AdminDirectives extends AllDirectives {
    * other server doesn't know the token, and answers each request to this route with status 500.
    */
   protected final Route adminPost(Supplier<Route> inner) {
+    return adminPost(AuditLog.WITH_BODY, inner);
+  }
+
+  final Route adminPost(AuditLog log, Supplier<Route> inner) {
     return post(
         () ->
             extractRequest(
-                request ->
-                    new AuditLog()
-                        .around(request, () -> unless(AdminGuard.refusal(request), inner))));
+                request -> log.around(request, () -> unless(AdminGuard.refusal(request), inner))));
   }
 
   /**

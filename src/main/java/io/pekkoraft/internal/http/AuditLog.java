@@ -17,6 +17,17 @@ final class AuditLog extends AllDirectives {
   private static final Logger LOG = LoggerFactory.getLogger("io.pekkoraft.audit");
   private static final AtomicLong NUMBERS = new AtomicLong();
 
+  static final AuditLog WITH_BODY = new AuditLog(true);
+
+  /** For a body with data that is to be erased, which the log would keep. */
+  static final AuditLog WITHOUT_BODY = new AuditLog(false);
+
+  private final boolean logsBody;
+
+  private AuditLog(boolean logsBody) {
+    this.logsBody = logsBody;
+  }
+
   /** The request is logged before it takes effect, so that a crash can't hide it. */
   Route around(HttpRequest request, Supplier<Route> inner) {
     var number = NUMBERS.incrementAndGet();
@@ -45,10 +56,11 @@ final class AuditLog extends AllDirectives {
   }
 
   /** Leaves out the body of a refused request, with which a stranger could fill the log. */
-  private static String describe(HttpRequest request) {
+  private String describe(HttpRequest request) {
     var uri = request.getUri();
     var target = uri.path() + uri.rawQueryString().map("?"::concat).orElse("");
-    return AdminGuard.refusal(request).isEmpty()
+    return logsBody
+            && AdminGuard.refusal(request).isEmpty()
             && request.entity() instanceof HttpEntity.Strict body
         ? target + " " + body.getData().take(JsonBody.MAX_BYTES).utf8String()
         : target;

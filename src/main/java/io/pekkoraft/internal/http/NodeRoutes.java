@@ -58,7 +58,8 @@ public final class NodeRoutes extends AllDirectives {
             pages,
             new MonitoringRoute(system).route(),
             pathPrefixTest(PathMatchers.segment("raft").slash("placement"), this::eventStore),
-            pathPrefixTest(PathMatchers.segment("raft").slash("entities"), this::eventStore));
+            pathPrefixTest(PathMatchers.segment("raft").slash("entities"), this::eventStore),
+            pathPrefixTest(PathMatchers.segment("raft").slash("projections"), this::eventStore));
     var guard =
         AdminGuard.onOtherServer(HttpSettings.tokenOf(system.settings().config()), readOnly);
     var guarded =
@@ -126,6 +127,8 @@ public final class NodeRoutes extends AllDirectives {
           HttpProblem.of(StatusCodes.NOT_FOUND, "This node runs no event store.").response());
     }
     return concat(
-        new PlacementRoute(system).route(), new EntitiesRoute(RaftStore.get(system)).route());
+        new PlacementRoute(system).route(),
+        new EntitiesRoute(RaftStore.get(system)).route(),
+        new ProjectionsRoute(system).route());
   }
 }

@@ -195,7 +195,7 @@ final class ClusterCommands {
     return backup.time() + ", " + bytes(backup.bytes()) + ", " + backup.location();
   }
 
-  private static String decimal(double number) {
+  static String decimal(double number) {
     return String.format(Locale.ROOT, "%.1f", number);
   }
 

@@ -56,6 +56,15 @@ final class CtlCommand extends HttpCommand {
               EntityCommands.RemoveType.class,
               EraseCommand.class),
           new CommandGroup(
+              "Operate projections and views",
+              ProjectionCommands.Projections.class,
+              ProjectionCommands.Pause.class,
+              ProjectionCommands.Resume.class,
+              ProjectionCommands.Rebuild.class,
+              ProjectionCommands.Drop.class,
+              ProjectionCommands.Rows.class,
+              ProjectionCommands.DeleteRow.class),
+          new CommandGroup(
               "Repair",
               PlacementCommands.DeclareLost.class,
               PeerCommands.SkipEntry.class,

@@ -34,8 +34,7 @@ final class EntityCommands {
   }
 
   /** Fetches each page when the stream needs it, with the cursor of the page before. */
-  private static <P, C> Stream<P> pages(
-      Function<Optional<C>, P> fetch, Function<P, Optional<C>> next) {
+  static <P, C> Stream<P> pages(Function<Optional<C>, P> fetch, Function<P, Optional<C>> next) {
     return Stream.iterate(
         fetch.apply(Optional.empty()),
         Objects::nonNull,
@@ -96,7 +95,10 @@ final class EntityCommands {
     final void confirm(Supplier<String> victim) {
       confirmation.require(
           ctl,
-          () -> "permanently deletes " + victim.get() + ", with all events, snapshots and states");
+          () ->
+              "permanently deletes "
+                  + victim.get()
+                  + ", with all events, snapshots and states. Rows of views stay");
     }
   }
 
@@ -230,7 +232,8 @@ final class EntityCommands {
               ctl.println(
                   "Deleted "
                       + name
-                      + ". A persistent actor that still runs keeps its state in memory."));
+                      + ". A persistent actor that still runs keeps its state in memory."
+                      + " Rows of views stay; `ctl delete-row` deletes them."));
     }
   }
 

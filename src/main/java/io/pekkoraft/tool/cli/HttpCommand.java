@@ -51,7 +51,7 @@ abstract class HttpCommand extends CliCommand {
       defaultValue = "${env:PEKKO_RAFT_ADMIN_TOKEN}",
       showDefaultValue = Visibility.NEVER,
       description =
-          "Admin token, for entities, events and all changes. Prefer the"
+          "Admin token, for entities, events, rows and all changes. Prefer the"
               + " variable PEKKO_RAFT_ADMIN_TOKEN, because other users can see the command line.")
   private String token;
 

@@ -25,6 +25,7 @@ import io.pekkoraft.admin.LayoutStatus;
 import io.pekkoraft.admin.NodeInfo;
 import io.pekkoraft.admin.PlacementStatus;
 import io.pekkoraft.admin.Problem;
+import io.pekkoraft.admin.ProjectionStatus;
 import io.pekkoraft.internal.common.values.ValueModule;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -148,6 +149,7 @@ public final class AdminJson {
       addWords(LayoutStatus.End.class);
       addWords(NodeInfo.Membership.class);
       addWords(ErasureApi.State.class);
+      addWords(ProjectionStatus.State.class);
     }
 
     /** A newer node may report a kind that this version lacks. */

@@ -6,12 +6,15 @@ import io.pekkoraft.admin.ClusterStatus;
 import io.pekkoraft.admin.ClusterStatus.GroupState;
 import io.pekkoraft.admin.LayoutStatus;
 import io.pekkoraft.admin.Problem;
+import io.pekkoraft.admin.ProjectionStatus;
+import io.pekkoraft.admin.ProjectionStatus.Instance;
 import io.pekkoraft.admin.backup.ArchiveStatus;
 import io.pekkoraft.internal.admin.api.AdminJson;
 import io.pekkoraft.internal.admin.erasure.Erasure;
 import io.pekkoraft.internal.admin.metrics.Gauges.Row;
 import io.pekkoraft.internal.admin.status.ClockStatus;
 import io.pekkoraft.internal.downing.Downing;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.EnumMap;
 import java.util.List;
@@ -19,6 +22,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.function.Function;
 
 /**
  * Gauges for the {@link ClusterStatus} as this node sees it. The number of their time series does
@@ -75,6 +79,39 @@ final class ClusterGauges {
             .findFirst()
             .flatMap(ClusterStatus.Node::disk)
             .map(ClusterStatus.Disk::dataBytes));
+  }
+
+  void update(List<ProjectionStatus> projections) {
+    var states = new ArrayList<Row>();
+    for (var projection : projections) {
+      for (var state : ProjectionStatus.State.values()) {
+        var tags = Tags.of("projection", projection.name(), "state", AdminJson.word(state));
+        states.add(new Row(tags, projection.state() == state ? 1 : 0));
+      }
+    }
+    setRows(RaftMeter.PROJECTION_STATE, states);
+    setEach(RaftMeter.PROJECTION_LAG, projections, ClusterGauges::lagSeconds);
+    setEach(
+        RaftMeter.PROJECTION_FAILURES,
+        projections,
+        it -> it.instances().stream().mapToInt(Instance::failuresInARow).sum());
+    var views = projections.stream().filter(it -> it.view().isPresent()).toList();
+    setEach(RaftMeter.VIEW_ROWS, views, it -> it.view().get().rows());
+    setEach(RaftMeter.VIEW_SIZE, views, it -> it.view().get().bytes());
+  }
+
+  private static double lagSeconds(ProjectionStatus projection) {
+    var known = projection.instances().stream().flatMap(it -> it.lagMillis().stream());
+    return known.mapToDouble(millis -> millis / 1e3).max().orElse(Double.NaN);
+  }
+
+  private void setEach(
+      RaftMeter meter, List<ProjectionStatus> all, Function<ProjectionStatus, Number> value) {
+    setRows(
+        meter,
+        all.stream()
+            .map(it -> new Row(Tags.of("projection", it.name()), value.apply(it)))
+            .toList());
   }
 
   void updateClock(Optional<ClockStatus> clock) {

@@ -13,7 +13,9 @@ import io.pekkoraft.admin.RaftStatus.Role;
 import io.pekkoraft.internal.admin.erasure.Erasure;
 import io.pekkoraft.internal.admin.metrics.Gauges.Row;
 import io.pekkoraft.internal.admin.status.ClusterMonitor;
+import io.pekkoraft.internal.admin.status.ProjectionMonitor;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
+import io.pekkoraft.internal.common.util.Stages;
 import io.pekkoraft.internal.downing.Downing;
 import io.pekkoraft.internal.group.Explanations;
 import io.pekkoraft.internal.group.PeerRegistry;
@@ -101,6 +103,7 @@ final class MetricsCollector {
                 RaftEvent.class, context.messageAdapter(RaftEvent.class, EventPublished::new)));
     context.getSelf().tell(new Poll(this::pollPeers));
     context.getSelf().tell(new Poll(this::pollCluster));
+    context.getSelf().tell(new Poll(this::pollProjections));
     context.getSelf().tell(new Poll(this::pollExpiry));
     return Behaviors.receive(Message.class)
         .onMessage(EventPublished.class, eventPublished -> count(eventPublished.event()))
@@ -174,6 +177,15 @@ final class MetricsCollector {
                   clusterGauges.updateClock(monitor.clock());
                   meterRegistration.removeGroups(monitor::isDeleted);
                 });
+  }
+
+  private CompletionStage<Runnable> pollProjections() {
+    var monitor =
+        Optional.of(system)
+            .filter(PeerRegistry::isUsed)
+            .flatMap(it -> ClusterMonitor.get(it).projections());
+    return Stages.mapIfPresent(monitor, ProjectionMonitor::overview)
+        .thenApply(all -> () -> all.ifPresent(it -> clusterGauges.update(it.projections())));
   }
 
   private CompletionStage<Runnable> pollExpiry() {

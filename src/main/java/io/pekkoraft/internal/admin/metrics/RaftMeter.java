@@ -137,6 +137,30 @@ public enum RaftMeter {
       Unit.SECONDS,
       "Age of the events that a query on this node works on or waits for.",
       "query"),
+  PROJECTION_STATE(
+      "projection.state",
+      Kind.NODE_GAUGE,
+      "1 for the state that a projection has, and 0 for the others.",
+      "projection",
+      "state"),
+  PROJECTION_LAG(
+      "projection.lag",
+      Kind.NODE_GAUGE,
+      Unit.SECONDS,
+      "Age of the oldest event that an instance of a projection has not committed.",
+      "projection"),
+  PROJECTION_FAILURES(
+      "projection.failures",
+      Kind.NODE_GAUGE,
+      "Failures of a projection's instances since each last made progress.",
+      "projection"),
+  VIEW_ROWS("view.rows", Kind.NODE_GAUGE, "Rows of a view.", "projection"),
+  VIEW_SIZE(
+      "view.size",
+      Kind.NODE_GAUGE,
+      Unit.BYTES,
+      "Size of a view's rows and index entries, before compression.",
+      "projection"),
   DATA_SIZE("data.size", Kind.NODE_GAUGE, Unit.BYTES, "Size of this node's data directory."),
   LEADER_CHANGES_MAX(
       "leader.changes.max",

@@ -29,6 +29,7 @@ public final class Console extends AllDirectives {
           "entities.js",
           "group.js",
           "icon.svg",
+          "projections.js",
           "theme.js",
           "traffic.js",
           "units.js");

@@ -50,7 +50,7 @@ function createTokenDialog() {
   return el('dialog', { id: 'token-dialog', 'aria-labelledby': 'token-title' },
     el('form', { method: 'dialog', id: 'token-form' },
       el('h2', { id: 'token-title' }, 'Admin token'),
-      el('p', { class: 'muted' }, 'This node requires the admin token for changes and for entities. The token is kept until you close this tab, and is only sent to this node.'),
+      el('p', { class: 'muted' }, 'This node requires the admin token for changes and for the application\'s data. The token is kept until you close this tab, and is only sent to this node.'),
       el('label', { for: 'token' }, 'Token'),
       el('input', { id: 'token', type: 'password', required: true, autocomplete: 'off' }),
       el('div', { class: 'buttons' },
@@ -93,6 +93,11 @@ async function reason(response) {
 
 export const post = (path, json) => request('POST', path, json === undefined ? undefined : JSON.stringify(json));
 export const getJson = async (path) => (await request('GET', path)).json();
+
+/** A JavaScript number would round a long or a decimal of an event or a row. */
+export function keepDigits(key, value, context) {
+  return typeof value === 'number' && JSON.rawJSON && context.source !== String(value) ? JSON.rawJSON(context.source) : value;
+}
 
 /** Gets the status of the cluster repeatedly, while the page is visible. */
 export async function pollCluster(onStatus, onFailure) {

@@ -5,6 +5,7 @@ import { pollCluster } from './api.js';
 import { drawCluster } from './cluster.js';
 import { offerEntities } from './entities.js';
 import { drawGroup } from './group.js';
+import { pollProjections } from './projections.js';
 import { initTheme } from './theme.js';
 import { drawTraffic } from './traffic.js';
 
@@ -18,6 +19,7 @@ function onStatus(status) {
   drawGroup(status);
   drawTraffic(status);
   offerEntities(status);
+  pollProjections(status);
 }
 
 function onFailure() {

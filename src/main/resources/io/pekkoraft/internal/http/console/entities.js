@@ -1,7 +1,7 @@
 // Lists the entities of a type, and shows the events of one.
 
 import { $, el, redraw, text } from './dom.js';
-import { getJson, post } from './api.js';
+import { getJson, keepDigits, post } from './api.js';
 
 const PAGE = 50;
 
@@ -71,11 +71,6 @@ async function load(action, request, cursor, show) {
       text($('lookup-note'), failure.message);
     }
   }
-}
-
-/** A JavaScript number would round a long or a decimal of an event. */
-function keepDigits(key, value, context) {
-  return typeof value === 'number' && JSON.rawJSON && context.source !== String(value) ? JSON.rawJSON(context.source) : value;
 }
 
 function showIds(type, { entities }) {

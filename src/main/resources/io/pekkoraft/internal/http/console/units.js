@@ -16,8 +16,13 @@ export function bytes(count) {
 }
 
 /** The time between two ISO timestamps, as in "5 min". */
-export function elapsed(time, now) {
-  const seconds = Math.max(0, Math.floor((Date.parse(now) - Date.parse(time)) / 1000));
+export const elapsed = (time, now) => coarse(Date.parse(now) - Date.parse(time));
+
+/** Like `millis`, for a time that may be days. */
+export const duration = (value) => (value < 60_000 ? millis(value) : coarse(value));
+
+function coarse(milliseconds) {
+  const seconds = Math.max(0, Math.floor(milliseconds / 1000));
   const minutes = Math.floor(seconds / 60);
   const hours = Math.floor(minutes / 60);
   return minutes < 1 ? `${seconds} s` : hours < 1 ? `${minutes} min` : hours < 48 ? `${hours} h` : `${Math.floor(hours / 24)} days`;

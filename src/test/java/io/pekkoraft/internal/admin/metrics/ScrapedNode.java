@@ -5,6 +5,7 @@ import static io.pekkoraft.Futures.await;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.PeerId;
+import io.pekkoraft.admin.ProjectionStatus;
 import io.pekkoraft.admin.RaftEvent;
 import io.pekkoraft.internal.group.EntityTraffic;
 import io.pekkoraft.javadsl.RaftGroup;
@@ -15,6 +16,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.regex.Pattern;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.actor.typed.eventstream.EventStream;
@@ -81,6 +83,11 @@ public final class ScrapedNode implements AutoCloseable {
       await(group.read(new Get("key" + i)));
     }
     EntityTraffic.get(kit.system()).of("Cart").completed(System.nanoTime(), false);
+    var view = Optional.of(new ProjectionStatus.ViewSize(1, 100, List.of()));
+    var carts =
+        new ProjectionStatus(
+            "carts", ProjectionStatus.State.RUNNING, view, List.of(), new TreeMap<>());
+    new ClusterGauges(MeterRegistration.get(kit.system()).registry()).update(List.of(carts));
     for (var peer : group.admin().peers()) {
       await(group.admin().takeSnapshot(peer, Duration.ofSeconds(10)));
     }

@@ -9,6 +9,8 @@ import io.pekkoraft.Browser;
 import io.pekkoraft.FreePorts;
 import io.pekkoraft.FullTier;
 import io.pekkoraft.persistence.javadsl.RaftReadJournal;
+import io.pekkoraft.projection.View;
+import io.pekkoraft.projection.javadsl.RaftProjection;
 import io.pekkoraft.store.javadsl.RaftStore;
 import io.pekkoraft.tool.cli.Shell;
 import io.pekkoraft.tool.demo.TicketOffice;
@@ -20,16 +22,22 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.stream.Stream;
 import org.apache.pekko.Done;
 import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.actor.typed.Props;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.cluster.Cluster;
 import org.apache.pekko.cluster.sharding.typed.javadsl.ClusterSharding;
 import org.apache.pekko.persistence.query.Offset;
 import org.apache.pekko.persistence.query.PersistenceQuery;
+import org.apache.pekko.projection.ProjectionBehavior;
+import org.apache.pekko.projection.ProjectionId;
+import org.apache.pekko.projection.eventsourced.javadsl.EventSourcedProvider;
+import org.apache.pekko.projection.javadsl.Handler;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -153,7 +161,7 @@ class ConsoleBrowserTest {
     // The browser logs the 401 that makes the page ask for the token, and the 504 or 503 of a
     // listing without a quorum.
     assertThat(browser.drainErrors())
-        .filteredOn(line -> !line.matches("(?s).*raft/entities/.* (401|503|504) .*"))
+        .filteredOn(line -> !line.matches("(?s).*raft/(entities|projections)/.* (401|503|504) .*"))
         .isEmpty();
   }
 
@@ -270,6 +278,50 @@ class ConsoleBrowserTest {
   }
 
   @Test
+  @Order(2)
+  @DisplayName("the page shows projections with their rows and failures, and pauses one")
+  void projections() throws Exception {
+    sell("D1");
+    var n4 = nodes.get("n4");
+    var source =
+        EventSourcedProvider.eventsBySlices(n4, RaftReadJournal.Identifier(), "Show", 0, 1023);
+    var view =
+        RaftProjection.exactlyOnce(
+            ProjectionId.of("last-sales", "0-1023"),
+            source,
+            View.of("last-sales", Object.class),
+            (rows, envelope) -> rows.put(envelope.persistenceId(), envelope.event()));
+    var mail =
+        RaftProjection.atLeastOnce(
+            ProjectionId.of("mail", "0-1023"),
+            source,
+            () ->
+                Handler.fromFunction(
+                    envelope ->
+                        CompletableFuture.failedStage(
+                            new IllegalStateException("<b>ann</b> is unknown"))));
+    n4.systemActorOf(ProjectionBehavior.create(view), "view", Props.empty());
+    n4.systemActorOf(ProjectionBehavior.create(mail), "mail", Props.empty());
+    browser.run("sessionStorage.setItem('pekko-raft-token', '" + TOKEN + "')");
+
+    awaitText("[data-projection=mail]", "failing");
+    assertThat(browser.text("main")).doesNotContain("ann</b>");
+    browser.click("[data-projection=mail] [name=Failures]");
+    awaitText("#details", "<b>ann</b> is unknown");
+
+    awaitText("[data-projection=last-sales]", "1 row,");
+    awaitText("[data-instances=last-sales]", "n4");
+    browser.click("[data-projection=last-sales] [name=Rows]");
+    awaitText("#details", "\"seat\": ");
+    assertSaysFirst("projections", HEALTHY);
+    browser.find("#row-prefix").sendKeys("Opera\n");
+    awaitText("#details-note", "has no such row");
+
+    browser.click("[data-projection=mail] [name=Pause]");
+    awaitText("[data-instances=mail]", "paused");
+  }
+
+  @Test
   @Order(3)
   @DisplayName("with one node of three dead, the page says so first, and so does ctl")
   void oneNodeDead() {
@@ -355,6 +407,7 @@ class ConsoleBrowserTest {
     kill("n2");
 
     awaitText("#subline", "17 of 17 groups are unavailable.");
+    awaitText("#projections-note", "The list may be incomplete");
     assertSaysFirst("unavailable", "2 of 4 nodes are down: n2, n3");
     assertThat(Shell.run("ctl", "-e", proxy.url(), "explain").exits(1).out())
         .contains("No progress in events-0 and 16 other groups.", "`pekko-raft recover`");

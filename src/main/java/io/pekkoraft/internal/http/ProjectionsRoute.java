@@ -1,0 +1,129 @@
+package io.pekkoraft.internal.http;
+
+import io.pekkoraft.internal.admin.api.ProjectionApi.Changed;
+import io.pekkoraft.internal.admin.api.ProjectionApi.NoFields;
+import io.pekkoraft.internal.admin.api.ProjectionApi.PauseRequest;
+import io.pekkoraft.internal.admin.api.ProjectionApi.RebuildRequest;
+import io.pekkoraft.internal.admin.api.ProjectionApi.RowRequest;
+import io.pekkoraft.internal.admin.api.ProjectionApi.RowsRequest;
+import io.pekkoraft.internal.admin.status.ClusterMonitor;
+import io.pekkoraft.internal.admin.status.ProjectionMonitor;
+import io.pekkoraft.store.javadsl.ProjectionAdmin;
+import io.pekkoraft.store.javadsl.RaftStore;
+import java.nio.charset.StandardCharsets;
+import java.util.NoSuchElementException;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.BiFunction;
+import java.util.function.Supplier;
+import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.http.javadsl.model.StatusCodes;
+import org.apache.pekko.http.javadsl.server.PathMatchers;
+import org.apache.pekko.http.javadsl.server.Route;
+
+/**
+ * The routes of {@link ProjectionAdmin}. Each POST has the parameter {@code name}, and needs the
+ * admin token. The keys of rows stay in the body, because proxies log URLs.
+ *
+ * <pre>
+ *   GET  /raft/projections                                            without texts of the application
+ *   POST /raft/projections/status
+ *   POST /raft/projections/pause, resume   {"instance"?}
+ *   POST /raft/projections/rebuild         {"force"?}                 409 if events may be missing
+ *   POST /raft/projections/drop                                       409 if it may run
+ *   POST /raft/projections/rows            {"prefix"?, "after"?, "limit"?}
+ *   POST /raft/projections/row, delete-row {"key"}                    404 if there is no such row
+ * </pre>
+ */
+final class ProjectionsRoute extends AdminDirectives {
+  private final ProjectionAdmin admin;
+  private final ProjectionMonitor monitor;
+
+  ProjectionsRoute(ActorSystem<?> system) {
+    this.admin = RaftStore.get(system).projections();
+    this.monitor = ClusterMonitor.get(system).projections().orElseThrow();
+  }
+
+  Route route() {
+    var status = named(NoFields.class, (name, body) -> admin.status(name));
+    var rebuild = change(RebuildRequest.class, (name, body) -> admin.rebuild(name, body.force()));
+    var drop = change(NoFields.class, (name, body) -> admin.drop(name));
+    var deleteRow = change(RowRequest.class, this::deleteRow);
+    return pathPrefix(
+        PathMatchers.segment("raft").slash("projections"),
+        () ->
+            concat(
+                pathEnd(() -> get(() -> answer(monitor.overview()))),
+                path("status", () -> adminRead(status)),
+                path("pause", () -> adminPost(change(PauseRequest.class, this::pause))),
+                path("resume", () -> adminPost(change(PauseRequest.class, this::resume))),
+                path("rebuild", () -> adminPost(rebuild)),
+                path("drop", () -> adminPost(drop)),
+                path("rows", () -> adminRead(named(RowsRequest.class, this::rows))),
+                path("row", () -> adminRead(named(RowRequest.class, this::row))),
+                path("delete-row", () -> adminPost(AuditLog.WITHOUT_BODY, deleteRow))));
+  }
+
+  private CompletionStage<?> pause(String name, PauseRequest request) {
+    return request.instance().map(it -> admin.pause(name, it)).orElseGet(() -> admin.pause(name));
+  }
+
+  private CompletionStage<?> resume(String name, PauseRequest request) {
+    return request.instance().map(it -> admin.resume(name, it)).orElseGet(() -> admin.resume(name));
+  }
+
+  private CompletionStage<?> rows(String name, RowsRequest request) {
+    var limit = request.limit().orElse(ProjectionAdmin.MAX_PAGE_SIZE);
+    return admin.rows(name, valid(request.prefix().orElse("")), request.after(), limit);
+  }
+
+  private CompletionStage<?> row(String name, RowRequest request) {
+    return admin.row(name, valid(request.key())).thenApply(it -> it.orElseThrow(() -> noRow(name)));
+  }
+
+  private CompletionStage<?> deleteRow(String name, RowRequest request) {
+    return admin
+        .deleteRow(name, valid(request.key()))
+        .thenAccept(
+            existed -> {
+              if (!existed) {
+                throw noRow(name);
+              }
+            });
+  }
+
+  /** The store's own refusal would be logged with the key. */
+  private static String valid(String key) {
+    if (!StandardCharsets.UTF_8.newEncoder().canEncode(key)) {
+      throw ProblemException.badRequest("A key must be valid Unicode.");
+    }
+    return key;
+  }
+
+  private static NoSuchElementException noRow(String name) {
+    return new NoSuchElementException("View " + name + " has no row with this key.");
+  }
+
+  private <T extends Record> Supplier<Route> change(
+      Class<T> type, BiFunction<String, T, CompletionStage<?>> action) {
+    return named(type, (name, body) -> action.apply(name, body).thenApply(it -> new Changed(name)));
+  }
+
+  private <T extends Record> Supplier<Route> named(
+      Class<T> type, BiFunction<String, T, CompletionStage<?>> action) {
+    return () ->
+        extractRequest(
+            request -> {
+              var name = request.getUri().query().getOrElse("name", "");
+              if (name.isEmpty()) {
+                throw ProblemException.badRequest("Name the projection, as in ?name=balances.");
+              }
+              CompletionStage<?> result =
+                  CompletableFuture.completedStage(JsonBody.of(request, type))
+                      .thenCompose(body -> action.apply(name, body));
+              result = failingWith(StatusCodes.BAD_REQUEST, IllegalArgumentException.class, result);
+              result = failingWith(StatusCodes.NOT_FOUND, NoSuchElementException.class, result);
+              return answer(failingWith(StatusCodes.CONFLICT, IllegalStateException.class, result));
+            });
+  }
+}

@@ -1,0 +1,262 @@
+package io.pekkoraft.tool.cli;
+
+import io.pekkoraft.admin.ProjectionStatus;
+import io.pekkoraft.admin.ProjectionStatus.Listing;
+import io.pekkoraft.internal.admin.api.AdminJson;
+import io.pekkoraft.internal.admin.api.ProjectionApi.Changed;
+import io.pekkoraft.internal.admin.api.ProjectionApi.NoFields;
+import io.pekkoraft.internal.admin.api.ProjectionApi.PauseRequest;
+import io.pekkoraft.internal.admin.api.ProjectionApi.RebuildRequest;
+import io.pekkoraft.internal.admin.api.ProjectionApi.RowRequest;
+import io.pekkoraft.internal.admin.api.ProjectionApi.RowsRequest;
+import io.pekkoraft.internal.common.util.PrintableText;
+import io.pekkoraft.store.javadsl.ProjectionAdmin.Row;
+import io.pekkoraft.store.javadsl.ProjectionAdmin.RowPage;
+import java.util.Optional;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** Shows and controls projections and their views. */
+final class ProjectionCommands {
+  private static final String PATH = "/raft/projections";
+
+  private ProjectionCommands() {}
+
+  private static String pathOf(String action, String name) {
+    return PATH + "/" + action + "?name=" + CtlCommand.urlEncoded(name);
+  }
+
+  private static ProjectionStatus statusOf(CtlCommand ctl, String name) {
+    return ctl.endpoints()
+        .post(pathOf("status", name), new NoFields(), ProjectionStatus.class)
+        .value();
+  }
+
+  @Command(
+      name = "projections",
+      description = "Shows the state, offset and lag of projections, and the size of their views.")
+  static final class Projections extends CtlCommand.Subcommand {
+    @Parameters(
+        arity = "0..1",
+        paramLabel = "NAME",
+        description = "Shows only this one, with the texts of its failures. Needs the admin token.")
+    private String name;
+
+    @Override
+    public Integer call() {
+      if (name != null) {
+        var status = statusOf(ctl, name);
+        return ctl.show(status, () -> print(status));
+      }
+      var all = ctl.endpoints().get(PATH, Listing.class).value();
+      if (!all.silentNodes().isEmpty()) {
+        ctl.warn(
+            "Warning: it is unknown what runs on " + String.join(", ", all.silentNodes()) + ".");
+      }
+      ctl.show(all, () -> all.projections().forEach(this::print));
+      if (!all.silentGroups().isEmpty()) {
+        throw new CommandException(
+            ExitCode.FAILED,
+            "The list may be incomplete: no answer from "
+                + PrintableText.groups(all.silentGroups())
+                + ". See `ctl status`.");
+      } else if (all.projections().isEmpty() && !ctl.isJson()) {
+        ctl.println("No projection keeps its offsets in this store.");
+      }
+      return ExitCode.OK;
+    }
+
+    private void print(ProjectionStatus status) {
+      var size =
+          status.view().map(it -> ", " + it.rows() + " rows, " + ClusterCommands.bytes(it.bytes()));
+      ctl.println(status.name() + ": " + AdminJson.word(status.state()) + size.orElse(""));
+      var table =
+          new Table("INSTANCE", "STATE", "NODE", "OFFSET", "LAG S", "FAILURES", "LAST FAILURE");
+      for (var instance : status.instances()) {
+        table.styledRow(
+            instance.state().compareTo(ProjectionStatus.State.FAILING) >= 0 ? "red" : "",
+            instance.key(),
+            AdminJson.word(instance.state()),
+            String.join(", ", instance.nodes()),
+            instance.offset(),
+            instance.lagMillis().map(millis -> ClusterCommands.decimal(millis / 1e3)),
+            instance.failuresInARow(),
+            instance
+                .lastFailure()
+                .map(it -> it.time() + " " + it.text().orElse("(see `ctl projections NAME`)")));
+      }
+      table.print(ctl.out());
+      status
+          .partitionOffsets()
+          .forEach((key, at) -> ctl.println("Partition " + key + " is at offset " + at + "."));
+      status.view().stream()
+          .flatMap(view -> view.incompleteIndexes().stream())
+          .forEach(index -> ctl.println("Index " + index + " is being filled."));
+      ctl.println("");
+    }
+  }
+
+  /** A subcommand that concerns one projection. */
+  abstract static class Named extends CtlCommand.Subcommand {
+    @Parameters(index = "0", paramLabel = "NAME", description = "Name of the projection or view.")
+    String name;
+
+    final <T> T post(String action, Object request, Class<T> result) {
+      return ctl.endpoints().post(pathOf(action, name), request, result).value();
+    }
+
+    final int change(String action, Object request, String message) {
+      return ctl.show(post(action, request, Changed.class), () -> ctl.println(message));
+    }
+  }
+
+  /** A subcommand that concerns all instances of a projection, or one. */
+  abstract static class ForInstances extends Named {
+    @Option(
+        names = "--instance",
+        paramLabel = "KEY",
+        description = "Key of one ProjectionId. Default: all instances.")
+    private String instance;
+
+    final int change(String action, String pastTense) {
+      var key = Optional.ofNullable(instance);
+      var which = key.map("instance "::concat).orElse("all instances");
+      return change(action, new PauseRequest(key), pastTense + " " + which + " of " + name + ".");
+    }
+  }
+
+  @Command(name = "pause", description = "Pauses a projection, also beyond restarts.")
+  static final class Pause extends ForInstances {
+    @Override
+    public Integer call() {
+      return change("pause", "Paused");
+    }
+  }
+
+  @Command(
+      name = "resume",
+      description = "Continues a projection that is paused, or has used up its restarts.")
+  static final class Resume extends ForInstances {
+    @Override
+    public Integer call() {
+      return change("resume", "Resumed");
+    }
+  }
+
+  @Command(
+      name = "rebuild",
+      description =
+          "Clears the rows and offsets of a projection, which then processes all events again.")
+  static final class Rebuild extends Named {
+    @Mixin private Confirmation confirmation;
+
+    @Option(
+        names = "--force",
+        description = "Rebuilds although the source has deleted events, or may have.")
+    private boolean force;
+
+    @Override
+    public Integer call() {
+      confirmation.require(ctl, () -> effect() + (force ? ". Deleted events will be missing" : ""));
+      return change(
+          "rebuild",
+          new RebuildRequest(force),
+          "Cleared "
+              + name
+              + ". It begins again unless it is paused; `ctl projections` shows its lag.");
+    }
+
+    private String effect() {
+      var view = statusOf(ctl, name).view();
+      return view.isPresent()
+          ? "deletes all "
+              + view.get().rows()
+              + " rows of view "
+              + name
+              + ", which is incomplete until it has processed all events again"
+          : "makes projection "
+              + name
+              + " process all events again, so its handler repeats everything that it has sent or"
+              + " written";
+    }
+  }
+
+  @Command(
+      name = "drop",
+      description = "Removes a paused or stopped projection, with its offsets and its view.")
+  static final class Drop extends Named {
+    @Mixin private Confirmation confirmation;
+
+    @Override
+    public Integer call() {
+      confirmation.require(ctl, this::effect);
+      return change("drop", new NoFields(), "Dropped " + name + ".");
+    }
+
+    private String effect() {
+      var rows = statusOf(ctl, name).view().map(view -> " and all " + view.rows() + " rows");
+      return "permanently deletes the offsets"
+          + rows.orElse("")
+          + " of projection "
+          + name
+          + ". If the application starts it again, it processes all events again";
+    }
+  }
+
+  @Command(
+      name = "rows",
+      description = "Prints the rows of a view in the order of their keys, one on each line.")
+  static final class Rows extends Named {
+    @Parameters(index = "1", arity = "0..1", paramLabel = "KEY", description = "Key of one row.")
+    private String key;
+
+    @Option(names = "--prefix", paramLabel = "TEXT", description = "Beginning of the keys.")
+    private String prefix;
+
+    @Override
+    public Integer call() {
+      if (key == null) {
+        EntityCommands.pages(this::fetch, RowPage::next)
+            .forEach(it -> it.rows().forEach(this::print));
+      } else if (prefix == null) {
+        print(post("row", new RowRequest(key), Row.class));
+      } else {
+        throw new CommandException(ExitCode.USAGE, "Use either a key or --prefix.");
+      }
+      return ExitCode.OK;
+    }
+
+    private RowPage fetch(Optional<String> after) {
+      var request = new RowsRequest(Optional.ofNullable(prefix), after, Optional.empty());
+      return post("rows", request, RowPage.class);
+    }
+
+    private void print(Row row) {
+      if (ctl.isJson()) {
+        ctl.printJson(row);
+      } else {
+        var value = row.unreadable().map("can't be read: "::concat).orElse(row.value().toString());
+        ctl.println(row.key() + "  " + value);
+      }
+    }
+  }
+
+  @Command(name = "delete-row", description = "Deletes one row of a view, with its index entries.")
+  static final class DeleteRow extends Named {
+    @Mixin private Confirmation confirmation;
+
+    @Parameters(index = "1", paramLabel = "KEY", description = "Key of the row.")
+    private String key;
+
+    @Override
+    public Integer call() {
+      confirmation.require(ctl, () -> "permanently deletes row " + key + " of view " + name);
+      return change(
+          "delete-row",
+          new RowRequest(key),
+          "Deleted the row. A later event or a rebuild may create it again.");
+    }
+  }
+}

@@ -1,0 +1,124 @@
+// Shows the projections with their instances, pauses and resumes them, and lists the rows of a view.
+
+import { $, el, number, redraw, text } from './dom.js';
+import { getJson, keepDigits, post } from './api.js';
+import { UNKNOWN, age, bytes, duration, plural } from './units.js';
+
+const PAGE = 50;
+const COLORS = { running: 'healthy', unknown: 'degraded', failing: 'unavailable', stopped: 'unavailable' };
+
+const bodies = new Map(); // name -> the table bodies of its heading and of its instances
+let isPolling = false;
+let requests = 0; // Identifies the latest request, so that a late answer to an earlier one is dropped.
+
+/** Has a request of its own, so that a group that does not answer delays no other part of the page. */
+export async function pollProjections({ eventStore, access, time }) {
+  if (eventStore && !isPolling) {
+    isPolling = true;
+    const listing = await getJson('raft/projections').catch(() => null);
+    isPolling = false;
+    if (listing) {
+      draw(listing, access, time);
+    } else {
+      text($('projections-note'), 'This list could not be renewed.');
+    }
+  }
+}
+
+function draw({ projections, silentGroups, silentNodes }, access, now) {
+  $('projections-card').hidden = !projections.length && !silentGroups.length;
+  $('projections').hidden = !projections.length;
+  text($('projections-note'), [
+    silentGroups.length ? `The list may be incomplete: no answer from ${plural(silentGroups.length, 'group')}.` : '',
+    silentNodes.length ? `It is unknown what runs on ${silentNodes.join(', ')}.` : ''].join(' ').trim());
+  redraw($('projections'), projections.map(({ name }) => name), (names) => {
+    bodies.clear();
+    names.forEach((name) => bodies.set(name, [el('tbody', { 'data-projection': name }), el('tbody', { 'data-instances': name })]));
+    return [$('projections').tHead, ...[...bodies.values()].flat()];
+  });
+  for (const { name, state, view, instances, partitionOffsets } of projections) {
+    const [heading, body] = bodies.get(name);
+    // The numbers change all the time, and must not take the focus from a button.
+    redraw(heading, { name, state, access, hasView: view !== null, hasFailed: instances.some((it) => it.lastFailure) }, headingRow);
+    text(heading.querySelector('small'), view ? size(view) : '');
+    redraw(body, [instances.map((it) => ({ ...it, lastFailure: it.lastFailure && age(it.lastFailure.time, now) })), partitionOffsets],
+      ([shown]) => [...shown.map(instanceRow), ...Object.entries(partitionOffsets).map(partitionRow)]);
+  }
+}
+
+const badge = (state) => el('span', { class: `state ${COLORS[state] ?? ''}` }, state);
+
+const size = (view) => [`${number(view.rows)} ${view.rows === 1 ? 'row' : 'rows'}`, bytes(view.bytes),
+  ...view.incompleteIndexes.map((index) => `filling index ${index}`)].join(', ');
+
+function headingRow({ name, state, access, hasView, hasFailed }) {
+  const button = (isOffered, label, onclick) => (isOffered ? el('button', { type: 'button', name: label, 'aria-label': `${label}: ${name}`, onclick }, label) : '');
+  return [el('tr', {},
+    el('th', { scope: 'row' }, name, el('small')),
+    el('td', {}, badge(state)),
+    el('td', { colspan: 4 }, el('div', { class: 'inline' },
+      button(access.payloads && hasFailed, 'Failures', () => showFailures(name)),
+      button(access.payloads && hasView, 'Rows', () => showRows(name, '')),
+      button(access.changes && state !== 'paused', 'Pause', () => change('pause', name, `Paused ${name}.`)),
+      button(access.changes && ['paused', 'stopped'].includes(state), 'Resume', () => change('resume', name, `Resumed ${name}.`)))))];
+}
+
+function instanceRow({ key, state, nodes, offset, lagMillis, failuresInARow, lastFailure }) {
+  return el('tr', {},
+    el('td', {}, key),
+    el('td', {}, badge(state)),
+    el('td', { class: 'optional' }, nodes.join(', ') || UNKNOWN),
+    el('td', { class: 'optional' }, offset ?? UNKNOWN),
+    el('td', { class: 'n' }, lagMillis === 0 ? 'none' : duration(lagMillis)),
+    el('td', { class: 'n' }, lastFailure ?? UNKNOWN, failuresInARow ? el('small', {}, `${number(failuresInARow)} in a row`) : ''));
+}
+
+const partitionRow = ([key, offset]) => el('tr', { class: 'optional' }, el('td', { colspan: 3 }, `partition ${key}`), el('td', { colspan: 3 }, offset));
+
+/** Sends a request that needs the token. `show` gets the result, and returns a note for the user. */
+async function send(action, name, body, show) {
+  const request = ++requests;
+  $('row-search').hidden = action !== 'rows';
+  $('more-rows').hidden = true;
+  if (!body.after) {
+    $('details').replaceChildren();
+  }
+  try {
+    const response = await post(`raft/projections/${action}?name=${encodeURIComponent(name)}`, body);
+    const result = JSON.parse(await response.text(), keepDigits);
+    if (request === requests) {
+      text($('details-note'), show(result));
+    }
+  } catch (failure) {
+    if (request === requests) {
+      text($('details-note'), failure.message);
+    }
+  }
+}
+
+const change = (action, name, note) => send(action, name, {}, () => note);
+
+function addDetail(title, subtitle, content) {
+  $('details').append(el('li', {}, el('div', {}, el('b', {}, title), el('small', {}, subtitle)), el('pre', {}, content)));
+}
+
+function showFailures(name) {
+  send('status', name, {}, ({ instances }) => {
+    instances.filter((it) => it.lastFailure).forEach(({ key, lastFailure }) => addDetail(key, lastFailure.time, lastFailure.text));
+    return `The last failures of ${name}. The log of the instance's node has the stack trace.`;
+  });
+}
+
+function showRows(name, prefix, after) {
+  $('row-prefix').value = prefix;
+  $('row-search').onsubmit = (event) => {
+    event.preventDefault();
+    showRows(name, $('row-prefix').value);
+  };
+  send('rows', name, { prefix, after, limit: PAGE }, ({ rows, next }) => {
+    rows.forEach(({ key, value, unreadable }) => addDetail(key, '', unreadable ? `It can't be read: ${unreadable}` : JSON.stringify(value, null, 2)));
+    $('more-rows').hidden = next === null;
+    $('more-rows').onclick = () => showRows(name, prefix, next);
+    return $('details').children.length ? `Rows of ${name}, in the order of their keys.` : `${name} has no ${prefix ? 'such row' : 'rows'}.`;
+  });
+}

@@ -1,0 +1,382 @@
+package io.pekkoraft.tool.cli;
+
+import static io.pekkoraft.Futures.await;
+import static io.pekkoraft.Futures.awaitUntil;
+import static io.pekkoraft.Futures.awaitValue;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
+import io.pekkoraft.Account;
+import io.pekkoraft.CborSerializable;
+import io.pekkoraft.ClusterNodes;
+import io.pekkoraft.FullTier;
+import io.pekkoraft.HttpTestClient;
+import io.pekkoraft.admin.ProjectionStatus;
+import io.pekkoraft.admin.ProjectionStatus.Instance;
+import io.pekkoraft.admin.ProjectionStatus.State;
+import io.pekkoraft.admin.management.RaftManagement;
+import io.pekkoraft.persistence.javadsl.RaftReadJournal;
+import io.pekkoraft.projection.View;
+import io.pekkoraft.projection.javadsl.RaftProjection;
+import io.pekkoraft.store.javadsl.ProjectionAdmin;
+import io.pekkoraft.store.javadsl.RaftStore;
+import io.pekkoraft.tool.cli.Shell.Outcome;
+import java.net.http.HttpRequest.BodyPublishers;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import org.apache.pekko.Done;
+import org.apache.pekko.actor.typed.ActorRef;
+import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.actor.typed.Props;
+import org.apache.pekko.cluster.Cluster;
+import org.apache.pekko.persistence.query.Offset;
+import org.apache.pekko.projection.Projection;
+import org.apache.pekko.projection.ProjectionBehavior;
+import org.apache.pekko.projection.ProjectionId;
+import org.apache.pekko.projection.eventsourced.EventEnvelope;
+import org.apache.pekko.projection.eventsourced.javadsl.EventSourcedProvider;
+import org.apache.pekko.projection.javadsl.Handler;
+import org.apache.pekko.projection.javadsl.SourceProvider;
+import org.apache.pekko.projection.testkit.javadsl.TestSourceProvider;
+import org.apache.pekko.stream.javadsl.Source;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.MethodOrderer.OrderAnnotation;
+import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.TestMethodOrder;
+import org.junit.jupiter.api.io.TempDir;
+import org.slf4j.LoggerFactory;
+
+/**
+ * An operator's work with projections, each step on another node than the one that has the
+ * knowledge: "store" has the two groups, "worker" runs the instances, and "front" serves HTTP. The
+ * last tests delete events and kill nodes.
+ */
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@TestMethodOrder(OrderAnnotation.class)
+@FullTier
+class ProjectionCommandsTest {
+  private static final String TOKEN = "0123456789abcdef0123";
+  private static final String ANN = "ann@example.org";
+  private static final Duration BACKOFF = Duration.ofMillis(200);
+  private static final String SETTINGS =
+      """
+      pekko.cluster.downing-provider-class = org.apache.pekko.cluster.NoDowning
+      pekko-raft {
+        event-store { replicas = 1, min-groups = 2 }
+        client.timeout = 30s
+        http.admin-token = "%s"
+      }
+      """;
+
+  private final AtomicInteger actors = new AtomicInteger();
+  @AutoClose private ClusterNodes nodes;
+  private ActorSystem<Void> worker;
+  private ProjectionAdmin admin;
+  private HttpTestClient http;
+
+  record Total(long cents) implements CborSerializable {}
+
+  @BeforeAll
+  void start(@TempDir Path directory) throws Exception {
+    nodes = new ClusterNodes(directory, SETTINGS.formatted(TOKEN));
+    nodes.start("store");
+    await(nodes.init("store"));
+    worker = nodes.startWithoutDisk("worker");
+    nodes.configure("pekko-raft { monitoring.metrics = micrometer, metrics.interval = 200ms }");
+    var front = nodes.startWithoutDisk("front");
+    nodes.initAll();
+    admin = RaftStore.get(front).projections();
+    http =
+        new HttpTestClient(
+            await(RaftManagement.bind(front, "127.0.0.1", 0)).localAddress().getPort());
+    nodes.deposit("store", ANN);
+    nodes.deposit("store", "bob");
+  }
+
+  private Outcome ctl(String... arguments) {
+    var endpoint = "http://127.0.0.1:" + http.port();
+    return Shell.run(
+        new String[] {"ctl", "-e", endpoint, "--token", TOKEN, "--timeout", "60"}, arguments);
+  }
+
+  private HttpTestClient.Response post(String action, String body) {
+    return http.send(
+        "POST",
+        "/raft/projections/" + action,
+        BodyPublishers.ofString(body),
+        "X-Admin-Token",
+        TOKEN);
+  }
+
+  private SourceProvider<Offset, EventEnvelope<Account.Changed>> deposits() {
+    return EventSourcedProvider.eventsByTag(worker, RaftReadJournal.Identifier(), Account.TAG);
+  }
+
+  private ActorRef<ProjectionBehavior.Command> run(Projection<?> projection) {
+    return worker.systemActorOf(
+        ProjectionBehavior.create(projection), "p" + actors.incrementAndGet(), Props.empty());
+  }
+
+  /** Starts a view of the balances, and waits for its two rows. */
+  private ActorRef<ProjectionBehavior.Command> runView(String name) throws Exception {
+    var actor =
+        run(
+            RaftProjection.exactlyOnce(
+                ProjectionId.of(name, "all"),
+                deposits(),
+                View.of(name, Total.class),
+                (rows, envelope) ->
+                    rows.update(
+                        envelope.persistenceId().replace("Account|", ""),
+                        new Total(0),
+                        total -> new Total(total.cents() + envelope.event().delta()))));
+    awaitRows(name, 2);
+    return actor;
+  }
+
+  private ProjectionStatus awaitStatus(String name, Predicate<ProjectionStatus> condition)
+      throws Exception {
+    return awaitValue(
+            () ->
+                await(admin.list()).projections().stream()
+                    .filter(it -> it.name().equals(name))
+                    .findAny(),
+            found -> found.filter(condition).isPresent())
+        .get();
+  }
+
+  private Instance awaitInstance(String name, Predicate<Instance> condition) throws Exception {
+    return awaitStatus(name, it -> it.instances().stream().anyMatch(condition)).instances().get(0);
+  }
+
+  private Instance awaitState(String name, State state) throws Exception {
+    return awaitInstance(name, it -> it.state() == state);
+  }
+
+  private void awaitRows(String name, long rows) throws Exception {
+    awaitStatus(name, it -> it.view().filter(view -> view.rows() == rows).isPresent());
+  }
+
+  private String awaitText(String path, String expected) throws Exception {
+    return awaitValue(() -> http.get(path).is(200).text(), text -> text.contains(expected));
+  }
+
+  @Test
+  @DisplayName("a paused instance has the lag of its next event, and the status wakes no group")
+  void pauseAndResume() throws Exception {
+    runView("paused");
+    awaitInstance("paused", it -> it.lagMillis().equals(Optional.of(0L)));
+    awaitValue(
+        () -> ctl("projections").out(),
+        out -> out.matches("(?s).*paused: running, 2 rows.*all +running +worker +\\d{18,}.*"));
+
+    ctl("pause", "paused").exits(ExitCode.OK);
+    awaitInstance(
+        "paused", it -> it.state() == State.PAUSED && it.lagMillis().equals(Optional.of(0L)));
+    var number = nodes.deposit("store", "bob").changes();
+    var event =
+        await(RaftStore.get(worker).storedEntities("Account").events("bob", number, 1)).get(0);
+    long lag = awaitInstance("paused", it -> it.lagMillis().orElse(0L) > 0).lagMillis().get();
+    assertThat(Instant.now().minusMillis(lag)).isAfter(event.timestamp().minusSeconds(1));
+    for (var group : RaftStore.get(nodes.system("store")).groups()) {
+      awaitUntil(
+          () -> {
+            await(admin.list());
+            return await(group.admin().leader()).orElseThrow().quiescent();
+          });
+    }
+
+    ctl("resume", "paused", "--instance", "all").exits(ExitCode.OK);
+    awaitText("/raft/projections", "\"offset\":\"" + event.offset() + "\"");
+    awaitValue(
+        () -> ctl("rows", "paused", "bob").out().strip(),
+        ("bob  {\"cents\":" + number + "}")::equals);
+    awaitText("/metrics", "pekko_raft_view_rows{projection=\"paused\"} 2.0");
+  }
+
+  @Test
+  @DisplayName(
+      "only the token reveals the text of a failure; resume restarts an instance that gave up")
+  void failures() throws Exception {
+    var isBroken = new AtomicBoolean(true);
+    Supplier<Handler<EventEnvelope<Account.Changed>>> handler =
+        () ->
+            Handler.fromFunction(
+                envelope ->
+                    isBroken.get()
+                        ? CompletableFuture.failedStage(
+                            new IllegalStateException("No mailbox " + ANN))
+                        : CompletableFuture.completedStage(Done.done()));
+    run(
+        RaftProjection.atLeastOnce(ProjectionId.of("mail & more", "all"), deposits(), handler)
+            .withRestartBackoff(BACKOFF, BACKOFF, 0));
+    run(
+        RaftProjection.atLeastOnce(ProjectionId.of("gives-up", "all"), deposits(), handler)
+            .withRestartBackoff(BACKOFF, BACKOFF, 0, 1));
+
+    assertThat(awaitText("/raft/projections", "\"failing\"")).doesNotContain(ANN);
+    assertThat(awaitText("/metrics", "projection=\"mail & more\",state=\"failing\"} 1.0"))
+        .doesNotContain(ANN);
+    assertThat(http.get("/raft/cluster").is(200).text()).doesNotContain(ANN);
+    awaitValue(
+        () -> ctl("projections", "mail & more").out(), out -> out.contains("No mailbox " + ANN));
+    assertThat(ctl("rows", "mail & more").exits(ExitCode.FAILED).err()).contains("has no view");
+    assertThat(ctl("rebuild", "mail & more").exits(ExitCode.FAILED).err())
+        .contains("Nothing was changed", "process all events again");
+
+    awaitInstance("gives-up", it -> it.state() == State.STOPPED && !it.nodes().isEmpty());
+    isBroken.set(false);
+    ctl("resume", "gives-up").exits(ExitCode.OK);
+    awaitInstance("gives-up", it -> it.state() == State.RUNNING && it.offset().isPresent());
+  }
+
+  @Test
+  @DisplayName("a deleted row is audited without its key, and a rebuild brings it back")
+  void deleteRowAndRebuild() throws Exception {
+    runView("people");
+    var log = (Logger) LoggerFactory.getLogger("io.pekkoraft.audit");
+    var level = log.getLevel();
+    var audit = new ListAppender<ILoggingEvent>();
+    audit.start();
+    log.addAppender(audit);
+    log.setLevel(Level.INFO);
+    try {
+      ctl("delete-row", "people", ANN).exits(ExitCode.FAILED);
+      assertThat(ctl("rows", "people", "--prefix", "an").out().lines())
+          .containsExactly(ANN + "  {\"cents\":1}");
+      ctl("delete-row", "people", ANN, "--yes").exits(ExitCode.OK);
+      assertThat(ctl("delete-row", "people", ANN, "--yes").exits(ExitCode.FAILED).err())
+          .contains("has no row");
+    } finally {
+      log.detachAppender(audit);
+      log.setLevel(level);
+    }
+    assertThat(audit.list.toString()).contains("/delete-row?name=people").doesNotContain(ANN);
+    awaitRows("people", 1);
+
+    ctl("pause", "people").exits(ExitCode.OK);
+    ctl("rebuild", "people", "--yes").exits(ExitCode.OK);
+    assertThat(ctl("rows", "people").exits(ExitCode.OK).out()).isEmpty();
+    assertThat(awaitState("people", State.PAUSED).offset()).isEmpty();
+    ctl("resume", "people").exits(ExitCode.OK);
+    awaitRows("people", 2);
+  }
+
+  @Test
+  @DisplayName("a view of another source hides a text offset, and is rebuilt only by force")
+  void otherSource() throws Exception {
+    var source = TestSourceProvider.create(Source.range(1000, 2200), number -> ANN + number);
+    var actor =
+        run(
+            RaftProjection.exactlyOnce(
+                ProjectionId.of("other", "all"),
+                source,
+                View.of("other", String.class),
+                (rows, number) -> rows.put("k" + number, "v")));
+    awaitRows("other", 1201);
+    actor.tell(ProjectionBehavior.stopMessage());
+
+    assertThat(awaitState("other", State.STOPPED).lagMillis()).isEmpty();
+    assertThat(awaitText("/raft/projections", "(hidden)")).doesNotContain(ANN);
+    assertThat(ctl("projections", "other").out()).contains(ANN + 2200);
+    assertThat(ctl("rebuild", "other", "--yes").exits(ExitCode.FAILED).err())
+        .contains("its source is not this store");
+    assertThat(ctl("rows", "other").out().lines())
+        .hasSize(1201)
+        .isSorted()
+        .endsWith("k2200  \"v\"");
+    ctl("rebuild", "other", "--yes", "--force").exits(ExitCode.OK);
+    assertThat(awaitStatus("other", it -> it.state() == State.STOPPED).instances()).isEmpty();
+  }
+
+  @Test
+  @DisplayName("a drop is refused while an instance runs, and ends a paused one")
+  void drop() throws Exception {
+    runView("retired");
+    awaitText("/metrics", "retired");
+    assertThat(ctl("drop", "retired", "--yes").exits(ExitCode.FAILED).err()).contains("pause it");
+    ctl("pause", "retired", "--instance", "all").exits(ExitCode.OK);
+    assertThat(ctl("drop", "retired").exits(ExitCode.FAILED).err()).contains("all 2 rows");
+
+    ctl("drop", "retired", "--yes").exits(ExitCode.OK);
+
+    awaitValue(() -> http.get("/metrics").text(), text -> !text.contains("retired"));
+    assertThat(ctl("rows", "retired").exits(ExitCode.FAILED).err())
+        .contains("There is no projection retired");
+  }
+
+  @Test
+  @DisplayName("unknown names and malformed requests get a clear error")
+  void badRequests() throws Exception {
+    runView("known");
+    for (var action : List.of("status", "pause", "resume", "rebuild", "drop", "rows")) {
+      post(action + "?name=typo", "").isProblem(404);
+      post(action, "").isProblem(400);
+    }
+    post("status?name=" + "x".repeat(1900), "").isProblem(404);
+    post("pause?name=known", "{\"instance\":\"typo\"}").isProblem(404);
+    post("drop?name=known", "{\"instance\":\"all\"}").isProblem(400);
+    post("rows?name=known", "{\"limit\":0}").isProblem(400);
+    post("rows?name=known", "{\"after\":\"bob\"}").isProblem(400);
+    post("delete-row?name=known", "{\"key\":\"\\ud800\"}").isProblem(400);
+    post("delete-row?name=known", "").isProblem(400);
+  }
+
+  @Test
+  @Order(Order.DEFAULT + 1)
+  @DisplayName("the rows of a deleted entity stay, and only a forced rebuild may lose them")
+  void rebuildAfterDeletion() throws Exception {
+    runView("history");
+    assertThat(ctl("delete-entity", "Account", ANN, "--yes").exits(ExitCode.OK).out())
+        .contains("Rows of views stay");
+
+    assertThat(ctl("rebuild", "history", "--yes").exits(ExitCode.FAILED).err())
+        .contains("events of its source were deleted", "--force");
+    assertThat(await(admin.row("history", ANN))).isPresent();
+
+    ctl("rebuild", "history", "--yes", "--force").exits(ExitCode.OK);
+    awaitRows("history", 1);
+  }
+
+  @Test
+  @Order(Order.DEFAULT + 2)
+  @DisplayName(
+      "behind a silent node or group, a projection is unknown, and neither stopped nor gone")
+  void silence() throws Exception {
+    run(
+        RaftProjection.exactlyOnce(
+            ProjectionId.of("last", "all"),
+            deposits(),
+            View.of("last", Long.class),
+            (rows, envelope) -> rows.put("key", 1L)));
+    awaitRows("last", 1);
+
+    nodes.kill("worker");
+    assertThat(await(admin.status("last")).state()).isEqualTo(State.UNKNOWN);
+    assertThat(ctl("drop", "last", "--yes").exits(ExitCode.FAILED).err()).contains("may run");
+
+    Cluster.get(nodes.system("store")).down(nodes.address("worker"));
+    awaitState("last", State.STOPPED);
+
+    nodes.kill("store");
+    var outcome =
+        awaitValue(
+            () -> ctl("projections"), it -> it.err().contains("no answer from events-0, events-1"));
+    assertThat(outcome.exits(ExitCode.FAILED).out()).contains("last: unknown");
+  }
+}
