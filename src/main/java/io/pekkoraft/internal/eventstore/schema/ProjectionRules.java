@@ -4,10 +4,12 @@ import static io.pekkoraft.internal.eventstore.schema.RequestRules.result;
 
 import io.pekkoraft.RaftException.CommandRefused;
 import io.pekkoraft.internal.common.util.FormatVersions;
+import io.pekkoraft.internal.common.util.Namespace;
 import io.pekkoraft.internal.eventstore.EventRequest;
 import io.pekkoraft.internal.eventstore.EventRequest.ProjectionRead;
 import io.pekkoraft.internal.eventstore.EventRequest.ProjectionWrite;
 import io.pekkoraft.internal.eventstore.EventRequest.Sweep;
+import io.pekkoraft.internal.eventstore.Feed;
 import io.pekkoraft.internal.eventstore.ProjectionRequests;
 import io.pekkoraft.internal.eventstore.ProjectionRequests.Backfill;
 import io.pekkoraft.internal.eventstore.ProjectionRequests.Clear;
@@ -171,6 +173,7 @@ final class ProjectionRules {
     requireExactView(request, state);
     var before = instanceOrNew(state, request.key());
     var sources = request.sources().isEmpty() ? before.sources() : request.sources();
+    requireSameNamespace(before, sources);
     return change -> {
       var registration = new Registration(change.nextOffset(), change.room());
       if (!header.exists()) {
@@ -219,6 +222,24 @@ final class ProjectionRules {
                 + " did, so the view would get events twice or not at all."
                 + remedy);
       }
+    }
+  }
+
+  /**
+   * Two tenants under one id would share their rows, and each would skip events by the other's
+   * offset.
+   */
+  private void requireSameNamespace(Instance before, List<Feed> sources) {
+    var known = before.sources().stream().map(feed -> Namespace.of(feed.name())).toList();
+    if (!known.isEmpty()
+        && sources.stream().noneMatch(feed -> known.contains(Namespace.of(feed.name())))) {
+      throw new SequenceConflict(
+          "Instance "
+              + before.key()
+              + " of projection "
+              + name
+              + " has read the events of another namespace. Give the projections of each namespace"
+              + " their own names.");
     }
   }
 

@@ -25,6 +25,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
@@ -74,6 +75,7 @@ final class Run<O, E> implements QueryObserver {
   private final Processing<E> processing;
   private final StoredProjection stored;
   private final SharedKillSwitch killSwitch;
+  private final AtomicLong deliveredBytes = new AtomicLong();
   private final Set<Feed> sources = new LinkedHashSet<>();
   private final Set<Object> inexactOffsets =
       Collections.synchronizedSet(Collections.newSetFromMap(new IdentityHashMap<>()));
@@ -194,7 +196,8 @@ final class Run<O, E> implements QueryObserver {
   private Received<E> receive(E envelope) {
     tell(observer -> observer.beforeProcess(id, envelope));
     var offset = source.offsetOf().apply(envelope);
-    return new Received<>(envelope, offset, !inexactOffsets.remove(offset));
+    return new Received<>(
+        envelope, offset, !inexactOffsets.remove(offset), deliveredBytes.getAndSet(0));
   }
 
   @SuppressWarnings("unchecked") // The source has extracted the offset.
@@ -227,7 +230,12 @@ final class Run<O, E> implements QueryObserver {
     inexactOffsets.add(offset);
   }
 
-  /** No row may change before it completes, because the store may refuse the sources. */
+  @Override
+  public void delivers(int bytes) {
+    deliveredBytes.addAndGet(bytes);
+  }
+
+  /** No row or offset may change before it completes, because the store may refuse the sources. */
   CompletionStage<?> sourcesRecorded() {
     return sourcesRecorded;
   }
@@ -238,7 +246,8 @@ final class Run<O, E> implements QueryObserver {
 
   /** Stores the offset behind some envelopes. */
   CompletionStage<Done> saveAfter(List<Received<E>> processed) {
-    return save(processed.stream().map(Received::offset))
+    return sourcesRecorded
+        .thenCompose(recorded -> save(processed.stream().map(Received::offset)))
         .thenApplyAsync(
             done -> {
               committed(processed.size(), processed.get(processed.size() - 1));

@@ -25,6 +25,9 @@ import org.apache.pekko.stream.javadsl.Flow;
  * large commits.
  */
 public final class ViewProcessing<E, R> extends Processing<E> {
+  /** A larger envelope counts as several, so those that wait for a transaction take about 2 MiB. */
+  private static final int BYTES_PER_STEP = 4096;
+
   private final View<R> view;
   private final Function<E, Step<R>> handler;
 
@@ -91,8 +94,9 @@ public final class ViewProcessing<E, R> extends Processing<E> {
     public Flow<Received<E>, Done, NotUsed> flow() {
       return Flow.<Received<E>>create()
           .mapConcat(this::collect)
-          .batch(
+          .batchWeighted(
               isStepwise ? 1 : ViewWriter.MAX_STEPS,
+              step -> 1 + step.envelopes.get(0).bytes() / BYTES_PER_STEP,
               first -> new ArrayList<>(List.of(first)),
               (steps, next) -> {
                 steps.add(next);

@@ -25,6 +25,9 @@ public interface QueryObserver extends Attributes.Attribute {
    */
   void isNoPlaceToResume(Object offset);
 
+  /** Called before each element, with about the size of its entry on the heap. */
+  void delivers(int bytes);
+
   /** Passes the elements of a query on, and tells the observer, if there is one. */
   final class Notifier<T> extends GraphStage<FlowShape<Element<T>, Element<T>>> {
     private final Feed feed;
@@ -53,6 +56,7 @@ public interface QueryObserver extends Attributes.Attribute {
                 @Override
                 public void onPush() {
                   var element = grab(shape.in());
+                  observer.ifPresent(it -> it.delivers(element.entry().bytes()));
                   if (!element.isPlaceToResume()) {
                     observer.ifPresent(it -> it.isNoPlaceToResume(element.offset()));
                   }

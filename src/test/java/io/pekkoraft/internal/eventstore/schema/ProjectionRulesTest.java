@@ -28,6 +28,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Function;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import org.apache.pekko.Done;
@@ -184,6 +185,20 @@ class ProjectionRulesTest {
     assertThatThrownBy(
             () -> group.execute(new Register("plain", 0, "a", Optional.of(List.of()), List.of())))
         .hasMessageContaining("with a view");
+  }
+
+  @Test
+  @DisplayName("an instance may change its query, but two tenants can't share it")
+  void namespaces() {
+    Function<String, Register> reading =
+        tag ->
+            new Register(
+                "plain", 0, "a", Optional.empty(), List.of(new Feed(Kind.EVENTS_BY_TAG, tag)));
+    group.execute(reading.apply("@one:carts"));
+    group.execute(reading.apply("@one:orders"));
+
+    assertThatThrownBy(() -> group.execute(reading.apply("@two:orders")))
+        .hasMessageContaining("another namespace");
   }
 
   @Test
