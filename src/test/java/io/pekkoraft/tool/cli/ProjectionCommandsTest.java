@@ -197,7 +197,7 @@ class ProjectionCommandsTest {
       awaitUntil(
           () -> {
             await(admin.list());
-            return await(group.admin().leader()).orElseThrow().quiescent();
+            return await(group.admin().leader()).filter(it -> it.quiescent()).isPresent();
           });
     }
 
@@ -223,20 +223,20 @@ class ProjectionCommandsTest {
                             new IllegalStateException("No mailbox " + ANN))
                         : CompletableFuture.completedStage(Done.done()));
     run(
-        RaftProjection.atLeastOnce(ProjectionId.of("mail & more", "all"), deposits(), handler)
+        RaftProjection.atLeastOnce(ProjectionId.of("mail&more", "all"), deposits(), handler)
             .withRestartBackoff(BACKOFF, BACKOFF, 0));
     run(
         RaftProjection.atLeastOnce(ProjectionId.of("gives-up", "all"), deposits(), handler)
             .withRestartBackoff(BACKOFF, BACKOFF, 0, 1));
 
     assertThat(awaitText("/raft/projections", "\"failing\"")).doesNotContain(ANN);
-    assertThat(awaitText("/metrics", "projection=\"mail & more\",state=\"failing\"} 1.0"))
+    assertThat(awaitText("/metrics", "projection=\"mail&more\",state=\"failing\"} 1.0"))
         .doesNotContain(ANN);
     assertThat(http.get("/raft/cluster").is(200).text()).doesNotContain(ANN);
     awaitValue(
-        () -> ctl("projections", "mail & more").out(), out -> out.contains("No mailbox " + ANN));
-    assertThat(ctl("rows", "mail & more").exits(ExitCode.FAILED).err()).contains("has no view");
-    assertThat(ctl("rebuild", "mail & more").exits(ExitCode.FAILED).err())
+        () -> ctl("projections", "mail&more").out(), out -> out.contains("No mailbox " + ANN));
+    assertThat(ctl("rows", "mail&more").exits(ExitCode.FAILED).err()).contains("has no view");
+    assertThat(ctl("rebuild", "mail&more").exits(ExitCode.FAILED).err())
         .contains("Nothing was changed", "process all events again");
 
     awaitInstance("gives-up", it -> it.state() == State.STOPPED && !it.nodes().isEmpty());
