@@ -5,11 +5,20 @@ import static io.pekkoraft.Futures.awaitUntil;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.pekkoraft.internal.common.util.GroupLayout;
+import io.pekkoraft.internal.eventstore.EventRequest;
+import io.pekkoraft.internal.eventstore.ProjectionRequests.Commit;
+import io.pekkoraft.internal.eventstore.client.EventClient;
+import io.pekkoraft.internal.eventstore.client.PayloadCodec;
+import io.pekkoraft.internal.eventstore.schema.InMemoryEventGroup;
+import io.pekkoraft.internal.plugin.projection.StoreProjection;
 import io.pekkoraft.internal.plugin.view.LocalInstances;
 import io.pekkoraft.internal.plugin.view.LocalInstances.Report;
+import io.pekkoraft.internal.plugin.view.StoredProjection;
 import io.pekkoraft.projection.javadsl.RaftProjection;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -39,6 +48,7 @@ import org.apache.pekko.projection.javadsl.ProjectionManagement;
 import org.apache.pekko.projection.javadsl.SourceProvider;
 import org.apache.pekko.projection.javadsl.VerifiableSourceProvider;
 import org.apache.pekko.projection.testkit.javadsl.ProjectionTestKit;
+import org.apache.pekko.stream.AbruptTerminationException;
 import org.apache.pekko.stream.javadsl.FlowWithContext;
 import org.apache.pekko.stream.javadsl.Source;
 import org.junit.jupiter.api.DisplayName;
@@ -67,7 +77,7 @@ class RaftProjectionTest extends ProjectionFixture {
   }
 
   /** A source that records the offset at which it begins. Its envelopes are their own offsets. */
-  private final class Fixed extends SourceProvider<Object, Object>
+  private class Fixed extends SourceProvider<Object, Object>
       implements VerifiableSourceProvider<Object, Object> {
     final CompletableFuture<Optional<Object>> begunAt = new CompletableFuture<>();
     final List<Object> envelopes;
@@ -389,6 +399,107 @@ class RaftProjectionTest extends ProjectionFixture {
     awaitUntil(() -> LocalInstances.get(system).reports().isEmpty());
     assertThat(await(stored.state(Optional.empty())).header().exists()).isFalse();
     assertThat(seen).containsExactly(1L);
+  }
+
+  @Test
+  @DisplayName("the abrupt end of a stream of the application is a failure like any other")
+  void abruptEnd() throws Exception {
+
+    var failure = new AbruptTerminationException(system.classicSystem().deadLetters());
+    spawn(
+        RaftProjection.atLeastOnce(
+            id,
+            new Numbers(1),
+            () -> Handler.fromFunction(number -> CompletableFuture.failedFuture(failure))));
+
+    assertThat(awaitFailure()).contains("AbruptTerminationException");
+  }
+
+  @Test
+  @DisplayName(
+      "a source that asks for its offsets again repeats nothing that a rival has committed")
+  void rebalance() throws Exception {
+
+    var envelope = partitions(Map.of("a", 1L));
+    var readOffset = new CompletableFuture<Supplier<CompletionStage<Optional<Object>>>>();
+    var delivery = new CompletableFuture<Object>();
+    var slow =
+        new Fixed() {
+          @Override
+          public CompletionStage<Source<Object, NotUsed>> source(
+              Supplier<CompletionStage<Optional<Object>>> offset) {
+            return offset
+                .get()
+                .thenApply(
+                    any ->
+                        readOffset.complete(offset)
+                            ? Source.completionStage(delivery)
+                            : Source.empty());
+          }
+        };
+    spawn(RaftProjection.atMostOnce(id, slow, this::recording));
+    await(readOffset);
+    spawn(
+        RaftProjection.atMostOnce(
+            ProjectionId.of(name, "2"), new Fixed(envelope), this::recording));
+    awaitReport(Report::hasEnded);
+
+    await(await(readOffset).get());
+    delivery.complete(envelope);
+
+    awaitReport(it -> it.key().equals(id.key()) && it.hasEnded());
+    assertThat(seen).containsExactly(envelope);
+  }
+
+  /** A store that can lose its last writes, as in the recovery of a lost quorum. */
+  private static final class ForgetfulStore implements EventClient {
+    final List<EventRequest<?>> requests = new ArrayList<>();
+    InMemoryEventGroup group = emptyGroup();
+
+    static InMemoryEventGroup emptyGroup() {
+      return new InMemoryEventGroup(128 << 10, () -> 1_000_000);
+    }
+
+    synchronized void loseFromFirst(Class<?> kind) {
+      var kept = requests.stream().takeWhile(it -> !kind.isInstance(it)).toList();
+      requests.subList(kept.size(), requests.size()).clear();
+      group = emptyGroup();
+      kept.forEach(group::execute);
+    }
+
+    @Override
+    public GroupLayout layout() {
+      return new GroupLayout(0, 1);
+    }
+
+    @Override
+    public synchronized <R> CompletionStage<R> ask(
+        GroupLayout layout, EventRequest<R> request, Duration timeout) {
+      requests.add(request);
+      return completedFuture(group.execute(request));
+    }
+  }
+
+  @Test
+  @DisplayName("an idle instance notices that the store has lost its commit, or a rebuild")
+  void lostWrites() throws Exception {
+
+    var store = new ForgetfulStore();
+    stored = new StoredProjection(name, store, LONG);
+    var projection = RaftProjection.atLeastOnce(id, new Numbers(1), this::recording);
+    var running = ((StoreProjection<?, ?>) projection).run(system, stored);
+    try {
+      awaitOffset(1L);
+      store.loseFromFirst(Commit.class);
+      awaitOffset(1L);
+
+      clear(false);
+      awaitOffset(1L);
+      store.loseFromFirst(Commit.class);
+      awaitOffset(1L);
+    } finally {
+      await(PayloadCodec.toJava(running.stop()));
+    }
   }
 
   @Test

@@ -77,6 +77,13 @@ public record ProjectionState(
     return instances.stream().filter(instance -> instance.key().equals(key)).findFirst();
   }
 
+  /** Whether it has this revision of an offset, or a later one. */
+  public boolean hasReached(StoredOffset offset) {
+    return offsets.stream()
+        .filter(it -> it.key().equals(offset.key()) && it.isOfPartition() == offset.isOfPartition())
+        .anyMatch(it -> it.revision() >= offset.revision());
+  }
+
   /** Of the order to an instance and the order to all instances, the later one counts. */
   public Pause pauseOf(Optional<String> key) {
     return key.flatMap(this::instance)

@@ -1,15 +1,18 @@
 package io.pekkoraft.internal.plugin.projection;
 
 import io.pekkoraft.internal.common.util.Stages;
+import io.pekkoraft.internal.eventstore.Payload;
 import io.pekkoraft.internal.eventstore.ProjectionRequests.Commit;
 import io.pekkoraft.internal.eventstore.ProjectionState;
 import io.pekkoraft.internal.eventstore.ProjectionState.StoredOffset;
 import io.pekkoraft.internal.plugin.PluginStore;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Stream;
 import org.apache.pekko.projection.MergeableOffset;
 import scala.jdk.javaapi.CollectionConverters;
@@ -37,6 +40,9 @@ final class KnownOffsets {
    */
   private final Map<Name, Object> received = new LinkedHashMap<>();
 
+  /** The partitions that another run has moved since this one began, until their first envelope. */
+  private final Set<Name> moved = new HashSet<>();
+
   /**
    * @param isExact false if an envelope may be processed again. A partition can then move to
    *     another instance without restarting either
@@ -53,9 +59,17 @@ final class KnownOffsets {
 
   /** For the partitions that this run may be about to take over. */
   synchronized void learnPartitions(ProjectionState state) {
-    state.offsets().stream()
-        .filter(it -> it.isOfPartition() && !received.containsKey(Name.of(it)))
-        .forEach(this::put);
+    for (var offset : state.offsets()) {
+      var name = Name.of(offset);
+      if (name.isOfPartition() && !received.containsKey(name) && !offset.equals(stored.get(name))) {
+        put(offset);
+        moved.add(name);
+      }
+    }
+  }
+
+  synchronized List<StoredOffset> all() {
+    return List.copyOf(stored.values());
   }
 
   synchronized void put(StoredOffset offset) {
@@ -64,17 +78,37 @@ final class KnownOffsets {
 
   synchronized void receive(Object offset) {
     if (isExact || !(offset instanceof MergeableOffset)) {
-      received.putAll(entriesOf(offset));
+      var entries = entriesOf(offset);
+      entries.forEach(this::requireUnprocessed);
+      received.putAll(entries);
     }
+  }
+
+  /**
+   * The source may have begun a partition at an earlier answer than the last. The store would
+   * accept its envelopes, because this run knows the latest revision.
+   */
+  private void requireUnprocessed(Name name, Object offset) {
+    if (moved.remove(name)
+        && offset instanceof Number next
+        && stored.get(name).value().map(this::decode).orElse(null) instanceof Number last
+        && next.longValue() <= last.longValue()) {
+      throw new IllegalStateException(
+          "Another instance has moved the offset of partition "
+              + name.key()
+              + ", so this one continues from there.");
+    }
+  }
+
+  private Object decode(Payload offset) {
+    return Stages.await(store.decode(offset));
   }
 
   /** The offset after which the source continues. */
   @SuppressWarnings("unchecked") // The application reads the type that it has stored.
   synchronized <O> Optional<O> latest() {
     var values = new LinkedHashMap<Name, Object>();
-    stored.forEach(
-        (name, offset) ->
-            offset.value().ifPresent(it -> values.put(name, Stages.await(store.decode(it)))));
+    stored.forEach((name, offset) -> offset.value().ifPresent(it -> values.put(name, decode(it))));
     values.putAll(received);
     if (values.isEmpty() || values.containsKey(own)) {
       return Optional.ofNullable((O) values.get(own));

@@ -37,6 +37,8 @@ import org.apache.pekko.japi.pf.PFBuilder;
 import org.apache.pekko.projection.OffsetVerification;
 import org.apache.pekko.projection.ProjectionId;
 import org.apache.pekko.projection.StatusObserver;
+import org.apache.pekko.stream.AbruptStageTerminationException;
+import org.apache.pekko.stream.AbruptTerminationException;
 import org.apache.pekko.stream.Attributes;
 import org.apache.pekko.stream.Graph;
 import org.apache.pekko.stream.KillSwitches;
@@ -89,16 +91,19 @@ final class Run<O, E> implements QueryObserver {
   private volatile CompletableFuture<Done> lastPause = new CompletableFuture<>();
   private volatile boolean isStopping;
 
-  Run(ActorSystem<?> system, StoreProjection<O, E> projection, Progress progress) {
-    var store = PluginStore.get(system);
+  Run(
+      ActorSystem<?> system,
+      StoreProjection<O, E> projection,
+      StoredProjection stored,
+      Progress progress) {
     this.system = system;
     this.id = projection.projectionId();
     this.options = projection.options;
     this.source = projection.source;
     this.processing = projection.processing;
     this.progress = progress;
-    this.stored = StoredProjection.of(store, id.name());
-    this.offsets = new KnownOffsets(store, id.key(), !processing.mayRepeat());
+    this.stored = stored;
+    this.offsets = new KnownOffsets(PluginStore.get(system), id.key(), !processing.mayRepeat());
     this.executor = RaftDispatchers.clients(system);
     this.killSwitch = KillSwitches.shared(id.id());
   }
@@ -329,6 +334,15 @@ final class Run<O, E> implements QueryObserver {
     if (handling != null && !isStopping) {
       handling.observe(state);
     }
+  }
+
+  /**
+   * Whether the run's stream was killed. A handler or a source may fail with the same exceptions.
+   */
+  boolean isOwnAbruptEnd(@Nullable Throwable cause) {
+    return cause != failure.get()
+        && (cause instanceof AbruptStageTerminationException
+            || cause instanceof AbruptTerminationException);
   }
 
   boolean isStopping() {

@@ -1,6 +1,7 @@
 package io.pekkoraft.internal.plugin.projection;
 
 import io.pekkoraft.internal.plugin.PluginStore;
+import io.pekkoraft.internal.plugin.view.StoredProjection;
 import java.time.Duration;
 import java.util.Optional;
 import org.apache.pekko.Done;
@@ -63,14 +64,23 @@ public final class StoreProjection<O, E>
 
   @Override
   public RunningProjection run(ActorSystem<?> system) {
-    return new Supervisor<>(system, this);
+    return run(system, storedIn(system));
+  }
+
+  /** Runs with any client of a store. */
+  public RunningProjection run(ActorSystem<?> system, StoredProjection stored) {
+    return new Supervisor<>(system, this, stored);
+  }
+
+  private StoredProjection storedIn(ActorSystem<?> system) {
+    return StoredProjection.of(PluginStore.get(system), id.name());
   }
 
   /** For Projection's test kit: one run, without restarts. */
   @Override
   public org.apache.pekko.stream.scaladsl.Source<Done, Future<Done>> mappedSource(
       ActorSystem<?> system) {
-    return new Run<>(system, this, new Progress(id, system))
+    return new Run<>(system, this, storedIn(system), new Progress(id, system))
         .stream(state -> true, true).mapMaterializedValue(PluginStore::toScala).asScala();
   }
 

@@ -7,6 +7,7 @@ import io.pekkoraft.internal.common.util.Timers;
 import io.pekkoraft.internal.eventstore.ProjectionRequests.ReadProjection;
 import io.pekkoraft.internal.eventstore.ProjectionRequests.Register;
 import io.pekkoraft.internal.eventstore.ProjectionState;
+import io.pekkoraft.internal.eventstore.ProjectionState.StoredOffset;
 import io.pekkoraft.internal.plugin.PluginStore;
 import io.pekkoraft.internal.plugin.view.InstanceRun;
 import io.pekkoraft.internal.plugin.view.InstanceRun.Interrupted;
@@ -19,6 +20,7 @@ import java.util.Optional;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.apache.pekko.Done;
 import org.apache.pekko.actor.Cancellable;
@@ -27,8 +29,6 @@ import org.apache.pekko.projection.ProjectionId;
 import org.apache.pekko.projection.RunningProjection;
 import org.apache.pekko.projection.RunningProjectionManagement;
 import org.apache.pekko.projection.internal.ManagementState;
-import org.apache.pekko.stream.AbruptStageTerminationException;
-import org.apache.pekko.stream.AbruptTerminationException;
 import org.apache.pekko.stream.RestartSettings;
 import org.apache.pekko.stream.javadsl.Sink;
 import org.jspecify.annotations.Nullable;
@@ -85,13 +85,13 @@ final class Supervisor<O, E> implements RunningProjection, RunningProjectionMana
     STOPPED
   }
 
-  Supervisor(ActorSystem<?> system, StoreProjection<O, E> projection) {
+  Supervisor(ActorSystem<?> system, StoreProjection<O, E> projection, StoredProjection stored) {
     this.system = system;
     this.projection = projection;
     this.id = projection.projectionId();
     this.key = Optional.of(id.key());
     this.store = PluginStore.get(system);
-    this.stored = StoredProjection.of(store, id.name());
+    this.stored = stored;
     this.restarts = projection.options.restarts(system);
     this.progress = new Progress(id, system);
     this.executor = RaftDispatchers.clients(system);
@@ -110,7 +110,7 @@ final class Supervisor<O, E> implements RunningProjection, RunningProjectionMana
       backoff.cancel();
       phase = Phase.RUNNING;
       idlePolls = 0;
-      run = new Run<>(system, projection, progress);
+      run = new Run<>(system, projection, stored, progress);
       CompletableFuture.completedStage(run)
           .thenComposeAsync(
               it -> it.stream(this::mayBegin, false).to(Sink.ignore()).run(system), executor)
@@ -135,11 +135,10 @@ final class Supervisor<O, E> implements RunningProjection, RunningProjectionMana
   }
 
   private synchronized void runEnded(@Nullable Throwable failure) {
+    var isSystemTerminating = run.isOwnAbruptEnd(failure);
     run = null;
-    if (phase == Phase.STOPPED
-        || failure instanceof AbruptStageTerminationException
-        || failure instanceof AbruptTerminationException) {
-      stop(); // The exceptions say that the actor system terminates.
+    if (phase == Phase.STOPPED || isSystemTerminating) {
+      stop();
     } else if (phase == Phase.RESTARTING || failure instanceof Interrupted) {
       beginRun();
     } else if (failure == null) {
@@ -182,22 +181,49 @@ final class Supervisor<O, E> implements RunningProjection, RunningProjectionMana
         POLL_INTERVAL,
         () -> {
           if (!stopped.isDone()) {
-            stored
-                .read(new ReadProjection(id.name(), key, /* mayBeStale= */ true))
-                .thenAcceptAsync(this::observe, executor)
-                .whenComplete((done, failure) -> schedulePoll());
+            poll().whenComplete((done, failure) -> schedulePoll());
           }
         },
         executor);
   }
 
-  /** Both numbers only rise, so an outdated answer changes nothing. */
-  private synchronized void observe(ProjectionState state) {
+  /**
+   * An answer that lacks earlier writes is outdated, or the recovery of a lost quorum has lost
+   * them. A linearizable read tells these apart.
+   */
+  private CompletionStage<Void> poll() {
+    var lacksWrites = lackingKnownWrites();
+    return stored
+        .read(new ReadProjection(id.name(), key, /* mayBeStale= */ true))
+        .thenCompose(
+            state ->
+                lacksWrites.test(state)
+                    ? stored.state(key)
+                    : CompletableFuture.completedStage(state))
+        .thenAcceptAsync(state -> observe(state, lacksWrites.test(state)), executor);
+  }
+
+  /** Tests whether a state lacks a write that this instance knows of now. */
+  private synchronized Predicate<ProjectionState> lackingKnownWrites() {
+    var begun = begunIn;
+    if (begun == null) {
+      return state -> false;
+    }
+    var offsets = run == null ? List.<StoredOffset>of() : run.offsets.all();
+    return state ->
+        state.header().generation() == begun.header().generation()
+            ? state.pauseOf(key).at() < begun.pauseOf(key).at()
+                || !offsets.stream().allMatch(state::hasReached)
+            : state.header().generation() < begun.header().generation();
+  }
+
+  private synchronized void observe(ProjectionState state, boolean hasLostWrites) {
     if (phase == Phase.STOPPED) {
       return;
     } else if (begunIn == null) {
       begunIn = state; // No run has reached the store yet.
-    } else if (state.header().generation() > begunIn.header().generation()
+    } else if (hasLostWrites
+        || state.header().generation() > begunIn.header().generation()
         || state.pauseOf(key).at() > begunIn.pauseOf(key).at()) {
       progress.forgetFailures();
       phase = Phase.RESTARTING;
