@@ -43,6 +43,7 @@ public class ArchiveChaosTest {
   private Random random;
   private int skewMillis;
   private int writes;
+  private boolean hasLostBacklog;
 
   static IntStream seeds() {
     return IntStream.range(0, Seeds.count(4));
@@ -65,6 +66,10 @@ public class ArchiveChaosTest {
     store.hook = () -> {};
     cluster.members.forEach(it -> it.isDeluded = false);
     cluster.members.forEach(it -> it.shift = Duration.ZERO);
+    if (hasLostBacklog) {
+      cluster.work();
+      consentIfNeeded(cluster.archiver());
+    }
     cluster.catchUp();
 
     assertThat(cluster.archiver().status().lastDrill().orElseThrow().failure()).isEmpty();
@@ -161,6 +166,7 @@ public class ArchiveChaosTest {
       member.lead(group, random.nextInt(3));
     } else if (dice < 911) {
       cluster.dropBacklog();
+      hasLostBacklog = true;
     } else {
       act(random.nextInt(2));
     }
@@ -177,9 +183,20 @@ public class ArchiveChaosTest {
       member.isDeluded = true;
     }
     member.rounds();
+    consentIfNeeded(member);
     member.status().newest().filter(shown::add).ifPresent(this::requireAcknowledged);
     member.maintain();
     busy.remove(number);
+  }
+
+  /**
+   * Without a backlog, a generation that no node remembers could be that of a copy, so the cluster
+   * asks an operator. No other refusal gets a consent.
+   */
+  private void consentIfNeeded(ModelCluster.Member member) {
+    if (hasLostBacklog && member.status().problem().orElse("").contains("can no longer compare")) {
+      member.archiver.consent();
+    }
   }
 
   /** As if all disks were lost now. */
