@@ -2,6 +2,7 @@ package io.pekkoraft.projection;
 
 import static io.pekkoraft.Futures.await;
 import static io.pekkoraft.Futures.awaitUntil;
+import static io.pekkoraft.Futures.awaitValue;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -388,7 +389,8 @@ class RaftProjectionTest extends ProjectionFixture {
   }
 
   @Test
-  @DisplayName("a running instance does not bring a dropped projection back")
+  @DisplayName(
+      "a running instance does not bring a dropped projection back, but joins a new one that does")
   void drop() throws Exception {
 
     spawn(RaftProjection.atLeastOnce(id, new Numbers(1), this::recording));
@@ -399,6 +401,9 @@ class RaftProjectionTest extends ProjectionFixture {
     awaitUntil(() -> LocalInstances.get(system).reports().isEmpty());
     assertThat(await(stored.state(Optional.empty())).header().exists()).isFalse();
     assertThat(seen).containsExactly(1L);
+
+    spawn(RaftProjection.atLeastOnce(ProjectionId.of(name, "2"), new Numbers(1), this::recording));
+    awaitValue(this::offsets, Map.of("1", 1L, "2", 1L)::equals);
   }
 
   @Test

@@ -278,7 +278,7 @@ class ViewTest extends ProjectionFixture {
   }
 
   @Test
-  @DisplayName("what can't be stored fails with its key and the limit, and moves no offset")
+  @DisplayName("what can't be stored fails with its key and the limit, and is never skipped")
   void limits() throws Exception {
 
     var view =
@@ -305,15 +305,19 @@ class ViewTest extends ProjectionFixture {
       stopAll();
       spawn(
           RaftProjection.exactlyOnce(
-              id,
-              new Numbers(202),
-              view,
-              (rows, number) -> {
-                leaked.compareAndSet(null, rows);
-                if (number == 202) {
-                  mistake.getValue().accept(rows);
-                }
-              }));
+                  id,
+                  new Numbers(202),
+                  view,
+                  (rows, number) -> {
+                    leaked.compareAndSet(null, rows);
+                    if (number == 202) {
+                      mistake.getValue().accept(rows);
+                    }
+                  })
+              .withRecoveryStrategy(
+                  mistake.getKey().startsWith("outside")
+                      ? HandlerRecoveryStrategy.fail()
+                      : HandlerRecoveryStrategy.skip()));
 
       assertThat(awaitFailure()).containsPattern(mistake.getKey());
       assertThat(offsets()).isEqualTo(Map.of("1", 201L));
@@ -432,7 +436,7 @@ class ViewTest extends ProjectionFixture {
 
     spawn(countingWords(1022, word -> false));
 
-    assertThat(awaitFailure()).contains("divides the slices differently", "rebuild");
+    assertThat(awaitFailure()).contains("would get them twice", "rebuild");
     assertThat(rowsOf(sums())).isEqualTo(Map.of("a", 1L));
   }
 

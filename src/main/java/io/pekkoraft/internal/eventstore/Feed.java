@@ -1,5 +1,6 @@
 package io.pekkoraft.internal.eventstore;
 
+import io.pekkoraft.internal.common.util.Namespace;
 import io.pekkoraft.internal.common.util.Slices;
 import java.util.Objects;
 
@@ -44,13 +45,19 @@ public record Feed(Kind kind, String name, int minSlice, int maxSlice) {
     return minSlice <= slice && slice <= maxSlice;
   }
 
-  /** Whether the other feed has some of the same entries, but another range of slices. */
-  public boolean isResliced(Feed other) {
-    return !equals(other)
-        && kind == other.kind
-        && name.equals(other.name)
-        && minSlice <= other.maxSlice
-        && other.minSlice <= maxSlice;
+  /**
+   * Whether two feeds are likely to have entries in common. Different tags are taken to have none.
+   */
+  public boolean mayOverlap(Feed other) {
+    var isSameData =
+        kind == other.kind
+            ? name.equals(other.name)
+            : isOfStates() == other.isOfStates() && Namespace.of(name).contains(other.name);
+    return isSameData && minSlice <= other.maxSlice && other.minSlice <= maxSlice;
+  }
+
+  public boolean hasSlicesOf(Feed other) {
+    return minSlice == other.minSlice && maxSlice == other.maxSlice;
   }
 
   public boolean isOfStates() {

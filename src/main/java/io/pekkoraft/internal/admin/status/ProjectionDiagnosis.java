@@ -34,7 +34,17 @@ record ProjectionDiagnosis(InstanceReports nodes, OffsetInspector offsets, boole
   CompletionStage<ProjectionStatus> status(String name, Optional<ProjectionState> stored) {
     var own = nodes.where(report -> report.name().equals(name));
     var keys = new TreeSet<>(own.reports().map(Report::key).toList());
-    stored.ifPresent(it -> it.instances().forEach(instance -> keys.add(instance.key())));
+    // An instance that was refused at its start has no source and no offset, and is not missed
+    // after the rollback.
+    stored.stream()
+        .flatMap(it -> it.instances().stream())
+        .filter(
+            it ->
+                !it.sources().isEmpty()
+                    || offsetsIn(stored)
+                        .anyMatch(
+                            offset -> offset.isOfPartition() || offset.key().equals(it.key())))
+        .forEach(it -> keys.add(it.key()));
     var partitions = new TreeMap<String, String>();
     offsetsIn(stored)
         .filter(StoredOffset::isOfPartition)

@@ -10,6 +10,7 @@ import io.pekkoraft.internal.eventstore.EventRequest.LoadSnapshot;
 import io.pekkoraft.internal.eventstore.EventRequest.LoadState;
 import io.pekkoraft.internal.eventstore.EventRequest.Recover;
 import io.pekkoraft.internal.eventstore.EventRequest.Replay;
+import io.pekkoraft.internal.eventstore.ProjectionRequests;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.function.BiConsumer;
@@ -65,7 +66,8 @@ public final class Call<R> implements WriterClient.Message {
         request instanceof Replay
             || request instanceof Recover
             || request instanceof LoadSnapshot
-            || request instanceof LoadState;
+            || request instanceof LoadState
+            || request instanceof ProjectionRequests.ScanRows;
     return isLoad ? ASSUMED_LOAD_BYTES : request.payloadBytes();
   }
 

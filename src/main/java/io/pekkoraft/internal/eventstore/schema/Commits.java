@@ -22,6 +22,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -40,13 +41,21 @@ final class Commits {
   /** Where the backfill stands if the request succeeds. */
   private Optional<Bytes> backfillFrom = Optional.empty();
 
-  private Commits(ProjectionKeys keys, Stream<String> rowKeys, StoreView store) {
+  private final Map<String, Integer> storedBytes = new LinkedHashMap<>();
+
+  /**
+   * @param kept what stays in memory of a row. A small request may delete thousands of large ones
+   */
+  private Commits(
+      ProjectionKeys keys, Stream<String> rowKeys, UnaryOperator<Stored> kept, StoreView store) {
     this.keys = keys;
     new Rows(keys, store)
         .lookUp(
             rowKeys.distinct().toList(),
             (key, value) -> {
-              value.ifPresent(it -> stored.put(key, Stored.decode(it)));
+              var row = value.map(Stored::decode);
+              storedBytes.put(key, bytesOf(key, row));
+              row.map(kept).ifPresent(it -> stored.put(key, it));
               return true;
             });
   }
@@ -84,6 +93,7 @@ final class Commits {
             Stream.concat(
                 transaction.reads().stream().map(RowRead::key),
                 transaction.changes().stream().map(RowChange::key)),
+            Stored::withoutValue,
             store);
     rows.backfillFrom =
         view.flatMap(it -> it.indexes().backfillFrom())
@@ -156,7 +166,7 @@ final class Commits {
     if (backfill.basedOn() != view.indexes().changedAt()) {
       return change -> false;
     }
-    var rows = new Commits(keys, backfill.rows().stream().map(IndexedRow::key), store);
+    var rows = new Commits(keys, backfill.rows().stream().map(IndexedRow::key), row -> row, store);
     // The next row may have been deleted since the request was made.
     rows.backfillFrom =
         backfill.next().map(next -> new Rows(keys, store).firstFrom(next, key -> false));
@@ -220,7 +230,8 @@ final class Commits {
       batch.delete(keys.row(key));
     }
     return view.plus(
-        Boolean.compare(row.isPresent(), old.isPresent()), bytesOf(key, row) - bytesOf(key, old));
+        Boolean.compare(row.isPresent(), old.isPresent()),
+        bytesOf(key, row) - storedBytes.get(key));
   }
 
   private static int bytesOf(String key, Optional<Stored> row) {

@@ -210,17 +210,22 @@ final class ProjectionRules {
               + remedy);
     }
     for (var other : hasView ? state.instances() : List.<Instance>of()) {
-      if (other.sources().stream()
-          .anyMatch(old -> request.sources().stream().anyMatch(old::isResliced))) {
-        throw new SequenceConflict(
-            "Instance "
-                + request.key()
-                + " of projection "
-                + name
-                + " divides the slices differently than instance "
-                + other.key()
-                + " did, so the view would get events twice or not at all."
-                + remedy);
+      for (var old : other.sources()) {
+        var isSameKey = other.key().equals(request.key());
+        if (request.sources().stream()
+            .anyMatch(feed -> feed.mayOverlap(old) && !(isSameKey && feed.hasSlicesOf(old)))) {
+          throw new SequenceConflict(
+              "Instance "
+                  + request.key()
+                  + " of projection "
+                  + name
+                  + " may read events that instance "
+                  + other.key()
+                  + " has read by another query or under another key, so the view would get them"
+                  + " twice or not at all. Let the instances of a view read either different tags,"
+                  + " or different types or slices."
+                  + remedy);
+        }
       }
     }
   }

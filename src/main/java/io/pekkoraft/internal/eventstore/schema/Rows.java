@@ -42,6 +42,14 @@ final class Rows {
       return new Stored(in.number(), in.payload(), in.list(RecordInput::bytes));
     }
 
+    /** Shares no array with this one. */
+    Stored withoutValue() {
+      return new Stored(
+          revision,
+          Blob.withoutBytes(value),
+          indexKeys.stream().map(key -> Bytes.wrap(key.toArray())).toList());
+    }
+
     byte[] encode() {
       return new RecordOutput()
           .number(revision)

@@ -139,7 +139,8 @@ final class KnownOffsets {
 
   /** What makes the instance begin with the first envelope. */
   synchronized List<StoredOffset> cleared() {
-    return Stream.concat(Stream.of(own), stored.keySet().stream())
+    var usesPartitions = storedOrInitial(own).value().isEmpty();
+    return Stream.concat(Stream.of(own), stored.keySet().stream().filter(it -> usesPartitions))
         .distinct()
         .map(name -> storedOrInitial(name).next(0, Optional.empty()))
         .toList();

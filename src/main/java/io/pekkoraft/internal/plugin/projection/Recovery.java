@@ -1,6 +1,8 @@
 package io.pekkoraft.internal.plugin.projection;
 
+import io.pekkoraft.internal.common.util.Causes;
 import io.pekkoraft.internal.plugin.view.InstanceRun.Interrupted;
+import io.pekkoraft.internal.plugin.view.RowFault;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -66,7 +68,7 @@ final class Recovery<E> {
               } else if (run.isStopping()) {
                 throw new Interrupted(); // The stop may have caused the failure, so the envelope is
                 // not skipped.
-              } else if (retriesLeft == 0 && !skips) {
+              } else if (retriesLeft == 0 && !maySkip(failure.get())) {
                 throw new CompletionException(failure.get());
               }
               run.progress.handlerFailed(failure.get());
@@ -87,6 +89,10 @@ final class Recovery<E> {
                       });
             })
         .exceptionally(result::completeExceptionally);
+  }
+
+  private boolean maySkip(Throwable failure) {
+    return skips && Causes.of(failure).stream().noneMatch(RowFault.class::isInstance);
   }
 
   void logSkip(Received<E> envelope) {

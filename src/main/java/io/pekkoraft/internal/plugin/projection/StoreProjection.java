@@ -5,6 +5,7 @@ import io.pekkoraft.internal.plugin.view.StoredProjection;
 import java.time.Duration;
 import java.util.Optional;
 import org.apache.pekko.Done;
+import org.apache.pekko.actor.ActorPaths;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.projection.HandlerRecoveryStrategy;
 import org.apache.pekko.projection.ProjectionId;
@@ -51,6 +52,13 @@ public final class StoreProjection<O, E>
     if (id.name().length() > MAX_NAME_LENGTH || id.key().length() > MAX_NAME_LENGTH) {
       throw new IllegalArgumentException(
           "The name and the key of " + id + " may each have " + MAX_NAME_LENGTH + " characters.");
+    }
+    // ProjectionBehavior would fail only after it has started the instance, which then never stops.
+    if (!ActorPaths.isValidPathElement("projection-" + id.name())) {
+      throw new IllegalArgumentException(
+          "Pekko names an actor after "
+              + id
+              + ", so use only ASCII letters, digits, '.', '-' and '_' in its name.");
     }
   }
 

@@ -75,6 +75,9 @@ final class Supervisor<O, E> implements RunningProjection, RunningProjectionMana
   private Cancellable backoff = Cancellable.alreadyCancelled();
   private int idlePolls;
 
+  /** The instance then waits, until one that has started anew creates the projection again. */
+  private boolean isDropped;
+
   private enum Phase {
     RUNNING,
     /** The run is stopping, and the next follows at once. */
@@ -101,8 +104,8 @@ final class Supervisor<O, E> implements RunningProjection, RunningProjectionMana
     schedulePoll();
   }
 
-  private synchronized Report report() {
-    return progress.report(phase == Phase.ENDED);
+  private synchronized Optional<Report> report() {
+    return isDropped ? Optional.empty() : Optional.of(progress.report(phase == Phase.ENDED));
   }
 
   private synchronized void beginRun() {
@@ -122,16 +125,15 @@ final class Supervisor<O, E> implements RunningProjection, RunningProjectionMana
    * An instance that created its projection again after a drop would process all envelopes again.
    */
   private synchronized boolean mayBegin(ProjectionState state) {
-    if (begunIn != null
-        && state.header().generation() > begunIn.header().generation()
-        && !state.header().exists()) {
-      LOG.warn(
-          "{} ends, because the projection was dropped. At its next start, it begins anew.", id);
-      stop();
-      return false;
+    isDropped =
+        begunIn != null
+            && !state.header().exists()
+            && (isDropped || state.header().generation() > begunIn.header().generation());
+    if (isDropped) {
+      LOG.warn("{} was dropped. When any of its instances starts again, all begin anew.", id);
     }
     begunIn = state;
-    return true;
+    return !isDropped;
   }
 
   private synchronized void runEnded(@Nullable Throwable failure) {
@@ -223,6 +225,7 @@ final class Supervisor<O, E> implements RunningProjection, RunningProjectionMana
     } else if (begunIn == null) {
       begunIn = state; // No run has reached the store yet.
     } else if (hasLostWrites
+        || isDropped && state.header().exists()
         || state.header().generation() > begunIn.header().generation()
         || state.pauseOf(key).at() > begunIn.pauseOf(key).at()) {
       progress.forgetFailures();

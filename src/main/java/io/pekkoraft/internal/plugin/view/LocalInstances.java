@@ -19,11 +19,10 @@ public final class LocalInstances implements Extension {
   private static final ExtensionKey<LocalInstances> ID =
       new ExtensionKey<>(system -> new LocalInstances());
 
-  private final Set<Supplier<Report>> instances = new CopyOnWriteArraySet<>();
+  private final Set<Supplier<Optional<Report>>> instances = new CopyOnWriteArraySet<>();
 
   /**
-   * @param hasEnded whether its source has completed, it has used up its restarts, or it was
-   *     dropped
+   * @param hasEnded whether its source has completed, or it has used up its restarts
    * @param failuresInARow of its runs and its handler, since it last made progress
    * @param committed how many envelopes it has committed
    * @param pendingSince the creation time of the oldest envelope that it has received and not
@@ -45,12 +44,12 @@ public final class LocalInstances implements Extension {
   }
 
   /** Returns what removes it again. */
-  public Runnable add(Supplier<Report> instance) {
+  public Runnable add(Supplier<Optional<Report>> instance) {
     instances.add(instance);
     return () -> instances.remove(instance);
   }
 
   public List<Report> reports() {
-    return instances.stream().map(Supplier::get).toList();
+    return instances.stream().flatMap(it -> it.get().stream()).toList();
   }
 }

@@ -157,7 +157,7 @@ final class RowBuffer<R> {
   }
 
   RuntimeException tooLarge(String key) {
-    return new IllegalArgumentException(
+    return new RowFault.Unstorable(
         "With row \""
             + PrintableText.line(key)
             + "\", the transaction of one envelope in view "

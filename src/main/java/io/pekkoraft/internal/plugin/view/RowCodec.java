@@ -38,7 +38,7 @@ final class RowCodec<R> {
       var row = (R) Stages.await(store.decode(payload));
       return view.rowType().isPrimitive() ? row : view.rowType().cast(row);
     } catch (Exception e) {
-      throw new IllegalStateException(
+      throw new RowFault.Unreadable(
           nameOf(key)
               + " can't be deserialized as "
               + view.rowType().getName()
@@ -51,13 +51,13 @@ final class RowCodec<R> {
 
   RowChange encode(String key, R row, int maxBytes) {
     if (row == null) {
-      throw new IllegalArgumentException(nameOf(key) + " must not be null. Delete it instead.");
+      throw new RowFault.Unstorable(nameOf(key) + " must not be null. Delete it instead.");
     }
     Payload payload;
     try {
       payload = Stages.await(store.encode(row));
     } catch (Exception e) {
-      throw new IllegalArgumentException(nameOf(key) + " can't be stored: " + e.getMessage(), e);
+      throw new RowFault.Unstorable(nameOf(key) + " can't be stored: " + e.getMessage(), e);
     }
     requireFit(
         key,
@@ -75,7 +75,7 @@ final class RowCodec<R> {
       try {
         indexKey = index.valueOf(row).map(value -> IndexKeys.of(index.id(), value));
       } catch (RuntimeException e) {
-        throw new IllegalArgumentException(
+        throw new RowFault.Unstorable(
             nameOf(key) + " has no valid value for index " + index + ": " + e, e);
       }
       if (indexKey.isPresent()) {
@@ -95,7 +95,7 @@ final class RowCodec<R> {
 
   private void requireFit(String key, String part, int bytes, int limit, String remedy) {
     if (bytes > limit) {
-      throw new IllegalArgumentException(
+      throw new RowFault.Unstorable(
           nameOf(key)
               + " has "
               + part

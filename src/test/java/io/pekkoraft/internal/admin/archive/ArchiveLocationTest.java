@@ -416,6 +416,25 @@ class ArchiveLocationTest extends ArchiveFixture {
   }
 
   @Test
+  @DisplayName("without a backlog, a generation that no node remembers needs a consent")
+  void forgottenGeneration() {
+    var first = writeAndArchive();
+    var bookmarks = cluster.members.stream().map(it -> it.saved).toList().iterator();
+    cluster.restartAfter(Duration.ZERO);
+    cluster.catchUp();
+    // As if the archiver had crashed before any node recorded its generation.
+    cluster.members.forEach(it -> it.saved = bookmarks.next());
+    cluster.restartAfter(Duration.ZERO);
+    write();
+    cluster.dropBacklog();
+
+    assertRefusedOnAllNodes(cluster, "can no longer compare");
+    cluster.archiver().archiver.consent();
+    assertThat(eventsAt(cluster.catchUp())).isEqualTo(2);
+    assertThat(eventsAt(first)).isOne();
+  }
+
+  @Test
   @DisplayName("another cluster writes nothing here, even with a consent")
   void otherCluster() {
     writeAndArchive();

@@ -28,6 +28,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
@@ -199,6 +200,23 @@ class ProjectionRulesTest {
 
     assertThatThrownBy(() -> group.execute(reading.apply("@two:orders")))
         .hasMessageContaining("another namespace");
+  }
+
+  @Test
+  @DisplayName(
+      "a view refuses a new key for events that it has had, by the same query or another kind")
+  void overlap() {
+    BiFunction<String, Feed, Register> reading =
+        (key, feed) -> new Register(NAME, 0, key, Optional.of(List.of()), List.of(feed));
+    var tag = new Feed(Kind.EVENTS_BY_TAG, "carts-0");
+    group.execute(reading.apply("a", tag));
+    group.execute(reading.apply("a", tag));
+    group.execute(reading.apply("b", new Feed(Kind.EVENTS_BY_TAG, "carts-1")));
+
+    for (var feed : List.of(tag, new Feed(Kind.EVENTS_BY_TYPE, "Cart", 0, 255))) {
+      assertThatThrownBy(() -> group.execute(reading.apply("new", feed)))
+          .hasMessageContaining("twice");
+    }
   }
 
   @Test
