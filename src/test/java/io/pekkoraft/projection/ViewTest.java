@@ -414,7 +414,7 @@ class ViewTest extends ProjectionFixture {
     append(name + "|new", "d e f g h i");
     for (var failing : List.of("b", "h")) {
       spawn(countingWords(1023, failing::equals));
-      awaitFailure();
+      assertThat(awaitFailure()).contains("number 1 of " + name);
       stopAll();
     }
 

@@ -7,6 +7,7 @@ import io.pekkoraft.internal.plugin.view.LocalInstances.Report;
 import java.time.Instant;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.Map;
 import java.util.Optional;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.projection.ProjectionId;
@@ -25,6 +26,7 @@ final class Progress {
   private long committed;
   private int failedRuns;
   private int failures;
+  private Map<Throwable, String> located = Map.of();
   private Optional<Failure> lastFailure = Optional.empty();
 
   Progress(ProjectionId id, ActorSystem<?> system) {
@@ -56,12 +58,18 @@ final class Progress {
     return pending.isEmpty();
   }
 
+  /** Remembers at which envelope a failure has occurred, which Pekko's observers get unwrapped. */
+  synchronized void locate(Throwable cause, String place) {
+    located = Map.of(cause, " (at " + place + ")");
+  }
+
   synchronized void handlerFailed(Throwable cause) {
     failures++;
     lastFailure =
         Optional.of(
             new Failure(
-                Instant.ofEpochMilli(clock.read().millis()), PrintableText.line(cause.toString())));
+                Instant.ofEpochMilli(clock.read().millis()),
+                PrintableText.line(cause + located.getOrDefault(cause, ""))));
   }
 
   /** Returns how many runs in a row have failed. */

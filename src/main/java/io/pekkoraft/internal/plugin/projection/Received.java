@@ -1,5 +1,8 @@
 package io.pekkoraft.internal.plugin.projection;
 
+import io.pekkoraft.internal.common.util.PrintableText;
+import io.pekkoraft.internal.eventstore.FeedPage;
+import java.util.Optional;
 import org.apache.pekko.projection.ProjectionContext;
 
 /**
@@ -7,6 +10,17 @@ import org.apache.pekko.projection.ProjectionContext;
  *
  * @param isPlaceToResume false if the source would deliver it again from its own offset
  * @param bytes about its size; 0 if it comes from another source than this store
+ * @param entry the stored event or state, if it is known
  */
-record Received<E>(E envelope, Object offset, boolean isPlaceToResume, long bytes)
-    implements ProjectionContext {}
+record Received<E>(
+    E envelope, Object offset, boolean isPlaceToResume, long bytes, Optional<FeedPage.Entry> entry)
+    implements ProjectionContext {
+  /** Names the envelope for an operator, without its content. */
+  String place() {
+    return "offset "
+        + offset
+        + entry
+            .map(it -> ", number " + it.number() + " of " + PrintableText.line(it.persistenceId()))
+            .orElse("");
+  }
+}

@@ -59,6 +59,7 @@ final class Recovery<E> {
         .get()
         .thenCompose(
             failure -> {
+              failure.ifPresent(cause -> run.progress.locate(cause, first.place()));
               failure.ifPresent(
                   cause ->
                       run.tell(
@@ -69,13 +70,14 @@ final class Recovery<E> {
                 throw new Interrupted(); // The stop may have caused the failure, so the envelope is
                 // not skipped.
               } else if (retriesLeft == 0 && !maySkip(failure.get())) {
+                LOG.warn("The handler of {} has failed at {}.", run.id, first.place());
                 throw new CompletionException(failure.get());
               }
               run.progress.handlerFailed(failure.get());
               LOG.warn(
-                  "The handler of {} has failed at offset {}, with {} retries left: {}",
+                  "The handler of {} has failed at {}, with {} retries left: {}",
                   run.id,
-                  first.offset(),
+                  first.place(),
                   retriesLeft,
                   failure.get().toString());
               if (retriesLeft == 0) {
@@ -97,8 +99,6 @@ final class Recovery<E> {
 
   void logSkip(Received<E> envelope) {
     LOG.warn(
-        "{} skips the envelope at offset {}, as its recovery strategy says.",
-        run.id,
-        envelope.offset());
+        "{} skips the envelope at {}, as its recovery strategy says.", run.id, envelope.place());
   }
 }

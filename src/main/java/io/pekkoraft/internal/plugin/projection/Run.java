@@ -11,6 +11,7 @@ import io.pekkoraft.internal.eventstore.ProjectionRequests.Registration;
 import io.pekkoraft.internal.eventstore.ProjectionState;
 import io.pekkoraft.internal.eventstore.ProjectionState.Origin;
 import io.pekkoraft.internal.plugin.PluginStore;
+import io.pekkoraft.internal.plugin.query.Feeds;
 import io.pekkoraft.internal.plugin.query.QueryObserver;
 import io.pekkoraft.internal.plugin.view.InstanceRun;
 import io.pekkoraft.internal.plugin.view.InstanceRun.Interrupted;
@@ -89,6 +90,7 @@ final class Run<O, E> implements QueryObserver {
       CompletableFuture.completedStage(Done.done());
   private volatile CompletionStage<?> lastCall = CompletableFuture.completedStage(Done.done());
   private volatile CompletableFuture<Done> lastPause = new CompletableFuture<>();
+  private volatile Feeds.@Nullable Element<?> lastDelivered;
   private volatile boolean isStopping;
 
   Run(
@@ -201,8 +203,13 @@ final class Run<O, E> implements QueryObserver {
   private Received<E> receive(E envelope) {
     tell(observer -> observer.beforeProcess(id, envelope));
     var offset = source.offsetOf().apply(envelope);
+    // A source that buffers has gone on to later elements.
+    var entry =
+        Optional.ofNullable(lastDelivered)
+            .filter(it -> it.offset() == offset)
+            .map(Feeds.Element::entry);
     return new Received<>(
-        envelope, offset, !inexactOffsets.remove(offset), deliveredBytes.getAndSet(0));
+        envelope, offset, !inexactOffsets.remove(offset), deliveredBytes.getAndSet(0), entry);
   }
 
   @SuppressWarnings("unchecked") // The source has extracted the offset.
@@ -231,13 +238,12 @@ final class Run<O, E> implements QueryObserver {
   }
 
   @Override
-  public void isNoPlaceToResume(Object offset) {
-    inexactOffsets.add(offset);
-  }
-
-  @Override
-  public void delivers(int bytes) {
-    deliveredBytes.addAndGet(bytes);
+  public void delivers(Feeds.Element<?> element) {
+    lastDelivered = element;
+    deliveredBytes.addAndGet(element.entry().bytes());
+    if (!element.isPlaceToResume()) {
+      inexactOffsets.add(element.offset());
+    }
   }
 
   /** No row or offset may change before it completes, because the store may refuse the sources. */
@@ -358,7 +364,9 @@ final class Run<O, E> implements QueryObserver {
 
   private CompletionStage<Done> end(CompletionStage<?> opened, @Nullable Throwable streamFailure) {
     stop();
-    var cause = Causes.unwrapped(streamFailure);
+    // Scala's futures box an Error, whose text the operator would then not see.
+    var isBoxed = Causes.of(streamFailure).stream().anyMatch(it -> it == failure.get());
+    var cause = isBoxed ? failure.get() : Causes.unwrapped(streamFailure);
     return ended(opened)
         .thenCompose(done -> ended(lastCall))
         .thenComposeAsync(

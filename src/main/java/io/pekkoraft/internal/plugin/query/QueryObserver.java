@@ -19,14 +19,8 @@ public interface QueryObserver extends Attributes.Attribute {
   /** Called before the query's first element. */
   void reads(Feed feed);
 
-  /**
-   * Called before an element whose offset must not be stored: a query from that offset would
-   * deliver the element again. That concerns some parts of an event that an adapter splits.
-   */
-  void isNoPlaceToResume(Object offset);
-
-  /** Called before each element, with about the size of its entry on the heap. */
-  void delivers(int bytes);
+  /** Called before each element is passed on. */
+  void delivers(Element<?> element);
 
   /** Passes the elements of a query on, and tells the observer, if there is one. */
   final class Notifier<T> extends GraphStage<FlowShape<Element<T>, Element<T>>> {
@@ -56,10 +50,7 @@ public interface QueryObserver extends Attributes.Attribute {
                 @Override
                 public void onPush() {
                   var element = grab(shape.in());
-                  observer.ifPresent(it -> it.delivers(element.entry().bytes()));
-                  if (!element.isPlaceToResume()) {
-                    observer.ifPresent(it -> it.isNoPlaceToResume(element.offset()));
-                  }
+                  observer.ifPresent(it -> it.delivers(element));
                   push(shape.out(), element);
                 }
 
