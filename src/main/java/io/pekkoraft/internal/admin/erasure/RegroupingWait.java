@@ -1,16 +1,21 @@
 package io.pekkoraft.internal.admin.erasure;
 
+import io.pekkoraft.internal.common.util.Bytes;
 import io.pekkoraft.internal.common.util.Waiter;
 import io.pekkoraft.internal.eventstore.CopyPosition;
 import io.pekkoraft.internal.eventstore.EventRequest.Import;
 import io.pekkoraft.internal.eventstore.client.EventClient;
+import io.pekkoraft.internal.eventstore.schema.Regrouping;
 import io.pekkoraft.internal.placement.GroupingSource;
 import io.pekkoraft.internal.placement.plan.Grouping;
 import io.pekkoraft.internal.placement.plan.Grouping.Change;
 import io.pekkoraft.internal.placement.plan.Grouping.Phase;
 import java.time.Duration;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.BooleanSupplier;
 import java.util.function.IntToLongFunction;
@@ -32,6 +37,9 @@ record RegroupingWait(
 
   /** Outlasts elections, so that even a short deadline cancels only a copy that stands still. */
   static final Duration MIN_PATIENCE = Duration.ofMinutes(1);
+
+  /** The part of a regrouping between two groups. */
+  private record Copy(int source, int target) {}
 
   /**
    * Replaced and cancelled groups miss all later deletions.
@@ -63,13 +71,15 @@ record RegroupingWait(
         .from()
         .numbers()
         .forEach(source -> awaited.put(source, lastBatch.applyAsLong(source)));
+    var firstKeys = new HashMap<Copy, Bytes>();
     var began = nanoTime.getAsLong();
     waiter.until(
         "a regrouping to copy the deletions",
         () -> {
           while (isCopying(table.grouping(), change.get())
               && !awaited.isEmpty()
-              && hasCopied(change.get(), awaited.firstKey(), awaited.firstEntry().getValue())) {
+              && hasCopied(
+                  change.get(), awaited.firstKey(), awaited.firstEntry().getValue(), firstKeys)) {
             awaited.pollFirstEntry();
           }
           if (awaited.isEmpty() || !isCopying(table.grouping(), change.get())) {
@@ -89,20 +99,33 @@ record RegroupingWait(
         .isPresent();
   }
 
-  /** An import without steps only returns the position. */
-  private boolean hasCopied(Change change, int source, long batch) {
-    var to = change.to();
-    return to.overlapping(change.from(), source).stream()
-        .allMatch(
-            target ->
-                client
-                    .ask(
-                        to,
-                        new Import(to.firstSliceOf(target), source, CopyPosition.START, List.of()),
-                        TIMEOUT)
-                    .handle((position, failure) -> failure == null && position.batch() >= batch)
-                    .toCompletableFuture()
-                    .join());
+  /**
+   * A position holds the last copied key, which may be that of a deleted row. So it must move once
+   * more after it has reached the batch.
+   *
+   * @param firstKeys records where each copy stood when it was first seen to have the batch
+   */
+  private boolean hasCopied(Change change, int source, long batch, Map<Copy, Bytes> firstKeys) {
+    var hasCopied = true;
+    for (var target : change.to().overlapping(change.from(), source)) {
+      var copy = new Copy(source, target);
+      var position = positionOf(change, copy).filter(it -> it.batch() >= batch);
+      position
+          .filter(Regrouping::isInProjection)
+          .ifPresent(it -> firstKeys.putIfAbsent(copy, it.nextKey()));
+      hasCopied &= position.filter(it -> !it.nextKey().equals(firstKeys.get(copy))).isPresent();
+    }
+    return hasCopied;
+  }
+
+  /** Empty if the new group does not answer. An import without steps only returns the position. */
+  private Optional<CopyPosition> positionOf(Change change, Copy copy) {
+    var slice = change.to().firstSliceOf(copy.target());
+    return client
+        .ask(change.to(), new Import(slice, copy.source(), CopyPosition.START, List.of()), TIMEOUT)
+        .handle((position, failure) -> Optional.ofNullable(position))
+        .toCompletableFuture()
+        .join();
   }
 
   private void cancel(Change change) {

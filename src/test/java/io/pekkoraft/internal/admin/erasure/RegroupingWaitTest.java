@@ -26,6 +26,7 @@ import org.junit.jupiter.api.Test;
 class RegroupingWaitTest implements GroupingSource, EventClient {
   private Grouping grouping = Grouping.first(1).begun(2);
   private final Map<Integer, Long> copied = new HashMap<>(Map.of(1, 10L, 2, 9L));
+  private Bytes nextKey = Bytes.EMPTY;
   private long nanos;
   private boolean isLate;
   private final RegroupingWait wait = new RegroupingWait(this, this, group -> 10, () -> nanos);
@@ -53,7 +54,7 @@ class RegroupingWaitTest implements GroupingSource, EventClient {
     var batch = copied.get(layout.numberOfSlice(request.slice()));
     return batch == null
         ? CompletableFuture.failedStage(new IllegalStateException("no leader"))
-        : CompletableFuture.completedStage((R) new CopyPosition(1, batch, 1, Bytes.EMPTY, 0));
+        : CompletableFuture.completedStage((R) new CopyPosition(1, batch, 1, nextKey, 0));
   }
 
   /** A wait that ends with the last of these events, and not before. */
@@ -74,6 +75,18 @@ class RegroupingWaitTest implements GroupingSource, EventClient {
         endingAfter(() -> copied.remove(2), () -> nanos = Long.MAX_VALUE, () -> copied.put(2, 10L)),
         () -> isLate);
     assertThat(grouping.change()).isPresent();
+  }
+
+  @Test
+  @DisplayName("a pass waits until the copy has left a row at which it stood, which may be deleted")
+  void positionAtARow() {
+    nextKey = Bytes.wrap(new byte[] {'w', 1});
+    wait.untilDeletionsAreCopied(
+        endingAfter(
+            () -> copied.put(2, 10L),
+            () -> copied.put(2, 11L),
+            () -> nextKey = Bytes.wrap(new byte[] {'w', 2})),
+        () -> isLate);
   }
 
   @Test
