@@ -66,9 +66,13 @@ public sealed interface EventRequest<R> {
     }
   }
 
+  /** A write that only a migration makes. */
+  sealed interface ImportWrite extends Insertion
+      permits ImportRequests.ImportSlice, ImportRequests.ImportHead {}
+
   /** A change of one projection. */
   sealed interface ProjectionWrite<R> extends IdRequest<R>
-      permits Register, Commit, Backfill, SetPaused, Clear {
+      permits Register, Commit, Backfill, SetPaused, Clear, ImportRequests.ImportProjection {
     String name();
 
     @Override
@@ -121,11 +125,13 @@ public sealed interface EventRequest<R> {
 
     /** The offset of the event at an index, for which the group has reserved {@code assigned}. */
     public long offsetOf(int index, long assigned) {
-      return importedOffsets.isEmpty() ? assigned : importedOffsets.get(index);
+      return importedOffsets.isEmpty()
+          ? assigned
+          : Offsets.requireBelow(importedOffsets.get(index), assigned);
     }
 
     public Append {
-      importedOffsets.forEach(Offsets::requireImportable);
+      importedOffsets.forEach(offset -> Offsets.requireImportable(offset, persistenceId));
       if (!importedOffsets.isEmpty() && importedOffsets.size() != events.size()) {
         throw new IllegalArgumentException("Each imported event needs one offset.");
       }
@@ -254,7 +260,7 @@ public sealed interface EventRequest<R> {
       implements Insertion {
     public SaveState {
       if (importedOffset != 0) {
-        Offsets.requireImportable(importedOffset);
+        Offsets.requireImportable(importedOffset, persistenceId);
       }
     }
 
@@ -263,7 +269,7 @@ public sealed interface EventRequest<R> {
     }
 
     public long offsetOf(long assigned) {
-      return importedOffset == 0 ? assigned : importedOffset;
+      return importedOffset == 0 ? assigned : Offsets.requireBelow(importedOffset, assigned);
     }
 
     @Override

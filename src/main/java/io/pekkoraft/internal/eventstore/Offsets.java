@@ -88,10 +88,34 @@ public final class Offsets {
     return start < offset && ofWhole(start) == offset ? (int) (start & ALL_PARTS) + 1 : 0;
   }
 
-  static void requireImportable(long offset) {
-    if (offset < 1 || !isImported(offset)) {
+  /** The offset of another slice in the same microsecond. An imported offset stays as it is. */
+  public static long inSlice(long offset, int slice) {
+    return isImported(offset)
+        ? offset
+        : offset >> TIME_SHIFT << TIME_SHIFT | (long) slice << SLICE_SHIFT | ALL_PARTS;
+  }
+
+  /**
+   * Whether an offset comes from another journal, or an event store may have given it to the id.
+   */
+  public static boolean isImportable(long offset, String persistenceId) {
+    return offset >= 1 && offset == inSlice(offset, Slices.sliceOf(persistenceId));
+  }
+
+  /** Queries end at the last offset that the group has assigned, and would miss a higher one. */
+  static long requireBelow(long imported, long assigned) {
+    if (imported >= assigned) {
+      throw new SequenceConflict("The imported offset " + imported + " is ahead of the store.");
+    }
+    return imported;
+  }
+
+  static void requireImportable(long offset, String persistenceId) {
+    if (!isImportable(offset, persistenceId)) {
       throw new IllegalArgumentException(
-          "An imported offset must be between 1 and 2^53, but was " + offset + ".");
+          "An imported offset must be between 1 and 2^53, or have the slice of its id, but was "
+              + offset
+              + ".");
     }
   }
 }

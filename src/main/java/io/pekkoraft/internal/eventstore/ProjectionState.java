@@ -35,7 +35,9 @@ public record ProjectionState(
     /** The projection has never started, or was dropped. */
     NONE,
     CREATED,
-    REBUILT
+    REBUILT,
+    /** It was imported together with edits of its source, and can't run until it is rebuilt. */
+    OUTDATED
   }
 
   /**

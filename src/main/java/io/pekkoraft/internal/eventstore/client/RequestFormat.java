@@ -39,6 +39,9 @@ import io.pekkoraft.internal.eventstore.EventRequest.SaveSnapshot;
 import io.pekkoraft.internal.eventstore.EventRequest.SaveState;
 import io.pekkoraft.internal.eventstore.EventRequest.Undelete;
 import io.pekkoraft.internal.eventstore.EventRequest.Watch;
+import io.pekkoraft.internal.eventstore.ImportRequests.ImportHead;
+import io.pekkoraft.internal.eventstore.ImportRequests.ImportProjection;
+import io.pekkoraft.internal.eventstore.ImportRequests.ImportSlice;
 import io.pekkoraft.internal.eventstore.Payload;
 import io.pekkoraft.internal.eventstore.ProjectionRequests.Backfill;
 import io.pekkoraft.internal.eventstore.ProjectionRequests.Clear;
@@ -123,7 +126,7 @@ public final class RequestFormat {
           new Kind<>("replay/2", Replay.class),
           new Kind<>(
               "fetch/1", Fetch.class, new Format<>(FeedFormat::writePage, FeedFormat::readPage)),
-          new Kind<>("find-time/1", FindTime.class),
+          new Kind<>("find-time/2", FindTime.class),
           new Kind<>("watch/1", Watch.class),
           new Kind<>("describe/1", Describe.class),
           new Kind<>("load-snapshot/3", LoadSnapshot.class),
@@ -148,6 +151,9 @@ public final class RequestFormat {
           new Kind<>("find-deletions/1", FindDeletions.class),
           new Kind<>("read-rows/1", ReadRows.class),
           new Kind<>("scan-rows/1", ScanRows.class),
+          new Kind<>("import-slice/1", ImportSlice.class, DONE),
+          new Kind<>("import-head/1", ImportHead.class, DONE),
+          new Kind<>("import-projection/1", ImportProjection.class, DONE),
           new Kind<>("read-state/1", ReadState.class),
           new Kind<>("keep-batches/1", KeepBatches.class, DONE),
           new Kind<>("export/1", Export.class),

@@ -26,6 +26,7 @@ import java.util.stream.IntStream;
  * j slice name            the header of a projection
  * w slice name ...        its other keys: see {@link ProjectionKeys}
  * x slice topic           events of the topic were deleted: see {@link DeletionMarks}
+ * i slice                 the last offset of an imported export: see {@link Imports}
  * index name offset       persistence id and sequence number: see {@link Index}
  * l ~offset slice         the gap after the offset, from that slice on: see {@link OffsetGaps}
  * r slice offset          an offset that was refused
@@ -143,6 +144,10 @@ final class Keys {
 
   static byte[] deletionMark(int slice, int topic) {
     return begin('x', slice, Integer.BYTES).putInt(topic).array();
+  }
+
+  static byte[] lastImportedOffset(int slice) {
+    return begin('i', slice, 0).array();
   }
 
   static byte[] refusedOffset(long offset) {

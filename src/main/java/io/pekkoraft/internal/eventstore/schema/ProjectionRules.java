@@ -10,6 +10,7 @@ import io.pekkoraft.internal.eventstore.EventRequest.ProjectionRead;
 import io.pekkoraft.internal.eventstore.EventRequest.ProjectionWrite;
 import io.pekkoraft.internal.eventstore.EventRequest.Sweep;
 import io.pekkoraft.internal.eventstore.Feed;
+import io.pekkoraft.internal.eventstore.ImportRequests.ImportProjection;
 import io.pekkoraft.internal.eventstore.ProjectionRequests;
 import io.pekkoraft.internal.eventstore.ProjectionRequests.Backfill;
 import io.pekkoraft.internal.eventstore.ProjectionRequests.Clear;
@@ -72,7 +73,7 @@ final class ProjectionRules {
     return Optional.empty();
   }
 
-  private static Decision<?> requiringFormat(Decision<?> write) {
+  static Decision<?> requiringFormat(Decision<?> write) {
     return change -> {
       if (change.format() < FormatVersions.PROJECTIONS) {
         throw new CommandRefused(
@@ -98,6 +99,8 @@ final class ProjectionRules {
           : result(false);
     } else if (write instanceof Register register) {
       return register(register);
+    } else if (write instanceof ImportProjection imported) {
+      return create(imported.state());
     }
     return write instanceof SetPaused pause ? setPaused(pause) : clear((Clear) write);
   }
@@ -165,9 +168,33 @@ final class ProjectionRules {
     return all.stream();
   }
 
+  private Decision<Done> create(ProjectionState state) {
+    return change -> {
+      if (!header.exists() && state.header().generation() == header.generation()) {
+        put(state.header(), change);
+        state.view().ifPresent(view -> change.put(keys.view(), ProjectionRecords.encode(view)));
+        state.instances().forEach(instance -> put(instance, change));
+        for (var offset : state.offsets()) {
+          change.put(
+              keys.offset(offset.key(), offset.isOfPartition()), ProjectionRecords.encode(offset));
+        }
+      }
+      return Done.done();
+    };
+  }
+
   private Decision<Registration> register(Register request) {
     if (request.generation() != header.generation()) {
       return change -> new Registration(0, change.room()); // Its first commit is refused.
+    }
+    if (header.origin() == Origin.OUTDATED) {
+      throw new SequenceConflict(
+          "Projection "
+              + name
+              + " can't continue, because its source was edited in the export that this store was"
+              + " imported from. Run `pekko-raft ctl rebuild "
+              + name
+              + "`.");
     }
     var state = state(Optional.empty());
     requireExactView(request, state);

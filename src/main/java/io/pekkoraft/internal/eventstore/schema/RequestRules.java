@@ -25,6 +25,8 @@ import io.pekkoraft.internal.eventstore.EventRequest.SaveState;
 import io.pekkoraft.internal.eventstore.EventRequest.Sweep;
 import io.pekkoraft.internal.eventstore.EventRequest.Undelete;
 import io.pekkoraft.internal.eventstore.IdSummary;
+import io.pekkoraft.internal.eventstore.ImportRequests.ImportHead;
+import io.pekkoraft.internal.eventstore.ImportRequests.ImportSlice;
 import io.pekkoraft.internal.eventstore.Loaded;
 import io.pekkoraft.internal.eventstore.ProjectionRequests;
 import io.pekkoraft.internal.eventstore.SequenceConflict;
@@ -235,6 +237,10 @@ public final class RequestRules {
       return new Deletion(id, head, view).ofEntity(delete.expectedSequenceNr());
     } else if (request instanceof Undelete undelete) {
       return Undeletion.decide(undelete, head, view);
+    } else if (request instanceof ImportSlice slice) {
+      return ProjectionRules.requiringFormat(Imports.decide(slice));
+    } else if (request instanceof ImportHead numbers) {
+      return Imports.decide(numbers, head);
     } else if (request instanceof Purge) {
       return new Deletion(id, head, view).purge();
     } else if (request instanceof Sweep) {

@@ -100,7 +100,10 @@ final class States {
       // A state has one entry in each index, which moves to the offset of its last change.
       old.ifPresent(stored -> stored.dependentKeys(persistenceId).forEach(change::delete));
       put(request, old, change);
-      change.putHead(new Keys(persistenceId), head.existing().withRevision(state.revision()));
+      // A migration also copies the tombstone of an entity that no longer exists.
+      var isCopiedTombstone = state.payload().isEmpty() && request.importedOffset() != 0;
+      var next = isCopiedTombstone ? head : head.existing();
+      change.putHead(new Keys(persistenceId), next.withRevision(state.revision()));
       return Done.done();
     };
   }

@@ -44,7 +44,10 @@ final class TimeSearch {
   static TimeRanges read(FindTime request, StoreView view) {
     var search = new TimeSearch(request);
     search.visit(TimeMark.readAll(view));
-    return new TimeRanges(search.joinedRanges(), WriterHandover.lastOffset(view));
+    return new TimeRanges(
+        search.joinedRanges(),
+        WriterHandover.lastOffset(view),
+        Imports.lastOffset(view, request.slice()));
   }
 
   private void visit(List<TimeMark> marks) {

@@ -79,7 +79,7 @@ final class Watermark {
     return lastAssigned;
   }
 
-  /** Uses up offsets that only number blobs, so that no reader waits for them. */
+  /** Uses up offsets that number blobs or are imported, so that no reader waits for them. */
   void skipTo(long offset) {
     clock.observe(offset);
   }

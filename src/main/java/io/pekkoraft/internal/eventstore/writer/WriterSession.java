@@ -13,6 +13,7 @@ import io.pekkoraft.internal.eventstore.EventRequest.SaveSnapshot;
 import io.pekkoraft.internal.eventstore.EventRequest.Watch;
 import io.pekkoraft.internal.eventstore.FeedPage;
 import io.pekkoraft.internal.eventstore.GroupState;
+import io.pekkoraft.internal.eventstore.ImportRequests.ImportSlice;
 import io.pekkoraft.internal.eventstore.Offsets;
 import io.pekkoraft.internal.eventstore.Sender;
 import io.pekkoraft.internal.eventstore.SequenceConflict;
@@ -356,6 +357,9 @@ final class WriterSession {
     if (!isServing) {
       held.add(job);
       return;
+    }
+    if (job.request instanceof ImportSlice imported) {
+      watermark.skipTo(imported.lastOffset());
     }
     var outcome = outcomeOf(job, decision);
     if (outcome instanceof Answer answer) {

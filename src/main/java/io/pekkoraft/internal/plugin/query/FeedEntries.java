@@ -3,7 +3,6 @@ package io.pekkoraft.internal.plugin.query;
 import io.pekkoraft.internal.common.util.ClusterClock;
 import io.pekkoraft.internal.eventstore.Feed;
 import io.pekkoraft.internal.eventstore.FeedPage.Entry;
-import io.pekkoraft.internal.eventstore.Offsets;
 import io.pekkoraft.internal.eventstore.SequenceConflict;
 import io.pekkoraft.internal.eventstore.SequenceRange;
 import io.pekkoraft.internal.eventstore.client.EventClient;
@@ -52,13 +51,15 @@ record FeedEntries(Readers readers, EventClient client, ClusterClock clock, Dura
 
   /**
    * Imported offsets tell no time, so these entries are filtered by their timestamps. They need not
-   * be read if the feed has another entry before the time, because they are older than that one.
+   * be read if the feed has another entry before the time, because they are older than that one,
+   * unless the clock of an exporting store was ahead.
    */
   private Source<Entry, NotUsed> fromTime(FeedQuery query, TimeStart start) {
     var whole = of(FeedQuery.resuming(query.feed(), 0, query.isLive()));
-    return of(FeedQuery.resuming(query.feed(), Offsets.IMPORT_LIMIT - 1, false))
+    var rest = start.mayPrecedeExport() ? whole : of(query);
+    return of(FeedQuery.resuming(query.feed(), start.importedTo(), false))
         .take(1)
-        .fold(whole, (unused, first) -> first.offset() <= query.after() ? of(query) : whole)
+        .fold(whole, (unused, first) -> first.offset() <= query.after() ? rest : whole)
         .flatMapConcat(chosen -> chosen)
         .filter(start::includes)
         .dropWhile(start::isTooEarly);

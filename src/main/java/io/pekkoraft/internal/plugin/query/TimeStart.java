@@ -3,6 +3,7 @@ package io.pekkoraft.internal.plugin.query;
 import io.pekkoraft.internal.common.util.ClusterClock;
 import io.pekkoraft.internal.common.util.EpochMicros;
 import io.pekkoraft.internal.common.util.GroupLayout;
+import io.pekkoraft.internal.common.util.Slices;
 import io.pekkoraft.internal.eventstore.EventRequest.FindTime;
 import io.pekkoraft.internal.eventstore.Feed;
 import io.pekkoraft.internal.eventstore.FeedPage.Entry;
@@ -66,15 +67,24 @@ record TimeStart(
             .flatMap(group -> group.ranges().stream())
             .mapToLong(TimeRanges.Range::after)
             .reduce(end, Math::min);
-    return Math.max(after, Offsets.IMPORT_LIMIT - 1);
+    return Math.max(after, importedTo());
+  }
+
+  /** The offsets up to the result come from another journal, or from an export. */
+  long importedTo() {
+    return ranges.values().stream().mapToLong(TimeRanges::importedTo).max().orElseThrow();
+  }
+
+  /** Whether the store of an imported export may have been written at the time, or later. */
+  boolean mayPrecedeExport() {
+    return !Offsets.isImported(importedTo()) && millis <= Offsets.microsOf(importedTo()) / 1000;
   }
 
   boolean includes(Entry entry) {
-    return Offsets.isImported(entry.offset())
+    var group = ranges.get(layout.numberOfSlice(Slices.sliceOf(entry.persistenceId())));
+    return entry.offset() <= group.importedTo()
         ? entry.timestamp() >= millis
-        : ranges
-            .get(layout.numberOfSlice(Offsets.sliceOf(entry.offset())))
-            .contains(entry.offset());
+        : group.contains(entry.offset());
   }
 
   /**

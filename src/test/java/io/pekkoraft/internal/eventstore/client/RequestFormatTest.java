@@ -26,6 +26,9 @@ import io.pekkoraft.internal.eventstore.EventRequest.SaveState;
 import io.pekkoraft.internal.eventstore.EventRequest.Watch;
 import io.pekkoraft.internal.eventstore.Feed;
 import io.pekkoraft.internal.eventstore.GroupProgress;
+import io.pekkoraft.internal.eventstore.ImportRequests.ImportHead;
+import io.pekkoraft.internal.eventstore.ImportRequests.ImportProjection;
+import io.pekkoraft.internal.eventstore.ImportRequests.ImportSlice;
 import io.pekkoraft.internal.eventstore.ProjectionRequests.Backfill;
 import io.pekkoraft.internal.eventstore.ProjectionRequests.Clear;
 import io.pekkoraft.internal.eventstore.ProjectionRequests.Commit;
@@ -91,7 +94,7 @@ class RequestFormatTest {
         .forEach(this::assertGolden);
     assertGolden(
         new EventRequest.FindTime(1, 2, 3, 4),
-        new TimeRanges(List.of(new TimeRanges.Range(5, 6)), 7));
+        new TimeRanges(List.of(new TimeRanges.Range(5, 6)), 7, 4));
     assertGolden(Watch.until(1, 2), new GroupProgress(5, 4, 3, 2, Optional.of(List.of(-6))));
   }
 
@@ -119,6 +122,16 @@ class RequestFormatTest {
             new FindDeletions(1, 2, List.of(new Feed(Feed.Kind.EVENTS_BY_TAG, "a"))),
             new Clear("v", 0, true))
         .forEach(this::assertGolden);
+  }
+
+  @Test
+  @DisplayName("the same holds for the requests of an import")
+  void goldenFilesOfImports() {
+    store.execute(TestRows.register("v", TestRows.INDEXES));
+    assertGolden(new ImportSlice(1, 2, List.of(-3), List.of(7L)));
+    assertGolden(new ImportHead("A|1", 3, 2, 1, true));
+    assertGolden(
+        new ImportProjection(store.execute(new ReadProjection("v", Optional.empty(), false))));
   }
 
   private <R> void assertGolden(EventRequest<R> request) {

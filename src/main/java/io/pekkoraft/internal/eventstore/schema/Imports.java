@@ -1,0 +1,58 @@
+package io.pekkoraft.internal.eventstore.schema;
+
+import io.pekkoraft.internal.eventstore.ImportRequests.ImportHead;
+import io.pekkoraft.internal.eventstore.ImportRequests.ImportSlice;
+import io.pekkoraft.internal.eventstore.Offsets;
+import io.pekkoraft.internal.eventstore.RecordInput;
+import io.pekkoraft.internal.eventstore.RecordOutput;
+import io.pekkoraft.internal.eventstore.SequenceConflict;
+import io.pekkoraft.internal.eventstore.replica.StoreView;
+import org.apache.pekko.Done;
+
+/**
+ * Lets a store continue the history of another. That history lies in the {@linkplain OffsetGaps
+ * gap} before this store's first write, and has no {@link TimeMark}s. So each slice records where
+ * it ends: up to there, queries may resume, and find entries by their timestamps.
+ */
+final class Imports {
+  private Imports() {}
+
+  /** The offsets up to the result were assigned by another journal or store. */
+  static long lastOffset(StoreView view, int slice) {
+    return view.get(Keys.lastImportedOffset(slice))
+        .map(value -> new RecordInput(value).number())
+        .orElse(Offsets.IMPORT_LIMIT - 1);
+  }
+
+  static Decision<Done> decide(ImportSlice request) {
+    return change -> {
+      var last = Math.max(request.lastOffset(), Offsets.IMPORT_LIMIT - 1);
+      change.put(
+          Keys.lastImportedOffset(request.slice()), new RecordOutput().number(last).toArray());
+      request
+          .deletionMarks()
+          .forEach(topic -> change.put(Keys.deletionMark(request.slice(), topic), new byte[0]));
+      request.refusedOffsets().forEach(offset -> change.addAll(OffsetGaps.refusal(offset)));
+      return Done.done();
+    };
+  }
+
+  static Decision<Done> decide(ImportHead request, Head before) {
+    var id = request.persistenceId();
+    var to = request.deletedTo();
+    var head =
+        new Head(to, to, to, request.erasedAt(), request.firstOffset(), 0, request.exists(), false);
+    if (!before.equals(Head.NONE) && !before.equals(head)) {
+      throw new SequenceConflict(id + " has data already, so its numbers can't be imported.");
+    }
+    return change -> {
+      change.putHead(new Keys(id), head);
+      if (head.firstOffset() != 0) {
+        change.put(
+            Keys.indexEntry(Index.IDS, Index.name(id, ""), head.firstOffset()),
+            Index.entry(id, to));
+      }
+      return Done.done();
+    };
+  }
+}
