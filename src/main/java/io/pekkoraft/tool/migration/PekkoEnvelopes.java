@@ -1,0 +1,61 @@
+package io.pekkoraft.tool.migration;
+
+import io.pekkoraft.internal.common.util.Bytes;
+import io.pekkoraft.internal.eventstore.EventRecord;
+import io.pekkoraft.internal.eventstore.Payload;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
+import java.util.Optional;
+import java.util.Set;
+import org.apache.pekko.persistence.serialization.MessageFormats;
+
+/**
+ * Opens the envelopes of Pekko Persistence, which older schemas store as one blob. Pekko's own
+ * serializers would need the application's classes. Akka has written the same formats since 2.4.
+ */
+final class PekkoEnvelopes {
+  private PekkoEnvelopes() {}
+
+  /**
+   * @throws IOException if the bytes are no serialized {@code PersistentRepr}
+   */
+  static EventRecord event(byte[] blob, Set<String> tags) throws IOException {
+    var message = MessageFormats.PersistentMessage.parseFrom(blob);
+    if (!message.hasPayload()) {
+      throw new IOException("The envelope has no event.");
+    }
+    return new EventRecord(
+        message.getSequenceNr(),
+        Math.max(1, message.getTimestamp()),
+        message.getWriterUuid(),
+        payload(message.getPayload()),
+        message.getManifest(),
+        message.hasMetadata() ? Optional.of(payload(message.getMetadata())) : Optional.empty(),
+        tags);
+  }
+
+  private static Payload payload(MessageFormats.PersistentPayload stored) {
+    var bytes = Bytes.wrap(stored.getPayload().toByteArray());
+    return new Payload(stored.getSerializerId(), stored.getPayloadManifest().toStringUtf8(), bytes);
+  }
+
+  /**
+   * @param blob the length of a header, the header with serializer id and manifest, and the value
+   * @throws IOException if the bytes are no serialized {@code Snapshot}
+   */
+  static Payload snapshot(byte[] blob) throws IOException {
+    var in = ByteBuffer.wrap(blob).order(ByteOrder.LITTLE_ENDIAN);
+    var headerBytes = blob.length < Integer.BYTES ? 0 : in.getInt();
+    if (headerBytes < Integer.BYTES || headerBytes > in.remaining()) {
+      throw new IOException("The envelope has no header.");
+    }
+    var serializerId = in.getInt();
+    var manifest =
+        new String(blob, in.position(), headerBytes - Integer.BYTES, StandardCharsets.UTF_8);
+    var value = Arrays.copyOfRange(blob, Integer.BYTES + headerBytes, blob.length);
+    return new Payload(serializerId, manifest, Bytes.wrap(value));
+  }
+}
