@@ -39,6 +39,7 @@ nav:
       - docs/guide/configuration.md
       - docs/guide/projections.md
       - docs/guide/views.md
+      - docs/guide/jobs.md
       - docs/guide/downing.md
       - Migration: docs/guide/migration.md
       - docs/guide/scala.md

@@ -75,7 +75,7 @@ class GuideTest {
         files(Path.of("docs", "guide")).stream());
   }
 
-  private static List<String> codeBlocks(Path page, String language) throws IOException {
+  static List<String> codeBlocks(Path page, String language) throws IOException {
     return Pattern.compile("```" + language + "\n(.*?)```", Pattern.DOTALL)
         .matcher(Files.readString(page))
         .results()
